@@ -18,6 +18,7 @@ export const Code = {
   UNIMPLEMENTED: 12,
   INTERNAL: 13,
   UNAVAILABLE: 14,
+  UNAUTHENTICATED: 16,
 } as const;
 export type Code = (typeof Code)[keyof typeof Code];
 
@@ -62,6 +63,22 @@ export const reasons = {
   MEMBER_STOPPING: Code.UNAVAILABLE,
   MEMBER_STARTING: Code.UNAVAILABLE,
   MEMBER_DIFFERS: Code.UNAVAILABLE,
+  LOGIN_REQUIRED: Code.UNAUTHENTICATED,
+  LOGIN_FAILED: Code.UNAUTHENTICATED,
+  INVALID_TOKEN: Code.UNAUTHENTICATED,
+  LOGIN_DELAYED: Code.RESOURCE_EXHAUSTED,
+  PERMISSION_DENIED: Code.PERMISSION_DENIED,
+  USERS_OFF: Code.FAILED_PRECONDITION,
+  ADMIN_NEEDED: Code.FAILED_PRECONDITION,
+  USER_NOT_FOUND: Code.NOT_FOUND,
+  ROLE_NOT_FOUND: Code.NOT_FOUND,
+  TOKEN_NOT_FOUND: Code.NOT_FOUND,
+  GRANT_NOT_FOUND: Code.NOT_FOUND,
+  ROLE_NOT_GRANTED: Code.NOT_FOUND,
+  USER_EXISTS: Code.FAILED_PRECONDITION,
+  ROLE_EXISTS: Code.FAILED_PRECONDITION,
+  TOKEN_EXISTS: Code.FAILED_PRECONDITION,
+  AUTH_LIMIT: Code.FAILED_PRECONDITION,
   CANCELLED: Code.CANCELLED,
   // The client's own: no answer in time, no endpoint to talk to, no instance to pick, a call that the server does not know,
   // a reason that this version does not know, a configuration that does not fit its schema.
@@ -74,6 +91,11 @@ export const reasons = {
   BUG: Code.INTERNAL,
 } as const satisfies Record<string, Code>;
 export type Reason = keyof typeof reasons;
+
+/** The caller is not let in, or may not do that. */
+export function isDenial(reason: Reason): boolean {
+  return reasons[reason] === Code.UNAUTHENTICATED || reason === 'PERMISSION_DENIED' || reason === 'LOGIN_DELAYED';
+}
 
 /** A refused or failed request: expected, answered to the caller, nothing changed unless the text says so. */
 export class QuorateError extends Error {

@@ -26,7 +26,16 @@ export type LeaseId = Brand<string, 'LeaseId'>;
  */
 export type Key = Brand<string, 'Key'>;
 
+/** Who calls, by the number of a user, of a password or of a token; none is ever used again. */
+export type Principal = Brand<number, 'Principal'>;
+
 export const NO_LEASE = '' as LeaseId;
+
+export const ANONYMOUS = 0 as Principal;
+/** A member, for its own work. */
+export const MEMBER = 1 as Principal;
+/** Who has shown something that is not good. */
+export const UNKNOWN_CALLER = 2 as Principal;
 
 export const term = (value: number): Term => value as Term;
 export const index = (value: number): Index => value as Index;

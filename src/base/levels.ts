@@ -30,6 +30,8 @@ export const since = {
   encryptedChecks: 2,
   /** Protocols write records of their own under the reserved root in a txn. */
   ownedRecords: 2,
+  /** Users, roles and tokens: commands say who has asked for them, and are checked when they are applied. */
+  users: 2,
 } as const;
 
 /** The highest level that this version knows. */

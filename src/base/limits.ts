@@ -220,6 +220,30 @@ export const limits = {
   healthDrainMs: 1_000,
   /** How long a member tries to tell the cluster what its checks have found before it tries anew. */
   healthReportMs: 5_000,
+
+  // ---- users ----
+
+  users: 10_000,
+  roles: 10_000,
+  rolesPerUser: 100,
+  tokens: 10_000,
+  tokensPerUser: 1_000,
+  /** Characters of a grant as it is written, and of all those of a role, and of a token. */
+  grantLength: 4_096,
+  roleGrantBytes: 65_536,
+  tokenGrantBytes: 4_096,
+  passwordLength: 1_024,
+  /** How long a token lasts of which nothing is said, and at most. */
+  tokenMs: 90 * 86_400_000,
+  maxTokenMs: 3_650 * 86_400_000,
+  /** How long a login lasts. */
+  sessionMs: 86_400_000,
+  /** Passwords that wait to be hashed. */
+  waitingLogins: 1_000,
+  /** How long a member tries to catch up before it refuses a caller by the rights that it knows. */
+  rightsCatchUpMs: 1_000,
+  /** Kinds of calls without a name, by address, that a member counts. */
+  anonymousCallers: 1_000,
 } as const;
 
 assert(

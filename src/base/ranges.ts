@@ -9,6 +9,8 @@ export const ABOVE_ALL_KEYS = '\u0100' as Key;
 
 /** What begins so belongs to the typed views: documents, services and what the machine keeps beside them. */
 export const RESERVED_ROOT = '/quorate/' as Key;
+/** The first key after them. */
+export const RESERVED_BOUND = prefixEnd(RESERVED_ROOT);
 
 /** The end of the range of all keys that begin with `prefix`; TO_THE_END when no key is above them. */
 export function prefixEnd(prefix: Key): Key {
@@ -34,4 +36,15 @@ export function upperBound(start: Key, end: Key | undefined): Key {
 export function inRange(key: Key, start: Key, end: Key | undefined): boolean {
   if (end === undefined) return key === start;
   return key >= start && (end === TO_THE_END || key < end);
+}
+
+/** The parts of a range before and after the reserved root. */
+export function outsideReserved(
+  key: Key,
+  end: Key | undefined,
+): { readonly key: Key; readonly end: Key | undefined }[] {
+  const bound = upperBound(key, end);
+  if (bound <= RESERVED_ROOT || key >= RESERVED_BOUND) return [{ key, end }];
+  const before = key < RESERVED_ROOT ? [{ key, end: RESERVED_ROOT }] : [];
+  return bound > RESERVED_BOUND ? [...before, { key: RESERVED_BOUND, end }] : before;
 }

@@ -6,7 +6,7 @@ import { assert } from '../base/assert.js';
 import type { Key, Revision } from '../base/ids.js';
 import type { KeyVersion } from './key-version.js';
 
-const CONFIG_ROOT = '/quorate/config/';
+export const CONFIG_ROOT = '/quorate/config/';
 export const HISTORY_ROOT = '/quorate/history/' as Key;
 const VERSION_DIGITS = 10;
 const LINE_END = 0x0a;

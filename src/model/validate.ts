@@ -95,6 +95,15 @@ export function checkLabel(value: string, field: string): void {
   if (/\p{Cc}/u.test(value)) refuse('INVALID_FIELD', field, shown(value), 'must not contain control characters');
 }
 
+/** Of a user, role or token: free, as etcd's are and those in certificates. @throws QuorateError INVALID_FIELD */
+export function checkAuthName(value: string, field: string): string {
+  if (value === '') refuse('INVALID_FIELD', field, shown(value), 'must not be empty');
+  // Half a character would be another name once it is stored.
+  if (/\p{Cs}/u.test(value)) refuse('INVALID_FIELD', field, shown(value), 'must be UTF-8');
+  checkLabel(value, field);
+  return value;
+}
+
 /** @throws QuorateError INVALID_FIELD */
 export function checkComment(value: string): void {
   checkLength(value, 'comment', limits.commentLength);

@@ -1,0 +1,60 @@
+/** from ≤ name < bound. */
+export type Interval = readonly [from: string, bound: string];
+
+/** A set of names, as sorted intervals that do not touch. */
+export class RangeSet {
+  readonly intervals: readonly Interval[];
+
+  constructor(intervals: readonly Interval[]) {
+    const joined: [string, string][] = [];
+    for (const [from, bound] of intervals.toSorted(([a], [b]) => (a < b ? -1 : 1))) {
+      const last = joined.at(-1);
+      if (bound <= from) continue;
+      if (!last || from > last[1]) joined.push([from, bound]);
+      else if (bound > last[1]) last[1] = bound;
+    }
+    this.intervals = joined;
+  }
+
+  has(name: string): boolean {
+    return this.covers(name, name);
+  }
+
+  /** An interval without names counts as its beginning. */
+  covers(from: string, bound: string): boolean {
+    const found = this.intervals[this.firstBeyond(from)];
+    return found !== undefined && found[0] <= from && bound <= found[1];
+  }
+
+  overlaps(from: string, bound: string): boolean {
+    const found = this.intervals[this.firstBeyond(from)];
+    return found !== undefined && found[0] < bound;
+  }
+
+  union(other: RangeSet): RangeSet {
+    return new RangeSet([...this.intervals, ...other.intervals]);
+  }
+
+  intersection(other: RangeSet): RangeSet {
+    const common: Interval[] = [];
+    for (const [from, bound] of other.intervals)
+      for (let at = this.firstBeyond(from); ; at++) {
+        const own = this.intervals[at];
+        if (!own || own[0] >= bound) break;
+        common.push([own[0] > from ? own[0] : from, own[1] < bound ? own[1] : bound]);
+      }
+    return new RangeSet(common);
+  }
+
+  /** Place of the first interval that ends after the name. */
+  private firstBeyond(name: string): number {
+    let low = 0;
+    let high = this.intervals.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.intervals[middle]?.[1] ?? '') > name) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+}

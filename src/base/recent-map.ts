@@ -1,0 +1,15 @@
+/** A map of bounded size: what was set longest ago makes room. */
+export class RecentMap<K, V> extends Map<K, V> {
+  constructor(private readonly most: number) {
+    super();
+  }
+
+  override set(key: K, value: V): this {
+    this.delete(key);
+    for (const oldest of this.keys()) {
+      if (this.size < this.most) break;
+      this.delete(oldest);
+    }
+    return super.set(key, value);
+  }
+}
