@@ -20,7 +20,9 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   replica: ['base', 'proto', 'model', 'raft', 'machine', 'watch', 'storage', 'transport'],
   grpc: [],
   instances: ['base', 'model', 'machine', 'watch'],
+  auth: ['base', 'model', 'machine', 'replica'],
   server: [
+    'auth',
     'base',
     'connections',
     'proto',
@@ -34,6 +36,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'replica',
   ],
   protocols: [
+    'auth',
     'base',
     'connections',
     'proto',

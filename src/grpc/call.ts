@@ -1,4 +1,5 @@
 /** What the server gives to those who answer calls. */
+import type { Socket } from 'node:net';
 import type { CallStatus } from './status.js';
 
 /** What a call is beside its messages. */
@@ -6,8 +7,8 @@ export interface ServerCall {
   readonly metadata: Metadata;
   /** Until when the caller waits, milliseconds of the wall clock; infinite when it does not say. */
   readonly deadline: number;
-  /** Stands for the caller's connection: the same for all calls on it. */
-  readonly connection: object;
+  /** The caller's connection: the same for all calls on it. */
+  readonly socket: Socket;
   /** It came over TLS. */
   readonly isEncrypted: boolean;
   /** Sets who is told when the caller is gone. For a streaming call also: when its status is sent. */

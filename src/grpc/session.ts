@@ -55,7 +55,7 @@ export abstract class Session {
 
   /** @param settings what we say first, beside what every session does */
   constructor(
-    protected readonly socket: Socket,
+    readonly socket: Socket,
     side: 'server' | 'client',
     private readonly limits: SessionOptions,
     settings: readonly (readonly [setting: number, value: number])[],

@@ -1,4 +1,5 @@
 /** One call: a stream of HTTP/2 (RFC 9113 §5) with the messages of gRPC in it. */
+import type { Socket } from 'node:net';
 import { messagesFollow, messagesFollowWith, okTrailers, trailersOf } from './answer.js';
 import type { Method, OverListener, Requests, SingleCall, StreamCall } from './call.js';
 import { ErrorCode, Flag, maxWindow } from './frames.js';
@@ -10,6 +11,7 @@ import { type CallStatus, DEADLINE_EXCEEDED, INTERNAL, OK, RESOURCE_EXHAUSTED, U
 
 /** The connection, as its streams see it. */
 export interface StreamHost extends SendingHost {
+  readonly socket: Socket;
   readonly caller: string;
   readonly isEncrypted: boolean;
   readonly messageBytes: number;
@@ -70,8 +72,8 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     this.deadline = Date.now() + head.timeoutMs;
   }
 
-  get connection(): object {
-    return this.host;
+  get socket(): Socket {
+    return this.host.socket;
   }
 
   get isEncrypted(): boolean {

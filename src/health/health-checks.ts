@@ -3,6 +3,7 @@
  * only while it hears from a leader. Nothing but changes of health goes through the log.
  */
 import type { Key, LeaseId, MemberId } from '../base/ids.js';
+import { MEMBER } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { InstanceMirror } from '../instances/mirror.js';
@@ -155,6 +156,7 @@ export class HealthChecks implements CatalogueListener {
       performance.now() + limits.healthReportMs,
       done,
       this.queue,
+      MEMBER,
     );
   }
 

@@ -3,7 +3,7 @@ import { unreachable } from '../base/assert.js';
 import { type LeaseId, NO_LEASE } from '../base/ids.js';
 import type { KeyEntry } from './key-index.js';
 import type { KeySpace } from './key-space.js';
-import { eachKey } from './range.js';
+import { eachVisibleKey } from './range.js';
 import type { Compare } from './types.js';
 
 /**
@@ -13,7 +13,7 @@ import type { Compare } from './types.js';
 export function holds(keys: KeySpace, compare: Compare): boolean {
   let any = false;
   let all = true;
-  eachKey(keys, compare.key, compare.end, (_key, entry) => {
+  eachVisibleKey(keys, compare, (_key, entry) => {
     if (!entry.live) return true;
     any = true;
     all = accepts(compare.operator, difference(keys, compare, entry));

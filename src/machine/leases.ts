@@ -1,11 +1,12 @@
 /** The table of leases and the keys that hang on them. */
 import { assert } from '../base/assert.js';
 import { type ClusterTime, clusterTime, type Key, type LeaseId } from '../base/ids.js';
+import { type LeasedKeys, onKeyLeased } from './auth/lease-rights.js';
 import { DeadlineHeap, type Timed } from './deadlines.js';
 import type { Journal } from './journal.js';
 import type { LeaseState } from './types.js';
 
-export interface Lease extends Timed {
+export interface Lease extends Timed, LeasedKeys {
   readonly ttlMs: number;
   readonly ofRegistration: boolean;
   readonly ofMachine: boolean;
@@ -93,6 +94,7 @@ export class LeaseTable {
     const lease = to === '' ? undefined : this.leases.get(to);
     if (lease === undefined) return;
     lease.keys.add(key);
+    onKeyLeased(lease, key);
     this.keys++;
   }
 

@@ -1,12 +1,15 @@
 /** The replicated state machine: batches in; results, changes and writes out. Equal batches make equal states, byte for byte. */
 import { assert, unreachable } from '../base/assert.js';
+import { isDenial } from '../base/errors.js';
 import {
+  ANONYMOUS,
   clusterTime,
   type Index,
   index as indexOf,
   type Key,
   type LeaseId,
   type MemberId,
+  type Principal,
   type Revision,
   revision as revisionOf,
   type Term,
@@ -15,6 +18,8 @@ import {
 import { since } from '../base/levels.js';
 import type { ConfigVersion } from '../model/config-keys.js';
 import type { KeyVersion } from '../model/key-version.js';
+import { denialOf, nameOfUser } from './auth/permission.js';
+import { AuthTable } from './auth/table.js';
 import { type BoundsAt, boundsAt } from './bounds.js';
 import { BulkStreams, type RunOperation } from './bulk-streams.js';
 import { applyCommand, type Command, growthOf } from './commands/all.js';
@@ -38,6 +43,7 @@ import { type ServiceState, ServiceTable } from './services.js';
 import type {
   Applied,
   Batch,
+  ErrorResult,
   KeysQuery,
   KeysResult,
   MachineMeta,
@@ -69,6 +75,8 @@ export interface MachineOptions {
 
 export class Machine {
   private readonly journal = new Journal();
+  /** Others only read it. */
+  readonly auth = new AuthTable(this.journal);
   private readonly deduplication: RequestDeduplication;
   private readonly bulk: BulkStreams;
   private readonly origins = new OriginTable(this.journal);
@@ -94,6 +102,8 @@ export class Machine {
       services,
       compaction: this.compaction,
       documents: new DocumentVersions(this.keys),
+      auth: this.auth,
+      principal: ANONYMOUS,
       level: since.first,
       bounds,
       clock: clusterTime(0),
@@ -148,6 +158,9 @@ export class Machine {
         return;
       case 'origin':
         this.origins.load(record.member, record.state);
+        return;
+      case 'auth':
+        if (record.json !== undefined) this.auth.load(record.name, record.json);
         return;
       case 'bulk':
         if (record.state !== undefined) this.bulk.load(record.stream, record.state);
@@ -209,6 +222,7 @@ export class Machine {
     for (let i = this.origins.accept(run); i < requests.length; i++) {
       const request = requests[i];
       if (request === undefined) continue;
+      this.parts.principal = request.principal ?? ANONYMOUS;
       if (request.requestId !== '' && request.command.kind !== 'leaseKeepAlive') {
         const outcome = this.applyOnce(request);
         outcomes?.push({ sequence: run.firstSequence + i, outcome });
@@ -221,7 +235,8 @@ export class Machine {
 
   /** Runs a request with an id, unless it was run before: then its outcome is the same again. */
   private applyOnce({ requestId, command }: Request): Outcome {
-    const known = this.deduplication.find(requestId);
+    const name = nameOfUser(this.auth, this.parts.principal, requestId);
+    const known = this.deduplication.find(name);
     if (known !== undefined) {
       if (known.command === command.kind) return known.outcome;
       const result = failure('REQUEST_ID_REUSED', `request id ${requestId} was used for another request`, {
@@ -231,7 +246,9 @@ export class Machine {
     }
     const result = this.run(command, true);
     const outcome = { result, revision: this.revision };
-    this.deduplication.remember(requestId, {
+    // Who was not let in may log in and ask again.
+    if (result.kind === 'error' && isDenial(result.reason)) return outcome;
+    this.deduplication.remember(name, {
       index: this.parts.batchIndex,
       position: this.remembered++,
       appliedAt: this.parts.clock,
@@ -243,9 +260,12 @@ export class Machine {
 
   /** See CommandType.apply. */
   private run(command: Command, detail: boolean): Result {
-    return command.kind === 'bulk'
-      ? this.bulk.apply(command, this.runOperation)
-      : applyCommand(this.parts, command, detail);
+    const { parts } = this;
+    const denial = denialOf(parts, command, parts.principal, parts.wallMs);
+    if (denial) return denial;
+    if (command.kind !== 'bulk') return applyCommand(parts, command, detail);
+    const stream = nameOfUser(this.auth, parts.principal, command.stream);
+    return this.bulk.apply({ ...command, stream }, this.runOperation);
   }
 
   /** An operation of a bulk command: a command as any other, of which nobody wants the details. */
@@ -331,8 +351,13 @@ export class Machine {
   }
 
   /** Whether a request of this id was applied, so that a repeat of it gets the first answer. */
-  remembers(requestId: string): boolean {
-    return this.deduplication.find(requestId) !== undefined;
+  remembers(requestId: string, principal = ANONYMOUS): boolean {
+    return this.deduplication.find(nameOfUser(this.auth, principal, requestId)) !== undefined;
+  }
+
+  /** Why the command would not be allowed if it were applied now; undefined: it would be. */
+  denialOf(command: Command, principal: Principal, wallMs: number): ErrorResult | undefined {
+    return denialOf(this.parts, command, principal, wallMs);
   }
 
   /** The lease that a key hangs on; undefined: there is no such key. */

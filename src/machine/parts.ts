@@ -1,5 +1,6 @@
 /** What commands work on. */
-import type { ClusterTime, Index } from '../base/ids.js';
+import type { ClusterTime, Index, Principal } from '../base/ids.js';
+import type { AuthTable } from './auth/table.js';
 import type { Bounds } from './bounds.js';
 import type { Compaction } from './compaction.js';
 import type { DocumentVersions } from './document-versions.js';
@@ -13,14 +14,17 @@ export interface Parts {
   readonly documents: DocumentVersions;
   readonly services: ServiceTable;
   readonly compaction: Compaction;
+  readonly auth: AuthTable;
   /** Of the cluster, as of the batch that is being applied (base/levels.ts), and the bounds that it brings. */
   level: number;
   readonly bounds: Bounds;
   /** Cluster clock of the batch that is being applied. */
   clock: ClusterTime;
-  /** Wall-clock time of its leader, for people to read. */
+  /** Wall-clock time of its leader, for people to read and for the end of tokens. */
   wallMs: number;
   /** Its index; and how many lease ids the machine has chosen in it so far. */
   batchIndex: Index;
   chosenIds: number;
+  /** Who has asked for the command that is being applied. */
+  principal: Principal;
 }

@@ -1,7 +1,7 @@
 /** Range queries with all of etcd's options. */
 import { present, unreachable } from '../base/assert.js';
 import type { Key, Revision } from '../base/ids.js';
-import { upperBound } from '../base/ranges.js';
+import { outsideReserved, upperBound } from '../base/ranges.js';
 import type { KeyVersion } from '../model/key-version.js';
 import { failure } from './failure.js';
 import type { KeyEntry } from './key-index.js';
@@ -65,7 +65,7 @@ function plainRange(keys: KeySpace, query: RangeQuery, maxBytes: number, countin
   let count = 0;
   let bytes = 0;
   let more = false;
-  eachKey(keys, query.key, query.end, (key, entry) => {
+  eachVisibleKey(keys, query, (key, entry) => {
     if (!entry.existsAt(revision)) return true;
     count++;
     if (countOnly) return true;
@@ -92,10 +92,11 @@ function arrangedRange(keys: KeySpace, query: RangeQuery): RangeResult {
 }
 
 /** Asks the index only. */
-export function keysOf(keys: KeySpace, { key: from, end, revision, limit }: KeysQuery): KeysResult {
+export function keysOf(keys: KeySpace, query: KeysQuery): KeysResult {
+  const { revision, limit } = query;
   const found: Key[] = [];
   let more = false;
-  eachKey(keys, from, end, (key, entry) => {
+  eachVisibleKey(keys, query, (key, entry) => {
     if (!entry.existsAt(revision)) return true;
     more = found.length === limit;
     if (!more) found.push(key);
@@ -154,6 +155,24 @@ export function eachKey(
     const entry = keys.index.get(key);
     if (entry !== undefined) visit(key, entry);
   }
+}
+
+/** The same without the keys that are hidden from the caller. */
+export function eachVisibleKey(
+  keys: KeySpace,
+  { key, end, hidesReserved }: Pick<RangeQuery, 'key' | 'end' | 'hidesReserved'>,
+  visit: (key: Key, entry: KeyEntry) => boolean,
+): void {
+  if (!hidesReserved) {
+    eachKey(keys, key, end, visit);
+    return;
+  }
+  let goesOn = true;
+  for (const part of outsideReserved(key, end))
+    eachKey(keys, part.key, part.end, (found, entry) => {
+      goesOn &&= visit(found, entry);
+      return goesOn;
+    });
 }
 
 function passes(version: KeyVersion, query: RangeQuery): boolean {

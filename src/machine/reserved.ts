@@ -1,10 +1,8 @@
 /** The root that the typed views own. Raw commands may read it and not write there. */
 import type { Key } from '../base/ids.js';
-import { prefixEnd, RESERVED_ROOT, upperBound } from '../base/ranges.js';
+import { RESERVED_BOUND, RESERVED_ROOT, upperBound } from '../base/ranges.js';
 import { failure } from './failure.js';
 import type { ErrorResult, Operation } from './types.js';
-
-const ROOT_BOUND = upperBound(RESERVED_ROOT, prefixEnd(RESERVED_ROOT));
 
 interface Keys {
   /** Whether a key exists in from ≤ key < bound. */
@@ -42,6 +40,6 @@ export function isReserved(key: Key): boolean {
 
 function deletesReserved(from: Key, bound: Key, { index }: Keys): boolean {
   const start = from > RESERVED_ROOT ? from : RESERVED_ROOT;
-  const end = bound < ROOT_BOUND ? bound : ROOT_BOUND;
+  const end = bound < RESERVED_BOUND ? bound : RESERVED_BOUND;
   return start < end && index.anyLive(start, end);
 }

@@ -1,6 +1,6 @@
 /** The words of the state machine: commands in; results, changes and writes out. Data only. */
 import type { Reason } from '../base/errors.js';
-import type { ClusterTime, Index, Key, LeaseId, MemberId, Revision, Term } from '../base/ids.js';
+import type { ClusterTime, Index, Key, LeaseId, MemberId, Principal, Revision, Term } from '../base/ids.js';
 import type { KeyVersion } from '../model/key-version.js';
 import type { Command } from './commands/all.js';
 import type { DeleteRangeCommand } from './commands/delete-range.js';
@@ -26,6 +26,8 @@ export interface RangeQuery {
   readonly maxModRevision: Revision;
   readonly minCreateRevision: Revision;
   readonly maxCreateRevision: Revision;
+  /** As if there were no keys under the reserved root. It follows from the caller's rights, and is not in the log. */
+  readonly hidesReserved?: true;
 }
 export type CompareTarget =
   | { readonly kind: 'version'; readonly value: number }
@@ -38,12 +40,15 @@ export interface Compare {
   readonly key: Key;
   readonly end: Key | undefined;
   readonly target: CompareTarget;
+  readonly hidesReserved?: true;
 }
 export type Operation = RangeQuery | PutCommand | DeleteRangeCommand | TxnCommand;
 /** A decoded command with its client-chosen request id ('' = none). */
 export interface Request {
   readonly command: Command;
   readonly requestId: string;
+  /** Undefined: a caller without a name. */
+  readonly principal?: Principal | undefined;
 }
 
 /** Consecutive commands of one origin; request i has sequence firstSequence + i. */
@@ -60,7 +65,7 @@ export interface Batch {
   readonly term: Term;
   /** The machine's clock becomes max(its clock, this). */
   readonly clock: ClusterTime;
-  /** Wall-clock time of the leader that made it, milliseconds since 1970, for people to read; 0: not known. Nothing is decided by it. */
+  /** Wall-clock time of the leader that made it, milliseconds since 1970, for people to read; 0: not known. Nothing is decided by it but whether a token has ended. */
   readonly wallMs: number;
   readonly runs: readonly Run[];
   /** The level of the cluster from this entry on, unless it is higher already. */
@@ -112,7 +117,7 @@ export interface RangeResult {
   readonly more: boolean;
 }
 /** A page of the keys that exist at a revision; `limit` is at least 1. */
-export type KeysQuery = Pick<RangeQuery, 'key' | 'end' | 'revision' | 'limit'>;
+export type KeysQuery = Pick<RangeQuery, 'key' | 'end' | 'revision' | 'limit' | 'hidesReserved'>;
 export interface KeysResult {
   readonly keys: readonly Key[];
   readonly more: boolean;
@@ -142,7 +147,7 @@ export type Result =
   | { readonly kind: 'compact'; readonly compactedRevision: Revision }
   | { readonly kind: 'leaseGrant'; readonly id: LeaseId; readonly ttlMs: number }
   | { readonly kind: 'leaseRevoke' }
-  /** ttlMs per id, 0 for one that does not exist. */
+  /** ttlMs per id, 0 for one that does not exist, NOT_ALLOWED for one that its caller may not renew. */
   | { readonly kind: 'leaseKeepAlive'; readonly ttlsMs: readonly number[] }
   /** New version of each change. */
   | { readonly kind: 'configPublish'; readonly versions: readonly number[] }
@@ -151,6 +156,7 @@ export type Result =
   | { readonly kind: 'setStatus' }
   | { readonly kind: 'setHealth' }
   | { readonly kind: 'putService'; readonly version: number }
+  | { readonly kind: 'changeAuth' }
   | BulkResult;
 
 /** The result of one command; `revision` is the store's revision after it (for the response header). */
@@ -167,6 +173,7 @@ export type Write =
   | { readonly kind: 'lease'; readonly id: LeaseId; readonly lease: LeaseState | undefined }
   | { readonly kind: 'request'; readonly id: string; readonly record: RequestState | undefined }
   | { readonly kind: 'origin'; readonly member: MemberId; readonly state: OriginState }
+  | { readonly kind: 'auth'; readonly name: string; readonly json: string | undefined }
   | { readonly kind: 'bulk'; readonly stream: string; readonly state: BulkState | undefined };
 
 export interface LeaseState {

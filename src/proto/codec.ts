@@ -10,6 +10,7 @@ export const protoFiles = [
   'quorate/v1/registry.proto',
   'quorate/v1/cluster.proto',
   'quorate/v1/bulk.proto',
+  'quorate/v1/auth.proto',
   'quorate/internal/command.proto',
   'quorate/internal/record.proto',
   'quorate/internal/peer.proto',

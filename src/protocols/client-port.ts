@@ -1,3 +1,5 @@
+import { Authenticator } from '../auth/authenticator.js';
+import type { PasswordHasher } from '../auth/password-hasher.js';
 import type { FatalError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
@@ -30,6 +32,7 @@ import { serveWatch } from './etcd/watch.js';
 import { serveHttpReads } from './http/reads.js';
 import { ProbePort } from './probe-port.js';
 import { servePrometheus } from './prometheus/prometheus.js';
+import { serveUsers } from './quorate/auth.js';
 import { serveBulk } from './quorate/bulk.js';
 import { serveCluster } from './quorate/cluster.js';
 import { serveConfig } from './quorate/config.js';
@@ -56,6 +59,8 @@ export interface ClientPortOptions {
   };
   /** host:port of a port without TLS for probes; undefined: there is none. */
   readonly probes?: string | undefined;
+  /** Only tests set it. */
+  readonly hasher?: PasswordHasher;
   /** The environment failed under a call, such as a damaged record that a read met. By default thrown as an uncaught exception. */
   readonly onFatal?: (error: FatalError) => void;
 }
@@ -75,6 +80,7 @@ const services = [
   'quorate.v1.RegistryService',
   'quorate.v1.ClusterService',
   'quorate.v1.BulkService',
+  'quorate.v1.AuthService',
 ];
 
 /** The client port of a member: over HTTP/2 the native and the etcd API, health and reflection; over HTTP/1.1 etcd's JSON gateway, plain reads, health, metrics and targets for Prometheus. */
@@ -84,7 +90,7 @@ export class ClientPort {
   private readonly listener: Listener;
   private readonly probes: ProbePort | undefined;
   private readonly consul: OwnPort | undefined;
-  private readonly calls: Calls;
+  readonly calls: Calls;
   private readonly health: HealthService;
   private serving = true;
   private stopped: Promise<void> | undefined;
@@ -102,12 +108,19 @@ export class ClientPort {
       slowPeerMs,
       onBug: (thrown) => void this.calls.errorOf(thrown, 'a call of gRPC'),
     });
-    this.calls = new Calls(replica, options.version, options.log, options.onFatal ?? throwLater);
+    this.calls = new Calls(
+      replica,
+      options.version,
+      options.log,
+      options.onFatal ?? throwLater,
+      new Authenticator(replica, options.hasher),
+    );
     const table = new HandlerTable(this.server, this.calls);
     serveConfig(table);
     serveRegistry(table, replica);
     serveCluster(table, replica);
     serveBulk(table);
+    serveUsers(table, this.calls.anonymous);
     serveEtcd(new LeaderRequired(new HandlerTable(this.server, this.calls, etcdDialect)), replica);
     serveEtcd(new LeaderRequired(new JsonGateway(this.http, this.calls, etcdDialect)), replica);
     serveStatusPaths(this.http, this.calls, () => this.isServing());
@@ -150,6 +163,7 @@ export class ClientPort {
 
   /** Binds the address and serves. @throws FatalError PORT when the address is taken or is none of this machine's */
   async start(): Promise<void> {
+    this.calls.start();
     await this.listener.open();
     await this.probes?.open();
     this.consul?.open();
@@ -185,7 +199,7 @@ export class ClientPort {
 
   private async shutDown(graceMs: number): Promise<void> {
     const { calls, listener } = this;
-    calls.stopping = true;
+    calls.stop();
     listener.close();
     // Another member of this machine takes it over.
     this.consul?.close();

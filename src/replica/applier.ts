@@ -35,6 +35,7 @@ export class Applier {
   /** An image brings another one. */
   machine: Machine;
   readonly hub: Hub;
+  readonly rightsListeners = new Set<() => void>();
   /** What the store holds of the machine; undefined: nothing yet. */
   private meta: MachineMeta | undefined;
   private waiting: Entry[] = [];
@@ -95,6 +96,7 @@ export class Applier {
     const machine = this.machine;
     const begunAt = scheduler.now();
     const compacted = machine.compactedRevision;
+    const rights = machine.auth.revision;
     peers.onEntry(entry);
     const batch = decodeBatch(entry);
     if (batch.level !== undefined) this.mustKnow(batch.level);
@@ -102,12 +104,18 @@ export class Applier {
     persister.addApplied(applied.writes, applied.meta, peers.applied, now);
     trimmer.onApplied(entry, peers.applied);
     if (entry.kind === 'membership') peers.spread();
+    if (machine.auth.revision !== rights) this.onRightsChanged();
     if (applied.changes.length > 0) this.hub.publish(applied.changes, machine.revision);
     if (machine.compactedRevision !== compacted) this.hub.compacted(machine.compactedRevision);
     const appliedAt = scheduler.now();
     for (const { sequence, outcome } of applied.outcomes) proposals.settle(sequence, outcome);
     stages.onApplied(begunAt, appliedAt, applied.outcomes.length > 0);
   }
+
+  private onRightsChanged(): void {
+    for (const listener of this.rightsListeners) listener();
+  }
+
   /** The last guard: nobody sends such an entry to a member that does not know its level. */
   private mustKnow(level: number): void {
     const { knownLevel = KNOWN_LEVEL, identity } = this.options;
@@ -146,6 +154,7 @@ export class Applier {
     peers.setApplied(meta.membership);
     this.replacing = false;
     this.settleOwn(machine);
+    this.onRightsChanged();
     this.hub.reset(machine.revision, machine.compactedRevision);
     onInstalled();
     return done();

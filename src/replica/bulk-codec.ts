@@ -1,14 +1,15 @@
 /** Bulk commands between the machine's types and the bytes in the log. Read by hand: there are hundreds of operations in each. */
 import { asBuffer } from '../base/bytes.js';
 import { type Reason, reasons } from '../base/errors.js';
-import { type Key, keyBytes, type LeaseId } from '../base/ids.js';
+import { type Key, keyBytes, type LeaseId, type Principal } from '../base/ids.js';
 import type { BulkCommand, BulkOperation } from '../machine/commands/bulk.js';
 import type { ConfigPublishCommand } from '../machine/commands/config-publish.js';
-import type { ErrorResult } from '../machine/types.js';
+import type { ErrorResult, Request } from '../machine/types.js';
 import { BulkFields, bulkActions, operationsTag, reading } from '../proto/bulk-fields.js';
 import * as wire from '../proto/command.js';
 import { varintLength } from '../proto/varint.js';
 import { WireWriter } from '../proto/wire-writer.js';
+import { principalTag } from './principal-codec.js';
 
 /** What a bulk command says beside its operations. */
 export interface BulkHead {
@@ -101,8 +102,8 @@ export function refusalToWire({ reason, message, metadata }: Omit<ErrorResult, '
 }
 
 /** @throws DecodeError: the log holds bytes that no member wrote */
-export function decodeBulk(bytes: Buffer): BulkCommand {
-  return reading('bulk command', () => new Decoder(bytes).command());
+export function decodeBulk(bytes: Buffer): Request & { readonly command: BulkCommand } {
+  return reading('bulk command', () => new Decoder(bytes).request());
 }
 
 class Decoder {
@@ -113,7 +114,7 @@ class Decoder {
     this.fields = new BulkFields(bytes);
   }
 
-  command(): BulkCommand {
+  request(): ReturnType<typeof decodeBulk> {
     const { fields, label } = this;
     const { rest } = fields;
     let stream = '';
@@ -121,8 +122,8 @@ class Decoder {
     let acknowledged = 0;
     const operations: BulkOperation[] = [];
     rest.pos = bulkTag.length;
-    rest.uint32();
-    while (rest.pos < rest.len) {
+    const end = rest.uint32() + rest.pos;
+    while (rest.pos < end) {
       const tag = rest.uint32();
       switch (tag) {
         case operationsTag:
@@ -151,7 +152,8 @@ class Decoder {
           rest.skipType(tag & 7);
       }
     }
-    return { kind: 'bulk', stream, first, acknowledged, operations };
+    const principal = rest.pos < rest.len && rest.uint32() === principalTag ? (rest.uint64() as Principal) : undefined;
+    return { command: { kind: 'bulk', stream, first, acknowledged, operations }, requestId: '', principal };
   }
 
   private operation(): BulkOperation {

@@ -1,27 +1,31 @@
 /** Commands to and from the bytes in the log (proto/quorate/internal/command.proto). */
 import { asBuffer } from '../base/bytes.js';
+import { ANONYMOUS, type Principal } from '../base/ids.js';
 import { type Command, commandFromMessage, commandToMessage } from '../machine/commands/all.js';
 import type { Request } from '../machine/types.js';
 import * as wire from '../proto/command.js';
 import { decodeBulk, encodeBulk, isBulk } from './bulk-codec.js';
+import { withPrincipal } from './principal-codec.js';
 import { encodePut } from './put-codec.js';
 
 /** A command that does nothing: takes the place of one whose caller has gone, so that the sequence has no gap. */
 export const voidCommand: Uint8Array = Buffer.alloc(0);
 const nothing: Request = { command: { kind: 'txn', compares: [], success: [], failure: [] }, requestId: '' };
 
-export function encodeCommand(command: Command, requestId: string): Uint8Array {
-  if (command.kind === 'put') return encodePut(command, requestId);
-  if (command.kind === 'bulk') return encodeBulk(command);
+export function encodeCommand(command: Command, requestId: string, principal = ANONYMOUS): Uint8Array {
+  if (command.kind === 'put') return encodePut(command, requestId, principal);
+  if (command.kind === 'bulk') return withPrincipal(encodeBulk(command), principal);
   const message = commandToMessage(command);
   if (requestId !== '') message.requestId = requestId;
+  if (principal !== ANONYMOUS) message.principal = principal;
   return wire.Command.encode(message);
 }
 
 /** @throws DecodeError: the log holds bytes that no member wrote */
 export function decodeCommand(bytes: Uint8Array): Request {
   if (bytes.length === 0) return nothing;
-  if (isBulk(bytes)) return { command: decodeBulk(asBuffer(bytes)), requestId: '' };
+  if (isBulk(bytes)) return decodeBulk(asBuffer(bytes));
   const message = wire.Command.decode(bytes);
-  return { command: commandFromMessage(message) ?? nothing.command, requestId: message.requestId };
+  const principal = (message.principal as Principal) || undefined;
+  return { command: commandFromMessage(message) ?? nothing.command, requestId: message.requestId, principal };
 }

@@ -2,13 +2,14 @@
  * Puts between the machine's types and the bytes in the log, by hand: they are the most frequent commands, each is encoded once and decoded by every
  * member, and the objects that protobufjs makes in between cost more than all the rest. The bytes are those of the messages Command and Put.
  */
-import type { LeaseId } from '../base/ids.js';
+import { ANONYMOUS, type LeaseId, type Principal } from '../base/ids.js';
 import type { PutCommand } from '../machine/commands/put.js';
 import type { Request } from '../machine/types.js';
 import { DecodeError } from '../proto/decode-error.js';
 import type { NumberReader } from '../proto/number-reader.js';
 import { sectionSize } from '../proto/varint.js';
 import { BYTES, WireWriter } from '../proto/wire-writer.js';
+import { principalBytes, principalTag, writePrincipal } from './principal-codec.js';
 
 /** Fields of Command. */
 const PUT = 1;
@@ -27,7 +28,7 @@ const prevKvTag = field.prevKv << 3;
 const ignoreValueTag = field.ignoreValue << 3;
 const ignoreLeaseTag = field.ignoreLease << 3;
 
-export function encodePut(put: PutCommand, requestId: string): Buffer {
+export function encodePut(put: PutCommand, requestId: string, principal = ANONYMOUS): Buffer {
   const { key, value, lease, prevKv, ignoreValue, ignoreLease } = put;
   const inner =
     sectionSize(key.length) +
@@ -35,7 +36,9 @@ export function encodePut(put: PutCommand, requestId: string): Buffer {
     (lease === '' ? 0 : sectionSize(lease.length)) +
     flagBytes * (Number(prevKv) + Number(ignoreValue) + Number(ignoreLease));
   const idBytes = requestId === '' ? 0 : Buffer.byteLength(requestId);
-  const writer = new WireWriter(sectionSize(inner) + (idBytes === 0 ? 0 : sectionSize(idBytes)));
+  const writer = new WireWriter(
+    sectionSize(inner) + (idBytes === 0 ? 0 : sectionSize(idBytes)) + principalBytes(principal),
+  );
   writer.section(PUT, inner);
   writer.section(field.key, key.length);
   writer.latin1(key);
@@ -49,6 +52,7 @@ export function encodePut(put: PutCommand, requestId: string): Buffer {
     writer.section(REQUEST_ID, idBytes);
     writer.utf8(requestId, idBytes);
   }
+  writePrincipal(writer, principal);
   return writer.written;
 }
 
@@ -61,6 +65,7 @@ export function encodePut(put: PutCommand, requestId: string): Buffer {
 export function readPut(reader: NumberReader, bytes: Buffer, end: number): Request {
   const { pos: start } = reader;
   let requestId = '';
+  let principal: Principal | undefined;
   let command: PutCommand | undefined;
   while (reader.pos < end) {
     const tag = reader.uint32();
@@ -68,10 +73,11 @@ export function readPut(reader: NumberReader, bytes: Buffer, end: number): Reque
       const inner = reader.uint32();
       command = readFields(reader, bytes, reader.pos + inner);
     } else if (tag === requestIdTag) requestId = reader.string();
+    else if (tag === principalTag) principal = reader.uint64() as Principal;
     else reader.skipType(tag & 7);
   }
   if (reader.pos !== end || !command) throw new DecodeError(`no put at ${start}`);
-  return { command, requestId };
+  return { command, requestId, principal };
 }
 
 function readFields(reader: NumberReader, bytes: Buffer, end: number): PutCommand {

@@ -1,4 +1,5 @@
 import type { QuorateError } from '../base/errors.js';
+import type { Principal } from '../base/ids.js';
 import type { OutcomeCallback, Replica, Waiting } from './types.js';
 
 /**
@@ -12,6 +13,7 @@ export function refuseUnlessKnown(
   deadlineMs: number,
   done: OutcomeCallback,
   take: () => Waiting,
+  principal?: Principal,
 ): Waiting {
   if (requestId === '') {
     done(refusal, undefined);
@@ -19,7 +21,7 @@ export function refuseUnlessKnown(
   }
   let taken: Waiting | undefined;
   const asked = replica.readBarrier(deadlineMs, (error) => {
-    if (!error && replica.machine.remembers(requestId)) taken = take();
+    if (!error && replica.machine.remembers(requestId, principal)) taken = take();
     else done(error ?? refusal, undefined);
   });
   return { cancel: () => (taken ?? asked).cancel() };

@@ -3,6 +3,7 @@
  * everything that arrived since the last one, so batches grow with load.
  */
 import type { Index, MemberId } from '../base/ids.js';
+import { MEMBER } from '../base/ids.js';
 import type { Machine } from '../machine/machine.js';
 import type { EntriesWanted, RaftMessage, Ready, SnapshotMeta } from '../raft/types.js';
 import type { IncomingSnapshot, PeerMessage, Standing } from '../transport/transport.js';
@@ -106,7 +107,7 @@ export class MemberReplica extends ServingReplica {
     if (!this.retention || this.raftStatus.role !== 'leader') return;
     const upTo = this.quota.needsCompaction(this.machine, now) ? revision : old;
     if (upTo === undefined) return;
-    this.submit({ kind: 'compact', revision: upTo }, '', now + this.electionMs, () => {}, this.ownQueue);
+    this.submit({ kind: 'compact', revision: upTo }, '', now + this.electionMs, () => {}, this.ownQueue, MEMBER);
   }
 
   private onMessage(message: PeerMessage): void {

@@ -3,7 +3,8 @@
  * which answers those who wait, are in replica.ts.
  */
 import { QuorateError } from '../base/errors.js';
-import type { ClusterId, MemberId, Revision, Term } from '../base/ids.js';
+import { ANONYMOUS, type ClusterId, type MemberId, type Revision, type Term } from '../base/ids.js';
+import { since } from '../base/levels.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
 import type { Raft } from '../raft/raft.js';
@@ -167,6 +168,10 @@ export abstract class ServingReplica implements Replica {
     return this.applier.machine;
   }
 
+  get rightsListeners(): Set<() => void> {
+    return this.applier.rightsListeners;
+  }
+
   get term(): Term {
     return this.raftStatus.term;
   }
@@ -199,10 +204,12 @@ export abstract class ServingReplica implements Replica {
     deadlineMs: number,
     done: OutcomeCallback,
     queue?: CommandQueue,
+    principal = ANONYMOUS,
   ): Waiting {
-    const take = (): Waiting => this.submitPacked(encodeCommand(command, requestId), deadlineMs, done, queue);
+    const named = this.machine.level >= since.users ? principal : ANONYMOUS;
+    const take = (): Waiting => this.submitPacked(encodeCommand(command, requestId, named), deadlineMs, done, queue);
     const refusal = this.quota.isFull ? this.refusalOf(command) : undefined;
-    return refusal ? refuseUnlessKnown(this, refusal, requestId, deadlineMs, done, take) : take();
+    return refusal ? refuseUnlessKnown(this, refusal, requestId, deadlineMs, done, take, named) : take();
   }
 
   get isFull(): boolean {

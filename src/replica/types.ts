@@ -1,6 +1,6 @@
 /** What protocols see of a member. */
 import type { QuorateError } from '../base/errors.js';
-import type { ClusterId, ClusterTime, Index, MemberId, Revision, Term } from '../base/ids.js';
+import type { ClusterId, ClusterTime, Index, MemberId, Principal, Revision, Term } from '../base/ids.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
 import type { Outcome } from '../machine/types.js';
@@ -108,14 +108,24 @@ export interface Replica {
   /** Applied state of this member. Do not keep a reference across turns: installing an image replaces it. */
   readonly machine: Machine;
   readonly hub: WatchHub;
+  /** Are called when users or rights may have changed, before the hub hands out anything that came after that. */
+  readonly rightsListeners: Set<() => void>;
   /** It recovers from a loss, so its applied state may be older than what it has shown before: only what waits for readBarrier may be answered from it. */
   readonly isBehind: boolean;
   /**
    * Replicates a command. `deadlineMs` is in performance.now() milliseconds; past it the caller gets NO_QUORUM. Commands of one queue wait for each other,
    * not for those of other queues; without one they share a queue. OVERLOADED: the queue, or the member, takes no more for now, and nothing was done. NO_SPACE: nor was it
    * done, and it will not be taken before room is made.
+   * @param principal who asks for it; by default a caller without a name
    */
-  submit(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting;
+  submit(
+    command: Command,
+    requestId: string,
+    deadlineMs: number,
+    done: OutcomeCallback,
+    queue?: CommandQueue,
+    principal?: Principal,
+  ): Waiting;
   /** The data may not grow: refusalOf() is to be asked before something is packed for submitPacked(). submit() asks by itself. */
   readonly isFull: boolean;
   /** Why the command is not taken now: NO_SPACE. Undefined: it is. */

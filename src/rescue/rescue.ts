@@ -64,7 +64,7 @@ export async function rescue(directory: string, file: string, version: string): 
 
 async function* chunksOf(image: Image, isComplete: boolean): AsyncGenerator<Uint8Array, string> {
   const hash = createHash('sha256');
-  for await (const records of imageRecords(buffers(image.chunks()))) {
+  for await (const records of imageRecords(buffers(image.chunks('file')))) {
     const bytes = Buffer.concat((isComplete ? records : records.flatMap(begunAnew)).map(framed));
     hash.update(bytes);
     yield bytes;

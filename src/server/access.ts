@@ -5,6 +5,7 @@ import type { Machine } from '../machine/machine.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import type { OutcomeCallback, Replica, Waiting } from '../replica/types.js';
 import type { Watcher, WatchHub } from '../watch/types.js';
+import { Admission } from './admission.js';
 import type { Calls } from './calls.js';
 import { waitUntil as endOfWait } from './deadline.js';
 
@@ -14,18 +15,19 @@ type ThroughTheCall = 'machine' | 'hub' | 'submit' | 'submitPacked' | 'readBarri
 export type Member = Omit<Replica, ThroughTheCall> & { readonly hub: Pick<WatchHub, 'size'> };
 
 /**
- * What a call reads, watches and writes, whatever protocol it came by and however many messages it has. Here it is known who is calling, so here belongs
- * what he may do. Past it go only what serves many callers at once (keep-alives in one command, counts of a service, the hash of the state), and DNS, which knows no
- * callers.
+ * What a call reads, watches and writes, whatever protocol it came by and however many messages it has. Past it go only what serves many callers at once
+ * (keep-alives in one command, counts of a service, the hash of the state), and DNS, which knows no callers.
  */
-export abstract class Access {
+export abstract class Access extends Admission {
   constructor(
-    protected readonly calls: Calls,
-    /** What the caller sent along, its connection, and until when it waits. */
-    protected readonly caller: ServerCall,
+    calls: Calls,
+    caller: ServerCall,
+    path: string,
     /** Longest that it waits for the cluster. */
     private readonly mostMs: number,
-  ) {}
+  ) {
+    super(calls, caller, path);
+  }
 
   get replica(): Member {
     return this.calls.replica;
@@ -69,7 +71,8 @@ export abstract class Access {
 
   /** See Replica.submit. */
   replicate(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback): Waiting {
-    return this.calls.replica.submit(command, requestId, deadlineMs, done, this.queue);
+    this.checkCommand(command, requestId);
+    return this.calls.replica.submit(command, requestId, deadlineMs, done, this.queue, this.principal);
   }
 
   /** See Replica.readBarrier. */

@@ -1,14 +1,14 @@
 import { AssertionFailure } from '../base/assert.js';
 import type { QuorateError } from '../base/errors.js';
 import { type Revision, revision as revisionOf } from '../base/ids.js';
-import type { OverListener, ServerCall } from '../grpc/call.js';
+import type { OverListener } from '../grpc/call.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
 import type { Outcome, Result } from '../machine/types.js';
+import type { Need } from '../model/grant.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import type { OutcomeCallback, Waiting } from '../replica/types.js';
 import { Access } from './access.js';
-import type { Calls } from './calls.js';
 import type { OpenCall } from './open-calls.js';
 import type { Failure } from './status.js';
 
@@ -29,16 +29,6 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   private finished = false;
   private waiting: Waiting | undefined;
 
-  /** @param mostMs longest that it waits for the cluster */
-  constructor(
-    calls: Calls,
-    caller: ServerCall,
-    private readonly path: string,
-    mostMs: number,
-  ) {
-    super(calls, caller, mostMs);
-  }
-
   /** Hands the answer over, and calls finish() once nothing more can throw. What it throws is the answer instead. */
   protected abstract send(answer: Answer): void;
   protected abstract sendFailure(failure: Failure): void;
@@ -56,8 +46,29 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   serve(answer: () => void): void {
     this.attempt(() => {
       this.calls.checkServing(this.path);
-      answer();
+      this.admit(answer);
     });
+  }
+
+  after<T>(promise: Promise<T>, step: (value: T) => void): void {
+    this.wait(nothing);
+    promise.then(
+      (value) => this.finished || this.attempt(() => step(value)),
+      (thrown: unknown) => this.fail(thrown),
+    );
+  }
+
+  /** For what changes something without a command, such as the members: the step runs if the caller may by the newest rights. */
+  ifAllowed(need: Need, step: () => void): void {
+    this.require(need);
+    if (this.machine.auth.enabled) this.readAt(undefined, step);
+    else step();
+  }
+
+  /** Only who waits for news is sent away: a write that is on its way gets the machine's answer. */
+  checkRights(): void {
+    const denial = this.endsAtStop ? this.denialOf(this.needs) : undefined;
+    if (denial) this.stop(denial);
   }
 
   /** Replicates a command and calls `done` with its result, the store's revision after it, and what there is now; what `done` throws is the answer. */
@@ -77,20 +88,20 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   }
 
   /**
-   * Calls `read` once this member's state is as fresh as is asked for; what it throws is the answer.
+   * Calls `read` once this member's state is as fresh as is asked for, if the caller still may; what it throws is the answer.
    * @param minRevision that this member must have reached, or asItIs; undefined for a linearizable read
    */
   readAt(minRevision: Revision | undefined, read: (machine: Machine) => void): void {
     const { replica } = this.calls;
     const needsBarrier = minRevision === undefined || replica.isBehind;
     if (minRevision === asItIs && !needsBarrier) {
-      this.attempt(() => read(this.machine));
+      this.readNow(read);
       return;
     }
     const done = (error: QuorateError | undefined): void => {
       if (this.finished) return;
       if (error) this.fail(error);
-      else this.attempt(() => read(this.machine));
+      else this.readNow(read);
     };
     const deadline = this.waitUntil;
     this.wait(
@@ -118,11 +129,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 
   /** Answers with what the promise gives. */
   settle(promise: Promise<Answer>): void {
-    this.wait(nothing);
-    promise.then(
-      (answer) => this.reply(answer),
-      (thrown: unknown) => this.fail(thrown),
-    );
+    this.after(promise, (answer) => this.reply(answer));
   }
 
   /** The call waits for this now: it is cancelled when the caller is gone. */
@@ -137,7 +144,10 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 
   reply(answer: Answer): void {
     if (this.finished) return;
-    this.attempt(() => this.send(answer));
+    this.attempt(() => {
+      this.checkSaid();
+      this.send(answer);
+    });
   }
 
   /** @param thrown anything: see Calls.errorOf */
@@ -162,6 +172,15 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     if (this.finished) return;
     this.finish();
     this.waiting?.cancel();
+  }
+
+  private readNow(read: (machine: Machine) => void): void {
+    try {
+      this.check();
+      read(this.machine);
+    } catch (thrown) {
+      this.fail(thrown);
+    }
   }
 
   private attempt(step: () => void): void {

@@ -1,3 +1,5 @@
+import { AnonymousCallers } from '../auth/anonymous-callers.js';
+import { Authenticator } from '../auth/authenticator.js';
 import { FatalError, QuorateError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
 import { DecodeError } from '../proto/decode-error.js';
@@ -6,6 +8,11 @@ import { CommandQueues } from './command-queues.js';
 import { LongWork } from './long-work.js';
 import { OpenCalls } from './open-calls.js';
 
+/** How often it is looked whether a token has ended. */
+const tickMs = 500;
+/** A stream without a name is still a caller, however long ago it began. */
+const recountMs = 60_000;
+
 /** What all calls of one client port share. */
 export class Calls {
   /** New calls are refused. */
@@ -13,13 +20,44 @@ export class Calls {
   readonly open = new OpenCalls();
   readonly queues = new CommandQueues();
   readonly longWork = new LongWork();
+  readonly anonymous = new AnonymousCallers();
+  private timer: NodeJS.Timeout | undefined;
+  private tickedAtMs = Date.now();
 
   constructor(
     readonly replica: Replica,
     readonly version: string,
     private readonly log: Log,
     private readonly onFatal: (error: FatalError) => void,
+    readonly authenticator = new Authenticator(replica),
   ) {}
+
+  /** From now on streams follow the rights of their callers. */
+  start(): void {
+    this.replica.rightsListeners.add(this.checkRights);
+    this.timer = setInterval(() => this.tick(), tickMs).unref();
+  }
+
+  stop(): void {
+    this.stopping = true;
+    this.replica.rightsListeners.delete(this.checkRights);
+    clearInterval(this.timer);
+  }
+
+  private readonly checkRights = (): void => {
+    for (const call of this.open.all()) call.checkRights();
+  };
+
+  private tick(): void {
+    const [before, now] = [this.tickedAtMs, Date.now()];
+    this.tickedAtMs = now;
+    const ended = this.replica.machine.auth.tokens.all(({ expiresAtMs }) => expiresAtMs > before && expiresAtMs <= now);
+    if (ended.length > 0) this.checkRights();
+    this.anonymous.tick(now);
+    if (Math.floor(now / recountMs) === Math.floor(before / recountMs)) return;
+    for (const { isAnonymous, endsAtStop, origin, path } of this.open.all())
+      if (isAnonymous && endsAtStop) this.anonymous.count(origin.address, path, 0);
+  }
 
   /**
    * @param path of the call, which is answered whatever this member holds if it is about members and not about what they hold
@@ -49,8 +87,9 @@ export class Calls {
   }
 }
 
-/** An image that is saved is as wrong as any other answer. */
-const aboutMembers = /^\/(?:quorate\.v1\.ClusterService|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)/;
+/** And the logins that these need. An image that is saved is as wrong as any other answer. */
+const aboutMembers =
+  /^\/(?:quorate\.v1\.ClusterService|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/metrics$|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$/;
 
 /**
  * What this member would answer is not what the cluster holds, and the others, who are a majority, can answer. Where there is no majority nobody knows who is

@@ -7,21 +7,21 @@ export class CommandQueues {
   private readonly streams = new WeakMap<object, CommandQueue>();
 
   /** Those of calls. */
-  of({ connection }: ServerCall): CommandQueue {
-    let queue = this.calls.get(connection);
+  of({ socket }: ServerCall): CommandQueue {
+    let queue = this.calls.get(socket);
     if (!queue) {
       queue = new CommandQueue();
-      this.calls.set(connection, queue);
+      this.calls.set(socket, queue);
     }
     return queue;
   }
 
   /** Those of streams, which are held up when they have sent enough, and have nobody who would send them again one by one. */
-  ofStreams({ connection }: ServerCall): CommandQueue {
-    let queue = this.streams.get(connection);
+  ofStreams({ socket }: ServerCall): CommandQueue {
+    let queue = this.streams.get(socket);
     if (!queue) {
       queue = new CommandQueue(false, true);
-      this.streams.set(connection, queue);
+      this.streams.set(socket, queue);
     }
     return queue;
   }

@@ -1,6 +1,7 @@
 /** Binds typed handlers to the methods of a gRPC server. */
 import type { Requests, StreamCall } from '../grpc/call.js';
 import type { GrpcServer } from '../grpc/server.js';
+import type { Need } from '../model/grant.js';
 import type { Message, Method } from '../proto/schema.js';
 import type { Calls } from './calls.js';
 import { type Dialect, nativeDialect } from './dialect.js';
@@ -24,6 +25,14 @@ export interface Handlers {
     method: Method<Req, ReqOut, Res, ResOut>,
     onCall: (call: StreamingCall) => Conversation<ReqOut>,
   ): void;
+}
+
+/** See Call.ifAllowed. */
+export function needing<Req, Res extends object>(
+  need: Need,
+  onCall: (request: Req, call: UnaryCall<Res>) => void,
+): typeof onCall {
+  return (request, call) => call.ifAllowed(need, () => onCall(request, call));
 }
 
 /** Serves over gRPC. */
@@ -77,7 +86,7 @@ export class HandlerTable implements Handlers {
           conversation = onCall(call);
           return conversation;
         });
-        return requestsOf(call, request, conversation);
+        return requestsOf(call, request, () => conversation);
       },
     });
   }
@@ -88,14 +97,14 @@ export class HandlerTable implements Handlers {
   }
 }
 
-/** @param conversation undefined: it was refused, and the stream has ended */
+/** @param conversation gives undefined: it was refused, and the stream has ended */
 function requestsOf<ReqOut extends object>(
   call: StreamingCall,
   request: Message<object, ReqOut>,
-  conversation: Conversation<ReqOut> | undefined,
+  conversation: () => Conversation<ReqOut> | undefined,
 ): Requests {
   return {
-    onMessage: (bytes) => call.attempt(() => conversation?.onMessage(request.decode(bytes))),
-    onEnd: () => call.attempt(() => conversation?.onHalfClose()),
+    onMessage: (bytes) => call.attempt(() => conversation()?.onMessage(request.decode(bytes))),
+    onEnd: () => call.attempt(() => conversation()?.onHalfClose()),
   };
 }

@@ -1,3 +1,4 @@
+import { need } from '../model/grant.js';
 import type { Image } from '../storage/store.js';
 import type { Running } from './message-stream.js';
 import type { StreamingCall } from './streaming-call.js';
@@ -18,6 +19,7 @@ export abstract class ImageSender implements Running {
   protected abstract lastMessages(image: Image): Promise<readonly Buffer[]>;
 
   start(): this {
+    this.call.require(need.snapshot);
     void this.run().catch(this.call.fail);
     return this;
   }
@@ -31,7 +33,7 @@ export abstract class ImageSender implements Running {
     const image = await this.call.openImage();
     try {
       await this.onOpen();
-      for await (const chunk of image.chunks()) {
+      for await (const chunk of image.chunks('file')) {
         if (this.cancelled) return;
         if (!this.call.write(this.chunkMessage(chunk))) await this.room();
       }

@@ -1,7 +1,9 @@
 import { assert, present } from '../base/assert.js';
 import { QuorateError } from '../base/errors.js';
-import type { LeaseId, Revision } from '../base/ids.js';
+import { ANONYMOUS, type LeaseId, type Principal, type Revision } from '../base/ids.js';
+import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
+import { NOT_ALLOWED } from '../machine/commands/lease-keep-alive.js';
 import type { Outcome } from '../machine/types.js';
 import { CommandQueue } from '../replica/command-queue.js';
 import type { OutcomeCallback, Replica } from '../replica/types.js';
@@ -11,8 +13,10 @@ import type { Conversation, Input, MessageStream, Running } from './message-stre
 export interface KeepAliveMessages<Req> {
   /** @throws QuorateError when it is none */
   leaseOf(request: Req): LeaseId;
-  /** The encoded answer. `ttlMs` is 0 for a lease that does not exist. */
+  /** The encoded answer. `ttlMs` is 0 for a lease that does not exist, or that the caller may not renew. */
   answer(lease: LeaseId, ttlMs: number, revision: Revision, request: Req): Buffer;
+  /** What ends a stream whose caller may not renew a lease; undefined: it goes on, for its other leases. */
+  readonly denial?: QuorateError;
 }
 
 /** One keep-alive that is not answered yet. */
@@ -26,6 +30,7 @@ interface Renewal<Req = unknown> {
 
 /** Who waits for the answer. */
 interface Renewing<Req = unknown> {
+  readonly principal: Principal;
   onRenewed(renewal: Renewal<Req>, ttlMs: number, revision: Revision): void;
   fail(error: QuorateError): void;
 }
@@ -60,13 +65,16 @@ export class KeepAliveBatcher {
     this.waiting = [];
     this.flushedAt = performance.now();
     const ids = batch.map(({ lease }) => lease);
+    const isNamed =
+      this.replica.machine.level >= since.users && batch.some(({ owner }) => owner.principal !== ANONYMOUS);
+    const principals = isNamed ? batch.map(({ owner }) => owner.principal) : undefined;
     const deadline = performance.now() + limits.keepAliveDeadlineMs;
     // Not cancelled when a stream closes: the others of the batch wait too.
     const onOutcome: OutcomeCallback = (error, outcome) => {
       if (outcome?.result.kind === 'leaseKeepAlive') this.answer(batch, outcome, outcome.result.ttlsMs);
       else for (const { owner } of batch) owner.fail(error ?? refusal(outcome));
     };
-    this.replica.submit({ kind: 'leaseKeepAlive', ids }, '', deadline, onOutcome, this.queue);
+    this.replica.submit({ kind: 'leaseKeepAlive', ids, principals }, '', deadline, onOutcome, this.queue);
   }
 
   private answer(batch: readonly Renewal[], { revision }: Outcome, ttlsMs: readonly number[]): void {
@@ -86,7 +94,7 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
   constructor(
     private readonly messages: KeepAliveMessages<Req>,
     private readonly batcher: KeepAliveBatcher,
-    private readonly call: MessageStream & Input,
+    private readonly call: MessageStream & Input & { readonly principal: Principal },
     /** Runs for as long as the conversation. */
     private readonly companion?: Running,
   ) {
@@ -94,6 +102,10 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
       this.room = true;
       this.flush();
     });
+  }
+
+  get principal(): Principal {
+    return this.call.principal;
   }
 
   onMessage(request: Req): void {
@@ -110,7 +122,8 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
   }
 
   onRenewed(renewal: Renewal<Req>, ttlMs: number, revision: Revision): void {
-    renewal.answer = this.messages.answer(renewal.lease, ttlMs, revision, renewal.request);
+    if (ttlMs === NOT_ALLOWED && this.messages.denial) this.end(this.messages.denial);
+    renewal.answer = this.messages.answer(renewal.lease, Math.max(0, ttlMs), revision, renewal.request);
     this.flush();
   }
 

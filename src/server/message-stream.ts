@@ -20,6 +20,8 @@ export interface MessageStream {
 /** Something that runs for a stream. cancel() may be called at any time, also after the stream has ended. */
 export interface Running {
   cancel(): void;
+  /** For a stream whose parts need different rights: these may have changed. */
+  checkRights?(): void;
 }
 
 /** The server's side of a bidirectional stream. */

@@ -1,10 +1,13 @@
 import type { QuorateError } from '../base/errors.js';
+import type { Admission } from './admission.js';
 
 /** A call that is not answered yet, or a stream that is open. */
-export interface OpenCall {
+export interface OpenCall extends Pick<Admission, 'origin' | 'path' | 'isAnonymous'> {
   readonly endsAtStop: boolean;
   /** Where it is among the open ones; for OpenCalls. */
   place: number;
+  /** Rights may have changed, or a token may have ended. */
+  checkRights(): void;
   /** Ends it now with this error. */
   stop(error: QuorateError): void;
 }

@@ -3,7 +3,7 @@
  * read is still so, else it is made anew (software transactional memory, as in etcd's clientv3/concurrency). So the machine needs no rules for each protocol.
  */
 import { QuorateError } from '../base/errors.js';
-import { type Key, type LeaseId, NO_LEASE, type Revision, revision as revisionOf } from '../base/ids.js';
+import { type Key, type LeaseId, MEMBER, NO_LEASE, type Revision, revision as revisionOf } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
 import { current } from '../instances/range-query.js';
@@ -15,14 +15,11 @@ import type { KeyVersion } from '../model/key-version.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import type { Replica } from '../replica/types.js';
 import type { KeyRange } from '../watch/types.js';
-import { asItIs, type Call } from './call.js';
+import type { Call } from './call.js';
+import { atLevel, levelNotKnown } from './level.js';
 
 /** So often a txn is made anew when others change the same records in the same moment. */
 const mostTries = 100;
-
-/** A new cluster finds out in its first seconds what all members know. */
-const levelPatienceMs = 5_000;
-const levelPollMs = 50;
 
 /** What a txn has read and is to write. Each key is written once. */
 export class RecordTxn {
@@ -105,11 +102,7 @@ export function transactBy<T>(
   done: (result: T, revision: Revision) => void,
   triesLeft = mostTries,
 ): void {
-  if (machine().level < since.ownedRecords)
-    throw new QuorateError(
-      'LEVEL_NOT_KNOWN',
-      'this needs all members to know it: update all, then run "quorate cluster upgrade"',
-    );
+  if (machine().level < since.ownedRecords) throw levelNotKnown();
   if (triesLeft === 0) throw new QuorateError('OVERLOADED', 'too many callers change the same records; ask again');
   const txn = new RecordTxn(machine());
   let finish: (revision: Revision) => void;
@@ -147,6 +140,7 @@ export function transactAlone<T>(
         else catching(() => settled(result.succeeded, outcome?.revision ?? replica.machine.revision));
       },
       queue,
+      MEMBER,
     );
   };
   const catching = (step: () => void): void => {
@@ -166,22 +160,13 @@ export function transactAlone<T>(
   );
 }
 
-/** For a call: what `plan` and `done` throw is its answer. */
+/** For a call: what `plan` and `done` throw is its answer. What the call has required, in `plan` too, is checked again when the txn is applied. */
 export function transact<T, Answer>(
   call: Call<Answer>,
   plan: (txn: RecordTxn) => T,
   done: (result: T, revision: Revision) => void,
 ): void {
   const send: Send = (txn, settled) =>
-    call.apply(txn, '', 'txn', ({ succeeded }, revision) => settled(succeeded, revision));
-  const end = call.waitAtMost(levelPatienceMs);
-  const begin = (): void => {
-    if (call.machine.level >= since.ownedRecords || performance.now() >= end) {
-      transactBy(() => call.machine, send, plan, done);
-      return;
-    }
-    const timer = setTimeout(() => call.readAt(asItIs, begin), levelPollMs);
-    call.wait({ cancel: () => clearTimeout(timer) });
-  };
-  begin();
+    call.apply({ ...txn, needs: call.needs }, '', 'txn', ({ succeeded }, revision) => settled(succeeded, revision));
+  atLevel(call, since.ownedRecords, () => transactBy(() => call.machine, send, plan, done));
 }

@@ -16,6 +16,7 @@ export const publicFiles = [
   'quorate/v1/registry.proto',
   'quorate/v1/cluster.proto',
   'quorate/v1/bulk.proto',
+  'quorate/v1/auth.proto',
   'etcd/rpc.proto',
   'etcd/lock.proto',
   'etcd/election.proto',

@@ -1,6 +1,7 @@
 import type { QuorateError } from '../base/errors.js';
 import type { OverListener, ServerCall } from '../grpc/call.js';
 import type { CommandQueue } from '../replica/command-queue.js';
+import { withPrincipal } from '../replica/principal-codec.js';
 import type { OutcomeCallback, Waiting } from '../replica/types.js';
 import type { Image } from '../storage/store.js';
 import { Access } from './access.js';
@@ -20,6 +21,10 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   place = 0;
   private running: Running | undefined;
   private closed = false;
+  private stopped = false;
+  /** Input waits for so many promises, and for the handler. */
+  private holds = 0;
+  private paused = false;
 
   constructor(
     calls: Calls,
@@ -27,9 +32,9 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     caller: ServerCall,
     private readonly output: ClosableStream,
     private readonly input: Input,
-    private readonly path: string,
+    path: string,
   ) {
-    super(calls, caller, dialect.waitMs);
+    super(calls, caller, path, dialect.waitMs);
   }
 
   /** Starts what serves the call; what it throws is the call's status. */
@@ -38,7 +43,28 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     this.caller.onOver(this);
     this.attempt(() => {
       this.calls.checkServing(this.path);
-      this.running = start();
+      this.admit(() => {
+        this.running = start();
+        this.checkSaid();
+      });
+    });
+  }
+
+  /** No message is taken meanwhile. */
+  after<T>(promise: Promise<T>, step: (value: T) => void): void {
+    if (this.holds++ === 0) this.input.pause();
+    promise.then((value) => {
+      if (!this.stopped) this.attempt(() => step(value));
+      if (--this.holds === 0 && !this.paused) this.input.resume();
+    }, this.fail);
+  }
+
+  /** Ends the stream unless the caller may still do what it has required. */
+  checkRights(): void {
+    if (!this.running || this.stopped) return;
+    this.attempt(() => {
+      this.check();
+      this.running?.checkRights?.();
     });
   }
 
@@ -60,6 +86,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   /** onOver() follows when the status is sent. */
   stop(error: QuorateError): void {
+    this.stopped = true;
     this.running?.cancel();
     this.output.end(error);
   }
@@ -87,11 +114,13 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   }
 
   pause(): void {
+    this.paused = true;
     this.input.pause();
   }
 
   resume(): void {
-    this.input.resume();
+    this.paused = false;
+    if (this.holds === 0) this.input.resume();
   }
 
   // ---- what the member holds ----
@@ -102,7 +131,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   /** See Replica.submitPacked. */
   replicatePacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
-    return this.calls.replica.submitPacked(command, deadlineMs, done, this.queue);
+    return this.calls.replica.submitPacked(withPrincipal(command, this.principal), deadlineMs, done, this.queue);
   }
 
   /** See Replica.openImage. */

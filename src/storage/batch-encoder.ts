@@ -128,6 +128,15 @@ export class BatchEncoder {
         writeOrigin(out, write.state);
         this.put(batch);
         return;
+      case 'auth':
+        begin.auth(out, generation, write.name);
+        if (write.json === undefined) {
+          this.del(batch);
+          return;
+        }
+        out.utf8(write.json);
+        this.put(batch);
+        return;
       case 'bulk':
         begin.bulk(out, generation, write.stream);
         if (!write.state) {

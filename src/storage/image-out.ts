@@ -2,10 +2,11 @@
 import { createHash } from 'node:crypto';
 import { assert } from '../base/assert.js';
 import { limits } from '../base/limits.js';
+import { SIGNING_KEY_RECORD } from '../machine/auth/table.js';
 import type { SnapshotMeta } from '../raft/types.js';
 import { ChainHash } from './chain.js';
 import { type Disk, type DiskRecord, type DiskSnapshot, forEachPage } from './disk.js';
-import { GENERATION_BYTES, generationKey, Prefix } from './schema.js';
+import { GENERATION_BYTES, generationKey, Kind, Prefix } from './schema.js';
 import type { Image } from './store.js';
 
 /** Bytes before a record in the stream: lengths of key and value, four bytes each. */
@@ -28,16 +29,18 @@ export class ImageOut implements Image {
     private readonly check: (record: DiskRecord) => Buffer,
   ) {}
 
-  async *chunks(): AsyncGenerator<Uint8Array> {
+  async *chunks(use: 'member' | 'file' = 'member'): AsyncGenerator<Uint8Array> {
     const hash = createHash('sha256');
     const cutter = new Cutter();
     const from = generationKey(Prefix.machine, this.generation);
     const to = generationKey(Prefix.machine, this.generation + 1);
+    const secret = Buffer.concat([from, Buffer.of(Kind.auth), Buffer.from(SIGNING_KEY_RECORD)]);
     const scan = this.disk.scan(from, to, this.snapshot);
     try {
       for (;;) {
         const page = await scan.next();
-        for (const record of page) cutter.add(record[0], this.check(record));
+        for (const record of page)
+          if (use === 'member' || !secret.equals(record[0])) cutter.add(record[0], this.check(record));
         for (const chunk of page.length === 0 ? cutter.rest() : cutter.cut()) {
           hash.update(chunk);
           yield chunk;

@@ -169,6 +169,8 @@ export function decodeImageRecord(key: Buffer, value: Buffer): ImageRecord {
         id: key.toString('utf8', GENERATION_BYTES + 1),
         record: decodeRequest(value),
       };
+    case Kind.auth:
+      return { kind: 'auth', name: key.toString('utf8', GENERATION_BYTES + 1), json: value.toString() };
     case Kind.bulk:
       return { kind: 'bulk', stream: key.toString('utf8', GENERATION_BYTES + 1), state: decodeBulk(value) };
     default:
@@ -193,6 +195,7 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   setHealth: 13,
   putService: 14,
   bulk: 16,
+  changeAuth: 17,
 };
 const commandKinds = new Map(
   (Object.keys(commandNumbers) as Command['kind'][]).map((kind) => [commandNumbers[kind], kind]),

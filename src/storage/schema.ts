@@ -8,6 +8,7 @@
  *   M <gen u32> l <lease id>              a lease
  *   M <gen u32> o <member u64>            an origin
  *   M <gen u32> r <request id, UTF-8>     a remembered request
+ *   M <gen u32> u <name, UTF-8>           a user, role or token, or what is kept beside them
  *   M <gen u32> v <revision u64><sub u32> a version of a key
  *   S <gen u32>                           where the log begins
  *   b                                     starts of this directory
@@ -41,6 +42,7 @@ export const Kind = {
   lease: code('l'),
   origin: code('o'),
   request: code('r'),
+  auth: code('u'),
   version: code('v'),
 } as const;
 
@@ -158,6 +160,12 @@ export const begin = {
     out.utf8(stream);
     out.startValue();
   },
+  auth(out: RecordBuffer, generation: number, name: string): void {
+    startKey(out, Prefix.machine, generation);
+    out.byte(Kind.auth);
+    out.utf8(name);
+    out.startValue();
+  },
   version(out: RecordBuffer, generation: number, revision: number, sub: number): void {
     startKey(out, Prefix.machine, generation);
     out.byte(Kind.version);
@@ -236,6 +244,8 @@ function describeMachine(key: Buffer): string {
       return `the request record ${JSON.stringify(key.toString('utf8', GENERATION_BYTES + 1))}`;
     case Kind.bulk:
       return `the record of the bulk stream ${JSON.stringify(key.toString('utf8', GENERATION_BYTES + 1))}`;
+    case Kind.auth:
+      return 'a record of users, roles or tokens';
     case Kind.version: {
       const ref = versionRefOf(key);
       return ref ? `the version of revision ${ref.revision} (change ${ref.sub})` : `a version (${key.toString('hex')})`;

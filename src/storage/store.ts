@@ -134,7 +134,8 @@ export interface Store extends VersionReader {
 /** A readable image. Equal bytes on every member at an equal index. */
 export interface Image {
   readonly start: SnapshotMeta;
-  chunks(): AsyncIterable<Uint8Array>;
+  /** @param use for a file the key that signs sessions is left out; hash() is then that of the rest */
+  chunks(use?: 'member' | 'file'): AsyncIterable<Uint8Array>;
   /**
    * Hash over the records whose keys within the image are from ≤ key < to (empty: to the end), or over the first of them with so many bytes. `to` says where
    * it ended; undefined: at the end of the image.

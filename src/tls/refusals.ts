@@ -40,7 +40,7 @@ export class Refusals {
       return;
     }
     this.server.accept(socket, (connection) => {
-      this.sentences.set(connection, text);
+      this.sentences.set(socket, text);
       // It ends with its first call.
       setImmediate(() => connection.drain());
       return true;
@@ -48,7 +48,7 @@ export class Refusals {
   }
 
   private onCall(call: StreamCall): Requests {
-    call.end({ code: UNAUTHENTICATED, details: this.sentences.get(call.connection) ?? '' });
+    call.end({ code: UNAUTHENTICATED, details: this.sentences.get(call.socket) ?? '' });
     return deaf;
   }
 }

@@ -95,7 +95,7 @@ export class PeerServer {
       security.take(accepted, (socket) =>
         this.server.accept(socket, (connection) => {
           if (tls && socket instanceof TLSSocket)
-            this.certified.set(connection, tls.names.in(socket.getPeerX509Certificate()?.subjectAltName));
+            this.certified.set(socket, tls.names.in(socket.getPeerX509Certificate()?.subjectAltName));
           return slot.ask(connection);
         }),
       ),
@@ -221,7 +221,7 @@ export class PeerServer {
   private accept(call: StreamCall): Handshake | undefined {
     const { self, clusterId, peerNames, removed, onUnknown, level, standing } = this.options;
     const handshake = parseHandshake(call.metadata);
-    const certified = this.certified.get(call.connection);
+    const certified = this.certified.get(call.socket);
     const refusal = refusalOf(handshake, {
       clusterId,
       id: self.id,

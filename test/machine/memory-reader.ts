@@ -20,6 +20,7 @@ export class MemoryReader implements VersionReader {
   readonly requests = new Map<string, RequestState>();
   readonly origins = new Map<MemberId, OriginState>();
   readonly streams = new Map<string, BulkState>();
+  readonly auth = new Map<string, string>();
   /** Reads so far. */
   reads = 0;
 
@@ -47,6 +48,10 @@ export class MemoryReader implements VersionReader {
       case 'origin':
         this.origins.set(write.member, write.state);
         return;
+      case 'auth':
+        if (write.json === undefined) this.auth.delete(write.name);
+        else this.auth.set(write.name, write.json);
+        return;
       case 'bulk':
         if (write.state === undefined) this.streams.delete(write.stream);
         else this.streams.set(write.stream, write.state);
@@ -66,6 +71,7 @@ export class MemoryReader implements VersionReader {
       ...sorted(this.leases).map(([id, lease]) => ({ kind: 'lease', id, lease }) as const),
       ...sorted(this.requests).map(([id, record]) => ({ kind: 'request', id, record }) as const),
       ...sorted(this.origins).map(([member, state]) => ({ kind: 'origin', member, state }) as const),
+      ...sorted(this.auth).map(([name, json]) => ({ kind: 'auth', name, json }) as const),
     ];
     const versions = [...this.versions.values()].sort((a, b) => a.modRevision - b.modRevision || a.sub - b.sub);
     return [...others, ...versions.map((version) => ({ kind: 'version', version }) as const)];

@@ -63,13 +63,13 @@ describe('a bulk command', () => {
     const head = { stream: 's', first: 1, acknowledged: 0, author: '', comment: '', publishedAtMs: 0 };
     // Field 7, an operation: key 'k', an unknown field 15, value 'v'.
     const operation = Buffer.from([0x3a, 9, 0x12, 1, 0x6b, 0x7a, 1, 0x21, 0x1a, 1, 0x76]);
-    expect(decodeBulk(packBulk(head, 1, [operation])).operations).toMatchObject([{ kind: 'put', key: 'k' }]);
+    expect(decodeBulk(packBulk(head, 1, [operation])).command.operations).toMatchObject([{ kind: 'put', key: 'k' }]);
   });
 
   test('of many operations is read alike by hand and by protobufjs', () => {
     const operations = Array.from({ length: 500 }, (_, i) => put(`key ${i}`, `value ${i}`.repeat(i % 7)));
     const command = bulk('s', 1, operations) as BulkCommand;
-    const byHand = decodeBulk(encodeBulk(command)).operations;
+    const byHand = decodeBulk(encodeBulk(command)).command.operations;
     const message = wire.Command.decode(encodeBulk(command)).bulk;
     expect(byHand.map((operation) => ('key' in operation ? operation.key : ''))).toEqual(
       message?.operations.map(({ key }) => key.toString('latin1')),

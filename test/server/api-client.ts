@@ -8,6 +8,7 @@ import {
   Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
+import { PasswordHasher } from '../../src/auth/password-hasher.js';
 import { type Log, silentLog } from '../../src/base/log.js';
 import { ErrorInfo, Status } from '../../src/proto/rpc.js';
 import type { Method } from '../../src/proto/schema.js';
@@ -139,7 +140,14 @@ export interface Api {
 
 export async function startApi(log: Log = silentLog, options: Partial<ClientPortOptions> = {}): Promise<Api> {
   const replica = new FakeReplica();
-  const server = new ClientPort({ address: '127.0.0.1:0', replica, version: '9.9.9', log, ...options });
+  const server = new ClientPort({
+    address: '127.0.0.1:0',
+    replica,
+    version: '9.9.9',
+    log,
+    hasher: new PasswordHasher(4),
+    ...options,
+  });
   await server.start();
   const client = new ApiClient(server.port);
   return {

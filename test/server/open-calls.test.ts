@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type OpenCall, OpenCalls } from '../../src/server/open-calls.js';
 
-const newCall = (): OpenCall => ({ endsAtStop: false, place: 0, stop() {} });
+const newCall = () => ({ endsAtStop: false, place: 0 }) as OpenCall;
 
 test('knows the calls that are open, in whatever order they end', () => {
   const calls = new OpenCalls();

@@ -9,7 +9,9 @@ import {
   clusterTime,
   type Index,
   index,
+  MEMBER,
   type MemberId,
+  type Principal,
   type Revision,
   revision,
   type Term,
@@ -100,6 +102,7 @@ export class FakeReplica implements Replica {
   onChange: () => Promise<void> = () => Promise.resolve();
   readonly machine: Machine;
   readonly hub: Hub;
+  readonly rightsListeners = new Set<() => void>();
   readonly subscribers = new Subscribers(() => performance.now());
   /** Every command that a protocol submitted, in order. */
   readonly submitted: Command[] = [];
@@ -200,27 +203,28 @@ export class FakeReplica implements Replica {
     deadlineMs: number,
     done: OutcomeCallback,
     queue?: CommandQueue,
+    principal?: Principal,
   ): Waiting {
     this.queues.push(queue);
-    const take = (): Waiting => this.take(command, requestId, deadlineMs, done);
+    const take = (): Waiting => this.take({ command, requestId, principal }, deadlineMs, done);
     const refusal = this.refusalOf(command);
-    return refusal ? refuseUnlessKnown(this, refusal, requestId, deadlineMs, done, take) : take();
+    return refusal ? refuseUnlessKnown(this, refusal, requestId, deadlineMs, done, take, principal) : take();
   }
 
-  private take(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback): Waiting {
-    this.submitted.push(command);
+  private take(request: Request, deadlineMs: number, done: OutcomeCallback): Waiting {
+    this.submitted.push(request.command);
     const caller = new Caller(
       this.callers,
       deadlineMs,
       (error) => done(error, undefined),
-      () => done(undefined, this.run({ command, requestId })),
+      () => done(undefined, this.run(request)),
     );
     this.schedule();
     return caller;
   }
 
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
-    return this.take(decodeCommand(command).command, '', deadlineMs, done);
+    return this.take(decodeCommand(command), deadlineMs, done);
   }
 
   readBarrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {
@@ -238,7 +242,7 @@ export class FakeReplica implements Replica {
 
   /** Applies a command at once. */
   apply(command: Command): Outcome {
-    return this.run({ command, requestId: '' });
+    return this.run({ command, requestId: '', principal: MEMBER });
   }
 
   /** Moves the cluster clock, which expires leases. */
@@ -359,6 +363,7 @@ export class FakeReplica implements Replica {
 
   private applyRuns(runs: readonly Run[]): readonly { readonly sequence: number; readonly outcome: Outcome }[] {
     const at = index(this.machine.appliedIndex + 1);
+    const rights = this.machine.auth.revision;
     const applied = this.machine.apply(
       { index: at, term: term(3), clock: this.clock, wallMs: 1_700_000_000_000 + this.clock, runs, level: this.level },
       () => true,
@@ -366,6 +371,7 @@ export class FakeReplica implements Replica {
     for (const write of applied.writes) this.write(write);
     this.quota.onApplied(this.machine);
     this.machine.persisted(at);
+    if (this.machine.auth.revision !== rights) for (const listener of this.rightsListeners) listener();
     this.hub.publish(applied.changes, this.machine.revision);
     this.hub.compacted(this.machine.compactedRevision);
     this.schedule();

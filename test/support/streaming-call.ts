@@ -1,4 +1,5 @@
 /** A streaming call without a connection: what it sends goes to a stream of the test, and what its handler throws late to the test. */
+import { Socket } from 'node:net';
 import { silentLog } from '../../src/base/log.js';
 import type { Replica } from '../../src/replica/types.js';
 import { Calls } from '../../src/server/calls.js';
@@ -17,7 +18,7 @@ export function streamingCall(
   const caller = {
     metadata: { get: () => [] },
     deadline: Number.POSITIVE_INFINITY,
-    connection: {},
+    socket: new Socket(),
     isEncrypted: false,
     onOver() {},
   };

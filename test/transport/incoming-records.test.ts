@@ -1,3 +1,4 @@
+import { Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import type { StreamCall } from '../../src/grpc/call.js';
 import { IncomingRecords } from '../../src/transport/incoming-records.js';
@@ -9,7 +10,7 @@ function streamOf(count: number) {
   const call: StreamCall = {
     metadata: { get: () => [] },
     deadline: Number.POSITIVE_INFINITY,
-    connection: {},
+    socket: new Socket(),
     isEncrypted: false,
     caller: '',
     waitingBytes: 0,

@@ -1,9 +1,14 @@
 /** All commands of the log. A new one is its field in proto/quorate/internal/command.proto, its file here, and a line in each of the two lists. */
+
+import type { Principal } from '../../base/ids.js';
+import { type Need, need } from '../../model/grant.js';
+import type { Rights } from '../../model/rights.js';
 import type { CommandIn, Command as CommandOut } from '../../proto/command.js';
 import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
 import type { Result } from '../types.js';
 import type { BulkCommand } from './bulk.js';
+import { type ChangeAuthCommand, changeAuth } from './change-auth.js';
 import type { CommandType, Growth, Kind } from './command-type.js';
 import { type CompactCommand, compact } from './compact.js';
 import { type ConfigPublishCommand, configPublish } from './config-publish.js';
@@ -35,6 +40,7 @@ interface Commands {
   readonly setStatus: SetStatusCommand;
   readonly setHealth: SetHealthCommand;
   readonly putService: PutServiceCommand;
+  readonly changeAuth: ChangeAuthCommand;
 }
 
 /** One that stands alone. */
@@ -58,6 +64,7 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   setStatus,
   setHealth,
   putService,
+  changeAuth,
 };
 
 type Of<K extends SingleKind> = Commands[K] & { readonly kind: K };
@@ -65,6 +72,20 @@ type Of<K extends SingleKind> = Commands[K] & { readonly kind: K };
 /** See CommandType.apply. */
 export function applyCommand<K extends SingleKind>(parts: Parts, command: Of<K>, detail: boolean): Result {
   return types[command.kind].apply(parts, command, detail);
+}
+
+/** See CommandType.lacks. The operations of a bulk command are asked about one by one; its stream takes room as a lease does. */
+export function lacksFor(rights: Rights, command: Command, parts: Parts, principal: Principal): Need | undefined {
+  return command.kind === 'bulk' ? rights.lacks(need.lease) : lacksForSingle(rights, command, parts, principal);
+}
+
+function lacksForSingle<K extends SingleKind>(
+  rights: Rights,
+  command: Of<K>,
+  parts: Parts,
+  principal: Principal,
+): Need | undefined {
+  return types[command.kind].lacks(rights, command, parts, principal);
 }
 
 /** What would become of the state's size if the command were applied now. The operations of a bulk command are asked about one by one, before they are packed. */

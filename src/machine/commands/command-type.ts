@@ -1,3 +1,6 @@
+import type { Principal } from '../../base/ids.js';
+import type { Need } from '../../model/grant.js';
+import type { Rights } from '../../model/rights.js';
 import type { CommandIn, Command as CommandOut } from '../../proto/command.js';
 import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
@@ -16,6 +19,8 @@ export type Growth = 'none' | 'change' | 'new';
 export interface CommandType<K extends Kind, C> {
   toMessage(command: C): NonNullable<CommandIn[K]>;
   fromMessage(message: NonNullable<CommandOut[K]>): C;
+  /** What its caller needs and does not have; undefined: nothing. Not asked about administrators. */
+  lacks(rights: Rights, command: C, parts: Parts, principal: Principal): Need | undefined;
   /**
    * A command that fails changes nothing.
    * @param detail somebody wants the whole result

@@ -2,6 +2,7 @@ import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { configKey } from '../../model/config-keys.js';
+import { need } from '../../model/grant.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { checkVersion, publish } from '../publishing.js';
@@ -61,6 +62,11 @@ export const configPublish: CommandType<'configPublish', ConfigPublishCommand> =
     parts.keys.commit();
     return { kind: 'configPublish', versions };
   },
+  lacks: (rights, { changes, preconditions }) =>
+    [
+      ...changes.map(({ namespace, key }) => need.document('write', namespace, key)),
+      ...preconditions.map(({ namespace, key }) => need.document('read', namespace, key)),
+    ].find((each) => !rights.allows(each)),
   growth(keys, { changes }) {
     let born = 0;
     let deleted = 0;

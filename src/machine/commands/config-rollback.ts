@@ -1,4 +1,5 @@
 import { configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
+import { need } from '../../model/grant.js';
 import { failure } from '../failure.js';
 import { checkVersion, publish } from '../publishing.js';
 import { type CommandType, isLive } from './command-type.js';
@@ -48,5 +49,6 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     parts.keys.commit();
     return { kind: 'configPublish', versions: [version] };
   },
+  lacks: (rights, { namespace, key }) => rights.lacks(need.document('write', namespace, key)),
   growth: (keys, { namespace, key }) => (isLive(keys, configKey(namespace, key)) ? 'change' : 'new'),
 };

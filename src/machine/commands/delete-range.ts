@@ -2,6 +2,7 @@
 import { type Key, keyBytes, keyOf } from '../../base/ids.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { DeleteRange, DeleteRangeIn } from '../../proto/command.js';
+import { lacksForKeys } from '../auth/key-rights.js';
 import type { KeyEntry } from '../key-index.js';
 import type { Parts } from '../parts.js';
 import { eachKey } from '../range.js';
@@ -26,6 +27,7 @@ export const deleteRange: CommandType<'deleteRange', DeleteRangeCommand> = {
     parts.keys.commit();
     return result;
   },
+  lacks: lacksForKeys,
   growth: () => 'none',
 };
 

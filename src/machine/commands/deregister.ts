@@ -1,4 +1,5 @@
 import type { LeaseId } from '../../base/ids.js';
+import { need } from '../../model/grant.js';
 import { guardKey, instanceKey } from '../../model/registry-keys.js';
 import { deleteLeased } from '../marks.js';
 import { checkOwner, instanceNotFound, removeIfIdle } from '../ownership.js';
@@ -40,5 +41,6 @@ export const deregister: CommandType<'deregister', DeregisterCommand> = {
     keys.commit();
     return { kind: 'deregister' };
   },
+  lacks: (rights, { namespace, service }) => rights.lacks(need.service('register', namespace, service)),
   growth: () => 'none',
 };

@@ -1,4 +1,5 @@
 import type { LeaseId } from '../../base/ids.js';
+import { need } from '../../model/grant.js';
 import { grant } from '../grant.js';
 import type { CommandType } from './command-type.js';
 
@@ -18,5 +19,6 @@ export const leaseGrant: CommandType<'leaseGrant', LeaseGrantCommand> = {
       ? granted
       : { kind: 'leaseGrant', id: granted.lease.id, ttlMs: granted.lease.ttlMs };
   },
+  lacks: (rights) => rights.lacks(need.lease),
   growth: () => 'new',
 };

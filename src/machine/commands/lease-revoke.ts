@@ -1,4 +1,6 @@
 import type { LeaseId } from '../../base/ids.js';
+import { need } from '../../model/grant.js';
+import { lacksForLease } from '../auth/lease-rights.js';
 import { leaseNotFound } from '../grant.js';
 import { deleteLeased } from '../marks.js';
 import type { CommandType } from './command-type.js';
@@ -24,5 +26,6 @@ export const leaseRevoke: CommandType<'leaseRevoke', LeaseRevokeCommand> = {
     keys.commit();
     return { kind: 'leaseRevoke' };
   },
+  lacks: (rights, { id }, { leases }) => rights.lacks(need.lease) ?? lacksForLease(rights, leases.get(id)),
   growth: () => 'none',
 };

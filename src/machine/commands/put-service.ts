@@ -2,6 +2,7 @@
 import { asBuffer } from '../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { prefixEnd } from '../../base/ranges.js';
+import { need } from '../../model/grant.js';
 import { GUARD_ROOT, settingsKey } from '../../model/registry-keys.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
@@ -29,6 +30,7 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
     ifVersion,
   }),
   apply: putSettings,
+  lacks: (rights, { namespace, service }) => rights.lacks(need.service('manage', namespace, service)),
   growth: (keys, { namespace, service }) => (isLive(keys, settingsKey(namespace, service)) ? 'change' : 'new'),
 };
 

@@ -1,7 +1,9 @@
 import { asBuffer } from '../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
+import { need } from '../../model/grant.js';
 import { guardKey, instanceKey } from '../../model/registry-keys.js';
+import { lacksForLease } from '../auth/lease-rights.js';
 import { MOST_FORMER_LEASES } from '../bounds.js';
 import { grant, leaseNotFound } from '../grant.js';
 import { formerLeases, registered } from '../instance-json.js';
@@ -64,6 +66,8 @@ export const register: CommandType<'register', RegisterCommand> = {
     keys.commit();
     return { kind: 'register', lease: id, ttlMs: lease.ttlMs };
   },
+  lacks: (rights, { namespace, service, lease }, { leases }) =>
+    rights.lacks(need.service('register', namespace, service)) ?? lacksForLease(rights, leases.get(lease)),
   growth: (keys, { namespace, service, instance }) =>
     isLive(keys, instanceKey(namespace, service, instance)) ? 'change' : 'new',
 };

@@ -1,4 +1,5 @@
 import type { LeaseId } from '../../base/ids.js';
+import { need } from '../../model/grant.js';
 import { instanceKey } from '../../model/registry-keys.js';
 import { withHealth } from '../instance-json.js';
 import type { CommandType } from './command-type.js';
@@ -39,5 +40,6 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
     }
     return { kind: 'setHealth' };
   },
+  lacks: (rights) => rights.lacks(need.admin),
   growth: () => 'none',
 };

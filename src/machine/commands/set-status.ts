@@ -1,5 +1,6 @@
 import { type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
+import { need } from '../../model/grant.js';
 import { guardKey, instanceKey } from '../../model/registry-keys.js';
 import { failure } from '../failure.js';
 import { withStatus } from '../instance-json.js';
@@ -58,6 +59,8 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
     keys.commit();
     return { kind: 'setStatus' };
   },
+  lacks: (rights, { namespace, service, operatorName }) =>
+    rights.lacks(need.service(operatorName ? 'manage' : 'register', namespace, service)),
   growth: () => 'change',
 };
 

@@ -2,6 +2,7 @@
 import { unreachable } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, type Revision } from '../../base/ids.js';
+import type { Need } from '../../model/grant.js';
 import type * as wire from '../../proto/command.js';
 import type { Compare, CompareTarget, Operation, RangeQuery } from '../types.js';
 import { deleteRangeFromMessage, deleteRangeToMessage, endOf } from './delete-range.js';
@@ -18,6 +19,7 @@ export function txnToMessage(txn: TxnCommand): wire.TxnIn {
     success: txn.success.map(operationToMessage),
     failure: txn.failure.map(operationToMessage),
     ...(txn.ownsRecords && { ownsRecords: true }),
+    ...(txn.needs && { needs: JSON.stringify(txn.needs) }),
   };
 }
 
@@ -71,6 +73,7 @@ export function txnFromMessage(message: wire.Txn): TxnCommand {
     })),
     success: message.success.map(operationFromMessage),
     failure: message.failure.map(operationFromMessage),
+    ...(message.needs !== '' && { needs: JSON.parse(message.needs) as Need[] }),
     ...(message.ownsRecords && { ownsRecords: true }),
   };
 }

@@ -1,6 +1,8 @@
 /** Transactions: compare, then or else, all in one revision. */
 import { assert, unreachable } from '../../base/assert.js';
 import { since } from '../../base/levels.js';
+import { type Need, need } from '../../model/grant.js';
+import { confinedTxn, lacksForKeys } from '../auth/key-rights.js';
 import { holds } from '../compare.js';
 import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
@@ -20,6 +22,8 @@ export interface TxnCommand {
   readonly failure: readonly Operation[];
   /** A protocol writes records of its own, which may lie under the reserved root. No caller can ask for that. */
   readonly ownsRecords?: true;
+  /** With ownsRecords: what the caller must be allowed, since only the protocol knows what its records mean. Undefined: everything. */
+  readonly needs?: readonly Need[] | undefined;
 }
 
 export const txn: CommandType<'txn', TxnCommand> = {
@@ -27,7 +31,13 @@ export const txn: CommandType<'txn', TxnCommand> = {
   fromMessage: txnFromMessage,
   apply(parts, command, detail) {
     const mayWriteAll = command.ownsRecords && parts.level >= since.ownedRecords;
-    return !mayWriteAll && touchesReserved(parts.keys, command) ? reservedKey() : runTxn(parts, command, detail);
+    if (!mayWriteAll && touchesReserved(parts.keys, command)) return reservedKey();
+    const rights = parts.auth.enabled && parts.auth.rightsOf(parts.principal, parts.wallMs);
+    return runTxn(parts, rights ? confinedTxn(rights, command) : command, detail);
+  },
+  lacks(rights, command, parts) {
+    if (!command.ownsRecords) return lacksForKeys(rights, command, parts);
+    return (command.needs ?? [need.admin]).find((each) => !rights.allows(each));
   },
   growth(keys, command) {
     const balance = new Balance(keys);

@@ -107,6 +107,7 @@ export class ReportedChecks {
     }
     // Nothing has changed: only the clock begins anew, with those of many others in one command.
     const owner = {
+      principal: call.principal,
       onRenewed: (_renewal: unknown, ttlMs: number): void => {
         if (call.over) return;
         if (ttlMs > 0) request.done();

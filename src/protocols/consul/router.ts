@@ -46,15 +46,15 @@ export class Router {
 
   private onRequest(method: HttpMethod, request: IncomingMessage, response: ServerResponse): void {
     const { path, query } = targetOf(request);
-    const call = new HttpCall(this.calls, request, response, path, {}, failureAnswer);
     const written = path.slice(base.length);
     const asked = decoded(written);
+    const found = asked === undefined ? undefined : this.find(asked);
+    const call = new HttpCall(this.calls, request, response, base + (found?.path ?? ''), {}, failureAnswer);
     if (asked === undefined) {
       call.fail(refusal(400, 'invalid URL escape'));
       return;
     }
     const clean = cleaned(written);
-    const found = this.find(asked);
     const handler = found?.handlers[method];
     if (clean !== written) call.reply(redirection(clean, query));
     else if (!found && this.endpoints.has(`${asked}/`)) call.reply(redirection(`${clean}/`, query));

@@ -1,5 +1,6 @@
 import { QuorateError } from '../../base/errors.js';
 import { configKey } from '../../model/config-keys.js';
+import { need } from '../../model/grant.js';
 import { checkConfigKey, checkNamespace } from '../../model/validate.js';
 import type { HttpCall } from '../../server/http/http-call.js';
 import { ConditionalRead, checkQuery } from './conditional-read.js';
@@ -13,6 +14,7 @@ export function onDocument(call: HttpCall): void {
   checkNamespace(namespace);
   checkConfigKey(key);
   checkQuery(call.query, []);
+  call.require(need.document('read', namespace, key));
   const missing = new QuorateError('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key}`, { namespace, key });
   new ConditionalRead(call, { key: configKey(namespace, key), end: undefined }, missing, (machine, found) => {
     const document = machine.config(namespace, key);

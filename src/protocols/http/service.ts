@@ -1,6 +1,7 @@
 import { instanceShare, withShare } from '../../base/instance-checksum.js';
 import { prefixRange } from '../../base/ranges.js';
 import { scan } from '../../instances/scan.js';
+import { need } from '../../model/grant.js';
 import { instanceFromVersion, isUsable } from '../../model/instance.js';
 import { healthName, statusName } from '../../model/instance-status.js';
 import { instancePath, servicePrefix } from '../../model/registry-keys.js';
@@ -16,6 +17,7 @@ export function onService(call: HttpCall): void {
   checkServiceName(service);
   checkQuery(call.query, ['usable']);
   const onlyUsable = flagOf(call.query, 'usable');
+  call.require(need.service('read', namespace, service));
   const prefix = servicePrefix(namespace, service);
   new ConditionalRead(call, prefixRange(prefix), undefined, (_machine, found) => {
     const instances: object[] = [];

@@ -4,15 +4,16 @@ import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import { KeyPages, type Span } from '../../instances/key-pages.js';
+import { need } from '../../model/grant.js';
 import { instanceFromVersion, isUsable } from '../../model/instance.js';
 import { healthName, statusName } from '../../model/instance-status.js';
 import { namespacePrefix, registrySpan, servicePrefix } from '../../model/registry-keys.js';
 import { checkNamespace, checkServiceName } from '../../model/validate.js';
 import type { Instance } from '../../proto/quorate.js';
 import type { Calls } from '../../server/calls.js';
-import { type HttpAnswer, type HttpCall, HttpHandlers } from '../../server/http/http-call.js';
+import { type HttpCall, HttpHandlers } from '../../server/http/http-call.js';
 import type { HttpSide } from '../../server/http/http-side.js';
-import type { Failure } from '../../server/status.js';
+import { textFailure } from '../../server/http/text-failure.js';
 
 export const prometheusPath = '/sd/prometheus';
 
@@ -26,18 +27,23 @@ interface Wanted {
 }
 
 export function servePrometheus(side: HttpSide, calls: Calls): void {
-  new HttpHandlers(side, calls, failureAnswer).get(prometheusPath, onTargets);
+  new HttpHandlers(side, calls, textFailure).get(prometheusPath, onTargets);
 }
 
 /** Better no answer than an old one: Prometheus then keeps the targets that it has. */
 function onTargets(call: HttpCall): void {
   const wanted = checked(call.query);
+  const namespaces = wanted.namespaces.length > 0 ? wanted.namespaces : [undefined];
+  call.require(...namespaces.map((namespace) => need.some(need.services('read', namespace))));
   call.readAt(undefined, ({ revision }) => {
+    const { rights } = call;
     const pages = new KeyPages(spansOf(wanted), revision, { keysOnly: false, pageKeys, pageBytes: limits.pageBytes });
     const body: Buffer[] = [];
     call.inTurns((machine) => {
       for (const version of pages.next(machine)) {
-        const group = groupOf(instanceFromVersion(version), wanted);
+        const instance = instanceFromVersion(version);
+        const group =
+          rights.allows(need.service('read', instance.namespace, instance.service)) && groupOf(instance, wanted);
         if (group) body.push(Buffer.from((body.length === 0 ? '[' : ',') + JSON.stringify(group)));
       }
       if (!pages.done) return false;
@@ -46,11 +52,6 @@ function onTargets(call: HttpCall): void {
       return true;
     });
   });
-}
-
-function failureAnswer({ reason, message }: Failure): HttpAnswer {
-  const status = reason === 'INVALID_NAME' || reason === 'INVALID_FIELD' ? 400 : reason === 'BUG' ? 500 : 503;
-  return { status, headers: { 'content-type': 'text/plain; charset=utf-8' }, body: `${message}\n` };
 }
 
 function checked(query: URLSearchParams): Wanted {

@@ -5,6 +5,7 @@ import { QuorateError, reasons } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { BulkRefused, Outcome } from '../../machine/types.js';
+import { need } from '../../model/grant.js';
 import { type BulkRefusalIn, BulkWriteResponse, bulkService } from '../../proto/bulk.js';
 import type { Message } from '../../proto/schema.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
@@ -36,6 +37,7 @@ class BulkConversation implements Conversation<Buffer> {
   private room = true;
 
   constructor(private readonly call: StreamingCall) {
+    call.require(need.lease);
     call.onDrain(() => {
       this.room = true;
       this.holdInput();

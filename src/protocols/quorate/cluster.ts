@@ -4,6 +4,7 @@ import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
 import { SharedWork } from '../../base/shared-work.js';
+import { need } from '../../model/grant.js';
 import { checkRequestId, checkRevision, shown } from '../../model/validate.js';
 import {
   type CompactRequest,
@@ -20,7 +21,7 @@ import {
 import type { Role } from '../../raft/types.js';
 import type { Replica } from '../../replica/types.js';
 import type { Access, Member } from '../../server/access.js';
-import type { Handlers } from '../../server/handlers.js';
+import { type Handlers, needing } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { memberView, serveMembers } from './members.js';
@@ -28,13 +29,14 @@ import { streamSnapshot } from './snapshot.js';
 
 export function serveCluster(table: Handlers, replica: Replica): void {
   const hashed = new SharedWork(() => stateHash(replica));
-  table.unary(clusterService.status, ({ withStateHash }, call) =>
-    call.settle(statusOf(call, withStateHash ? hashed : undefined)),
-  );
+  table.unary(clusterService.status, ({ withStateHash }, call) => {
+    call.require(withStateHash ? need.members : need.status);
+    call.settle(statusOf(call, withStateHash ? hashed : undefined));
+  });
   table.unary(clusterService.listMembers, onListMembers);
-  table.unary(clusterService.transferLeadership, onTransferLeadership);
+  table.unary(clusterService.transferLeadership, needing(need.members, onTransferLeadership));
   serveMembers(table);
-  table.unary(clusterService.upgrade, onUpgrade);
+  table.unary(clusterService.upgrade, needing(need.members, onUpgrade));
   table.unary(clusterService.compact, onCompact);
   table.serverStream(clusterService.snapshot, (_request, call) => streamSnapshot(call));
 }
@@ -118,6 +120,7 @@ function memberName(replica: Member, id: MemberId | undefined): string {
 }
 
 function onListMembers(_request: ListMembersRequest, call: UnaryCall<ListMembersResponseIn>): void {
+  call.require(need.status);
   const { replica } = call;
   call.reply({
     header: headerOf(replica, call.revision),

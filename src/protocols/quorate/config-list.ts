@@ -5,6 +5,7 @@ import { prefixEnd } from '../../base/ranges.js';
 import type { Machine } from '../../machine/machine.js';
 import type { KeysResult } from '../../machine/types.js';
 import { configKey, configPrefix, parseConfigKey } from '../../model/config-keys.js';
+import { need } from '../../model/grant.js';
 import { checkConfigPrefix, checkLimit, checkNamespace } from '../../model/validate.js';
 import type { DocumentIn, ListConfigRequest, ListConfigResponseIn } from '../../proto/quorate.js';
 import { headerOf } from '../../server/header.js';
@@ -21,6 +22,7 @@ export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigRes
   const pageSize = checkLimit(request.pageSize, 'page_size', defaultPageSize, limits.pageItems);
   const list = `${namespace}/${prefix}`;
   const after = request.pageToken === '' ? undefined : parsePageToken(list, request.pageToken);
+  call.require(need.documents('read', namespace, prefix));
   call.read(readOfPage(after, request.read), (machine) => {
     const revision = after?.revision ?? machine.revision;
     const keys = readKeys(machine, namespace, prefix, after, revision, pageSize);

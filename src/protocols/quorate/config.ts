@@ -2,6 +2,7 @@
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { Machine } from '../../machine/machine.js';
+import { need } from '../../model/grant.js';
 import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../model/validate.js';
 import {
   configService,
@@ -35,6 +36,7 @@ function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigResponseIn>):
   checkNamespace(namespace);
   checkConfigKey(key);
   checkNotNegative(version, 'version');
+  call.require(need.document('read', namespace, key));
   call.read(request.read, (machine) => {
     const found = version === 0 ? machine.config(namespace, key) : machine.configVersion(namespace, key, version);
     if (!found) throw missing(machine, namespace, key, version);
@@ -62,6 +64,7 @@ function onHistory(request: HistoryRequest, call: UnaryCall<HistoryResponseIn>):
   checkNotNegative(beforeVersion, 'before_version');
   const withValues = !request.withoutValues;
   const limit = checkLimit(request.limit, 'limit', limits.keptVersions, limits.keptVersions);
+  call.require(need.document('read', namespace, key));
   call.read(request.read, (machine) => {
     if (machine.configHistory(namespace, key, 0, 1).length === 0) throw notFound(namespace, key);
     const header = headerOf(call.replica, machine.revision);

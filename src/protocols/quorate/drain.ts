@@ -2,6 +2,7 @@
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
+import { need } from '../../model/grant.js';
 import { checkInstanceName, checkLabel, checkRequestId, checkRevision, checkSubscriber } from '../../model/validate.js';
 import type { AcknowledgeRequest, AcknowledgeResponseIn, DrainRequest, DrainResponseIn } from '../../proto/quorate.js';
 import type { SubscribersKnown } from '../../replica/types.js';
@@ -65,6 +66,7 @@ function checkWait(waitMs: number): number {
 export function onAcknowledge(request: AcknowledgeRequest, call: UnaryCall<AcknowledgeResponseIn>): void {
   const { subscriber, leaving } = request;
   checkSubscriber(subscriber);
+  call.require(need.some(need.services('read')));
   const revision = checkRevision(request.revision, 'revision');
   const { replica } = call;
   const { subscribers } = replica;

@@ -1,6 +1,7 @@
 import type { LeaseId } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
 import type { Machine } from '../../machine/machine.js';
+import { need } from '../../model/grant.js';
 import { instanceFromVersion } from '../../model/instance.js';
 import { instanceKey } from '../../model/registry-keys.js';
 import { checkInstanceName, checkLease } from '../../model/validate.js';
@@ -9,14 +10,18 @@ import type { Access } from '../../server/access.js';
 import { headerOf } from '../../server/header.js';
 import type { KeepAliveMessages } from '../../server/keep-alive.js';
 
-export function nativeKeepAlive(call: Pick<Access, 'machine' | 'replica'>): KeepAliveMessages<KeepAliveRequest> {
+export function nativeKeepAlive(
+  call: Pick<Access, 'machine' | 'replica' | 'rights'>,
+): KeepAliveMessages<KeepAliveRequest> {
   return {
     leaseOf: ({ lease, instance }) => {
       if (instance !== null) checkInstanceName(instance);
       return checkLease(lease);
     },
     answer: (lease, ttlMs, revision, { instance }) => {
-      const owner = instance === null ? lease : ownerOf(call.machine, instance);
+      const mayKnow =
+        instance !== null && call.rights.allows(need.service('read', instance.namespace, instance.service));
+      const owner = mayKnow ? ownerOf(call.machine, instance) : lease;
       return KeepAliveResponse.encode({
         header: headerOf(call.replica, revision),
         lease,

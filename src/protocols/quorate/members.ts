@@ -1,6 +1,7 @@
 /** The part of `quorate.v1.ClusterService` that changes who the members are. */
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
+import { need } from '../../model/grant.js';
 import { checkMemberAddress, checkMemberName, shown } from '../../model/validate.js';
 import {
   type AddMemberRequest,
@@ -16,15 +17,15 @@ import {
 } from '../../proto/quorate.js';
 import type { MemberInfo } from '../../replica/types.js';
 import type { Member } from '../../server/access.js';
-import type { Handlers } from '../../server/handlers.js';
+import { type Handlers, needing } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 
 export function serveMembers(table: Handlers): void {
-  table.unary(clusterService.addMember, onAddMember);
-  table.unary(clusterService.promoteMember, onPromoteMember);
-  table.unary(clusterService.removeMember, onRemoveMember);
-  table.unary(clusterService.replaceMember, onReplaceMember);
+  table.unary(clusterService.addMember, needing(need.members, onAddMember));
+  table.unary(clusterService.promoteMember, needing(need.members, onPromoteMember));
+  table.unary(clusterService.removeMember, needing(need.members, onRemoveMember));
+  table.unary(clusterService.replaceMember, needing(need.members, onReplaceMember));
 }
 
 function onAddMember(request: AddMemberRequest, call: UnaryCall<AddMemberResponseIn>): void {

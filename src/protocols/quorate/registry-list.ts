@@ -3,6 +3,7 @@ import type { Revision } from '../../base/ids.js';
 import { instanceShare, withShare } from '../../base/instance-checksum.js';
 import { limits } from '../../base/limits.js';
 import { scan } from '../../instances/scan.js';
+import { need } from '../../model/grant.js';
 import { instanceFromVersion } from '../../model/instance.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { instanceKey, instancePath, namespacePrefix, servicePrefix } from '../../model/registry-keys.js';
@@ -24,6 +25,7 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
   const { namespace, service, selector } = request;
   checkNamespace(namespace);
   checkServiceName(service);
+  call.require(need.service('read', namespace, service));
   const selected = instanceFilter(selector);
   const pageSize = checkLimit(request.pageSize, 'page_size', Number.POSITIVE_INFINITY, limits.pageItems);
   const paged = request.pageSize > 0;
@@ -69,6 +71,9 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
 export function onListServices(request: ListServicesRequest, call: UnaryCall<ListServicesResponseIn>): void {
   const { namespace } = request;
   checkNamespace(namespace);
+  call.require(need.some(need.services('read', namespace)));
+  const isShown = ({ name }: { readonly name: string }): boolean =>
+    call.rights.allows(need.service('read', namespace, name));
   const services = new Map<string, { readonly name: string; instances: number; up: number }>();
   call.read(request.read, () =>
     scan(
@@ -81,7 +86,8 @@ export function onListServices(request: ListServicesRequest, call: UnaryCall<Lis
         if (status === InstanceStatus.UP) summary.up++;
         services.set(service, summary);
       },
-      (revision) => call.reply({ header: headerOf(call.replica, revision), services: [...services.values()] }),
+      (revision) =>
+        call.reply({ header: headerOf(call.replica, revision), services: [...services.values()].filter(isShown) }),
     ),
   );
 }

@@ -3,6 +3,7 @@
 import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
+import { need } from '../../model/grant.js';
 import { checkChecksAreKnown } from '../../model/health-check.js';
 import { checkInstance, instanceFromVersion, instanceJson } from '../../model/instance.js';
 import { checkStatus } from '../../model/instance-status.js';
@@ -42,7 +43,10 @@ export function serveRegistry(table: Handlers, replica: Replica): void {
   table.unary(registryService.getService, (request, call) => onGetService(request, call, tallies));
   table.unary(registryService.listServices, onListServices);
   table.unary(registryService.listInstances, onListInstances);
-  table.bidi(registryService.keepAlive, (call) => new KeepAliveConversation(nativeKeepAlive(call), batcher, call));
+  table.bidi(registryService.keepAlive, (call) => {
+    call.require(need.lease);
+    return new KeepAliveConversation(nativeKeepAlive(call), batcher, call);
+  });
   table.serverStream(registryService.watch, watchRegistry);
 }
 

@@ -4,6 +4,7 @@ import type { Revision } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
 import { scan } from '../../instances/scan.js';
 import type { Machine } from '../../machine/machine.js';
+import { need } from '../../model/grant.js';
 import { checkChecksAreKnown } from '../../model/health-check.js';
 import { servicePrefix, settingsKey } from '../../model/registry-keys.js';
 import { checkSettings, settingsFromVersion, settingsJson } from '../../model/service-settings.js';
@@ -43,6 +44,7 @@ export function onGetService(
   const { namespace, name } = request;
   checkNamespace(namespace);
   checkServiceName(name, 'name');
+  call.require(need.service('read', namespace, name));
   const prefix = servicePrefix(namespace, name);
   call.read(request.read, (machine) => {
     const settings = serviceSettings(machine, namespace, name);

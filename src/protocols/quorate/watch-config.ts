@@ -12,6 +12,7 @@ import {
   parseHistoryKey,
   parseHistoryRecord,
 } from '../../model/config-keys.js';
+import { need } from '../../model/grant.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { checkConfigKey, checkConfigPrefix, checkNamespace, checkRevision } from '../../model/validate.js';
 import {
@@ -38,6 +39,9 @@ export function watchConfig(request: WatchConfigRequest, call: StreamingCall): R
   if (key !== undefined) checkConfigKey(key);
   if (prefix !== undefined) checkConfigPrefix(prefix);
   const after = afterRevision === undefined ? undefined : checkRevision(afterRevision, 'after_revision');
+  call.require(
+    key === undefined ? need.documents('read', namespace, prefix ?? '') : need.document('read', namespace, key),
+  );
   const view = key === undefined ? prefixView(namespace, prefix ?? '') : keyView(namespace, key);
   return new WatchStream(call, view).start(after);
 }

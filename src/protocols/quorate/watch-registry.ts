@@ -2,6 +2,7 @@
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
+import { need } from '../../model/grant.js';
 import { namespacePrefix, servicePrefix } from '../../model/registry-keys.js';
 import { checkNamespace, checkRevision, checkServiceName, checkSubscriber } from '../../model/validate.js';
 import type { WatchRegistryRequest } from '../../proto/quorate.js';
@@ -28,6 +29,8 @@ export function watchRegistry(request: WatchRegistryRequest, call: StreamingCall
   const filter = instanceFilter(selector);
   const after = afterRevision === undefined ? undefined : checkRevision(afterRevision, 'after_revision');
   const services = [...new Set(request.services)].sort();
+  const needs = services.map((service) => need.service('read', namespace, service));
+  call.require(...(needs.length > 0 ? needs : [need.services('read', namespace)]));
   const prefixes = services.map((service) => servicePrefix(namespace, service));
   const spans = (services.length > 0 ? prefixes : [namespacePrefix(namespace)]).map(prefixRange);
   const view = new RegistryView(spans, selectorText(selector), filter);

@@ -51,7 +51,10 @@ export class HttpCall extends Call<HttpAnswer> {
   }
 
   protected sendFailure(failure: Failure): void {
-    this.send(this.failureAnswer(failure));
+    const answer = this.failureAnswer(failure);
+    // Some clients show their password only when they are asked for it (RFC 9110 §11.6.1).
+    const asked = answer.status === 401 && { 'www-authenticate': 'Basic realm="quorate", charset="UTF-8"' };
+    this.send({ ...answer, headers: { ...answer.headers, ...asked } });
   }
 }
 

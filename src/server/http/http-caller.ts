@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { Metadata, OverListener, ServerCall } from '../../grpc/call.js';
 
@@ -6,7 +7,7 @@ import type { Metadata, OverListener, ServerCall } from '../../grpc/call.js';
 export class HttpCaller implements ServerCall {
   readonly metadata: Metadata;
   readonly deadline: number = Number.POSITIVE_INFINITY;
-  readonly connection: object;
+  readonly socket: Socket;
   readonly isEncrypted: boolean;
 
   constructor(
@@ -14,7 +15,7 @@ export class HttpCaller implements ServerCall {
     protected readonly response: ServerResponse,
   ) {
     this.metadata = { get: (key) => request.headersDistinct[key] ?? [] };
-    this.connection = request.socket;
+    this.socket = request.socket;
     this.isEncrypted = request.socket instanceof TLSSocket;
   }
 

@@ -4,12 +4,14 @@ import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
 import { openFilesLimit } from '../../base/open-files.js';
 import type { Connections } from '../../connections/connections.js';
+import { need } from '../../model/grant.js';
 import type { ReplicaLoad } from '../../replica/types.js';
 import type { Credentials } from '../../tls/credentials.js';
 import type { Calls } from '../calls.js';
+import { HttpHandlers } from './http-call.js';
 import type { HttpSide } from './http-side.js';
 import { MetricsPage, metricsContentType, seconds } from './metrics-page.js';
-import { sendMetrics, sendText } from './responses.js';
+import { textFailure } from './text-failure.js';
 
 /** @param connections how many there are to the client port */
 export function serveMetrics(
@@ -19,12 +21,12 @@ export function serveMetrics(
   all: Connections,
   credentials?: Credentials,
 ): void {
-  side.route('GET', '/metrics', (_request, response) => {
-    calls.replica.diskBytes().then(
-      (diskBytes) =>
-        sendMetrics(response, metricsContentType, pageOf(calls, diskBytes, connections(), all, credentials)),
-      (thrown: unknown) => sendText(response, 503, `${calls.errorOf(thrown, '/metrics').message}\n`),
-    );
+  new HttpHandlers(side, calls, textFailure).get('/metrics', (call) => {
+    call.require(need.metrics);
+    call.after(calls.replica.diskBytes(), (diskBytes) => {
+      const body = pageOf(calls, diskBytes, connections(), all, credentials);
+      call.reply({ status: 200, headers: { 'content-type': metricsContentType }, body });
+    });
   });
 }
 

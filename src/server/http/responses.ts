@@ -9,11 +9,6 @@ export function sendJson(response: ServerResponse, status: number, json: string)
   send(response, status, 'application/json', json);
 }
 
-/** @param type of the text */
-export function sendMetrics(response: ServerResponse, type: string, text: string): void {
-  send(response, 200, type, text);
-}
-
 function send(response: ServerResponse, status: number, type: string, text: string): void {
   if (response.headersSent || response.destroyed) return;
   response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(text) });

@@ -166,7 +166,7 @@ describe('a packet on its way into the log', () => {
     const request = encoded({ stream: 's', first: 5, acknowledged: 2, operations: [put('a', '1'), put('b', '2')] });
     const { first, last, command } = readPacket(request, 7);
     expect([first, last]).toEqual([5, 6]);
-    expect(decodeBulk(command)).toMatchObject({
+    expect(decodeBulk(command).command).toMatchObject({
       stream: 's',
       first: 5,
       acknowledged: 2,
@@ -186,7 +186,7 @@ describe('a packet on its way into the log', () => {
       part({ comment: 'c' }),
       part({ operations: [put('c')] }),
     ]);
-    const { operations } = decodeBulk(readPacket(request, 7).command);
+    const { operations } = decodeBulk(readPacket(request, 7).command).command;
     expect(operations.map((operation) => ('key' in operation ? operation.key : operation.kind))).toEqual([
       ...['a', 'b', 'error', 'c'],
     ]);
@@ -195,7 +195,7 @@ describe('a packet on its way into the log', () => {
   test('cannot pretend to be refused, or to have a hash', () => {
     const operation = Buffer.from([0x3a, 8, 0x12, 1, 0x6b, 0x4a, 3, 0x0a, 1, 0x58]);
     const request = Buffer.concat([encoded({ stream: 's', first: 1 }), operation]);
-    expect(decodeBulk(readPacket(request, 7).command).operations).toMatchObject([{ kind: 'put', key: 'k' }]);
+    expect(decodeBulk(readPacket(request, 7).command).command.operations).toMatchObject([{ kind: 'put', key: 'k' }]);
   });
 
   test('that is no such message is refused as a whole', () => {

@@ -2,9 +2,11 @@ import { once } from 'node:events';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code, QuorateError } from '../../../src/base/errors.js';
 import type { LeaseId } from '../../../src/base/ids.js';
+import { ANONYMOUS } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import type { LeaseKeepAliveCommand } from '../../../src/machine/commands/lease-keep-alive.js';
+import { Rights } from '../../../src/model/rights.js';
 import {
   type KeepAliveRequest,
   type KeepAliveRequestIn,
@@ -110,6 +112,7 @@ describe('over gRPC', () => {
 
 /** A stream that keeps what is written, and says how much room it has. */
 class Recorder {
+  readonly principal = ANONYMOUS;
   readonly leases: string[] = [];
   ended: QuorateError | 'in order' | undefined;
   paused = false;
@@ -148,7 +151,7 @@ describe('batches', () => {
     return {
       recorder,
       conversation: new KeepAliveConversation(
-        nativeKeepAlive({ machine: replica.machine, replica }),
+        nativeKeepAlive({ machine: replica.machine, replica, rights: Rights.all }),
         batcher,
         recorder,
       ),

@@ -1,4 +1,5 @@
 import type { LeaseId } from '../../../base/ids.js';
+import { MEMBER } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import type { Log } from '../../../base/log.js';
 import type { Clock } from '../../../health/clock.js';
@@ -59,7 +60,7 @@ export class CheckWriter {
 
   private newLease(ms: number): LeaseId {
     const grant = leaseGrant(ms);
-    this.replica.submit(grant, '', performance.now() + limits.healthReportMs, nothing, this.queue);
+    this.replica.submit(grant, '', performance.now() + limits.healthReportMs, nothing, this.queue, MEMBER);
     return grant.id;
   }
 

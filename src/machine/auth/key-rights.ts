@@ -1,0 +1,45 @@
+/** What operations on raw keys need, by etcd's rules. */
+import { NO_LEASE } from '../../base/ids.js';
+import { type Names, type Need, need } from '../../model/grant.js';
+import type { Rights } from '../../model/rights.js';
+import type { TxnCommand } from '../commands/txn.js';
+import type { Parts } from '../parts.js';
+import type { Operation } from '../types.js';
+import { lacksForLease } from './lease-rights.js';
+
+/** In a txn both branches count. */
+export function lacksForKeys(rights: Rights, operation: Operation, parts: Parts): Need | undefined {
+  switch (operation.kind) {
+    case 'range':
+      return rights.lacks(need.keys('read', operation.key, operation.end));
+    case 'deleteRange':
+      return rights.lacks(need.keys(operation.prevKv ? 'readwrite' : 'write', operation.key, operation.end));
+    case 'put': {
+      const { key, lease, prevKv } = operation;
+      const lacking = rights.lacks(need.keys(prevKv ? 'readwrite' : 'write', key));
+      return lacking || lease === NO_LEASE ? lacking : lacksForLease(rights, parts.leases.get(lease));
+    }
+    case 'txn': {
+      let lacking: Need | undefined;
+      for (const { key, end } of operation.compares) lacking ??= rights.lacks(need.keys('read', key, end));
+      for (const each of operation.success) lacking ??= lacksForKeys(rights, each, parts);
+      for (const each of operation.failure) lacking ??= lacksForKeys(rights, each, parts);
+      return lacking;
+    }
+  }
+}
+
+/** A range or compare as who has these rights sees it: see Rights.hidesReserved. */
+export function confined<Range extends Names>(rights: Rights, range: Range): Range {
+  return rights.hidesReserved(range) ? { ...range, hidesReserved: true } : range;
+}
+
+export function confinedTxn(rights: Rights, txn: TxnCommand): TxnCommand {
+  if (rights.isAdmin || txn.ownsRecords) return txn;
+  const confine = (operation: Operation): Operation => {
+    if (operation.kind === 'txn') return confinedTxn(rights, operation);
+    return operation.kind === 'range' ? confined(rights, operation) : operation;
+  };
+  const compares = txn.compares.map((compare) => confined(rights, compare));
+  return { kind: 'txn', compares, success: txn.success.map(confine), failure: txn.failure.map(confine) };
+}

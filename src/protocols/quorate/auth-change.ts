@@ -1,0 +1,99 @@
+/** Requests that change users, roles and tokens, checked and made commands. */
+import { newSigningKey } from '../../auth/sessions.js';
+import { QuorateError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import type { RoleGrants } from '../../machine/auth/role-changes.js';
+import type { AuthChange } from '../../machine/commands/change-auth.js';
+import { type Grant, need } from '../../model/grant.js';
+import { parseGrant } from '../../model/grant-text.js';
+import { checkAuthName, checkRequestId, checkSpan } from '../../model/validate.js';
+import type { AuthRole, ChangeAuthRequest, ChangeAuthResponseIn, NewToken } from '../../proto/auth.js';
+import { changeAuth, withPasswordHash } from '../../server/change-auth.js';
+import { headerOf } from '../../server/header.js';
+import type { UnaryCall } from '../../server/unary-call.js';
+import { tokenView } from './auth-reads.js';
+
+type ChangeCall = UnaryCall<ChangeAuthResponseIn>;
+
+export function onChange(request: ChangeAuthRequest, call: ChangeCall): void {
+  const { requestId, enable, addUser, setPassword, addToken, revokeToken } = request;
+  checkRequestId(requestId);
+  const holder = call.machine.auth.holderOf(call.principal);
+  const own = setPassword ?? addToken ?? revokeToken;
+  const user = own?.user || holder?.user.name || '';
+  const needs = own && !holder?.token && user === holder?.user.name ? [] : [need.admin];
+  // Who has lost the right by this very request, as by turning users on, gets the first answer again; nothing is hashed for that.
+  const isRepeat = call.machine.remembers(requestId, call.principal) && call.denialOf(needs) !== undefined;
+  if (!isRepeat) call.require(...needs);
+  const change = changeOf(request, user);
+  const password = (enable ?? addUser ?? setPassword)?.password || undefined;
+  withPasswordHash(call, isRepeat ? undefined : password, (hash) =>
+    changeAuth(call, withHash(change, hash), requestId, (revision) => {
+      const token = addToken && call.machine.auth.tokens.get(addToken.sha256);
+      return { header: headerOf(call.replica, revision), token: token && tokenView(token) };
+    }),
+  );
+}
+
+function withHash(change: AuthChange, passwordHash: string | undefined): AuthChange {
+  if (change.action === 'enable') return { ...change, admin: change.admin && { ...change.admin, passwordHash } };
+  return change.action === 'addUser' || change.action === 'setPassword' ? { ...change, passwordHash } : change;
+}
+
+/** @param user whose password or token it is */
+function changeOf(request: ChangeAuthRequest, user: string): AuthChange {
+  const { enable, addUser, deleteUser, grantRole, revokeRole, addRole, deleteRole, addGrants, revokeGrants } = request;
+  if (enable) {
+    if (enable.password === '') throw missing('password');
+    return { action: 'enable', signingKey: newSigningKey(), admin: { user: checkAuthName(enable.user, 'user') } };
+  }
+  if (request.disable) return { action: 'disable' };
+  if (addUser) return { action: 'addUser', user: checkAuthName(addUser.user, 'user'), roles: rolesOf(addUser.roles) };
+  if (request.setPassword) return { action: 'setPassword', user: checkAuthName(user, 'user'), byUser: true };
+  if (deleteUser !== undefined) return { action: 'deleteUser', user: checkAuthName(deleteUser, 'user') };
+  const userRole = grantRole ?? revokeRole;
+  if (userRole) {
+    const names = { user: checkAuthName(userRole.user, 'user'), role: checkAuthName(userRole.role, 'role') };
+    return { action: grantRole ? 'grantRole' : 'revokeRole', ...names };
+  }
+  if (addRole) return { action: 'addRole', ...roleGrantsOf(addRole) };
+  if (deleteRole !== undefined) return { action: 'deleteRole', role: checkAuthName(deleteRole, 'role') };
+  if (addGrants) return { action: 'addGrants', ...roleGrantsOf(addGrants) };
+  if (revokeGrants) return { action: 'revokeGrants', ...roleGrantsOf(revokeGrants) };
+  if (request.addToken) return tokenOf(request.addToken, checkAuthName(user, 'user'));
+  if (!request.revokeToken) throw missing('change');
+  return {
+    action: 'revokeToken',
+    user: checkAuthName(user, 'user'),
+    name: checkAuthName(request.revokeToken.name, 'name'),
+  };
+}
+
+function rolesOf(roles: readonly string[]): readonly string[] {
+  if (roles.length > limits.rolesPerUser)
+    throw new QuorateError('AUTH_LIMIT', `a user has at most ${limits.rolesPerUser} roles`);
+  return roles.map((role) => checkAuthName(role, 'role'));
+}
+
+function roleGrantsOf({ name, grants }: AuthRole): RoleGrants {
+  return { role: checkAuthName(name, 'role'), grants: grantsOf(grants) };
+}
+
+function grantsOf(texts: readonly string[]): readonly Grant[] {
+  if (texts.join('').length > limits.roleGrantBytes)
+    throw new QuorateError('AUTH_LIMIT', `grants have at most ${limits.roleGrantBytes} characters together`);
+  return texts.map(parseGrant);
+}
+
+function tokenOf({ name, sha256, grants, ttlMs }: NewToken, user: string): AuthChange {
+  // Not shown: it may be the secret itself.
+  if (!/^[0-9a-f]{64}$/.test(sha256))
+    throw new QuorateError('INVALID_FIELD', 'sha256 must be 64 hex digits in lower case', { field: 'sha256' });
+  checkSpan(ttlMs, 'ttl_ms', 1, limits.maxTokenMs);
+  const expiresAtMs = Date.now() + (ttlMs || limits.tokenMs);
+  return { action: 'addToken', user, name: checkAuthName(name, 'name'), sha256, grants: grantsOf(grants), expiresAtMs };
+}
+
+function missing(field: string): QuorateError {
+  return new QuorateError('INVALID_FIELD', `${field} is missing`, { field });
+}

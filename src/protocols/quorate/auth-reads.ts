@@ -1,0 +1,137 @@
+/** What is told of users, roles and tokens: never a hash. */
+import { QuorateError } from '../../base/errors.js';
+import { ANONYMOUS } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { AuthTable } from '../../machine/auth/table.js';
+import { need } from '../../model/grant.js';
+import { grantText, parseGrant } from '../../model/grant-text.js';
+import { Rights } from '../../model/rights.js';
+import { ANONYMOUS_ROLE, DNS_ROLE, type Token } from '../../model/users.js';
+import type {
+  AllowedUserIn,
+  AuthRoleIn,
+  AuthTokenIn,
+  ListAuthRequest,
+  ListAuthResponseIn,
+  WhoAmIRequest,
+  WhoAmIResponseIn,
+  WhoCanRequest,
+  WhoCanResponseIn,
+} from '../../proto/auth.js';
+import { headerOf } from '../../server/header.js';
+import type { UnaryCall } from '../../server/unary-call.js';
+
+export function onWhoAmI(_request: WhoAmIRequest, call: UnaryCall<WhoAmIResponseIn>): void {
+  // Who shows something that is not good is told so.
+  call.require(...(call.principal === ANONYMOUS ? [] : [need.status]));
+  call.readAt(undefined, ({ auth, revision }) => {
+    const { user, token } = auth.holderOf(call.principal) ?? {};
+    const by = token ? 'token' : user?.id === call.principal ? 'certificate' : 'password';
+    const roles = new Set([...(user?.roles ?? []), ...(auth.roles.get(ANONYMOUS_ROLE) ? [ANONYMOUS_ROLE] : [])]);
+    call.reply({
+      header: headerOf(call.replica, revision),
+      enabled: auth.enabled,
+      ...(user && { user: user.name, by }),
+      roles: [...roles].map((role) => roleView(auth, role)),
+      token: token && tokenView(token),
+    });
+  });
+}
+
+export function onList({ kind, name, pageToken }: ListAuthRequest, call: UnaryCall<ListAuthResponseIn>): void {
+  if (!['users', 'roles', 'tokens'].includes(kind))
+    throw new QuorateError('INVALID_FIELD', 'kind must be users, roles or tokens', { field: 'kind' });
+  const holder = call.machine.auth.holderOf(call.principal);
+  const isOwn = kind === 'tokens' && holder && !holder.token && ['', holder.user.name].includes(name);
+  call.require(isOwn ? need.status : need.admin);
+  call.readAt(undefined, ({ auth, revision }) => {
+    const only = isOwn && !call.rights.isAdmin ? holder.user.name : name;
+    const isAsked = (each: string): boolean => only === '' || each === only;
+    const page = new Page(pageToken);
+    const answer: ListAuthResponseIn = { header: headerOf(call.replica, revision) };
+    if (kind === 'users')
+      answer.users = page.of(
+        auth.users.all((user) => isAsked(user.name)),
+        ({ name, roles, password }) => ({ name, roles: [...roles], hasPassword: password !== undefined }),
+      );
+    else if (kind === 'roles')
+      answer.roles = page.of(
+        auth.roles.all((role) => isAsked(role.name)),
+        (role) => roleView(auth, role.name),
+      );
+    else {
+      const tokens = auth.tokens.all((token) => isAsked(token.user));
+      answer.tokens = page.of(
+        tokens.map((token) => ({ name: `${token.user}\n${token.name}`, token })),
+        ({ token }) => tokenView(token),
+      );
+    }
+    call.reply({ ...answer, nextPageToken: page.next });
+  });
+}
+
+/** By name, after the one that the page before ended with. */
+class Page {
+  next = '';
+
+  constructor(private readonly after: string) {}
+
+  of<Item extends { readonly name: string }, View>(all: readonly Item[], viewOf: (item: Item) => View): View[] {
+    const views: View[] = [];
+    let bytes = 0;
+    for (const item of all.filter(({ name }) => name > this.after).sort((a, b) => (a.name < b.name ? -1 : 1))) {
+      const view = viewOf(item);
+      views.push(view);
+      bytes += Buffer.byteLength(JSON.stringify(view));
+      if (bytes < limits.pageBytes) continue;
+      this.next = item.name;
+      break;
+    }
+    return views;
+  }
+}
+
+export function onWhoCan(request: WhoCanRequest, call: UnaryCall<WhoCanResponseIn>): void {
+  call.require(need.audit);
+  const grant = parseGrant(request.grant);
+  const part = 'verb' in grant ? need.some(grant) : grant;
+  call.readAt(undefined, ({ auth, revision }) => {
+    const now = Date.now();
+    const ofRole = (role: string): Rights => Rights.of(auth.grantsOf([role]), false);
+    const tokens = new Map<string, Token[]>();
+    for (const token of auth.tokens.all()) if (!tokens.get(token.user)?.push(token)) tokens.set(token.user, [token]);
+    const can = ({ id }: Pick<Token, 'id'>): boolean => auth.rightsOf(id, now)?.allows(grant) ?? false;
+    const left = auth.users.all().reverse();
+    const users: AllowedUserIn[] = [];
+    call.inTurns(() => {
+      const user = left.pop();
+      if (user && can(user))
+        users.push({
+          name: user.name,
+          roles: user.roles.filter((role) => ofRole(role).allows(part)),
+          tokens: (tokens.get(user.name) ?? [])
+            .filter(can)
+            .map(({ name }) => name)
+            .sort(),
+        });
+      if (user) return false;
+      const dns = grant.kind === 'service' && grant.verb === 'read' && ofRole(DNS_ROLE).allows(grant);
+      call.reply({
+        header: headerOf(call.replica, revision),
+        enabled: auth.enabled,
+        anonymous: can({ id: ANONYMOUS }),
+        dns,
+        users,
+      });
+      return true;
+    });
+  });
+}
+
+function roleView(auth: AuthTable, name: string): AuthRoleIn {
+  return { name, grants: auth.grantsOf([name]).map(grantText) };
+}
+
+export function tokenView({ user, name, grants, expiresAtMs }: Token): AuthTokenIn {
+  return { user, name, grants: grants.map(grantText), expiresAtMs };
+}

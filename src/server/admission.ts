@@ -1,0 +1,142 @@
+import type { Authenticator } from '../auth/authenticator.js';
+import { type Origin, originOf } from '../auth/origin.js';
+import { isDenial, QuorateError } from '../base/errors.js';
+import { ANONYMOUS, UNKNOWN_CALLER } from '../base/ids.js';
+import type { ServerCall } from '../grpc/call.js';
+import { denied, invalidToken } from '../machine/auth/refusals.js';
+import type { AuthTable } from '../machine/auth/table.js';
+import type { Command } from '../machine/commands/all.js';
+import { asError } from '../machine/failure.js';
+import { type Need, need } from '../model/grant.js';
+import { Rights } from '../model/rights.js';
+import type { Calls } from './calls.js';
+
+/** Of a call whose command says what it needs. */
+const byCommand: readonly Need[] = [];
+/** Of a handler that has not said any. */
+const everything: readonly Need[] = [need.admin];
+
+/**
+ * Who makes a call, and whether they may. A handler says what it needs, by require() or by the command that it replicates, **before it does anything else**: if
+ * that is refused, the member catches up and runs the handler once more, since the grant or the token may just have been made at another member. What was required
+ * is checked again after each read barrier, and for streams whenever rights change.
+ */
+export abstract class Admission {
+  principal = ANONYMOUS;
+  readonly origin: Origin;
+  private required: readonly Need[] | undefined;
+  private loginFailure: QuorateError | undefined;
+  /** The handler is on the stack, so that what is thrown is the answer. */
+  private isStarting = false;
+
+  constructor(
+    protected readonly calls: Calls,
+    /** What the caller sent along, its connection, and until when it waits. */
+    protected readonly caller: ServerCall,
+    /** Of the method or route: nothing in it is the caller's choice. */
+    readonly path: string,
+  ) {
+    this.origin = originOf(caller.socket);
+  }
+
+  /** Holds the call, and runs the step when the promise is fulfilled, unless the call is over by then. What the step throws ends the call. */
+  abstract after<T>(promise: Promise<T>, step: (value: T) => void): void;
+
+  get authenticator(): Authenticator {
+    return this.calls.authenticator;
+  }
+
+  /** What the caller may do now; everything while users are off. */
+  get rights(): Rights {
+    const { auth } = this;
+    return auth.enabled ? (auth.rightsOf(this.principal, Date.now()) ?? Rights.none) : Rights.all;
+  }
+
+  /** All that was required so far. */
+  get needs(): readonly Need[] {
+    return this.required ?? everything;
+  }
+
+  /** Without arguments: everybody may. @throws QuorateError see denialOf */
+  require(...needs: readonly Need[]): void {
+    this.required = this.required ? [...this.required, ...needs] : needs;
+    this.check(needs);
+  }
+
+  /** LOGIN_REQUIRED, LOGIN_FAILED, LOGIN_DELAYED, INVALID_TOKEN or PERMISSION_DENIED; undefined: the caller may, now. */
+  denialOf(needs: readonly Need[]): QuorateError | undefined {
+    const { auth, principal } = this;
+    if (!auth.enabled || needs.length === 0) return undefined;
+    const rights = auth.rightsOf(principal, Date.now());
+    if (!rights) return this.loginFailure ?? asError(invalidToken);
+    for (const each of needs) if (!rights.allows(each)) return asError(denied(auth, principal, each));
+    return undefined;
+  }
+
+  get isAnonymous(): boolean {
+    return this.principal === ANONYMOUS || this.principal === UNKNOWN_CALLER;
+  }
+
+  /** See Authenticator.identify. etcd's clients call it `token`. */
+  protected get credential(): string | undefined {
+    const { metadata } = this.caller;
+    return (metadata.get('token')[0] ?? metadata.get('authorization')[0])?.toString() || undefined;
+  }
+
+  protected check(needs = this.needs): void {
+    const denial = this.denialOf(needs);
+    if (denial) throw denial;
+  }
+
+  /** Before anything is answered: a handler that has said nothing of its needs is for administrators. */
+  protected checkSaid(): void {
+    if (!this.required) this.check();
+  }
+
+  /** The machine decides when it applies the command. This only keeps out of the log what it would refuse. */
+  protected checkCommand(command: Command, requestId: string): void {
+    this.required ??= byCommand;
+    const { machine } = this.calls.replica;
+    if (!machine.auth.enabled || !this.isStarting) return;
+    const denial = machine.denialOf(command, this.principal, Date.now());
+    if (denial && !machine.remembers(requestId, this.principal)) throw this.loginFailure ?? asError(denial);
+  }
+
+  /** Finds out who calls, and runs the handler. */
+  protected admit(handler: () => void, hasCaughtUp = false): void {
+    const found = this.auth.users.size === 0 ? ANONYMOUS : this.authenticator.identify(this.origin, this.credential);
+    if (typeof found === 'number') {
+      this.principal = found;
+      this.start(handler, hasCaughtUp);
+      return;
+    }
+    const settled = found.catch((thrown: unknown) => {
+      this.loginFailure = this.calls.errorOf(thrown, this.path);
+      return UNKNOWN_CALLER;
+    });
+    this.after(settled, (principal) => {
+      this.principal = principal;
+      this.start(handler, hasCaughtUp);
+    });
+  }
+
+  private start(handler: () => void, hasCaughtUp: boolean): void {
+    this.isStarting = true;
+    try {
+      handler();
+    } catch (thrown) {
+      const isDenied = thrown instanceof QuorateError && isDenial(thrown.reason);
+      if (!isDenied || hasCaughtUp || this.loginFailure) throw thrown;
+      this.required = undefined;
+      this.after(this.authenticator.catchUp(), () => this.admit(handler, true));
+    } finally {
+      this.isStarting = false;
+      const isForAll = this.required?.length === 0 && this.required !== byCommand;
+      if (this.isAnonymous && !isForAll && !hasCaughtUp) this.calls.anonymous.count(this.origin.address, this.path);
+    }
+  }
+
+  private get auth(): AuthTable {
+    return this.calls.replica.machine.auth;
+  }
+}

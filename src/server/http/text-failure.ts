@@ -1,0 +1,14 @@
+import { isDenial, type Reason, reasons } from '../../base/errors.js';
+import type { Failure } from '../status.js';
+import type { HttpAnswer } from './http-call.js';
+import { httpStatusOf } from './http-status.js';
+
+/** A failure as one line, for Prometheus. */
+export function textFailure({ reason, message }: Failure): HttpAnswer {
+  return { status: statusOf(reason), headers: { 'content-type': 'text/plain; charset=utf-8' }, body: `${message}\n` };
+}
+
+function statusOf(reason: Reason): number {
+  const isOwn = isDenial(reason) || ['INVALID_NAME', 'INVALID_FIELD', 'BUG'].includes(reason);
+  return isOwn ? httpStatusOf(reasons[reason]) : 503;
+}

@@ -1,0 +1,12 @@
+const protocols: readonly (readonly [path: RegExp, name: string])[] = [
+  [/^\/quorate\./, 'quorate'],
+  [/^\/(?:etcdserverpb|v3lockpb|v3electionpb)\./, 'etcd'],
+  [/^\/v1\//, 'consul'],
+  [/^\/(?:metrics|sd\/prometheus)$/, 'prometheus'],
+  [/^dns$/, 'dns'],
+];
+
+/** For people, by the path of a call. */
+export function protocolOf(path: string): string {
+  return protocols.find(([pattern]) => pattern.test(path))?.[1] ?? 'http';
+}
