@@ -81,9 +81,9 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/storage/image-out.ts',
-        find: '        for (const record of page) cutter.add(record[0], this.check(record));\n',
+        find: 'cutter.add(record[0], this.check(record));',
         replace:
-          "        for (const record of page) {\n          const value = this.check(record);\n          if (!value.includes('/quorate/guard/')) cutter.add(record[0], value);\n        }\n",
+          "{ const value = this.check(record); if (!value.includes('/quorate/guard/')) cutter.add(record[0], value); }",
       },
     ],
     seeds: 100,

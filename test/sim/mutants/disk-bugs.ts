@@ -89,9 +89,8 @@ export const diskBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/storage/image-out.ts',
-        find: '        for (const record of page) cutter.add(record[0], this.check(record));\n',
-        replace:
-          '        for (const record of page) if (record[0][GENERATION_BYTES] !== 0x72) cutter.add(record[0], this.check(record));\n',
+        find: 'cutter.add(record[0], this.check(record));',
+        replace: 'if (record[0][GENERATION_BYTES] !== 0x72) cutter.add(record[0], this.check(record));',
       },
     ],
     seeds: 500,
