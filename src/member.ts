@@ -171,7 +171,7 @@ export class Member {
       onFatal: this.fail,
     });
     const instances = new InstanceMirror(replica);
-    const [dns, consulDns] = this.dnsServers(replica, instances, connections);
+    const [dns, consulDns] = this.dnsServers(replica, instances, connections, api);
     const isConnected = (member: MemberId) => transport.isConnected(member);
     const checks = new HealthChecks({ replica, instances, isConnected, log, probes });
     const agentChecks = new AgentChecks({ replica, instances, isConnected, log, probes });
@@ -226,6 +226,7 @@ export class Member {
     replica: MemberReplica,
     instances: InstanceMirror,
     connections: Connections,
+    { calls: { anonymous } }: ClientPort,
   ): readonly [DnsServer | undefined, SharedDnsPort | undefined] {
     const { self, settings, log } = this;
     const { consul } = settings;
@@ -233,7 +234,17 @@ export class Member {
     const nameServers = settings.members.flatMap(({ id, name, dnsAddress }) =>
       id === self.id || dnsAddress === undefined ? [] : [{ name, address: addressOf(dnsAddress) }],
     );
-    const common = { nameServers, replica, instances, ...settings.dns, consul, random: Math.random, log, connections };
+    const common = {
+      nameServers,
+      replica,
+      instances,
+      ...settings.dns,
+      consul,
+      random: Math.random,
+      log,
+      connections,
+      anonymous,
+    };
     return [
       self.dnsAddress === undefined ? undefined : new DnsServer({ ...common, address: addressOf(self.dnsAddress) }),
       consul.dnsAddress === undefined

@@ -53,7 +53,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'health',
   ],
   health: ['base', 'proto', 'model', 'grpc', 'machine', 'instances', 'watch', 'replica'],
-  dns: ['base', 'connections', 'proto', 'model', 'machine', 'instances', 'watch', 'replica'],
+  dns: ['auth', 'base', 'connections', 'proto', 'model', 'machine', 'instances', 'watch', 'replica'],
   'collector.ts': [],
   'member.ts': [
     'collector.ts',

@@ -1,5 +1,8 @@
 /** Services by their DNS names. */
+
 import type { Key } from '../base/ids.js';
+import type { ReadFilter } from '../model/read-filter.js';
+import { Rights } from '../model/rights.js';
 import { type Endpoint, Endpoints } from './endpoints.js';
 
 /** What a name of the zone says of a service. */
@@ -25,6 +28,8 @@ export class Directory {
   private readonly others = new Map<string, readonly Endpoints[]>();
   /** How many services have names that end so, the whole name not counted. */
   private readonly endings = new Map<string, number>();
+  /** Only services that these may read are counted there. */
+  private countedFor = Rights.all;
 
   /** @param defaultNamespace of names that have one label only */
   constructor(private readonly defaultNamespace: string) {}
@@ -35,7 +40,7 @@ export class Directory {
     if (!endpoints) {
       endpoints = new Endpoints(namespace, service);
       this.replace(name, [...this.all(name), endpoints]);
-      this.count(name, 1);
+      this.count(name, endpoints, 1);
     }
     endpoints.set(key, endpoint);
   }
@@ -49,24 +54,29 @@ export class Directory {
       name,
       this.all(name).filter((each) => each !== endpoints),
     );
-    this.count(name, -1);
+    this.count(name, endpoints, -1);
   }
 
-  /** A service that has instances. */
-  find({ labels, split }: ServiceName): Endpoints | undefined {
+  /** A service that has instances. One that is hidden does not stand in the way of another that the name fits. */
+  find({ labels, split }: ServiceName, filter: ReadFilter): Endpoints | undefined {
     const [only = ''] = labels;
-    if (split) return this.all(labels.join('.')).find((each) => fits(each, split));
-    return labels.length === 1 ? this.inDefault(only) : this.services.get(labels.join('.'));
+    if (!split && labels.length === 1) return this.inDefault(only, filter);
+    return this.all(labels.join('.')).find((each) => (!split || fits(each, split)) && filter.shows(each.need));
   }
 
   /** Whether there is a service whose name ends with these labels and has more before them. */
-  hasBelow({ labels }: ServiceName): boolean {
+  hasBelow({ labels }: ServiceName, rights: Rights): boolean {
+    if (rights !== this.countedFor) {
+      this.countedFor = rights;
+      this.endings.clear();
+      for (const name of this.services.keys()) for (const each of this.all(name)) this.count(name, each, 1);
+    }
     return this.endings.has(labels.join('.'));
   }
 
-  private inDefault(service: string): Endpoints | undefined {
+  private inDefault(service: string, filter: ReadFilter): Endpoints | undefined {
     const namespace = this.defaultNamespace;
-    const all = this.all(nameOf(namespace, service));
+    const all = this.all(nameOf(namespace, service)).filter((each) => filter.shows(each.need));
     const split = { namespaceLabels: labelsOf(namespace), capitals: undefined };
     return all.find((each) => each.namespace === namespace) ?? all.find((each) => fits(each, split));
   }
@@ -90,7 +100,8 @@ export class Directory {
     else this.others.delete(name);
   }
 
-  private count(name: string, by: number): void {
+  private count(name: string, { need }: Endpoints, by: number): void {
+    if (!this.countedFor.allows(need)) return;
     for (let dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
       const ending = name.slice(dot + 1);
       const count = (this.endings.get(ending) ?? 0) + by;

@@ -1,6 +1,8 @@
 /** The instances of one service as DNS tells of them. */
+
 import { isIP } from 'node:net';
 import type { Key } from '../base/ids.js';
+import { type Need, need } from '../model/grant.js';
 import { isUsable } from '../model/instance.js';
 import type { Instance } from '../proto/quorate.js';
 
@@ -55,13 +57,17 @@ export interface Hosts {
 }
 
 export class Endpoints {
+  /** To be told of it. */
+  readonly need: Need;
   private readonly all = new Map<Key, Endpoint>();
   private found: Hosts | undefined;
 
   constructor(
     readonly namespace: string,
     readonly service: string,
-  ) {}
+  ) {
+    this.need = need.service('read', namespace, service);
+  }
 
   get size(): number {
     return this.all.size;

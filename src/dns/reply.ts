@@ -1,5 +1,7 @@
 /** What a question about the zone is answered with, whatever way it came. */
+
 import type { Random } from '../base/random.js';
+import type { ReadFilter } from '../model/read-filter.js';
 import { consulMeaning } from './consul/names.js';
 import { type ConsulKnowledge, replyOfConsul } from './consul/reply.js';
 import type { Directory } from './directory.js';
@@ -30,6 +32,8 @@ export interface Knowledge {
   readonly directory: Directory | undefined;
   /** The same by Consul's names; undefined: there is no such zone. */
   readonly consul?: ConsulKnowledge | undefined;
+  /** What it leaves out is answered as if it were not there. */
+  readonly filter: ReadFilter;
   readonly ttlSeconds: number;
   /** Where members answer DNS queries, this one first. */
   readonly nameServers: () => readonly Host[];
@@ -107,8 +111,10 @@ class Answering {
 
   private ofService(meaning: Extract<Meaning, { kind: 'service' | 'protocol' | 'port' }>): Reply {
     const { name } = meaning;
-    const endpoints = this.directory.find(name);
-    if (!endpoints) return meaning.kind === 'service' && this.directory.hasBelow(name) ? this.empty() : this.nothing();
+    const { filter } = this.knowledge;
+    const endpoints = this.directory.find(name, filter);
+    if (!endpoints)
+      return meaning.kind === 'service' && this.directory.hasBelow(name, filter.rights) ? this.empty() : this.nothing();
     if (meaning.kind === 'protocol') return this.empty();
     if (meaning.kind === 'service')
       return this.type === Type.SRV ? this.srv(endpoints, endpoints.ownPort) : this.hosts(endpoints);

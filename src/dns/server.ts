@@ -1,10 +1,13 @@
 /**
  * Answers DNS queries about the services of the cluster, over UDP and TCP on one port. A question is no call of src/server: it is answered in the turn in which it
- * came, from what is kept for it, so there is nothing that could wait, be cancelled or be told to stop; and nobody says in DNS who he is.
+ * came, from what is kept for it, so there is nothing that could wait, be cancelled or be told to stop; and nobody says in DNS who they are: all get what the role `dns` may read.
  */
+
 import { createSocket, type Socket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { type AddressInfo, createServer, type Server } from 'node:net';
+import type { AnonymousCallers } from '../auth/anonymous-callers.js';
+import { plainAddress } from '../auth/origin.js';
 import type { Address } from '../base/address.js';
 import { formatAddress, parseAddress } from '../base/address.js';
 import { asBuffer } from '../base/bytes.js';
@@ -16,7 +19,9 @@ import { Connections } from '../connections/connections.js';
 import { SerialConnection } from '../connections/serial-connection.js';
 import { InstanceMirror } from '../instances/mirror.js';
 import { current } from '../instances/range-query.js';
-import { type NodeRecord, nodeKey } from '../model/agent-record.js';
+import { membersService, type NodeRecord, nodeKey } from '../model/agent-record.js';
+import { need } from '../model/grant.js';
+import { ReadFilter } from '../model/read-filter.js';
 import type { Replica } from '../replica/types.js';
 import type { Host } from './endpoints.js';
 import { RegistryFollower } from './follower.js';
@@ -43,6 +48,8 @@ export interface DnsServerOptions {
   readonly log: Log;
   /** Of the whole process; by default as many as come. */
   readonly connections?: Connections;
+  /** Where questions are counted. */
+  readonly anonymous?: AnonymousCallers;
 }
 
 export class DnsServer {
@@ -59,7 +66,7 @@ export class DnsServer {
     this.tcp = createServer((socket) => {
       const connection = new SerialConnection(connections.enter(socket), () => void socket.destroy());
       const conversation = new TcpConversation(socket, (query) => {
-        const answer = connection.begin() ? this.answer(query, 'tcp') : undefined;
+        const answer = connection.begin() ? this.answer(query, 'tcp', socket.remoteAddress) : undefined;
         connection.end();
         return answer;
       });
@@ -83,7 +90,7 @@ export class DnsServer {
       const udp = createSocket(family === 6 ? 'udp6' : 'udp4');
       this.udp = udp;
       await bind(udp, host, this.port);
-      answerDatagrams(udp, (query) => this.answer(query, 'udp'));
+      answerDatagrams(udp, (query, from) => this.answer(query, 'udp', from));
       for (const server of [this.tcp, udp]) server.on('error', (error) => this.onError(error));
     } catch (error) {
       this.close();
@@ -105,29 +112,35 @@ export class DnsServer {
     this.udp = undefined;
   }
 
-  private answer(query: Buffer, way: Way): Buffer | undefined {
-    const { ttlSeconds, random, replica } = this.options;
-    return answerTo(query, way, {
+  private answer(query: Buffer, way: Way, from: string | undefined): Buffer | undefined {
+    const { ttlSeconds, random, replica, anonymous } = this.options;
+    const filter = new ReadFilter(replica.machine.auth.dnsRights);
+    const answer = answerTo(query, way, {
+      filter,
       directory: replica.differsFromMajority ? undefined : this.follower.directory,
       consul: {
         directory: this.follower.consul,
         datacenter: this.options.consul.datacenter,
-        nodeOf: (name) => this.nodeOf(name),
+        nodeOf: (name) => this.nodeOf(name, filter),
       },
       ttlSeconds,
       random,
       serial: replica.machine.revision % 2 ** 32,
       nameServers: () => this.nameServers(),
     });
+    if (answer) anonymous?.count(plainAddress(from), 'dns');
+    return answer;
   }
 
-  private nodeOf(name: string): Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined {
+  private nodeOf(name: string, filter: ReadFilter): Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined {
     const { machine, members } = this.options.replica;
     const version = current(machine, nodeKey(name));
-    if (version) return JSON.parse(asBuffer(version.value).toString()) as NodeRecord;
+    if (version && this.follower.consul.showsNode(name, filter))
+      return JSON.parse(asBuffer(version.value).toString()) as NodeRecord;
     const member = members.find((each) => each.name.toLowerCase() === name);
     const address = member && parseAddress(member.clientAddress);
-    return address && { name, address: address.host };
+    const toRead = need.service('read', this.options.consul.namespace, membersService);
+    return address && filter.shows(toRead) ? { name, address: address.host } : undefined;
   }
 
   private nameServers(): readonly Host[] {

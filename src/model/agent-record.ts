@@ -86,6 +86,9 @@ export interface NodeRecord {
   readonly checks?: readonly CheckRecord[];
 }
 
+/** What programs look for that want to know Consul's servers: the members, each on a node of its own. Nobody registers it. */
+export const membersService = 'consul';
+
 /** Where nodes are in the key space, as JSON: `/quorate/consul/node/{name}`. */
 export const nodeRoot = '/quorate/consul/node/' as Key;
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Key, LeaseId, Revision } from '../../src/base/ids.js';
 import { ConsulDirectory } from '../../src/dns/consul/directory.js';
-import { ask, dataOf, knowledgeOf } from './knowledge.js';
+import { ask, dataOf, knowledgeOf, unfiltered } from './knowledge.js';
 
 function knowing(...instances: readonly object[]) {
   const directory = new ConsulDirectory('default');
@@ -79,6 +79,9 @@ describe('names of the zone consul', () => {
   test('forget what is gone', () => {
     const { directory } = knowing({ address: '10.0.0.1', ...agent() }).consul;
     directory.delete('k0' as Key);
-    expect([directory.find('web', undefined), directory.servicesAt('10.0.0.1')]).toEqual([[], []]);
+    expect([directory.find('web', undefined, unfiltered), directory.servicesAt('10.0.0.1', unfiltered)]).toEqual([
+      [],
+      [],
+    ]);
   });
 });

@@ -1,11 +1,16 @@
 /** Directories and questions for tests of DNS answers. */
+
 import { type DecodedPacket, decode, encode, type Packet, type RecordType } from 'dns-packet';
 import type { Key } from '../../src/base/ids.js';
 import { Directory } from '../../src/dns/directory.js';
 import { endpointOf } from '../../src/dns/endpoints.js';
 import { answerTo, type Way } from '../../src/dns/message.js';
 import type { Knowledge } from '../../src/dns/reply.js';
+import { ReadFilter } from '../../src/model/read-filter.js';
+import { Rights } from '../../src/model/rights.js';
 import { Instance, type InstanceIn } from '../../src/proto/quorate.js';
+
+export const unfiltered = new ReadFilter(Rights.all);
 
 /** A directory with these instances, of default/compute, UP and PASSING unless told. */
 export function knowledgeOf(...instances: readonly InstanceIn[]): Knowledge {
@@ -24,7 +29,7 @@ export function knowledgeIn(namespace: string, instances: readonly InstanceIn[])
     { kind: 'ipv4', text: '10.0.1.1' } as const,
     { kind: 'name', text: 'n2.internal' } as const,
   ];
-  return { directory, ttlSeconds: 2, serial: 7, random: Math.random, nameServers };
+  return { directory, filter: unfiltered, ttlSeconds: 2, serial: 7, random: Math.random, nameServers };
 }
 
 /** `type` may be one that the types of the library do not have. */

@@ -1,12 +1,17 @@
 /** Services as Consul names them, with their tags, and what has which address. */
+
 import type { Key } from '../../base/ids.js';
 import { agentOfVersion } from '../../model/agent-record.js';
+import { type Need, need } from '../../model/grant.js';
 import { instanceFromVersion, isUsable } from '../../model/instance.js';
 import type { KeyVersion } from '../../model/key-version.js';
+import type { ReadFilter } from '../../model/read-filter.js';
 import { type Host, hostOf } from '../endpoints.js';
 
 export interface ConsulEndpoint {
   readonly service: string;
+  /** To be told of it. */
+  readonly need: Need;
   readonly tags: readonly string[];
   /** Undefined: it is known by its address alone. */
   readonly node: string | undefined;
@@ -21,6 +26,9 @@ export class ConsulDirectory {
   private readonly services = new Map<string, Map<Key, ConsulEndpoint>>();
   private readonly names = new Map<Key, string>();
   private readonly byAddress = new Map<string, Set<Key>>();
+  /** Of each node, what it takes to read its instances, usable or not. */
+  private readonly byNode = new Map<string, Map<Key, Need>>();
+  private readonly nodes = new Map<Key, string>();
 
   /** @param namespace whose services these are */
   constructor(private readonly namespace: string) {}
@@ -28,14 +36,21 @@ export class ConsulDirectory {
   set(version: KeyVersion): void {
     this.delete(version.key);
     const instance = instanceFromVersion(version);
-    // Warning ones are answers.
-    if (instance.namespace !== this.namespace || !isUsable(instance)) return;
+    if (instance.namespace !== this.namespace) return;
     const agent = agentOfVersion(version);
+    const toRead = need.service('read', this.namespace, instance.service);
+    if (agent) {
+      this.nodes.set(version.key, agent.node);
+      this.byNode.set(agent.node, (this.byNode.get(agent.node) ?? new Map<Key, Need>()).set(version.key, toRead));
+    }
+    // Warning ones are answers.
+    if (!isUsable(instance)) return;
     const name = agent?.name ?? instance.service;
     const isWarning = agent?.checks?.some(({ status }) => status === 'warning') ?? false;
     const { passing = 1, warning = 1 } = agent?.weights ?? {};
     const endpoint: ConsulEndpoint = {
       service: name,
+      need: toRead,
       tags: (agent?.tags ?? []).map((tag) => tag.toLowerCase()),
       node: agent?.node,
       hasOwnAddress: !agent || agent.address !== undefined,
@@ -52,6 +67,7 @@ export class ConsulDirectory {
   }
 
   delete(key: Key): void {
+    this.leaveNode(key);
     const name = this.names.get(key);
     if (name === undefined) return;
     this.names.delete(key);
@@ -65,13 +81,33 @@ export class ConsulDirectory {
   }
 
   /** Instances that may be called. */
-  find(service: string, tag: string | undefined): readonly ConsulEndpoint[] {
-    const all = [...(this.services.get(service)?.values() ?? [])];
+  find(service: string, tag: string | undefined, filter: ReadFilter): readonly ConsulEndpoint[] {
+    const all = [...(this.services.get(service)?.values() ?? [])].filter((each) => filter.shows(each.need));
     return tag === undefined ? all : all.filter(({ tags }) => tags.includes(tag));
   }
 
-  servicesAt(address: string): readonly string[] {
-    const keys = [...(this.byAddress.get(address) ?? [])];
-    return [...new Set(keys.flatMap((key) => this.names.get(key) ?? []))];
+  servicesAt(address: string, filter: ReadFilter): readonly string[] {
+    const found = new Set<string>();
+    for (const key of this.byAddress.get(address) ?? []) {
+      const name = this.names.get(key) ?? '';
+      const endpoint = this.services.get(name)?.get(key);
+      if (endpoint && filter.shows(endpoint.need)) found.add(name);
+    }
+    return [...found];
+  }
+
+  /** A node is seen with any of its services, and with the whole namespace. */
+  showsNode(node: string, filter: ReadFilter): boolean {
+    for (const each of this.byNode.get(node)?.values() ?? []) if (filter.rights.allows(each)) return true;
+    return filter.shows(need.services('read', this.namespace));
+  }
+
+  private leaveNode(key: Key): void {
+    const node = this.nodes.get(key);
+    if (node === undefined) return;
+    this.nodes.delete(key);
+    const instances = this.byNode.get(node);
+    instances?.delete(key);
+    if (instances?.size === 0) this.byNode.delete(node);
   }
 }

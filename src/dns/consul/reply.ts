@@ -12,7 +12,7 @@ import { type ConsulMeaning, consulZone } from './names.js';
 export interface ConsulKnowledge {
   readonly directory: ConsulDirectory;
   readonly datacenter: string;
-  /** Undefined: there is no such node. */
+  /** Undefined: there is no such node, or it is hidden. */
   readonly nodeOf: (name: string) => Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined;
 }
 
@@ -26,7 +26,7 @@ export function replyOfConsul(
   type: number,
   meaning: ConsulMeaning,
   consul: ConsulKnowledge,
-  knowledge: Pick<Knowledge, 'serial' | 'random'>,
+  knowledge: Pick<Knowledge, 'serial' | 'random' | 'filter'>,
   most: number,
 ): Reply {
   return new Answering(name, type, consul, knowledge, most).to(meaning);
@@ -39,7 +39,7 @@ class Answering {
     private readonly name: string,
     private readonly type: number,
     private readonly consul: ConsulKnowledge,
-    private readonly knowledge: Pick<Knowledge, 'serial' | 'random'>,
+    private readonly knowledge: Pick<Knowledge, 'serial' | 'random' | 'filter'>,
     private readonly most: number,
   ) {}
 
@@ -56,7 +56,7 @@ class Answering {
       case 'reverse':
         return this.ofReverse(meaning.address);
       case 'service':
-        return this.ofService(this.consul.directory.find(meaning.service, meaning.tag));
+        return this.ofService(this.consul.directory.find(meaning.service, meaning.tag, this.knowledge.filter));
     }
   }
 
@@ -72,7 +72,7 @@ class Answering {
   }
 
   private ofReverse(address: string): Reply {
-    const names = this.consul.directory.servicesAt(address);
+    const names = this.consul.directory.servicesAt(address, this.knowledge.filter);
     if (names.length === 0) return this.reply.nothing();
     const { datacenter } = this.consul;
     const nameOf = (service: string) => `${service}.service.${datacenter}.${consulZone}`;

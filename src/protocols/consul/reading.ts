@@ -1,9 +1,11 @@
 /** Goes through the instances that an answer is made of, and says when they last changed. */
+
 import { parseAddress } from '../../base/address.js';
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { scan } from '../../instances/scan.js';
 import type { Machine } from '../../machine/machine.js';
+import { membersService } from '../../model/agent-record.js';
 import { namespacePrefix, servicePrefix } from '../../model/registry-keys.js';
 import { answerWhenChanged, type Look } from './blocking.js';
 import { allNodes, takenName } from './names.js';
@@ -20,14 +22,11 @@ export function rangeOfService({ namespace }: ConsulRequest, service: string): K
   return servicePrefix(namespace, takenName(service));
 }
 
-/** What programs look for that want to know Consul's servers: the members, each on a node of its own. Nobody registers it. */
-const ownService = 'consul';
-
 export function membersOf({ call }: ConsulRequest): readonly Located[] {
   return call.replica.members.map(({ name, clientAddress, peerAddress }) => {
     const [host = '', port = 0] = [parseAddress(clientAddress)?.host, parseAddress(peerAddress)?.port];
     const node = nodeOfRecord({ name, address: host, meta: { 'quorate-member': 'true' } }, 1, 1);
-    const agent = { node: name, id: ownService, name: ownService };
+    const agent = { node: name, id: membersService, name: membersService };
     const own = { agent, port, meta: {}, checks: [], createIndex: 1, modifyIndex: 1 };
     return { node, service: { key: '' as Key, nodeAddress: host, ...own } };
   });
@@ -103,7 +102,7 @@ function readServices(
       const ofNodes = Math.max(0, ...[...nodes.values()].map(({ modifyIndex }) => modifyIndex));
       // A service of which nothing is known gets the present: whatever comes will be later.
       const index = changed === 0 && located.length === 0 ? revision : Math.max(changed, ofNodes, floor);
-      const ofMembers = prefix === rangeOfAll(request) || prefix === rangeOfService(request, ownService);
+      const ofMembers = prefix === rangeOfAll(request) || prefix === rangeOfService(request, membersService);
       done(ofMembers ? [...located, ...membersOf(request)] : located, index);
     },
   );
