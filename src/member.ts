@@ -2,6 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { getHeapStatistics } from 'node:v8';
+import { Audit } from './audit/audit.js';
 import { parseAddress } from './base/address.js';
 import { present } from './base/assert.js';
 import { ExitCode, FatalError } from './base/errors.js';
@@ -22,6 +23,7 @@ import { boundsFor } from './replica/bounds.js';
 import { MemberReplica } from './replica/replica.js';
 import { Ticker } from './replica/ticker.js';
 import type { MemberInfo } from './replica/types.js';
+import { auditDirectoryOf } from './settings/audit-directory.js';
 import { holdingOf } from './settings/holding.js';
 import type { Newcomer } from './settings/join.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
@@ -158,6 +160,7 @@ export class Member {
       onRemoved: () => this.onRemoved(),
     });
     tuneCollector();
+    const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
     const api = new ClientPort({
       address: self.clientAddress,
       replica,
@@ -168,6 +171,7 @@ export class Member {
       tls: tls?.clientPort,
       probes: self.probesAddress,
       consul: settings.consul,
+      audit,
       onFatal: this.fail,
     });
     const instances = new InstanceMirror(replica);
@@ -177,6 +181,7 @@ export class Member {
     const agentChecks = new AgentChecks({ replica, instances, isConnected, log, probes });
     this.hasBegun = true;
     await replica.start();
+    audit.start();
     checks.start();
     agentChecks.start();
     const ticker = new Ticker(tickMs, heartbeatTicks, performance.now());
@@ -205,6 +210,7 @@ export class Member {
         if (removed) await replica.stop();
         else await this.handOver(replica);
         await api.stop(stopGraceMs);
+        await audit.stop();
         await replica.stop();
         await transport.stop();
         await store.close();

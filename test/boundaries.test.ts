@@ -21,7 +21,9 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   grpc: [],
   instances: ['base', 'model', 'machine', 'watch'],
   auth: ['base', 'model', 'machine', 'replica'],
+  audit: ['base', 'proto', 'model', 'machine', 'replica'],
   server: [
+    'audit',
     'auth',
     'base',
     'connections',
@@ -36,6 +38,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'replica',
   ],
   protocols: [
+    'audit',
     'auth',
     'base',
     'connections',
@@ -53,9 +56,10 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'health',
   ],
   health: ['base', 'proto', 'model', 'grpc', 'machine', 'instances', 'watch', 'replica'],
-  dns: ['auth', 'base', 'connections', 'proto', 'model', 'machine', 'instances', 'watch', 'replica'],
+  dns: ['audit', 'auth', 'base', 'connections', 'proto', 'model', 'machine', 'instances', 'watch', 'replica'],
   'collector.ts': [],
   'member.ts': [
+    'audit',
     'collector.ts',
     'base',
     'connections',

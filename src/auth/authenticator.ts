@@ -99,7 +99,7 @@ function sessionOf(principal: Principal): Session {
 }
 
 /** RFC 7617. Undefined: it is of another scheme. */
-function basicOf(credential: string, address: string): Attempt | undefined {
+export function basicOf(credential: string, address: string): Attempt | undefined {
   const encoded = /^Basic +(.*)/i.exec(credential)?.[1];
   if (encoded === undefined) return undefined;
   const [name = '', ...rest] = Buffer.from(encoded, 'base64').toString().split(':');

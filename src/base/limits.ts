@@ -244,6 +244,22 @@ export const limits = {
   rightsCatchUpMs: 1_000,
   /** Kinds of calls without a name, by address, that a member counts. */
   anonymousCallers: 1_000,
+
+  /** Lines of the audit gather for so long, and so many bytes of them may wait for the disk. */
+  auditBlockMs: 100,
+  auditBufferBytes: 16 * 1_024 * 1_024,
+  /** Of one member, however short they are. */
+  auditFiles: 1_000,
+  /** Longer names are cut. */
+  auditNameLength: 2_048,
+  auditRefusedNameLength: 256,
+  /** Different refusals that get a line of their own: at once, and then in each minute. See audit/refusals.ts. */
+  auditRefusalBurst: 1_000,
+  auditRefusalsPerMinute: 6,
+  /** Addresses that further refusals of a minute are counted by. */
+  auditFloodAddresses: 8,
+  /** Refusals whose repeats are counted. */
+  auditFolded: 10_000,
 } as const;
 
 assert(

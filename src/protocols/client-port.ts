@@ -1,3 +1,4 @@
+import type { Audit } from '../audit/audit.js';
 import { Authenticator } from '../auth/authenticator.js';
 import type { PasswordHasher } from '../auth/password-hasher.js';
 import type { FatalError } from '../base/errors.js';
@@ -59,6 +60,8 @@ export interface ClientPortOptions {
   };
   /** host:port of a port without TLS for probes; undefined: there is none. */
   readonly probes?: string | undefined;
+  /** By default nothing is recorded. */
+  readonly audit?: Audit;
   /** Only tests set it. */
   readonly hasher?: PasswordHasher;
   /** The environment failed under a call, such as a damaged record that a read met. By default thrown as an uncaught exception. */
@@ -114,6 +117,7 @@ export class ClientPort {
       options.log,
       options.onFatal ?? throwLater,
       new Authenticator(replica, options.hasher),
+      options.audit,
     );
     const table = new HandlerTable(this.server, this.calls);
     serveConfig(table);

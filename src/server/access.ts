@@ -72,7 +72,18 @@ export abstract class Access extends Admission {
   /** See Replica.submit. */
   replicate(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback): Waiting {
     this.checkCommand(command, requestId);
-    return this.calls.replica.submit(command, requestId, deadlineMs, done, this.queue, this.principal);
+    const { replica } = this.calls;
+    const audit = this.turnsAuditOn(command) ? this.openAudit() : this.audit;
+    if (!audit) return replica.submit(command, requestId, deadlineMs, done, this.queue, this.principal);
+    return audit.follow(command, done, (noted) =>
+      replica.submit(command, requestId, deadlineMs, noted, this.queue, this.principal),
+    );
+  }
+
+  private turnsAuditOn(command: Command): boolean {
+    return (
+      command.kind === 'changeAuth' && command.change.action === 'enable' && this.calls.audit.settings.mode !== 'off'
+    );
   }
 
   /** See Replica.readBarrier. */

@@ -1,4 +1,4 @@
-import type { Authenticator } from '../auth/authenticator.js';
+import { type Authenticator, basicOf } from '../auth/authenticator.js';
 import { type Origin, originOf } from '../auth/origin.js';
 import { isDenial, QuorateError } from '../base/errors.js';
 import { ANONYMOUS, UNKNOWN_CALLER } from '../base/ids.js';
@@ -9,7 +9,9 @@ import type { Command } from '../machine/commands/all.js';
 import { asError } from '../machine/failure.js';
 import { type Need, need } from '../model/grant.js';
 import { Rights } from '../model/rights.js';
+import { CallAudit } from './call-audit.js';
 import type { Calls } from './calls.js';
+import type { Failure } from './status.js';
 
 /** Of a call whose command says what it needs. */
 const byCommand: readonly Need[] = [];
@@ -28,6 +30,7 @@ export abstract class Admission {
   private loginFailure: QuorateError | undefined;
   /** The handler is on the stack, so that what is thrown is the answer. */
   private isStarting = false;
+  private audited: CallAudit | undefined;
 
   constructor(
     protected readonly calls: Calls,
@@ -73,6 +76,36 @@ export abstract class Admission {
     return undefined;
   }
 
+  /** Tells the audit of a refusal that does not end the call, such as that of one watch of a stream. */
+  noteDenial(denial: Failure): void {
+    this.audit?.onDenial(denial, this.required ?? []);
+  }
+
+  /** See Authenticator.login. */
+  login(name: string, password: string): ReturnType<Authenticator['login']> {
+    const session = this.authenticator.login({ name, password, address: this.origin.address });
+    session.then(
+      () => this.audit?.onLogin(name, 'ok'),
+      (thrown: unknown) => this.audit?.onLogin(name, thrown instanceof QuorateError ? thrown.reason : 'BUG'),
+    );
+    return session;
+  }
+
+  /** Undefined while the audit is off. */
+  get audit(): CallAudit | undefined {
+    return this.calls.audit.isOn ? this.openAudit() : undefined;
+  }
+
+  protected openAudit(): CallAudit {
+    this.audited ??= new CallAudit(this.calls, this.origin, this.principal, this.path);
+    return this.audited;
+  }
+
+  /** The call ends with this. */
+  protected noteFailure(failure: Failure): void {
+    if (isDenial(failure.reason) && !this.loginFailure) this.audit?.onDenied(failure, this.required ?? []);
+  }
+
   get isAnonymous(): boolean {
     return this.principal === ANONYMOUS || this.principal === UNKNOWN_CALLER;
   }
@@ -91,6 +124,7 @@ export abstract class Admission {
   /** Before anything is answered: a handler that has said nothing of its needs is for administrators. */
   protected checkSaid(): void {
     if (!this.required) this.check();
+    if (this.calls.audit.settings.reads) this.audit?.onAnswer(this.needs);
   }
 
   /** The machine decides when it applies the command. This only keeps out of the log what it would refuse. */
@@ -99,7 +133,9 @@ export abstract class Admission {
     const { machine } = this.calls.replica;
     if (!machine.auth.enabled || !this.isStarting) return;
     const denial = machine.denialOf(command, this.principal, Date.now());
-    if (denial && !machine.remembers(requestId, this.principal)) throw this.loginFailure ?? asError(denial);
+    if (!denial || machine.remembers(requestId, this.principal)) return;
+    if (this.audit) this.audit.refused = command;
+    throw this.loginFailure ?? asError(denial);
   }
 
   /** Finds out who calls, and runs the handler. */
@@ -112,6 +148,7 @@ export abstract class Admission {
     }
     const settled = found.catch((thrown: unknown) => {
       this.loginFailure = this.calls.errorOf(thrown, this.path);
+      this.audit?.onLogin(basicOf(this.credential ?? '', this.origin.address)?.name ?? '', this.loginFailure.reason);
       return UNKNOWN_CALLER;
     });
     this.after(settled, (principal) => {
@@ -122,6 +159,8 @@ export abstract class Admission {
 
   private start(handler: () => void, hasCaughtUp: boolean): void {
     this.isStarting = true;
+    this.audited = undefined;
+    if (this.calls.audit.isOn) this.openAudit();
     try {
       handler();
     } catch (thrown) {

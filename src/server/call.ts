@@ -193,6 +193,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 
   private failWith(failure: Failure): void {
     this.finish();
+    this.noteFailure(failure);
     this.sendFailure(failure);
   }
 }

@@ -1,3 +1,4 @@
+import { Audit } from '../audit/audit.js';
 import { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { Authenticator } from '../auth/authenticator.js';
 import { FatalError, QuorateError } from '../base/errors.js';
@@ -30,6 +31,7 @@ export class Calls {
     private readonly log: Log,
     private readonly onFatal: (error: FatalError) => void,
     readonly authenticator = new Authenticator(replica),
+    readonly audit = new Audit(replica, log),
   ) {}
 
   /** From now on streams follow the rights of their callers. */

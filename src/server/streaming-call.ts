@@ -1,5 +1,6 @@
 import type { QuorateError } from '../base/errors.js';
 import type { OverListener, ServerCall } from '../grpc/call.js';
+import { decodeCommand } from '../replica/command-codec.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import { withPrincipal } from '../replica/principal-codec.js';
 import type { OutcomeCallback, Waiting } from '../replica/types.js';
@@ -88,7 +89,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   stop(error: QuorateError): void {
     this.stopped = true;
     this.running?.cancel();
-    this.output.end(error);
+    this.end(error);
   }
 
   onOver(): void {
@@ -110,6 +111,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   }
 
   end(error?: QuorateError): void {
+    if (error) this.noteFailure(error);
     this.output.end(error);
   }
 
@@ -131,11 +133,15 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   /** See Replica.submitPacked. */
   replicatePacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
-    return this.calls.replica.submitPacked(withPrincipal(command, this.principal), deadlineMs, done, this.queue);
+    const submit = (onOutcome: OutcomeCallback): Waiting =>
+      this.calls.replica.submitPacked(withPrincipal(command, this.principal), deadlineMs, onOutcome, this.queue);
+    return this.audit?.follow(decodeCommand(command).command, done, submit) ?? submit(done);
   }
 
   /** See Replica.openImage. */
   openImage(): Promise<Image> {
-    return this.calls.replica.openImage();
+    const image = this.calls.replica.openImage();
+    this.audit?.followPromise(image, () => ({ action: 'snapshot' }));
+    return image;
   }
 }

@@ -189,6 +189,18 @@ const consul = section({
     .default(limits.consulConnections),
 });
 
+const audit = section({
+  mode: choice(['auto', 'always', 'off']).default('auto'),
+  reads: z.boolean({ error: 'must be true or false' }).default(false),
+  directory: file('a directory').optional(),
+  size: size('64KiB', '1GiB').prefault('64MiB'),
+  files: z
+    .int({ error: 'must be a whole number' })
+    .min(2, 'must be at least 2')
+    .max(limits.auditFiles, `must be at most ${limits.auditFiles}`)
+    .default(10),
+});
+
 const log = section({
   level: choice(['debug', 'info', 'warn', 'error']).default('info'),
   format: choice(['auto', 'json', 'pretty']).default('auto'),
@@ -213,6 +225,7 @@ export const settingsSchema = section({
   dns: dns.prefault({}),
   consul: consul.prefault({}),
   log: log.prefault({}),
+  audit: audit.prefault({}),
 }).superRefine((settings, context) => {
   checkNames(settings.members, context);
   checkAddresses(settings.members, settings.insecure || settings.tls !== undefined, context);

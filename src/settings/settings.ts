@@ -74,6 +74,11 @@ export interface Settings {
     /** That one address may have open there. */
     readonly connections: number;
   };
+  readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
+    /** Absolute path of the directory that holds one for each member; undefined: each has it in its data directory. */
+    readonly directory: string | undefined;
+    readonly fileBytes: number;
+  };
   readonly log: SettingsFile['log'];
   /** What a member should say about them when it starts. */
   readonly notes: readonly string[];
@@ -107,15 +112,20 @@ export function parseSettings(text: string, file: string, problem?: string): Set
     error: (issue) => (issue.input === undefined ? 'is missing' : undefined),
   });
   if (!parsed.success) throw refused(firstComplaint(parsed.error, document, lines, file));
-  return resolved(parsed.data, path.resolve(file), dataPath(parsed.data.data, document, lines, file));
+  const { data, audit } = parsed.data;
+  audit.directory &&= pathAt(['audit', 'directory'], audit.directory, document, lines, file).path;
+  return resolved(parsed.data, path.resolve(file), pathAt(['data'], data, document, lines, file));
 }
 
-function dataPath(data: string, document: Document, lines: LineCounter, file: string): PeoplePath {
+function pathAt(field: string[], written: string, document: Document, lines: LineCounter, file: string): PeoplePath {
   try {
-    return readPeoplePath(data, path.dirname(path.resolve(file)));
+    return readPeoplePath(written, path.dirname(path.resolve(file)));
   } catch (error) {
-    const { line, column } = positionOf(document, lines, ['data'], false);
-    throw refused(`${file}:${line}:${column}: data ${error instanceof Error ? error.message : String(error)}`, error);
+    const { line, column } = positionOf(document, lines, field, false);
+    throw refused(
+      `${file}:${line}:${column}: ${nameOf(field)} ${error instanceof Error ? error.message : String(error)}`,
+      error,
+    );
   }
 }
 
@@ -197,6 +207,7 @@ function resolvedTls(
 
 function resolved(settings: SettingsFile, file: string, { path: data, note }: PeoplePath): Settings {
   const { consul } = settings;
+  const { size, directory, ...audit } = settings.audit;
   return {
     file,
     clusterName: settings.cluster,
@@ -226,6 +237,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
       address: consul.address && formatAddress(consul.address),
       dnsAddress: consul.dns && formatAddress(consul.dns),
     },
+    audit: { ...audit, directory, fileBytes: size },
     log: settings.log,
     notes: note === undefined ? [] : [`the data directory ${note}`],
   };

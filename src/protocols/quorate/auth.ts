@@ -26,14 +26,13 @@ export function serveUsers(table: Handlers, anonymous: AnonymousCallers): void {
 /** Also while users are off, so that programs can be given their names first. */
 function onLogin({ user: name, password }: LoginRequest, call: UnaryCall<LoginResponseIn>): void {
   call.require();
-  const { authenticator, origin } = call;
   const isAsked = (): boolean => call.machine.auth.enabled || call.machine.auth.users.get(name) !== undefined;
   const login = (): void => {
     if (!isAsked()) throw new QuorateError('USERS_OFF', 'users are off in this cluster: call without a name');
-    call.after(authenticator.login({ name, password, address: origin.address }), ({ token, untilMs }) =>
+    call.after(call.login(name, password), ({ token, untilMs }) =>
       call.reply({ header: headerOf(call.replica, call.revision), session: token, expiresAtMs: untilMs }),
     );
   };
   if (isAsked()) login();
-  else call.after(authenticator.catchUp(), login);
+  else call.after(call.authenticator.catchUp(), login);
 }

@@ -1,0 +1,158 @@
+/** What the audit says of commands and needs. Fields are picked one by one, so that no value, hash or secret gets in. */
+import { unreachable } from '../base/assert.js';
+import { type Key, keyOfText, type LeaseId, type MemberId } from '../base/ids.js';
+import { limits } from '../base/limits.js';
+import type { SingleCommand } from '../machine/commands/all.js';
+import type { AuthChange } from '../machine/commands/change-auth.js';
+import type { TxnCommand } from '../machine/commands/txn.js';
+import type { Operation, Result } from '../machine/types.js';
+import type { Grant, Names, Need } from '../model/grant.js';
+import { grantText, namesText } from '../model/grant-text.js';
+import type { MemberChange, MemberInfo } from '../replica/types.js';
+import type { Action } from './entry.js';
+
+/** @param result undefined: it was not applied, or nobody knows; then all that it might have done */
+export function actionsOf(command: SingleCommand, result?: Result): readonly Action[] {
+  switch (command.kind) {
+    case 'put':
+      return [onNames('key put', command)];
+    case 'deleteRange':
+      return [onNames('key delete', command)];
+    case 'txn':
+      return command.ownsRecords ? ofRecords(command, result) : ofTxn(command, result);
+    case 'compact':
+      return [{ action: 'compact', detail: `to revision ${command.revision || 'now'}` }];
+    case 'leaseGrant':
+      return [onLease('lease grant', result?.kind === 'leaseGrant' ? result.id : command.id)];
+    case 'leaseRevoke':
+      return [onLease('lease revoke', command.id)];
+    case 'leaseKeepAlive':
+      return command.ids.map((id) => onLease('lease renew', id));
+    case 'configPublish':
+      return command.changes.map(({ namespace, key, content }) =>
+        on(content === 'delete' ? 'config delete' : 'config put', `${namespace}/${key}`),
+      );
+    case 'configRollback':
+      return [on('config rollback', `${command.namespace}/${command.key}`, `to version ${command.toVersion}`)];
+    case 'register':
+    case 'deregister':
+      return [onService(command.kind, command, command.instance)];
+    case 'setStatus':
+      return [onService('status', command, `${command.instance} ${command.status}`)];
+    case 'setHealth':
+      return [onService('health', command, `${command.instance} ${command.health}`)];
+    case 'putService':
+      return [onService('settings', command)];
+    case 'changeAuth':
+      return ofAuth(command.change);
+    default:
+      return unreachable(command);
+  }
+}
+
+export function actionOfNeed(need: Need): Action {
+  return 'verb' in need ? onNames(`${need.kind} ${need.verb}`, need) : { action: need.kind };
+}
+
+/** @param need as the metadata of a denial have it */
+export function actionOfNeedText(need: string): Action {
+  const [, action = 'call', name] = /^(\w+(?: \w+)?)(?: (.+))?$/.exec(need) ?? [];
+  return { action, name };
+}
+
+export function actionOfMemberChange(change: MemberChange, members: readonly MemberInfo[]): Action {
+  if (change.kind === 'add') {
+    const instead = change.replaces === undefined ? '' : ` in place of ${memberName(change.replaces, members)}`;
+    return on('member add', change.name || change.peerAddress, change.peerAddress + instead);
+  }
+  const name = memberName(change.id, members);
+  return change.kind === 'describe' ? on('member update', name, change.peerAddress) : on(`member ${change.kind}`, name);
+}
+
+export function memberName(id: MemberId, members: readonly MemberInfo[]): string {
+  return members.find((member) => member.id === id)?.name || String(id);
+}
+
+export function onLease(action: string, id: LeaseId): Action {
+  return { action, name: String(id) };
+}
+
+const plain = /^[!-$&-)+-~]*$/;
+
+export function onNames(action: string, names: Names): Action {
+  const { key, end } = names;
+  const most = limits.auditNameLength;
+  if (key.length <= most && (end?.length ?? 0) <= most)
+    return { action, name: end === undefined && plain.test(key) ? key : namesText(names), detail: undefined };
+  const name = namesText({ key: key.slice(0, most) as Key, end: end?.slice(0, most) as Key | undefined });
+  return { action, name, detail: 'the name is cut' };
+}
+
+function on(action: string, name: string, detail?: string): Action {
+  const named = onNames(action, { key: plain.test(name) ? (name as Key) : keyOfText(name) });
+  return detail === undefined ? named : { ...named, detail: detail.slice(0, limits.auditNameLength) };
+}
+
+function onService(verb: string, { namespace, service }: { namespace: string; service: string }, detail?: string) {
+  return on(`service ${verb}`, `${namespace}/${service}`, detail);
+}
+
+function ofTxn({ success, failure }: TxnCommand, result: Result | undefined): readonly Action[] {
+  if (result?.kind !== 'txn') return [...success, ...failure].flatMap((operation) => ofOperation(operation));
+  return (result.succeeded ? success : failure).flatMap((operation, at) =>
+    ofOperation(operation, result.responses[at]),
+  );
+}
+
+function ofOperation(operation: Operation, result?: Result): readonly Action[] {
+  return operation.kind === 'range' ? [] : actionsOf(operation, result);
+}
+
+/** The keys of records tell people nothing, and may hold the id of a session. One that has not succeeded is made anew. */
+function ofRecords({ success, needs = [] }: TxnCommand, result: Result | undefined): readonly Action[] {
+  if (success.length === 0 || (result?.kind === 'txn' && !result.succeeded)) return [];
+  const writing = needs.filter((need) => !('verb' in need) || need.verb !== 'read');
+  const once = new Map(writing.map((need) => [grantText(need), need]));
+  return once.size > 0 ? [...once.values()].map(actionOfNeed) : [{ action: 'write' }];
+}
+
+function ofAuth(change: AuthChange): readonly Action[] {
+  switch (change.action) {
+    case 'enable':
+      return [change.admin ? on('auth enable', change.admin.user) : { action: 'auth enable' }];
+    case 'disable':
+      return [{ action: 'auth disable' }];
+    case 'setSigningKey':
+      return [{ action: 'auth key' }];
+    case 'addUser':
+      return [on('user add', change.user), ...(change.roles ?? []).map((role) => on('user grant', change.user, role))];
+    case 'setPassword':
+      return [on('user password', change.user)];
+    case 'deleteUser':
+      return [on('user delete', change.user)];
+    case 'grantRole':
+      return [on('user grant', change.user, change.role)];
+    case 'revokeRole':
+      return [on('user revoke', change.user, change.role)];
+    case 'addRole':
+      return [on('role add', change.role), ...ofGrants('role grant', change.role, change.grants)];
+    case 'addGrants':
+      return ofGrants('role grant', change.role, change.grants);
+    case 'revokeGrants':
+      return ofGrants('role revoke', change.role, change.grants);
+    case 'deleteRole':
+      return [on('role delete', change.role)];
+    case 'addToken': {
+      const name = `${change.user}/${change.name}`;
+      return [on('token add', name), ...ofGrants('token grant', name, change.grants)];
+    }
+    case 'revokeToken':
+      return [on('token revoke', `${change.user}/${change.name}`)];
+    default:
+      return unreachable(change);
+  }
+}
+
+function ofGrants(action: string, name: string, grants: readonly Grant[]): readonly Action[] {
+  return grants.map((grant) => on(action, name, grantText(grant)));
+}

@@ -1,0 +1,178 @@
+/** What one call tells the audit. */
+import { actionOfNeed, actionOfNeedText, actionsOf } from '../audit/actions.js';
+import type { Action, Actor, AuditOutcome, Who } from '../audit/entry.js';
+import type { Origin } from '../auth/origin.js';
+import { isDenial, QuorateError, type Reason } from '../base/errors.js';
+import { ANONYMOUS, type Principal } from '../base/ids.js';
+import type { AuthTable } from '../machine/auth/table.js';
+import type { Command, SingleCommand } from '../machine/commands/all.js';
+import type { BulkCommand } from '../machine/commands/bulk.js';
+import { NOT_ALLOWED } from '../machine/commands/lease-keep-alive.js';
+import type { BulkResult, Outcome } from '../machine/types.js';
+import type { Need } from '../model/grant.js';
+import type { OutcomeCallback, Waiting } from '../replica/types.js';
+import type { Calls } from './calls.js';
+import { protocolOf } from './protocol-of.js';
+import type { Failure } from './status.js';
+
+/** Of the last caller on each connection, by path. */
+const actors = new WeakMap<Origin, { readonly principal: Principal; readonly byPath: Map<string, Actor> }>();
+
+export class CallAudit {
+  /** That was kept out of the log: it is what the denial is about. */
+  refused: Command | undefined;
+  /** Found at once: the user or the token may be gone when the call ends. */
+  private readonly actor: Actor;
+  private isRead = true;
+  /** The denial that ends the call has its line. */
+  private isDenied = false;
+
+  constructor(
+    private readonly calls: Calls,
+    origin: Origin,
+    private readonly principal: Principal,
+    path: string,
+  ) {
+    let known = actors.get(origin);
+    if (known?.principal !== principal) {
+      known = { principal, byPath: new Map() };
+      actors.set(origin, known);
+    }
+    let actor = known.byPath.get(path);
+    if (!actor) {
+      const who = whoIs(calls.replica.machine.auth, principal);
+      actor = calls.audit.actor({ ...who, from: origin.address, protocol: protocolOf(path), call: path });
+      known.byPath.set(path, actor);
+    }
+    this.actor = actor;
+  }
+
+  record(what: Action, outcome: AuditOutcome, revision?: number): void {
+    this.calls.audit.record(this.actor, what, outcome, revision);
+  }
+
+  /** Submits a command and records what becomes of it, also if the caller does not wait for that. */
+  follow(command: Command, done: OutcomeCallback, submit: (done: OutcomeCallback) => Waiting): Waiting {
+    const { audit } = this.calls;
+    const wasOn = audit.isOn;
+    let isOpen = true;
+    this.isRead = false;
+    const waiting = submit((error, outcome) => {
+      isOpen = false;
+      if (outcome && (wasOn || audit.isOn)) this.onOutcome(command, outcome);
+      else if (!outcome) this.onFailure(command, outcomeOf(error));
+      done(error, outcome);
+    });
+    return {
+      cancel: () => {
+        if (isOpen) this.onFailure(command, 'unknown');
+        isOpen = false;
+        waiting.cancel();
+      },
+    };
+  }
+
+  /** The same for what is done without a command. @param what gets undefined if it has failed */
+  followPromise<T>(promise: Promise<T>, what: (value: T | undefined) => Action): void {
+    this.isRead = false;
+    promise.then(
+      (value) => this.record(what(value), 'ok', this.calls.replica.machine.revision),
+      (thrown: unknown) => this.record(what(undefined), outcomeOf(thrown)),
+    );
+  }
+
+  /** @param name is left out unless there is such a user: people type passwords there */
+  onLogin(name: string, outcome: 'ok' | Reason): void {
+    const user = this.calls.replica.machine.auth.users.get(name)?.name;
+    const { user: _user, token: _token, ...where } = this.actor.who;
+    this.isDenied = outcome !== 'ok';
+    this.calls.audit.note(
+      { user, ...where, via: this.isDenied ? 'invalid' : 'password' },
+      { action: 'login' },
+      outcome,
+    );
+  }
+
+  /** The call is answered, or its stream begins. */
+  onAnswer(needs: readonly Need[]): void {
+    if (this.isRead) this.onRead(needs);
+    this.isRead = false;
+  }
+
+  onRead(needs: readonly Need[]): void {
+    if (!this.calls.audit.settings.reads) return;
+    for (const need of needs) this.record(actionOfNeed(need), 'ok', this.calls.replica.machine.revision);
+  }
+
+  /** The call ends with a denial. */
+  onDenied(denial: Failure, needs: readonly Need[]): void {
+    if (this.isDenied) return;
+    this.isDenied = true;
+    if (!this.refused || !this.onFailure(this.refused, denial.reason)) this.onDenial(denial, needs);
+  }
+
+  onDenial({ reason, metadata }: Failure, [first]: readonly Need[]): void {
+    if (metadata.need !== undefined) this.record(actionOfNeedText(metadata.need), reason);
+    else this.record(first ? actionOfNeed(first) : { action: 'call' }, reason);
+  }
+
+  private onOutcome(command: Command, { result, revision }: Outcome): void {
+    if (result.kind === 'error') {
+      if (this.onFailure(command, result.reason) && isDenial(result.reason)) this.isDenied = true;
+    } else if (command.kind === 'bulk') {
+      if (result.kind === 'bulk') this.onBulk(command, result);
+    } else if (result.kind === 'leaseKeepAlive') {
+      const refused = actionsOf(command).filter((_what, at) => result.ttlsMs[at] === NOT_ALLOWED);
+      for (const what of refused) this.record(what, 'PERMISSION_DENIED');
+    } else for (const what of actionsOf(command, result)) this.record(what, 'ok', revision);
+  }
+
+  /** The result has the last revision, from which the others are counted back. A delete may have made none, so those before it may be said too high. */
+  private onBulk({ operations }: BulkCommand, result: BulkResult): void {
+    const reasons = new Map(result.refusals.map(({ position, error }) => [position, error.reason]));
+    const counts = operations.map(({ kind }, at) => kind !== 'deleteRange' && !reasons.has(at));
+    let revision = result.revision - counts.filter(Boolean).length;
+    operations.forEach((operation, at) => {
+      if (counts[at]) revision++;
+      if (operation.kind === 'error') this.record({ action: 'write' }, operation.reason);
+      else for (const what of actionsOf(operation)) this.record(what, reasons.get(at) ?? 'ok', revision);
+    });
+  }
+
+  /** @returns whether there was anything to say */
+  private onFailure(command: Command, outcome: AuditOutcome): boolean {
+    const { audit, replica } = this.calls;
+    let isSaid = false;
+    for (const each of partsOf(command)) {
+      if (each.kind === 'leaseKeepAlive' && outcome === 'unknown') continue;
+      // Or one could fill the files without any right, by hanging up.
+      const isRefused = outcome !== 'unknown' || replica.machine.denialOf(each, this.principal, Date.now());
+      if (isRefused && !audit.isOn) continue;
+      for (const what of actionsOf(each)) {
+        if (isRefused) audit.refusals.add(this.actor, what, outcome);
+        else this.record(what, outcome);
+        isSaid = true;
+      }
+    }
+    return isSaid;
+  }
+}
+
+function partsOf(command: Command): readonly SingleCommand[] {
+  return command.kind === 'bulk' ? command.operations.filter((operation) => operation.kind !== 'error') : [command];
+}
+
+/** After these it may have been done all the same. */
+const inDoubt: readonly Reason[] = ['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING'];
+
+function outcomeOf(thrown: unknown): AuditOutcome {
+  return thrown instanceof QuorateError && !inDoubt.includes(thrown.reason) ? thrown.reason : 'unknown';
+}
+
+function whoIs(auth: AuthTable, principal: Principal): Who {
+  const holder = auth.holderOf(principal);
+  if (!holder) return { via: principal === ANONYMOUS ? 'anonymous' : 'invalid' };
+  const { user, token } = holder;
+  if (token) return { user: user.name, via: 'token', token: token.name };
+  return { user: user.name, via: principal === user.id ? 'certificate' : 'password' };
+}
