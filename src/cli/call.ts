@@ -1,10 +1,13 @@
 /** What every command that talks to a cluster shares: its options, the endpoints, the form of the answer. */
+
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { Command, Option } from 'commander';
+import type { Credentials } from '../client/credentials.js';
 import { parseEndpoint, wantTls } from '../client/endpoint-list.js';
 import { type TlsOptions, tlsFromEnvironment, tlsVariables } from '../client/tls.js';
 import { loadSettings } from '../settings/settings.js';
+import { askPassword, credentialsOf } from './credentials.js';
 import { CommandError, CommandExit } from './exit-codes.js';
 import { duration, endpoints, filePath } from './parse.js';
 import type { Terminal } from './terminal.js';
@@ -12,10 +15,20 @@ import type { Terminal } from './terminal.js';
 const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
 const defaultTimeoutMs = 10_000;
 const settingsFile = 'cluster.yml';
-const sharedOptions: ReadonlySet<string> = new Set(['endpoints', 'cacert', 'cert', 'key', 'timeout', 'json']);
+const sharedOptions: ReadonlySet<string> = new Set([
+  'endpoints',
+  'cacert',
+  'cert',
+  'key',
+  'user',
+  'passwordFile',
+  'tokenFile',
+  'timeout',
+  'json',
+]);
 
 /** Where a cluster is, and how to talk to it. */
-export interface Servers {
+export interface Servers extends Credentials {
   /** "host:port" */
   readonly endpoints: readonly string[];
   /** Undefined: nothing is encrypted. */
@@ -46,6 +59,9 @@ export function addCallOptions(command: Command): Command {
     .addOption(shared('--cacert <file>', 'certificate of the CA: encrypts').argParser(filePath))
     .addOption(shared('--cert <file>', 'own certificate, where members ask for one').argParser(filePath))
     .addOption(shared('--key <file>', 'its key').argParser(filePath))
+    .addOption(shared('--user <name>', 'log in as this user; the password is asked for'))
+    .addOption(shared('--password-file <file>', 'file with its password').argParser(filePath))
+    .addOption(shared('--token-file <file>', 'file with a token, instead of a user').argParser(filePath))
     .addOption(
       shared('--timeout <duration>', `how long a call may take (default: ${defaultTimeoutMs / 1000}s)`).argParser(
         duration,
@@ -63,6 +79,26 @@ function shared(flags: string, description: string): Option {
   return new Option(flags, description).helpGroup('Options of every call:');
 }
 
+const credentials = new WeakMap<Command, Credentials>();
+
+/** Before a command runs, so that a password is asked for once, however many connections it makes. */
+export function findCredentials(command: Command, terminal: Terminal): Promise<void> | undefined {
+  if (!command.options.some(({ long }) => long === '--endpoints')) return undefined;
+  const found = credentialsOf(givenCredentials(command), terminal);
+  credentials.set(command, found);
+  const { user } = found;
+  if (!user || found.password || found.passwordFile) return undefined;
+  return askPassword(user, terminal).then((password) => void credentials.set(command, { user, password }));
+}
+
+/** What the command line says, without the environment. */
+export function givenCredentials(command: Command): Credentials {
+  const [user, passwordFile, tokenFile] = ['user', 'passwordFile', 'tokenFile'].map((option) =>
+    given(command, option)?.toString(),
+  );
+  return { user, passwordFile, tokenFile };
+}
+
 /** Resolves the shared options of the command that runs: the innermost that were given, then the environment, then ./cluster.yml, then the usual three. */
 export function callSettings(command: Command, terminal: Terminal): CallSettings {
   const list = given(command, 'endpoints');
@@ -71,6 +107,7 @@ export function callSettings(command: Command, terminal: Terminal): CallSettings
   const tlsEnvironment = tlsFiles(command, terminal, cluster);
   const isEncrypted = wantTls(cluster.endpoints) || Object.keys(tlsEnvironment).length > 0;
   return {
+    ...credentials.get(command),
     endpoints: cluster.endpoints.map(parseEndpoint),
     tls: isEncrypted ? tlsFromEnvironment(tlsEnvironment) : undefined,
     tlsEnvironment,

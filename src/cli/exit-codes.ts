@@ -1,5 +1,5 @@
 /** What the command's exit code says; scripts branch on it. `quorate help exit-codes` prints this table. */
-import { Code, ExitCode, FatalError, QuorateError } from '../base/errors.js';
+import { Code, ExitCode, FatalError, isDenial, QuorateError } from '../base/errors.js';
 
 export const CommandExit = {
   OK: 0,
@@ -8,15 +8,17 @@ export const CommandExit = {
   NOT_FOUND: 3,
   PRECONDITION: 4,
   UNAVAILABLE: 5,
+  DENIED: 6,
 } as const;
 
 const meanings: readonly (readonly [number, string])[] = [
   [CommandExit.OK, 'done'],
   [CommandExit.FAILED, 'the cluster refused the call, or the call failed'],
   [CommandExit.USAGE, 'the command line is wrong; nothing was sent'],
-  [CommandExit.NOT_FOUND, 'the document, version, instance or member does not exist'],
+  [CommandExit.NOT_FOUND, 'the document, version, instance, member, user, role or token does not exist'],
   [CommandExit.PRECONDITION, 'a condition did not hold, such as --if-version; nothing was changed'],
   [CommandExit.UNAVAILABLE, 'no answer within --timeout, no member reachable, or no leader'],
+  [CommandExit.DENIED, 'not logged in, a wrong password or token, or a grant is lacking'],
   [ExitCode.DATA, 'the data directory is damaged, in the way, or of another member; or the snapshot is damaged'],
   [ExitCode.PORT, 'up, member: an address cannot be listened on'],
   [ExitCode.BUG, 'up, member: a bug in Quorate'],
@@ -52,6 +54,7 @@ export class ProgramExit extends Error {
 export function exitCodeOf(error: unknown): number {
   if (error instanceof CommandError || error instanceof FatalError) return error.exitCode;
   if (!(error instanceof QuorateError)) return CommandExit.FAILED;
+  if (isDenial(error.reason)) return CommandExit.DENIED;
   switch (error.code) {
     case Code.NOT_FOUND:
       return CommandExit.NOT_FOUND;
@@ -65,9 +68,20 @@ export function exitCodeOf(error: unknown): number {
   }
 }
 
+const hints = new Map([
+  ['LOGIN_REQUIRED', '; give --user or --token-file, or set QUORATE_USER or QUORATE_TOKEN'],
+  [
+    'LOGIN_FAILED',
+    '; an administrator sets a new one with "quorate user passwd", or if locked out with "quorate auth reset"',
+  ],
+  ['INVALID_TOKEN', '; "quorate token create" makes a new token'],
+  ['PERMISSION_DENIED', '; "quorate whoami" shows your grants, and an administrator adds one with "quorate grant"'],
+]);
+
 /** One line for people: what failed, and the reason that programs know it by. */
 export function errorLine(error: unknown): string {
-  if (error instanceof QuorateError) return `error: ${oneLine(error.message)}  (${error.reason})`;
+  if (error instanceof QuorateError)
+    return `error: ${oneLine(error.message)}${hints.get(error.metadata.denial ?? error.reason) ?? ''}  (${error.reason})`;
   return `error: ${oneLine(error instanceof Error ? error.message : String(error))}`;
 }
 

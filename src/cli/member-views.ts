@@ -1,4 +1,5 @@
 /** What all members of a cluster say of themselves. */
+import { isDenial, type QuorateError } from '../base/errors.js';
 import { type ClusterMember, connect, type MemberStatus, type QuorateClient } from '../client/index.js';
 import type { Servers } from './call.js';
 
@@ -10,21 +11,22 @@ export interface MemberView {
   readonly status: MemberStatus | undefined;
   /** Why it did not answer, if it was asked. */
   readonly failure?: string;
+  /** It lives, but does not tell this caller. */
+  readonly denial?: QuorateError | undefined;
 }
 
-/** Asks every endpoint, and if one answers, every further member of its cluster. */
-export async function memberViews(
-  { endpoints, tls }: Servers,
-  timeoutMs: number,
-  hash: boolean,
-): Promise<MemberView[]> {
-  const asked = await ask({ endpoints, tls }, timeoutMs, hash);
+/** Asks every endpoint, and if one answers, every further member of its cluster. @throws QuorateError when all that answer deny it */
+export async function memberViews(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
+  const { endpoints } = servers;
+  const asked = await ask(servers, timeoutMs, hash);
   const answering = asked.filter(({ status }) => status).map(({ address }) => address);
+  const denial = asked.find((view) => view.denial)?.denial;
+  if (answering.length === 0 && denial) throw denial;
   if (answering.length === 0) return asked;
-  const members = await knownMembers({ endpoints: answering, tls }, timeoutMs);
+  const members = await knownMembers({ ...servers, endpoints: answering }, timeoutMs);
   const started = members.filter(({ name }) => name !== '');
   const further = started.map(({ clientAddress }) => clientAddress).filter((address) => !endpoints.includes(address));
-  const others = await ask({ endpoints: further, tls }, timeoutMs, hash);
+  const others = await ask({ ...servers, endpoints: further }, timeoutMs, hash);
   const views = new Map([...asked, ...others].map((view) => [view.address, view]));
   const named = started.map(({ name, clientAddress: address }) => ({
     status: undefined,
@@ -52,7 +54,13 @@ async function ask(servers: Servers, timeoutMs: number, hash: boolean): Promise<
         const asked = client.cluster.status({ endpoint: address, timeoutMs, withStateHash: hash });
         return asked.then(
           (status) => ({ address, name: status.name, status }),
-          (error: Error) => ({ address, name: undefined, status: undefined, failure: error.message }),
+          (error: QuorateError) => ({
+            address,
+            name: undefined,
+            status: undefined,
+            failure: error.message,
+            denial: isDenial(error.reason) ? error : undefined,
+          }),
         );
       }),
     ),
@@ -66,7 +74,7 @@ async function knownMembers(servers: Servers, timeoutMs: number): Promise<readon
   }).catch(() => []);
 }
 
-async function withConnection<T>(servers: Servers, work: (client: QuorateClient) => Promise<T>): Promise<T> {
+export async function withConnection<T>(servers: Servers, work: (client: QuorateClient) => Promise<T>): Promise<T> {
   const client = connect(servers);
   try {
     return await work(client);

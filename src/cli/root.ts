@@ -1,7 +1,7 @@
 /** What all command lines have in common: options, help, and how a failure becomes one line and an exit code. */
 import { Command, CommanderError } from 'commander';
 import { packageVersion } from '../base/package.js';
-import { addCallOptions } from './call.js';
+import { addCallOptions, findCredentials } from './call.js';
 import { CommandExit, errorLine, exitCodeHelp, exitCodeOf, ProgramExit } from './exit-codes.js';
 import type { Terminal } from './terminal.js';
 
@@ -30,6 +30,7 @@ export function rootCommand(terminal: Terminal, add: (root: Command) => void): C
     .version(packageVersion())
     // Before commands that pass options through are added.
     .enablePositionalOptions()
+    .hook('preAction', (_root, command) => findCredentials(command, terminal))
     .addHelpText(
       'after',
       `
@@ -40,7 +41,8 @@ Examples:
   quorate status                                 show all members
 
 QUORATE_ENDPOINTS stands in for --endpoints. Without either, the client addresses of ./cluster.yml are used, or where
-there is no such file 127.0.0.1:7101 to 7103.
+there is no such file 127.0.0.1:7101 to 7103. Where users are on, QUORATE_USER with QUORATE_PASSWORD or
+QUORATE_PASSWORD_FILE, or QUORATE_TOKEN or QUORATE_TOKEN_FILE, stand in for the options.
 
 ${exitCodeHelp()}`,
     );
@@ -52,11 +54,16 @@ ${exitCodeHelp()}`,
       .configureOutput({
         writeOut: (text) => terminal.write(text),
         writeErr: (text) => terminal.complain(text.trimEnd()),
-        outputError: (text, write) => write(text),
+        outputError: (text, write) => write(withoutValue(text)),
       })
       .configureHelp({ sortSubcommands: false });
   }
   return root;
+}
+
+/** Who guesses `--password=…` must not find it in the log of a job. */
+function withoutValue(complaint: string): string {
+  return complaint.replace(/(unknown option '--[\w-]*(?:password|token))=.*'/s, "$1'");
 }
 
 function tree(command: Command): Command[] {

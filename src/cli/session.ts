@@ -17,8 +17,9 @@ export async function withClient(
   terminal: Terminal,
   work: (session: Session) => Promise<void>,
 ): Promise<void> {
-  const { endpoints, tls, timeoutMs, json } = callSettings(command, terminal);
-  const client = connect({ endpoints, tls, timeoutMs });
+  const settings = callSettings(command, terminal);
+  const { endpoints, json } = settings;
+  const client = connect(settings);
   try {
     await work({ client, json, answer: (document, text) => answer(terminal, json, document, text) });
   } catch (error) {

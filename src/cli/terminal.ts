@@ -20,6 +20,8 @@ export interface Terminal {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Name of the user, for `--author`. */
   user(): string;
+  /** A line that a person types. Undefined: there is no terminal to ask at. Ctrl-C ends the command. */
+  ask(question: string, echo: 'shown' | 'hidden'): Promise<string | undefined>;
   readInput(): Promise<Uint8Array>;
   /** Standard input, as it comes. */
   openInput(): AsyncIterable<Uint8Array>;
@@ -56,6 +58,7 @@ export function processTerminal(): Terminal {
     },
     environment: process.env,
     user: userName,
+    ask: async (question, echo) => (await import('./prompt.js')).prompt(question, echo),
     readInput: () => buffer(process.stdin),
     openInput: () => process.stdin,
     readFile: (file) => readFileSync(file),

@@ -51,7 +51,7 @@ export class Acknowledger {
   leave(): void {
     const request = procedure.method.request.encode({ subscriber: this.subscriber, leaving: true });
     const deadline = Date.now() + this.connection.ring.tuning.closeMs;
-    this.endpoint?.farewell(procedure.method, request, deadline);
+    this.endpoint?.farewell(procedure.method, request, this.connection.identity.metadata, deadline);
     this.onLost();
   }
 

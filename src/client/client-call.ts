@@ -1,11 +1,13 @@
 /** One logical call: its attempts on one member after the other, and on a second one when the first hangs. */
-import type { ClientUnaryCall } from '@grpc/grpc-js';
-import { QuorateError } from '../base/errors.js';
+
+import type { ClientUnaryCall, Metadata } from '@grpc/grpc-js';
+import { isDenial, QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Method } from '../proto/schema.js';
 import type { Backoff } from './backoff.js';
 import type { Endpoint } from './endpoint.js';
-import { cancelled, type Failure, failureOf } from './errors.js';
+import { cancelled, deniedInDoubt, type Failure, failureOf, leavesDoubt, renamedInDoubt } from './errors.js';
+import { type Identity, nameless } from './identity.js';
 import type { Answer, Ring } from './ring.js';
 import type { WaitingCall, WaitingCalls } from './waiting.js';
 
@@ -16,6 +18,10 @@ export interface Procedure<Req extends object, Res extends Answer, Result> {
   convert(response: Res): Result;
   /** The answer takes its time: only after so many milliseconds without one is another member asked. */
   readonly hedgeAfterMs?: number;
+  /** It changes something. Without this, those do whose requests have an id. */
+  readonly writes?: boolean;
+  /** It waits for no login, and shows nothing. */
+  readonly isLogin?: boolean;
   /** Turns refusals that are no error to the caller into a result; throws the others. */
   recover?(error: QuorateError): Result;
 }
@@ -24,6 +30,7 @@ interface Attempt {
   readonly endpoint: Endpoint;
   /** performance.now() milliseconds. */
   readonly begun: number;
+  readonly shown: Metadata;
   call: ClientUnaryCall | undefined;
 }
 
@@ -47,17 +54,30 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
   /** The failure that tells the caller most, should time run out. */
   private telling: QuorateError | undefined;
   private done = false;
+  private writes = false;
+  /** An attempt has failed that may have been applied. */
+  private hasLostAttempt = false;
+  private wasNameless = true;
+  private awaitsLogin = false;
+  private denials = 0;
 
   constructor(
     private readonly ring: Ring,
     private readonly waiting: WaitingCalls,
+    private readonly identity: Identity,
     private readonly procedure: Procedure<object, Res, Result>,
     private readonly resolve: (result: Result) => void,
     private readonly reject: (error: unknown) => void,
   ) {}
 
   /** @param only ask this endpoint alone, once */
-  start(request: Buffer, timeoutMs: number, signal: AbortSignal | undefined, only: Endpoint | undefined): void {
+  start(
+    request: Buffer,
+    timeoutMs: number,
+    signal: AbortSignal | undefined,
+    only: Endpoint | undefined,
+    writes = false,
+  ): void {
     if (signal?.aborted) {
       this.onAbort();
       return;
@@ -72,12 +92,17 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     this.deadline = performance.now() + timeoutMs;
     this.signal = signal;
     this.only = only;
+    this.writes = writes;
     signal?.addEventListener('abort', this.onAbort);
     this.waiting.add(this);
     this.attempt(only ?? this.ring.preferred);
   }
 
   sweep(now: number): void {
+    if (this.awaitsLogin) {
+      if (now >= this.deadline) this.timeOut();
+      return;
+    }
     const newest = this.attempts[this.attempts.length - 1];
     if (!newest || this.only || now < this.hedgeAt) return;
     this.ring.leave(newest.endpoint, 'no answer in time');
@@ -92,18 +117,58 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
   private readonly onAbort = (): void => this.fail(cancelled('the call was aborted'));
 
   private attempt(endpoint: Endpoint): void {
-    if (!this.request) return;
+    if (!this.request || this.awaitsLogin) return;
+    const { isLogin } = this.procedure;
+    const login = isLogin ? undefined : this.identity.pending(this.only);
+    if (login) {
+      this.awaitsLogin = true;
+      const wasPreferred = !this.only && endpoint === this.ring.preferred;
+      // The login may have found that member dead.
+      void login.then((failure) => this.afterLogin(wasPreferred ? this.ring.preferred : endpoint, failure));
+      return;
+    }
+    const shown = isLogin ? nameless : this.identity.metadata;
+    if (this.isInDoubt && this.wasNameless !== (shown === nameless)) {
+      this.fail(renamedInDoubt());
+      return;
+    }
+    this.wasNameless = shown === nameless;
     const now = performance.now();
-    const attempt: Attempt = { endpoint, begun: now, call: undefined };
+    const attempt: Attempt = { endpoint, begun: now, shown, call: undefined };
     this.attempts.push(attempt);
     this.triedInRound++;
     this.hedgeAt = now + (this.procedure.hedgeAfterMs ?? this.ring.tuning.hedgeAfterMs);
     const deadline = Date.now() + Math.max(1, this.deadline - now);
-    attempt.call = endpoint.unary(this.procedure.method, this.request, deadline, (error, response) => {
+    attempt.call = endpoint.unary(this.procedure.method, this.request, shown, deadline, (error, response) => {
       if (this.done) return;
       if (error) this.onFailure(attempt, failureOf(error, endpoint.address));
       else if (response) this.onResponse(attempt, response);
     });
+  }
+
+  private get isInDoubt(): boolean {
+    return this.writes && (this.hasLostAttempt || this.attempts.length > 0);
+  }
+
+  private afterLogin(endpoint: Endpoint, failure: Failure | undefined): void {
+    this.awaitsLogin = false;
+    if (this.done) return;
+    if (!failure) this.attempt(endpoint);
+    else if (failure.retry === 'never' || this.only) this.fail(failure.error);
+    else {
+      if (!this.telling || !saysMost(this.telling)) this.telling = failure.error;
+      this.pauseRound(failure.retryAfterMs);
+    }
+  }
+
+  private onDenial({ endpoint, shown }: Attempt, error: QuorateError): void {
+    if (++this.denials > this.ring.size || !this.identity.renew(error, shown)) this.fail(error);
+    else if (this.denials === 1 || this.only) this.attempt(endpoint);
+    else {
+      // It may be cut off, and not know of the password.
+      this.ring.leave(endpoint, 'it refuses a new session');
+      this.attempt(this.idleAfter(endpoint) ?? endpoint);
+    }
   }
 
   private onResponse(attempt: Attempt, response: Res): void {
@@ -138,10 +203,13 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     }
     const { endpoint } = attempt;
     this.remove(attempt);
-    if (retry === 'never' || this.only || (retry === 'once' && ++this.doubtful >= this.ring.size)) {
+    if (isDenial(error.reason)) {
+      this.onDenial(attempt, error);
+    } else if (retry === 'never' || this.only || (retry === 'once' && ++this.doubtful >= this.ring.size)) {
       this.onRefusal(error);
     } else {
       if (!this.telling || !saysMost(this.telling)) this.telling = error;
+      this.hasLostAttempt ||= leavesDoubt(error);
       if (retry === 'elsewhere') this.ring.leave(endpoint, error.message);
       const next = retry === 'later' || this.triedInRound >= this.ring.size ? undefined : this.idleAfter(endpoint);
       if (next) this.attempt(next);
@@ -196,8 +264,9 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
 
   private fail(error: QuorateError): void {
     if (this.done) return;
+    const told = isDenial(error.reason) && this.isInDoubt ? deniedInDoubt(error) : error;
     this.end();
-    this.reject(error);
+    this.reject(told);
   }
 
   private end(): void {

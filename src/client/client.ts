@@ -1,4 +1,5 @@
 /** The client as a whole. */
+import { AuthClient } from './auth.js';
 import { BulkWriter } from './bulk/bulk-writer.js';
 import type { BulkOptions } from './bulk/options.js';
 import { ClusterClient } from './cluster.js';
@@ -11,6 +12,7 @@ export class QuorateClient {
   readonly config: ConfigClient;
   readonly registry: RegistryClient;
   readonly cluster: ClusterClient;
+  readonly auth: AuthClient;
   private closing: Promise<void> | undefined;
 
   /** Made by connect(). */
@@ -18,6 +20,7 @@ export class QuorateClient {
     this.config = new ConfigClient(connection);
     this.registry = new RegistryClient(connection);
     this.cluster = new ClusterClient(connection);
+    this.auth = new AuthClient(connection);
   }
 
   /** Many small writes, acknowledged in order. */
@@ -45,7 +48,7 @@ export class QuorateClient {
 
 /**
  * Makes a client of a cluster. Nothing is sent before the first call.
- * @throws QuorateError INVALID_FIELD when an endpoint is not host:port
+ * @throws QuorateError INVALID_FIELD when an endpoint is not host:port, or the credentials cannot be used
  */
 export function connect(options: ConnectOptions): QuorateClient {
   return connectWith(options, {});

@@ -11,7 +11,6 @@ import {
   type UpgradeResponse,
 } from '../proto/quorate.js';
 import type { Connection } from './connection.js';
-import { parseEndpoint } from './endpoint-list.js';
 import { cancelled, failureOf } from './errors.js';
 import type { CallOptions } from './options.js';
 import type { Answer } from './ring.js';
@@ -58,9 +57,7 @@ export class ClusterClient {
   /** The state of one member; works without a quorum. */
   async status(options?: StatusOptions): Promise<MemberStatus> {
     const { endpoint } = options ?? {};
-    const only = endpoint === undefined ? undefined : this.connection.ring.find(parseEndpoint(endpoint));
-    if (endpoint !== undefined && !only)
-      throw new QuorateError('INVALID_FIELD', `'${endpoint}' is none of the client's endpoints`);
+    const only = endpoint === undefined ? undefined : this.connection.endpointAt(endpoint);
     const request = { withStateHash: options?.withStateHash ?? false };
     return this.connection.unary(procedures.status, request, options, only);
   }
@@ -149,8 +146,11 @@ export class ClusterClient {
    */
   async *snapshot(options?: { readonly signal?: AbortSignal }): AsyncGenerator<Uint8Array, string, undefined> {
     if (this.connection.closed) throw cancelled('the client is closed');
+    // An image is not asked for twice: a small call logs in first, or anew.
+    const { identity } = this.connection;
+    if (identity.hasSecret) await this.members(options);
     const endpoint = this.connection.ring.preferred;
-    const stream = endpoint.serverStream(clusterService.snapshot, {});
+    const stream = endpoint.serverStream(clusterService.snapshot, {}, identity.metadata);
     const stop = { close: () => stream.cancel() };
     this.connection.adopt(stop);
     options?.signal?.addEventListener('abort', stop.close);
@@ -187,10 +187,10 @@ function added({ member }: Answer & { readonly member: Member | null }): Cluster
 }
 
 const procedures = {
-  add: { method: clusterService.addMember, convert: added },
-  promote: { method: clusterService.promoteMember, convert: () => undefined },
-  remove: { method: clusterService.removeMember, convert: () => undefined },
-  replace: { method: clusterService.replaceMember, convert: added },
+  add: { method: clusterService.addMember, writes: true, convert: added },
+  promote: { method: clusterService.promoteMember, writes: true, convert: () => undefined },
+  remove: { method: clusterService.removeMember, writes: true, convert: () => undefined },
+  replace: { method: clusterService.replaceMember, writes: true, convert: added },
   status: {
     method: clusterService.status,
     convert({ header, ...status }: StatusResponse): MemberStatus {
@@ -215,10 +215,12 @@ const procedures = {
   },
   transferLeadership: {
     method: clusterService.transferLeadership,
+    writes: true,
     convert: ({ leaderId, leaderName }: TransferLeadershipResponse) => ({ leaderId, leaderName }),
   },
   upgrade: {
     method: clusterService.upgrade,
+    writes: true,
     convert: ({ level }: UpgradeResponse) => ({ level }),
   },
   compact: {

@@ -1,12 +1,18 @@
 /** What config, registry and cluster calls share: the members, request ids, and everything that ends when the client is closed. */
+
 import { randomBytes } from 'node:crypto';
+import { QuorateError } from '../base/errors.js';
 import { silentLog } from '../base/log.js';
+import { authService, type LoginResponse } from '../proto/auth.js';
 import { clusterService, type ListMembersResponse } from '../proto/quorate.js';
-import { milliseconds, wrong } from './checks.js';
+import { flag, milliseconds, wrong } from './checks.js';
 import { ClientCall, type Procedure } from './client-call.js';
+import { chooseCredentials } from './credentials.js';
 import type { Endpoint } from './endpoint.js';
-import { parseEndpoints, wantTls } from './endpoint-list.js';
+import { parseEndpoint, parseEndpoints, wantTls } from './endpoint-list.js';
 import { cancelled } from './errors.js';
+import { Identity } from './identity.js';
+import { opaque } from './opaque.js';
 import { type CallOptions, type ConnectOptions, defaultTuning, type Tuning } from './options.js';
 import { encodeRequest } from './request.js';
 import { type Answer, Ring } from './ring.js';
@@ -29,8 +35,11 @@ const listMembers = {
   }),
 };
 
+const login = { method: authService.login, isLogin: true, convert: (response: LoginResponse) => response };
+
 export class Connection {
   readonly ring: Ring;
+  readonly identity: Identity;
   /** Time for one call unless it says otherwise. */
   readonly timeoutMs: number;
   private readonly waiting: WaitingCalls;
@@ -54,7 +63,12 @@ export class Connection {
     secureChannel('', tls);
     this.ring = new Ring(addresses, tls, fullTuning, log, random, () => this.askMembers());
     this.timeoutMs = milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs');
-    this.waiting = new WaitingCalls(fullTuning.sweepMs);
+    this.waiting = opaque(new WaitingCalls(fullTuning.sweepMs));
+    this.identity = new Identity(
+      flag(options.anonymous ?? false, 'anonymous') ? {} : chooseCredentials(options, process.env),
+      async (user, password, only) => (await this.login(user, password, noOptions, only)).session,
+      log,
+    );
   }
 
   get closed(): boolean {
@@ -87,9 +101,21 @@ export class Connection {
       const { signal } = options;
       if (signal && typeof signal.addEventListener !== 'function') throw wrong('signal', 'an AbortSignal', signal);
       const timeoutMs = milliseconds(options.timeoutMs ?? this.timeoutMs, 'timeoutMs');
-      const call = new ClientCall(this.ring, this.waiting, procedure, resolve, reject);
-      call.start(encodeRequest(procedure.method.request, request), timeoutMs, signal, only);
+      const call = new ClientCall(this.ring, this.waiting, this.identity, procedure, resolve, reject);
+      const writes = procedure.writes ?? 'requestId' in request;
+      call.start(encodeRequest(procedure.method.request, request), timeoutMs, signal, only, writes);
     });
+  }
+
+  login(user: string, password: string, options?: CallOptions, only?: Endpoint): Promise<LoginResponse> {
+    return this.unary(login, { user, password }, options, only);
+  }
+
+  /** @throws QuorateError INVALID_FIELD */
+  endpointAt(address: string): Endpoint {
+    const found = this.ring.find(parseEndpoint(address));
+    if (!found) throw new QuorateError('INVALID_FIELD', `'${address}' is none of the client's endpoints`);
+    return found;
   }
 
   /** Members come and go: calls go to those that are there. In the background, and nobody hears of it when it fails: the next answer asks again. */
@@ -106,7 +132,7 @@ export class Connection {
     const giveUp = () => {
       this.asking = false;
     };
-    new ClientCall(this.ring, this.waiting, listMembers, learn, giveUp).start(
+    new ClientCall(this.ring, this.waiting, this.identity, listMembers, learn, giveUp).start(
       listMembers.method.request.encode({}),
       this.timeoutMs,
       undefined,

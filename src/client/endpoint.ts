@@ -1,18 +1,18 @@
 /** One member's address and the channel to it, opened when it is first needed. */
+
 import {
   Client,
   type ClientDuplexStream,
   type ClientReadableStream,
   type ClientUnaryCall,
-  Metadata,
+  type Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
 import type { Method } from '../proto/schema.js';
+import { opaque } from './opaque.js';
 import type { Tuning } from './options.js';
 import { secureChannel, type TlsOptions } from './tls.js';
 
-// grpc-js copies the metadata of every call, so that all calls may share the empty one.
-const noMetadata = new Metadata();
 const asIs = (bytes: Buffer): Buffer => bytes;
 
 export class Endpoint {
@@ -36,6 +36,7 @@ export class Endpoint {
   unary<Res extends object>(
     method: Method<object, object, object, Res>,
     request: Buffer,
+    metadata: Metadata,
     deadline: number,
     done: (error: ServiceError | null, response?: Res) => void,
   ): ClientUnaryCall {
@@ -44,7 +45,7 @@ export class Endpoint {
       asIs,
       method.response.decode,
       request,
-      noMetadata,
+      metadata,
       { deadline },
       done,
     );
@@ -53,26 +54,36 @@ export class Endpoint {
   serverStream<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,
     request: Req,
+    metadata: Metadata,
   ): ClientReadableStream<Res> {
-    return this.open().makeServerStreamRequest(
+    const stream = this.open().makeServerStreamRequest(
       method.path,
       method.request.encode,
       method.response.decode,
       request,
-      noMetadata,
+      metadata,
     );
+    return opaque(stream);
   }
 
   duplexStream<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,
+    metadata: Metadata,
   ): ClientDuplexStream<Req, Res> {
-    return this.open().makeBidiStreamRequest(method.path, method.request.encode, method.response.decode, noMetadata);
+    return opaque(
+      this.open().makeBidiStreamRequest(method.path, method.request.encode, method.response.decode, metadata),
+    );
   }
 
   /** Sends something that is still to arrive when the client is closed at once; nobody hears of the answer. */
-  farewell<Res extends object>(method: Method<object, object, object, Res>, request: Buffer, deadline: number): void {
+  farewell<Res extends object>(
+    method: Method<object, object, object, Res>,
+    request: Buffer,
+    metadata: Metadata,
+    deadline: number,
+  ): void {
     this.farewells++;
-    this.unary(method, request, deadline, () => {
+    this.unary(method, request, metadata, deadline, () => {
       this.farewells--;
       if (this.farewells === 0) this.onLastWord();
     });
@@ -111,6 +122,6 @@ export class Endpoint {
       'grpc.keepalive_time_ms': this.tuning.pingMs,
       'grpc.keepalive_timeout_ms': this.tuning.pingAnswerMs,
     });
-    return this.client;
+    return opaque(this.client);
   }
 }

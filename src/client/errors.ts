@@ -1,6 +1,6 @@
 /** Turns what gRPC says about a failed call into a QuorateError and into what to do next. */
 import { type ServiceError, status } from '@grpc/grpc-js';
-import { QuorateError, type Reason, reasons } from '../base/errors.js';
+import { isDenial, QuorateError, type Reason, reasons } from '../base/errors.js';
 import { ErrorInfo, RetryInfo, Status } from '../proto/rpc.js';
 
 export interface Failure {
@@ -118,4 +118,32 @@ export function messageOf(error: unknown): string {
 /** The reason of a failed call; undefined for anything else that was thrown. */
 export function reasonOf(error: unknown): Reason | undefined {
   return error instanceof QuorateError ? error.reason : undefined;
+}
+
+/** Final, and no fault of the member. */
+export function isDenied({ error, retry }: Failure): boolean {
+  return retry === 'never' && isDenial(error.reason);
+}
+
+/** Of a failure after which a write is sent again: whether that attempt may have been applied, or still be. */
+export function leavesDoubt({ reason, message }: QuorateError): boolean {
+  // Only by its words does grpc-js tell that nothing was sent.
+  if (reason === 'UNREACHABLE') return !/No connection established|Name resolution failed/.test(message);
+  return reason !== 'OVERLOADED' && reason !== 'MEMBER_STARTING' && reason !== 'MEMBER_DIFFERS';
+}
+
+/** A denial alone would say that nothing was written. */
+export function deniedInDoubt({ reason, message, metadata }: QuorateError): QuorateError {
+  return new QuorateError('OUTCOME_UNKNOWN', `${message}; what was sent before may have been applied`, {
+    ...metadata,
+    denial: reason,
+  });
+}
+
+/** Members know a repeated write by its user: sent once with a name and once without, it would be applied twice. */
+export function renamedInDoubt(): QuorateError {
+  return new QuorateError(
+    'OUTCOME_UNKNOWN',
+    'users were turned on or off meanwhile; what was sent before may have been applied',
+  );
 }

@@ -2,6 +2,7 @@
  * Follows a watch stream from member to member: asks for what came after the last revision it has passed on, so that nothing is skipped or
  * repeated however often a stream breaks.
  */
+
 import type { ClientReadableStream } from '@grpc/grpc-js';
 import { QuorateError } from '../base/errors.js';
 import type { Progress, ResponseHeader } from '../proto/quorate.js';
@@ -10,9 +11,10 @@ import { Acknowledger } from './acknowledger.js';
 import type { Backoff } from './backoff.js';
 import type { Closable, Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
-import { type Failure, failureOf } from './errors.js';
+import { type Failure, failureOf, isDenied } from './errors.js';
 import type { ProgressEvent, SnapshotEvent } from './events.js';
 import { encodeRequest } from './request.js';
+import { StreamLogin } from './stream-login.js';
 
 export interface ChangesEvent {
   readonly kind: 'changes';
@@ -99,6 +101,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   private driftCount = 0;
   private readonly acknowledger: Acknowledger | undefined;
   private readonly backoff: Backoff;
+  private readonly login: StreamLogin;
   private readonly ofClient: Closable = { close: () => this.end(undefined) };
   private reopening: NodeJS.Timeout | undefined;
   private watchdog: NodeJS.Timeout | undefined;
@@ -112,6 +115,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     encodeRequest(protocol.method.request, protocol.request(undefined));
     this.endpoint = connection.ring.preferred;
     this.backoff = connection.ring.backoff();
+    this.login = new StreamLogin(connection);
     const { subscriber } = protocol;
     this.acknowledger = subscriber === undefined ? undefined : new Acknowledger(connection, subscriber);
   }
@@ -154,6 +158,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.sink = undefined;
     clearInterval(this.watchdog);
     clearTimeout(this.reopening);
+    this.login.reset();
     this.acknowledger?.leave();
     this.drop();
     this.connection.release(this.ofClient);
@@ -161,7 +166,9 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
 
   private open(): void {
     const { protocol } = this;
-    const stream = this.endpoint.serverStream(protocol.method, protocol.request(this.revision));
+    const metadata = this.login.metadata((failure) => this.afterLogin(failure));
+    if (!metadata) return;
+    const stream = this.endpoint.serverStream(protocol.method, protocol.request(this.revision), metadata);
     this.stream = stream;
     this.openedAt = performance.now();
     this.heardAt = this.openedAt;
@@ -179,6 +186,12 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     if (this.paused) stream.pause();
   }
 
+  private afterLogin(failure: Failure | undefined): void {
+    if (!failure) this.open();
+    else if (failure.retry === 'never') this.end(failure.error);
+    else this.reopening = setTimeout(() => this.open(), this.backoff.next(failure.retryAfterMs));
+  }
+
   private drop(): void {
     const { stream } = this;
     this.acknowledger?.onLost();
@@ -189,6 +202,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
 
   private onResponse(response: Res): void {
     this.heardAt = performance.now();
+    this.login.reset();
     this.connection.ring.hear(response);
     const revision = response.header?.revision ?? 0;
     const { changes, snapshot, progress, checksum } = response;
@@ -281,8 +295,17 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.sink?.onEvent(event);
   }
 
-  private onFailure({ error, retry }: Failure): void {
-    if (error.reason === 'REVISION_IN_FUTURE') this.onAhead(error);
+  private onDenial(error: QuorateError): void {
+    this.drop();
+    if (!this.login.renew(error)) this.end(error);
+    else if (this.login.doubtsMember) this.moveOn(error.message, false);
+    else this.open();
+  }
+
+  private onFailure(failure: Failure): void {
+    const { error, retry } = failure;
+    if (isDenied(failure)) this.onDenial(error);
+    else if (error.reason === 'REVISION_IN_FUTURE') this.onAhead(error);
     else if (retry !== 'never' || error.reason === 'CANCELLED' || error.reason === 'DEADLINE_EXCEEDED')
       this.moveOn(error.message, retry === 'later');
     else this.end(error);

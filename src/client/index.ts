@@ -1,6 +1,18 @@
 /** The TypeScript client of Quorate: what `import … from 'quorate'` gives. */
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
+export type {
+  Allowed,
+  AnonymousCaller,
+  AuthClient,
+  Caller,
+  NewTokenOptions,
+  NewUserOptions,
+  RoleInfo,
+  TokenInfo,
+  UserInfo,
+  UserOptions,
+} from './auth.js';
 export type { BalancerOptions } from './balancing/balancer.js';
 export type { PolicyName } from './balancing/policy.js';
 export type { Picked, PickOptions, ServicePickerOptions } from './balancing/service-picker.js';
@@ -39,6 +51,7 @@ export type {
   PutOptions,
 } from './config.js';
 export type { ConfigSelection } from './config-watch.js';
+export type { Credentials } from './credentials.js';
 export { ConfigDocument, type DocumentName } from './document.js';
 export type { Drained, DrainOptions } from './drain.js';
 export type {

@@ -1,11 +1,13 @@
 /** Renews all leases of a client over one stream, on whichever member answers. */
+
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { type KeepAliveRequestIn, type KeepAliveResponse, registryService } from '../proto/quorate.js';
 import type { Backoff } from './backoff.js';
 import type { Closable, Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
-import { failureOf } from './errors.js';
+import { type Failure, failureOf, isDenied } from './errors.js';
 import type { InstanceRef } from './instance.js';
+import { StreamLogin } from './stream-login.js';
 
 interface KeptLease {
   ttlMs: number;
@@ -29,12 +31,14 @@ export class KeepAlives implements Closable {
   /** Streams that broke since the last answer. */
   private failures = 0;
   private readonly backoff: Backoff;
+  private readonly login: StreamLogin;
   /** Not before this is a new stream opened; performance.now() milliseconds. */
   private reopenAt = 0;
 
   constructor(private readonly connection: Connection) {
     this.endpoint = connection.ring.preferred;
     this.backoff = connection.ring.backoff();
+    this.login = new StreamLogin(connection);
   }
 
   /** @param onEnded called once, when a member says that the lease does not keep the instance registered; it is no longer kept then */
@@ -54,6 +58,7 @@ export class KeepAlives implements Closable {
 
   close(): void {
     this.leases.clear();
+    this.login.reset();
     clearTimeout(this.timer);
     this.drop();
     this.connection.release(this);
@@ -61,6 +66,7 @@ export class KeepAlives implements Closable {
 
   private schedule(): void {
     clearTimeout(this.timer);
+    if (this.login.isWaiting) return;
     let next = Number.POSITIVE_INFINITY;
     for (const lease of this.leases.values())
       next = Math.min(next, lease.sentAt === 0 ? lease.dueAt : lease.sentAt + this.answerLimit(lease));
@@ -89,15 +95,17 @@ export class KeepAlives implements Closable {
     this.schedule();
   }
 
-  private open(): Stream {
-    const stream = this.endpoint.duplexStream(registryService.keepAlive);
+  private open(): Stream | undefined {
+    const metadata = this.login.metadata((failure) => (failure ? this.onFailure(failure) : this.schedule()));
+    if (!metadata) return undefined;
+    const stream = this.endpoint.duplexStream(registryService.keepAlive, metadata);
     this.stream = stream;
     // The listeners stay when the stream is dropped: a cancelled stream still emits an error.
     stream.on('data', (response: KeepAliveResponse) => {
       if (this.stream === stream) this.onResponse(response);
     });
     stream.on('error', (error: Parameters<typeof failureOf>[0]) => {
-      if (this.stream === stream) this.moveOn(failureOf(error, this.endpoint.address).error.message);
+      if (this.stream === stream) this.onFailure(failureOf(error, this.endpoint.address));
     });
     stream.on('end', () => {
       if (this.stream === stream) this.moveOn('the stream ended');
@@ -108,6 +116,7 @@ export class KeepAlives implements Closable {
   private onResponse(response: KeepAliveResponse): void {
     this.failures = 0;
     this.backoff.reset();
+    this.login.reset();
     this.connection.ring.hear(response);
     const lease = this.leases.get(response.lease);
     if (!lease) return;
@@ -122,16 +131,36 @@ export class KeepAlives implements Closable {
     if (this.leases.size > 0) this.schedule();
   }
 
+  private onFailure(failure: Failure): void {
+    const { error, retryAfterMs } = failure;
+    if (error.reason === 'LOGIN_DELAYED') this.reopenIn(this.backoff.next(retryAfterMs));
+    else if (!isDenied(failure)) this.moveOn(error.message);
+    else if (!this.login.renew(error)) this.giveUp(error.message);
+    else if (this.login.doubtsMember) this.moveOn(error.message);
+    else this.reopenIn(0);
+  }
+
+  /** The leases will run out. Their owners hear of it now, and register anew as soon as they may. */
+  private giveUp(why: string): void {
+    this.connection.ring.log.error({ error: why }, 'keep-alives are denied');
+    const leases = [...this.leases.values()];
+    this.close();
+    for (const lease of leases) lease.onEnded('lost');
+  }
+
   /** Renews what is unanswered on the next member. */
   private moveOn(why: string): void {
-    this.drop();
     const { ring } = this.connection;
     ring.log.debug({ from: this.endpoint.address, why }, 'keep-alives move on');
     ring.leave(this.endpoint, why);
     this.endpoint = ring.after(this.endpoint);
     this.failures++;
-    const now = performance.now();
-    this.reopenAt = this.failures < ring.size ? now : now + this.backoff.next();
+    this.reopenIn(this.failures < ring.size ? 0 : this.backoff.next());
+  }
+
+  private reopenIn(ms: number): void {
+    this.drop();
+    this.reopenAt = performance.now() + ms;
     // What waits for an answer is overdue as soon as it no longer does.
     for (const lease of this.leases.values()) lease.sentAt = 0;
     this.schedule();

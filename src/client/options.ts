@@ -1,9 +1,13 @@
 /** What callers may say when they connect and with each call, and the pace at which the client works by itself. */
+
 import type { Log } from '../base/log.js';
 import type { Random } from '../base/random.js';
+import type { Credentials } from './credentials.js';
 import type { TlsOptions } from './tls.js';
 
-export interface ConnectOptions {
+export interface ConnectOptions extends Credentials {
+  /** Shows no password or token. Otherwise QUORATE_USER, QUORATE_PASSWORD, QUORATE_TOKEN and their _FILE stand in for the options. */
+  readonly anonymous?: boolean;
   /**
    * Client addresses of members, `host:port`, or `https://host:port` with TLS: a list, or one string with commas. All members is best; one is enough to
    * begin.

@@ -11,6 +11,9 @@ export class FakeTerminal implements Terminal {
   drawable = false;
   readonly environment: Record<string, string> = {};
   readonly errors: string[] = [];
+  /** What a person will type, and what they were asked. */
+  readonly typed: string[] = [];
+  readonly questions: string[] = [];
   input: string | Uint8Array = '';
   private readonly chunks: Buffer[] = [];
   private readonly interrupt = new AbortController();
@@ -46,6 +49,11 @@ export class FakeTerminal implements Terminal {
 
   user(): string {
     return 'tester';
+  }
+
+  ask(question: string): Promise<string | undefined> {
+    this.questions.push(question);
+    return Promise.resolve(this.typed.shift());
   }
 
   readInput(): Promise<Uint8Array> {

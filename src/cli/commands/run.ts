@@ -66,7 +66,8 @@ Examples:
 }
 
 async function run(file: string, arguments_: string[], options: Options, self: Command, terminal: Terminal) {
-  const { endpoints, tls, tlsEnvironment, timeoutMs, json } = callSettings(self, terminal);
+  const settings = callSettings(self, terminal);
+  const { endpoints, tls, tlsEnvironment, json } = settings;
   const instance = await describe(options, endpoints);
   const { namespace, service, id } = instance;
   const name = `${namespace}/${service}/${id}`;
@@ -77,7 +78,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
       'trouble',
       'this is process 1 of a container and cannot clear away processes that the program leaves behind: start the container with an init (docker run --init)',
     );
-  const client = connect({ endpoints, tls, timeoutMs });
+  const client = connect(settings);
   // Before the program is there: a signal in between would leave it behind.
   let program: Program | undefined;
   const signals = new Signals((signal) => program?.signal(signal));

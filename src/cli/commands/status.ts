@@ -68,11 +68,11 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
     'CLIENT',
   ];
   if (hash) header.push('HASH', 'AT INDEX');
-  const rows = members.map(({ address, name, status }): Cell[] => {
+  const rows = members.map(({ address, name, status, denial }): Cell[] => {
     if (!status) {
       const row: Cell[] = [
         name,
-        address === '' ? 'not started' : 'unreachable',
+        address === '' ? 'not started' : denial ? 'denies access' : 'unreachable',
         ...Array<Cell>(9).fill(undefined),
         address,
       ];

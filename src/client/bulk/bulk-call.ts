@@ -1,13 +1,16 @@
 /** The call of a bulk writer: sends packets, in order, to whichever member takes them, and again after it broke, until their answers have come. */
+
 import type { ClientDuplexStream } from '@grpc/grpc-js';
-import { QuorateError } from '../../base/errors.js';
+import { isDenial, QuorateError } from '../../base/errors.js';
 import { type BulkRefusal, BulkWriteRequest, type BulkWriteResponse, bulkService } from '../../proto/bulk.js';
 import { bulkActions } from '../../proto/bulk-fields.js';
 import type { Message } from '../../proto/schema.js';
 import type { Backoff } from '../backoff.js';
 import type { Connection } from '../connection.js';
 import type { Endpoint } from '../endpoint.js';
-import { type Failure, failureOf } from '../errors.js';
+import { deniedInDoubt, type Failure, failureOf, isDenied, renamedInDoubt } from '../errors.js';
+import { nameless } from '../identity.js';
+import { StreamLogin } from '../stream-login.js';
 import { Packets } from './packets.js';
 
 /** Messages on their way; members remember the answers of some more. */
@@ -39,6 +42,7 @@ export class BulkCall {
   private endpoint: Endpoint;
   private stream: Stream | undefined;
   private readonly backoff: Backoff;
+  private readonly login: StreamLogin;
   private reopening: NodeJS.Timeout | undefined;
   private watchdog: NodeJS.Timeout | undefined;
   /** Calls that broke since the last answer. */
@@ -59,6 +63,7 @@ export class BulkCall {
     this.id = connection.nextRequestId();
     this.endpoint = connection.ring.preferred;
     this.backoff = connection.ring.backoff();
+    this.login = new StreamLogin(connection);
   }
 
   /** So little is under way that a packet should not wait to be filled. */
@@ -80,6 +85,7 @@ export class BulkCall {
     const { packets } = this;
     if (this.over || this.reopening !== undefined || !packets.hasUnsent) return;
     const stream = this.stream ?? this.open();
+    if (!stream) return;
     while (packets.inFlight < mostInFlight) {
       if (packets.inFlight === 0) this.askedAt = performance.now();
       const packet = packets.next();
@@ -106,14 +112,26 @@ export class BulkCall {
 
   close(): void {
     this.over = true;
+    this.login.reset();
     clearTimeout(this.reopening);
     clearInterval(this.watchdog);
     this.packets.clear();
     this.drop();
   }
 
-  private open(): Stream {
-    const stream: Stream = this.endpoint.duplexStream(method);
+  private get isInDoubt(): boolean {
+    return this.packets.all.some(({ sends }) => sends > 0);
+  }
+
+  private open(): Stream | undefined {
+    const wasNameless = this.login.shown === nameless;
+    const metadata = this.login.metadata((failure) => (failure ? this.onBroken(failure) : this.send()));
+    if (!metadata) return undefined;
+    if (wasNameless !== (metadata === nameless) && this.isInDoubt) {
+      this.end(renamedInDoubt());
+      return undefined;
+    }
+    const stream: Stream = this.endpoint.duplexStream(method, metadata);
     this.stream = stream;
     // The listeners stay when the stream is dropped: a cancelled stream still emits an error.
     stream.on('data', (response: BulkWriteResponse) => {
@@ -140,6 +158,7 @@ export class BulkCall {
     this.telling = undefined;
     this.backoff.reset();
     this.progressAt = this.askedAt = performance.now();
+    this.login.reset();
     this.connection.ring.hear(response);
     for (const refusal of response.refusals) {
       this.listener.onRefusal(refusal.number + this.offset, refusal);
@@ -151,8 +170,10 @@ export class BulkCall {
     this.listener.onAnswer(this.heard, response.header?.revision ?? 0);
   }
 
-  private onBroken({ error, retry, retryAfterMs }: Failure): void {
-    if (error.reason === 'STREAM_EXPIRED') this.onExpired(error);
+  private onBroken(failure: Failure): void {
+    const { error, retry, retryAfterMs } = failure;
+    if (isDenied(failure) && this.login.renew(error)) this.moveOn(error, !this.login.doubtsMember);
+    else if (error.reason === 'STREAM_EXPIRED') this.onExpired(error);
     else if (error.reason === 'STREAM_GAP') this.moveOn(error, true);
     else if (retry === 'never' && error.reason !== 'CANCELLED' && error.reason !== 'DEADLINE_EXCEEDED') this.end(error);
     else this.moveOn(error, retry === 'later', retryAfterMs);
@@ -213,7 +234,8 @@ export class BulkCall {
 
   private end(error: QuorateError): void {
     if (this.over) return;
+    const told = isDenial(error.reason) && this.isInDoubt ? deniedInDoubt(error) : error;
     this.close();
-    this.listener.onFailure(error);
+    this.listener.onFailure(told);
   }
 }

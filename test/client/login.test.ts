@@ -1,0 +1,193 @@
+/** The client where users are on. */
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { inspect } from 'node:util';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { Authenticator } from '../../src/auth/authenticator.js';
+import { QuorateError } from '../../src/base/errors.js';
+import { connectWith } from '../../src/client/client.js';
+import { chooseCredentials } from '../../src/client/credentials.js';
+import type { ConnectOptions, QuorateClient } from '../../src/client/index.js';
+import { type Api, startApi } from '../server/api-client.js';
+import { Users } from '../support/users.js';
+
+const ann = { user: 'ann', password: 'märked secret ' };
+const instance = { namespace: 'prod', service: 'web', id: 'a', address: '127.0.0.1', port: 80 };
+let api: Api;
+let users: Users;
+let root: QuorateClient;
+let folder: string;
+const clients: QuorateClient[] = [];
+
+function client(options: Partial<ConnectOptions> = {}): QuorateClient {
+  const made = connectWith(
+    { endpoints: `127.0.0.1:${api.server.port}`, ...options },
+    { membersMs: Number.POSITIVE_INFINITY },
+  );
+  clients.push(made);
+  return made;
+}
+
+function saved(content: string | Buffer): string {
+  const file = path.join(folder, 'secret');
+  writeFileSync(file, content, { mode: 0o600 });
+  return file;
+}
+
+const outcome = (call: Promise<unknown>) =>
+  call.then(
+    () => 'ok',
+    ({ reason }) => reason,
+  );
+const put = (who: QuorateClient) => outcome(who.config.put('prod/a', '1'));
+const endSessions = () => root.auth.setPassword(ann.password, { user: 'ann' });
+const soon = <T>(look: () => T) => expect.poll(look, { timeout: 10_000, interval: 10 });
+
+beforeEach(async () => {
+  folder = mkdtempSync(path.join(tmpdir(), 'quorate-login-'));
+  api = await startApi();
+  users = new Users(api.replica).enable();
+  root = client({ token: users.token('root', 'all', ['admin']) });
+  await root.auth.addRole('web', ['config write prod/*', 'service register prod/web', 'key write *']);
+  await root.auth.addUser('ann', { password: ann.password, roles: ['web'] });
+});
+
+afterEach(async () => {
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+  await Promise.all(clients.splice(0).map((each) => each.close()));
+  await api.stop();
+  rmSync(folder, { recursive: true });
+});
+
+describe('a password', () => {
+  it('costs one login for all calls, and one more when the session has ended', async () => {
+    const logins = vi.spyOn(Authenticator.prototype, 'login');
+    const own = client(ann);
+    for (const count of [1, 2]) {
+      expect(await Promise.all([put(own), put(own), put(own)])).toEqual(['ok', 'ok', 'ok']);
+      expect(logins).toHaveBeenCalledTimes(count);
+      await endSessions();
+    }
+  });
+
+  it('that is wrong is not tried again, until its file holds another', async () => {
+    const logins = vi.spyOn(Authenticator.prototype, 'login');
+    const own = client({ user: 'ann', passwordFile: saved('wrong') });
+    expect([await put(own), await put(own)]).toEqual(['LOGIN_FAILED', 'LOGIN_FAILED']);
+    expect(await outcome(own.registry.view('prod', 'web').ready())).toBe('LOGIN_FAILED');
+    const bulk = own.bulk();
+    await bulk.put('a', '1');
+    expect(await outcome(bulk.end())).toBe('LOGIN_FAILED');
+    expect(logins).toHaveBeenCalledTimes(1);
+    saved(Buffer.from(`\ufeff${ann.password}\r\n`, 'utf16le'));
+    expect(await put(own)).toBe('ok');
+  });
+
+  it('waits unused until users are on', async () => {
+    await root.auth.disable();
+    const own = client({ user: 'bob', password: 'later' });
+    expect(await put(own)).toBe('ok');
+    await own.auth.enable('bob', 'later');
+    expect(await put(own)).toBe('ok');
+    expect(await own.auth.whoAmI()).toMatchObject({ user: 'bob', by: 'password' });
+  });
+
+  it('keeps watches, registrations and bulk writes going from session to session', async () => {
+    const own = client(ann);
+    const view = own.registry.view('prod', 'web');
+    const bulk = own.bulk();
+    const registration = await own.registry.register(instance, { ttlMs: 1_000 });
+    const submitted = vi.spyOn(api.replica, 'submit');
+    for (const id of ['b', 'c']) {
+      const ending = endSessions();
+      await bulk.publish('prod/counted', id);
+      await Promise.all([ending, bulk.flush()]);
+      submitted.mockClear();
+      await root.registry.register({ ...instance, id }, { ttlMs: 600_000 });
+      await soon(() => view.current.has(id)).toBe(true);
+      await soon(() => submitted.mock.calls.some(([{ kind }]) => kind === 'leaseKeepAlive')).toBe(true);
+    }
+    expect(registration.state).toBe('registered');
+    expect((await own.config.get('prod/counted'))?.version).toBe(2);
+    const shown = inspect([own, root, view, bulk, registration, await own.auth.createToken('t')], { depth: null });
+    expect(shown.match(/märked|q[st]_[\w.-]{30}/)?.[0]).toBeUndefined();
+  });
+});
+
+describe('a token', () => {
+  it('is read again from its file when it is refused', async () => {
+    vi.stubEnv('QUORATE_TOKEN_FILE', saved(users.token('ann', 'old')));
+    const own = client();
+    const view = own.registry.view('prod', 'web');
+    await view.ready();
+    saved(`${users.token('ann', 'new')}\n`);
+    await root.auth.revokeToken('old', { user: 'ann' });
+    await own.registry.register(instance);
+    await soon(() => view.current.size).toBe(1);
+    expect(await put(client({ anonymous: true }))).toBe('LOGIN_REQUIRED');
+  });
+
+  it('that is taken back ends watches, and registrations are lost until there is another', async () => {
+    const own = client({ tokenFile: saved(users.token('ann', 'old')) });
+    const view = own.registry.view('prod', 'web');
+    const registration = await own.registry.register(instance, { ttlMs: 1_000 });
+    await root.auth.revokeToken('old', { user: 'ann' });
+    await soon(() => [view.error?.reason, registration.state]).toEqual(['INVALID_TOKEN', 'lost']);
+    saved(users.token('ann', 'new'));
+    await soon(() => registration.state).toBe('reregistered');
+  });
+});
+
+describe('a denial', () => {
+  it('after an attempt that may have been applied leaves the outcome open', async () => {
+    vi.spyOn(api.replica, 'submit').mockImplementationOnce(() => {
+      users.revoke('web', 'config write prod/*');
+      throw new QuorateError('NO_QUORUM', 'no majority');
+    });
+    await expect(client(ann).config.put('prod/a', '1')).rejects.toMatchObject({
+      reason: 'OUTCOME_UNKNOWN',
+      metadata: { denial: 'PERMISSION_DENIED' },
+    });
+  });
+
+  it('after a member that could not be reached is certain', async () => {
+    const gone = await startApi();
+    const endpoints = [gone, api].map(({ server }) => `127.0.0.1:${server.port}`);
+    await gone.stop();
+    expect(await put(client({ endpoints, random: () => 0 }))).toBe('LOGIN_REQUIRED');
+  });
+
+  it('leaves open what became of bulk writes under way', async () => {
+    const bulk = client({ token: users.token('ann', 't') }).bulk();
+    await bulk.put('a', '1');
+    await bulk.flush();
+    await bulk.put('b', '1');
+    const flushed = bulk.flush();
+    users.change({ action: 'revokeToken', user: 'ann', name: 't' });
+    await expect(flushed).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN', metadata: { denial: 'INVALID_TOKEN' } });
+  });
+});
+
+describe('credentials', () => {
+  it('of the environment add only what the options lack', () => {
+    const environment = { QUORATE_USER: 'u', QUORATE_PASSWORD: 'p', QUORATE_TOKEN: 't' };
+    expect(chooseCredentials({ user: 'ann' }, environment)).toEqual({ user: 'ann', password: 'p' });
+    expect(chooseCredentials({ passwordFile: 'f' }, environment)).toEqual({ user: 'u', passwordFile: 'f' });
+    expect(chooseCredentials({ tokenFile: 'f' }, environment)).toEqual({ tokenFile: 'f' });
+    expect(() => chooseCredentials({}, environment)).toThrow('QUORATE_USER or QUORATE_TOKEN, not both');
+  });
+
+  it('that cannot be used are refused at once, and not shown', () => {
+    expect(() => client({ user: 'ann' })).toThrow('needs a password');
+    expect(() => client({ password: 'p' })).toThrow('needs a user');
+    expect(() => client(JSON.parse('{"user":"ann","password":1234}'))).toThrow(/^password must be text$/);
+    const files = { 'is empty': '\n', 'one line': 'a\nb', 'too long': 'a'.repeat(20_000), 'printable ASCII': 'ä' };
+    for (const [problem, content] of Object.entries(files))
+      expect(() => client({ tokenFile: saved(content) })).toThrow(problem);
+    const tokenFile = saved('t');
+    chmodSync(tokenFile, 0o644);
+    expect(() => client({ tokenFile })).toThrow(`chmod 600 ${tokenFile}`);
+  });
+});
