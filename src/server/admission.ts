@@ -13,7 +13,7 @@ import { CallAudit } from './call-audit.js';
 import type { Calls } from './calls.js';
 import type { Failure } from './status.js';
 
-/** Of a call whose command says what it needs. */
+/** Of a call whose command says what it needs, or each of its parts. */
 const byCommand: readonly Need[] = [];
 /** Of a handler that has not said any. */
 const everything: readonly Need[] = [need.admin];
@@ -31,6 +31,7 @@ export abstract class Admission {
   /** The handler is on the stack, so that what is thrown is the answer. */
   private isStarting = false;
   private audited: CallAudit | undefined;
+  private isSecondStart = false;
 
   constructor(
     protected readonly calls: Calls,
@@ -64,6 +65,12 @@ export abstract class Admission {
   require(...needs: readonly Need[]): void {
     this.required = this.required ? [...this.required, ...needs] : needs;
     this.check(needs);
+  }
+
+  /** For a stream that everybody may open, and whose parts are judged by denialOf. The member first catches up for a caller that it does not know. */
+  requireByParts(): void {
+    this.required ??= byCommand;
+    if (!this.isSecondStart) this.check([need.status]);
   }
 
   /** LOGIN_REQUIRED, LOGIN_FAILED, LOGIN_DELAYED, INVALID_TOKEN or PERMISSION_DENIED; undefined: the caller may, now. */
@@ -161,6 +168,7 @@ export abstract class Admission {
     this.isStarting = true;
     this.audited = undefined;
     if (this.calls.audit.isOn) this.openAudit();
+    this.isSecondStart = hasCaughtUp;
     try {
       handler();
     } catch (thrown) {

@@ -1,62 +1,80 @@
-/**
- * `etcdserverpb.Auth`, as a server answers on which authentication is off and no user or role was ever made. Making one is refused, so that stays true.
- */
-import { Code } from '../../base/errors.js';
-import { type AuthStatusResponseIn, authService, type ResponseHeaderIn } from '../../proto/etcd.js';
-import type { Access } from '../../server/access.js';
+/** `etcdserverpb.Auth`: logging in and reading. Users and roles are the same as over every other protocol. */
+import { ANONYMOUS } from '../../base/ids.js';
+import type { AuthTable } from '../../machine/auth/table.js';
+import { need } from '../../model/grant.js';
+import { ROOT_ROLE, type User } from '../../model/users.js';
+import { type AuthenticateRequest, type AuthenticateResponseIn, authService } from '../../proto/etcd.js';
 import type { Handlers } from '../../server/handlers.js';
 import type { UnaryCall } from '../../server/unary-call.js';
-import { type EtcdErrorName, etcdError, otherEtcdError } from './errors.js';
+import { roleNamed, serveAuthChanges, userNamed } from './auth-changes.js';
+import { etcdError } from './errors.js';
 import { etcdHeader } from './header.js';
-
-/** etcd counts changes of users and roles from here. */
-const firstAuthRevision = 1;
+import { permissionsOf, rootPermission } from './permission.js';
 
 export function serveAuth(table: Handlers): void {
-  table.unary(authService.authStatus, (_request, call: UnaryCall<AuthStatusResponseIn>) =>
-    call.reply({ header: headerFor(call), enabled: false, authRevision: firstAuthRevision }),
-  );
-  table.unary(authService.authDisable, onEmptyAnswer);
-  table.unary(authService.userList, onEmptyAnswer);
-  table.unary(authService.roleList, onEmptyAnswer);
-
-  table.unary(authService.authEnable, refusal('RootUserNotExist'));
-  table.unary(authService.authenticate, refusal('AuthNotEnabled'));
-  table.unary(authService.userGet, refusal('UserNotFound'));
-  table.unary(authService.userDelete, refusal('UserNotFound'));
-  table.unary(authService.userChangePassword, refusal('UserNotFound'));
-  table.unary(authService.userGrantRole, refusal('UserNotFound'));
-  table.unary(authService.userRevokeRole, refusal('UserNotFound'));
-  table.unary(authService.roleGet, refusal('RoleNotFound'));
-  table.unary(authService.roleDelete, refusal('RoleNotFound'));
-  table.unary(authService.roleGrantPermission, refusal('RoleNotFound'));
-  table.unary(authService.roleRevokePermission, refusal('RoleNotFound'));
-
-  table.unary(authService.userAdd, ({ name }) => {
-    throw name === '' ? etcdError('UserEmpty') : notThere();
+  table.unary(authService.authenticate, onAuthenticate);
+  table.unary(authService.authStatus, (_request, call) => {
+    // For everybody, but a token that is shown must be good (etcd).
+    call.require(...(call.principal === ANONYMOUS ? [] : [need.status]));
+    read(call, ({ enabled, revision }) => ({ enabled, authRevision: revision }));
   });
-  table.unary(authService.roleAdd, ({ name }) => {
-    throw name === '' ? etcdError('RoleEmpty') : notThere();
+  table.unary(authService.userList, (_request, call) => {
+    call.require(need.admin);
+    read(call, ({ users }) => ({ users: users.all().map(({ name }) => name) }));
+  });
+  table.unary(authService.roleList, (_request, call) => {
+    call.require(need.admin);
+    read(call, ({ roles }) => ({ roles: roles.all().map(({ name }) => name) }));
+  });
+  table.unary(authService.userGet, ({ name }, call) =>
+    readOwn(
+      call,
+      (user) => user.name === name,
+      (auth) => ({ roles: [...userNamed(auth, name).roles] }),
+    ),
+  );
+  table.unary(authService.roleGet, ({ role }, call) =>
+    readOwn(
+      call,
+      (user) => user.roles.includes(role),
+      (auth) => {
+        const { grants } = roleNamed(auth, role);
+        const isAdmin = role === ROOT_ROLE || grants.some(({ kind }) => kind === 'admin');
+        return { perm: isAdmin ? [rootPermission] : permissionsOf(grants) };
+      },
+    ),
+  );
+  serveAuthChanges(table);
+}
+
+/** Clients that hear that authentication is off go on without a token. */
+function onAuthenticate({ name, password }: AuthenticateRequest, call: UnaryCall<AuthenticateResponseIn>): void {
+  call.require();
+  // Or a password that was just changed at another member would get a token that is good for nothing.
+  call.after(call.authenticator.catchUp(), () => {
+    if (!call.machine.auth.enabled) throw etcdError('AuthNotEnabled');
+    call.after(call.login(name, password), ({ token }) =>
+      call.reply({ header: etcdHeader(call.replica, call.revision), token }),
+    );
   });
 }
 
-function onEmptyAnswer(_request: object, call: UnaryCall<{ header: ResponseHeaderIn }>): void {
-  call.reply({ header: headerFor(call) });
-}
-
-function headerFor({ replica, revision }: Access): ResponseHeaderIn {
-  return etcdHeader(replica, revision);
-}
-
-function refusal(name: EtcdErrorName): () => never {
-  return () => {
-    throw etcdError(name);
-  };
-}
-
-function notThere(): Error {
-  return otherEtcdError(
-    Code.UNIMPLEMENTED,
-    'etcdserver: users and roles are not supported: authentication is always off',
+function read<Res extends object>(call: UnaryCall<Res>, answer: (auth: AuthTable) => NoInfer<Res>): void {
+  call.readAt(undefined, ({ auth, revision }) =>
+    call.reply({ header: etcdHeader(call.replica, revision), ...answer(auth) }),
   );
+}
+
+/** Users may read about themselves and their roles, administrators about all. */
+function readOwn<Res extends object>(
+  call: UnaryCall<Res>,
+  isOwn: (user: User) => boolean,
+  answer: (auth: AuthTable) => NoInfer<Res>,
+): void {
+  call.require(need.status);
+  read(call, (auth) => {
+    const holder = auth.holderOf(call.principal);
+    if (!holder || !isOwn(holder.user)) call.require(need.admin);
+    return answer(auth);
+  });
 }

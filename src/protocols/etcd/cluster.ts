@@ -2,6 +2,7 @@
 import { formatAddress, isUnspecified, parseAddress } from '../../base/address.js';
 import { Code, QuorateError } from '../../base/errors.js';
 import { type MemberId, type Revision, revision } from '../../base/ids.js';
+import { need } from '../../model/grant.js';
 import {
   clusterService,
   type MemberAddRequest,
@@ -19,17 +20,17 @@ import {
 } from '../../proto/etcd.js';
 import type { MemberChange, MemberInfo } from '../../replica/types.js';
 import type { Member } from '../../server/access.js';
-import type { Handlers } from '../../server/handlers.js';
+import { type Handlers, needing } from '../../server/handlers.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { etcdError, otherEtcdError } from './errors.js';
 import { etcdHeader } from './header.js';
 
 export function serveEtcdCluster(table: Handlers): void {
-  table.unary(clusterService.memberAdd, onMemberAdd);
-  table.unary(clusterService.memberRemove, onMemberRemove);
-  table.unary(clusterService.memberUpdate, onMemberUpdate);
+  table.unary(clusterService.memberAdd, needing(need.members, onMemberAdd));
+  table.unary(clusterService.memberRemove, needing(need.members, onMemberRemove));
+  table.unary(clusterService.memberUpdate, needing(need.members, onMemberUpdate));
   table.unary(clusterService.memberList, onMemberList);
-  table.unary(clusterService.memberPromote, onMemberPromote);
+  table.unary(clusterService.memberPromote, needing(need.members, onMemberPromote));
 }
 
 interface MembersAnswer {
@@ -45,6 +46,7 @@ interface Asked {
 const NO_REVISION: Revision = revision(0);
 
 function onMemberList({ linearizable }: MemberListRequest, call: UnaryCall<MemberListResponseIn>): void {
+  call.require(need.status);
   if (linearizable) call.readAt(undefined, () => call.reply(membersAnswer(call)));
   else call.reply(membersAnswer(call));
 }

@@ -1,5 +1,6 @@
 /** etcd's Compact. */
 import { QuorateError } from '../../base/errors.js';
+import { need } from '../../model/grant.js';
 import type { CompactionRequest, CompactionResponseIn } from '../../proto/etcd.js';
 import { asItIs } from '../../server/call.js';
 import type { UnaryCall } from '../../server/unary-call.js';
@@ -12,6 +13,7 @@ const pollMs = 10;
 
 /** Answers when the revision is compacted, for a physical one when this member has nothing more to forget. */
 export function onCompact(request: CompactionRequest, call: UnaryCall<CompactionResponseIn>): void {
+  call.require(need.admin);
   if (numberOf(request.revision) <= 0) {
     compactNothing(request, call);
     return;

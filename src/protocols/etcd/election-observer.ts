@@ -3,6 +3,7 @@ import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import type { Change } from '../../machine/types.js';
 import { keepable } from '../../machine/values.js';
+import { need } from '../../model/grant.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { LeaderResponse } from '../../proto/etcd.js';
 import type { Running } from '../../server/message-stream.js';
@@ -101,6 +102,9 @@ export class Observer implements Running {
   }
 
   private tell(leader: KeyVersion, revision: Revision): void {
+    // Under the name "" lie the reserved keys, too, and who was an administrator may be following one.
+    const denial = this.call.denialOf([need.keys('read', leader.key)]);
+    if (denial) this.call.fail(clientError(denial));
     const message = LeaderResponse.encode({ header: this.steps.headerAt(revision), kv: keyValueOf(leader) });
     if (!this.ended && !this.call.write(message)) this.full = true;
   }

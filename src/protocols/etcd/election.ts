@@ -1,5 +1,6 @@
 import { Code } from '../../base/errors.js';
 import { keyBytes, keyOf, revision as revisionOf } from '../../base/ids.js';
+import { type Need, need } from '../../model/grant.js';
 import {
   type CampaignRequest,
   type CampaignResponseIn,
@@ -27,8 +28,11 @@ import {
   firstOf,
   foundIn,
   inSteps,
+  needsToClaim,
+  needsToSee,
   putOf,
   rangeOf,
+  requireAsClient,
   type Steps,
 } from './lock-steps.js';
 import { LeaderMonitor } from './watch-leader.js';
@@ -36,11 +40,12 @@ import { LeaderMonitor } from './watch-leader.js';
 /** `v3electionpb.Election`: whoever has the oldest key under a name leads, and the key's value is what it proclaims. */
 export function serveElection(table: Handlers, replica: Member): void {
   const leaders = new LeaderMonitor(replica);
-  table.unary(electionService.campaign, inSteps(campaign));
-  table.unary(electionService.proclaim, inSteps(proclaim));
-  table.unary(electionService.leader, inSteps(leader));
-  table.unary(electionService.resign, inSteps(resign));
+  table.unary(electionService.campaign, inSteps(needsToClaim, campaign));
+  table.unary(electionService.proclaim, inSteps(needsToLead, proclaim));
+  table.unary(electionService.leader, inSteps(needsToSee, leader));
+  table.unary(electionService.resign, inSteps(needsToLead, resign));
   table.serverStream(electionService.observe, ({ name }, call) => {
+    requireAsClient(call, needsToSee({ name }));
     if (call.replica.isBehind) throw behind();
     const observer = new Observer(call, claimPrefix(name), leaders.watch(call));
     observer.start();
@@ -100,6 +105,10 @@ async function leader(steps: Steps, { name }: LeaderRequest): Promise<LeaderResp
   const [first] = steps.find(firstOf(claimPrefix(name), 'ascend'));
   if (!first) throw otherEtcdError(Code.UNKNOWN, 'election: no leader');
   return { header: steps.header, kv: keyValueOf(first) };
+}
+
+function needsToLead({ leader: leaderKey }: ResignRequest): Need[] {
+  return [leaderKey ? need.keys('readwrite', keyOf(leaderKey.key)) : need.status];
 }
 
 function claimOf({ key, rev }: LeaderKey): Claim {

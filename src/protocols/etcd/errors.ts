@@ -3,9 +3,8 @@ import { QuorateError, type Reason, reasons } from '../../base/errors.js';
 import type { CallStatus } from '../../grpc/status.js';
 import type { Failure } from '../../server/status.js';
 
-/** Codes that only etcd's API answers with. */
+/** Only etcd's API answers with it. */
 const DATA_LOSS = 15;
-const UNAUTHENTICATED = 16;
 
 interface EtcdStatus {
   readonly code: number;
@@ -45,20 +44,22 @@ const etcdErrors = {
   TooManyLearners: status(9, 'TOO_MANY_MEMBERS', 'too many learner members in cluster'),
   RequestTooLarge: status(3, 'REQUEST_TOO_LARGE', 'request is too large'),
   TooManyRequests: status(8, 'OVERLOADED', 'too many requests'),
-  RootUserNotExist: status(9, 'INVALID_FIELD', 'root user does not exist'),
-  RootRoleNotExist: status(9, 'INVALID_FIELD', 'root user does not have root role'),
-  UserAlreadyExist: status(9, 'INVALID_FIELD', 'user name already exists'),
+  RootUserNotExist: status(9, 'ADMIN_NEEDED', 'root user does not exist'),
+  RootRoleNotExist: status(9, 'ADMIN_NEEDED', 'root user does not have root role'),
+  UserAlreadyExist: status(9, 'USER_EXISTS', 'user name already exists'),
   UserEmpty: status(3, 'INVALID_FIELD', 'user name is empty'),
-  UserNotFound: status(9, 'INVALID_FIELD', 'user name not found'),
-  RoleAlreadyExist: status(9, 'INVALID_FIELD', 'role name already exists'),
-  RoleNotFound: status(9, 'INVALID_FIELD', 'role name not found'),
+  UserNotFound: status(9, 'USER_NOT_FOUND', 'user name not found'),
+  RoleAlreadyExist: status(9, 'ROLE_EXISTS', 'role name already exists'),
+  RoleNotFound: status(9, 'ROLE_NOT_FOUND', 'role name not found'),
   RoleEmpty: status(3, 'INVALID_FIELD', 'role name is empty'),
-  AuthFailed: status(3, 'INVALID_FIELD', 'authentication failed, invalid user ID or password'),
-  PermissionDenied: status(7, 'INVALID_FIELD', 'permission denied'),
-  RoleNotGranted: status(9, 'INVALID_FIELD', 'role is not granted to the user'),
-  PermissionNotGranted: status(9, 'INVALID_FIELD', 'permission is not granted to the role'),
-  AuthNotEnabled: status(9, 'INVALID_FIELD', 'authentication is not enabled'),
-  InvalidAuthToken: status(UNAUTHENTICATED, 'INVALID_FIELD', 'invalid auth token'),
+  AuthFailed: status(3, 'LOGIN_FAILED', 'authentication failed, invalid user ID or password'),
+  PermissionDenied: status(7, 'PERMISSION_DENIED', 'permission denied'),
+  RoleNotGranted: status(9, 'ROLE_NOT_GRANTED', 'role is not granted to the user'),
+  PermissionNotGranted: status(9, 'GRANT_NOT_FOUND', 'permission is not granted to the role'),
+  AuthNotEnabled: status(9, 'USERS_OFF', 'authentication is not enabled'),
+  InvalidAuthToken: status(16, 'INVALID_TOKEN', 'invalid auth token'),
+  InvalidAuthMgmt: status(3, 'INVALID_FIELD', 'invalid auth management'),
+  PermissionNotGiven: status(3, 'INVALID_FIELD', 'permission not given'),
   NoLeader: status(14, 'NO_QUORUM', 'no leader'),
   NotLeader: status(9, 'TRANSFER_FAILED', 'not leader'),
   LeaderChanged: status(14, 'OUTCOME_UNKNOWN', 'leader changed'),
@@ -96,6 +97,18 @@ const namesOfReasons: Partial<Record<Reason, EtcdErrorName>> = {
   OUTCOME_UNKNOWN: 'TimeoutDueToConnectionLost',
   MEMBER_STOPPING: 'Stopped',
   MEMBER_STARTING: 'NoLeader',
+  LOGIN_REQUIRED: 'UserEmpty',
+  ADMIN_NEEDED: 'InvalidAuthMgmt',
+  USER_EXISTS: 'UserAlreadyExist',
+  USER_NOT_FOUND: 'UserNotFound',
+  ROLE_EXISTS: 'RoleAlreadyExist',
+  ROLE_NOT_FOUND: 'RoleNotFound',
+  LOGIN_FAILED: 'AuthFailed',
+  PERMISSION_DENIED: 'PermissionDenied',
+  ROLE_NOT_GRANTED: 'RoleNotGranted',
+  GRANT_NOT_FOUND: 'PermissionNotGranted',
+  USERS_OFF: 'AuthNotEnabled',
+  INVALID_TOKEN: 'InvalidAuthToken',
 };
 
 /** A refusal with a status of etcd's own. */
@@ -104,8 +117,9 @@ class EtcdError extends QuorateError {
     readonly status: number,
     reason: Reason,
     readonly text: string,
+    metadata?: Failure['metadata'],
   ) {
-    super(reason, text);
+    super(reason, text, metadata);
   }
 }
 
@@ -118,6 +132,11 @@ export function etcdError(name: EtcdErrorName): QuorateError {
 /** A refusal that has no name in etcd's API: the text is sent as it is, prefix and all. */
 export function otherEtcdError(code: number, text: string): QuorateError {
   return new EtcdError(code, 'UNKNOWN', text);
+}
+
+/** The same refusal, with its text, under another code. */
+export function withCode(code: number, failure: Failure): QuorateError {
+  return new EtcdError(code, failure.reason, etcdTextOf(failure).text, failure.metadata);
 }
 
 /** The code and text under which a failure is answered; also for failures that travel in a message, such as a watch's cancel reason. */

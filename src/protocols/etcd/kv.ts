@@ -1,6 +1,8 @@
 /** `etcdserverpb.KV`. */
 import { revision as revisionOf } from '../../base/ids.js';
-import { isReadOnly } from '../../machine/commands/txn.js';
+import { confined, confinedTxn } from '../../machine/auth/key-rights.js';
+import { isReadOnly, type TxnCommand } from '../../machine/commands/txn.js';
+import { type Need, need } from '../../model/grant.js';
 import {
   type DeleteRangeRequest,
   type DeleteRangeResponseIn,
@@ -25,6 +27,8 @@ import { readRange } from './range-pages.js';
 import { isSerializable, txnCommandOf, txnResponseOf } from './txn.js';
 
 const newest = revisionOf(0);
+/** Nested txns can have more ranges than a function can have arguments. */
+const needsAtOnce = 10_000;
 
 export function serveKv(table: Handlers): void {
   table.unary(kVService.range, onRange);
@@ -37,10 +41,11 @@ export function serveKv(table: Handlers): void {
 function onRange(request: RangeRequest, call: UnaryCall<RangeResponseIn>): void {
   const asked = rangeQueryOf(request);
   const query = asked.revision < 0 ? { ...asked, revision: newest } : asked;
+  call.require(need.keys('read', query.key, query.end));
   // A revision that another member has told of is on its way here: etcd's clients read several keys so, from whichever member.
   const isHere = query.revision <= call.revision;
   call.readAt(request.serializable && isHere ? asItIs : undefined, (machine) => {
-    readRange(call, machine, query, (result, revision) => {
+    readRange(call, machine, confined(call.rights, query), (result, revision) => {
       const answer = new RangeAnswer(result, call.replica, revision);
       return () => {
         const bytes = answer.next();
@@ -71,9 +76,11 @@ function onDeleteRange(request: DeleteRangeRequest, call: UnaryCall<DeleteRangeR
 function onTxn(request: TxnRequest, call: UnaryCall<TxnResponseIn>): void {
   const command = txnCommandOf(request);
   if (isReadOnly(command)) {
+    requireReads(call, command);
     call.readAt(isSerializable(request) ? asItIs : undefined, (machine) => {
       const { revision } = machine;
-      call.reply(txnResponseOf(machine.readTxn(command), etcdHeader(call.replica, revision), revision));
+      const result = machine.readTxn(confinedTxn(call.rights, command));
+      call.reply(txnResponseOf(result, etcdHeader(call.replica, revision), revision));
     });
     return;
   }
@@ -81,4 +88,20 @@ function onTxn(request: TxnRequest, call: UnaryCall<TxnResponseIn>): void {
   call.apply(command, '', 'txn', (result, revision) => {
     call.reply(txnResponseOf(result, etcdHeader(call.replica, revision), revision));
   });
+}
+
+function requireReads(call: UnaryCall<TxnResponseIn>, txn: TxnCommand): void {
+  const needs = readsOf(txn);
+  if (needs.length === 0) call.require(need.status);
+  for (let at = 0; at < needs.length; at += needsAtOnce) call.require(...needs.slice(at, at + needsAtOnce));
+}
+
+/** Of both branches (etcd). */
+function readsOf({ compares, success, failure }: TxnCommand, needs: Need[] = []): Need[] {
+  for (const { key, end } of compares) needs.push(need.keys('read', key, end));
+  for (const operation of [...success, ...failure]) {
+    if (operation.kind === 'txn') readsOf(operation, needs);
+    else if (operation.kind === 'range') needs.push(need.keys('read', operation.key, operation.end));
+  }
+  return needs;
 }

@@ -1,6 +1,9 @@
 /** `etcdserverpb.Lease`. */
 
-import { keyBytes } from '../../base/ids.js';
+import { type Key, keyBytes } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { isReserved } from '../../machine/reserved.js';
+import { need } from '../../model/grant.js';
 import {
   type LeaseGrantRequest,
   type LeaseGrantResponseIn,
@@ -15,6 +18,7 @@ import {
   leaseService,
 } from '../../proto/etcd.js';
 import type { Replica } from '../../replica/types.js';
+import type { Access } from '../../server/access.js';
 import type { Handlers } from '../../server/handlers.js';
 import { KeepAliveBatcher, KeepAliveConversation, type KeepAliveMessages } from '../../server/keep-alive.js';
 import type { UnaryCall } from '../../server/unary-call.js';
@@ -32,6 +36,7 @@ export function serveLease(table: Handlers, replica: Replica): void {
   const batcher = new KeepAliveBatcher(replica);
   const leaders = new LeaderMonitor(replica);
   const messages: KeepAliveMessages<LeaseKeepAliveRequest> = {
+    denial: etcdError('PermissionDenied'),
     leaseOf: ({ ID }) => leaseIdOf(ID),
     answer: (lease, ttlMs, revision) =>
       LeaseKeepAliveResponse.encode({
@@ -42,10 +47,10 @@ export function serveLease(table: Handlers, replica: Replica): void {
   };
   table.unary(leaseService.leaseGrant, onGrant);
   table.unary(leaseService.leaseRevoke, onRevoke);
-  table.bidi(
-    leaseService.leaseKeepAlive,
-    (call) => new KeepAliveConversation(messages, batcher, call, leaders.watch(call)),
-  );
+  table.bidi(leaseService.leaseKeepAlive, (call) => {
+    call.require(need.lease);
+    return new KeepAliveConversation(messages, batcher, call, leaders.watch(call));
+  });
   table.unary(leaseService.leaseTimeToLive, onTimeToLive);
   table.unary(leaseService.leaseLeases, onLeases);
 }
@@ -61,6 +66,7 @@ function remainingTtl(remainingMs: number): number {
 }
 
 function onGrant(request: LeaseGrantRequest, call: UnaryCall<LeaseGrantResponseIn>): void {
+  call.require(need.lease);
   const ttl = numberOf(request.TTL);
   if (ttl > mostTtl) throw etcdError('LeaseTtlTooLarge');
   const ttlMs = Math.max(leastTtl, ttl) * 1_000;
@@ -80,6 +86,7 @@ function onRevoke(request: LeaseRevokeRequest, call: UnaryCall<LeaseRevokeRespon
 }
 
 function onTimeToLive(request: LeaseTimeToLiveRequest, call: UnaryCall<LeaseTimeToLiveResponseIn>): void {
+  call.require(need.lease);
   call.readAt(undefined, (machine) => {
     const header = etcdHeader(call.replica, machine.revision);
     const lease = machine.lease(leaseIdOf(request.ID));
@@ -92,17 +99,39 @@ function onTimeToLive(request: LeaseTimeToLiveRequest, call: UnaryCall<LeaseTime
       ID: request.ID,
       TTL: remainingTtl(lease.remainingMs),
       grantedTTL: wholeTtl(lease.ttlMs),
-      keys: request.keys ? lease.keys.map(keyBytes) : [],
+      keys: request.keys ? visible(call, lease.keys).map(keyBytes) : [],
     });
   });
 }
 
-/** In the order in which they expire, as etcd lists them. */
+/** In the order in which they expire, as etcd lists them. Those of services that the caller may not read are left out. */
 function onLeases(_request: LeaseLeasesRequest, call: UnaryCall<LeaseLeasesResponseIn>): void {
+  call.require(need.lease);
   call.readAt(undefined, (machine) => {
-    call.reply({
-      header: etcdHeader(call.replica, machine.revision),
-      leases: machine.leaseIdsByDeadline().map((id) => ({ ID: int64OfLease(id) })),
+    const header = etcdHeader(call.replica, machine.revision);
+    const ids = machine.leaseIdsByDeadline();
+    const leases: { ID: string }[] = [];
+    let at = 0;
+    call.inTurns((current) => {
+      const { isAdmin } = call.rights;
+      for (const id of ids.slice(at, at + limits.pageItems)) {
+        const keys = isAdmin ? [] : (current.lease(id)?.keys ?? []);
+        if (visible(call, keys).length === keys.length) leases.push({ ID: int64OfLease(id) });
+      }
+      at += limits.pageItems;
+      if (at >= ids.length) call.reply({ header, leases });
+      return at >= ids.length;
     });
+  });
+}
+
+/** Without the reserved keys that the caller may not read. @throws QuorateError when it may not read one of the others (etcd) */
+function visible(call: Access, keys: readonly Key[]): readonly Key[] {
+  const { rights } = call;
+  return keys.filter((key) => {
+    const read = need.keys('read', key);
+    if (rights.allows(read)) return true;
+    if (!isReserved(key)) call.require(read);
+    return false;
   });
 }

@@ -3,9 +3,12 @@ import { Code, QuorateError } from '../../base/errors.js';
 import { type Key, keyOf, type LeaseId, NO_LEASE, type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
+import { confined } from '../../machine/auth/key-rights.js';
 import type { Command } from '../../machine/commands/all.js';
 import type { PutCommand } from '../../machine/commands/put.js';
+import { isReserved } from '../../machine/reserved.js';
 import type { Compare, Operation, RangeQuery, Result, TxnResult } from '../../machine/types.js';
+import { type Need, need } from '../../model/grant.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { ResponseHeaderIn } from '../../proto/etcd.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
@@ -13,7 +16,7 @@ import type { Access } from '../../server/access.js';
 import type { Failure } from '../../server/status.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import type { KeyRange, Watcher } from '../../watch/types.js';
-import { etcdError, etcdTextOf, otherEtcdError } from './errors.js';
+import { etcdError, withCode } from './errors.js';
 import { etcdHeader } from './header.js';
 import { leaseIdOf } from './int64.js';
 
@@ -35,13 +38,20 @@ export interface Claim {
 
 /** A handler that takes steps and answers with what they lead to. They end when the caller is gone. */
 export function inSteps<Req, Res extends object>(
+  needsOf: (request: Req) => readonly Need[],
   act: (steps: Steps, request: Req) => Promise<Res>,
 ): (request: Req, call: UnaryCall<Res>) => void {
   return (request, call) => {
-    const steps = new Steps(call);
-    const answer = act(steps, request).catch((thrown: unknown) => {
-      throw clientError(thrown);
+    requireAsClient(call, needsOf(request));
+    const steps = new Steps(call, () => {
+      call.endsAtStop = true;
     });
+    // After the handler, where this member would refuse a command by rights that may be old: the machine decides.
+    const answer = Promise.resolve()
+      .then(() => act(steps, request))
+      .catch((thrown: unknown) => {
+        throw clientError(thrown);
+      });
     call.settle(answer);
     call.wait(steps);
   };
@@ -52,7 +62,31 @@ export function inSteps<Req, Res extends object>(
  * is thrown stays as it is.
  */
 export function clientError(thrown: unknown): unknown {
-  return thrown instanceof QuorateError ? otherEtcdError(Code.UNKNOWN, etcdTextOf(thrown).text) : thrown;
+  return thrown instanceof QuorateError ? withCode(Code.UNKNOWN, thrown) : thrown;
+}
+
+/** See Admission.require and clientError. */
+export function requireAsClient(call: Access, needs: readonly Need[]): void {
+  try {
+    call.require(...needs);
+  } catch (thrown) {
+    throw clientError(thrown);
+  }
+}
+
+export function needsToSee({ name }: { readonly name: Uint8Array }): Need[] {
+  const prefix = claimPrefix(name);
+  return [need.keys('read', prefix, prefixEnd(prefix))];
+}
+
+/** Without a lease the caller's key may be any under the name. */
+export function needsToClaim(request: { readonly name: Uint8Array; readonly lease: string }): Need[] {
+  const prefix = claimPrefix(request.name);
+  const write =
+    request.lease === '0'
+      ? need.keys('write', prefix, prefixEnd(prefix))
+      : need.keys('write', claimKey(prefix, request.lease));
+  return [write, ...needsToSee(request)];
 }
 
 /** The key of a lease under a name: its id as Go prints it in hex, with a sign if it is negative. */
@@ -106,8 +140,14 @@ export class Steps implements Waiting {
   private waiting: { readonly running: Waiting; readonly reject: (error: QuorateError) => void } | undefined;
   private over = false;
 
-  /** @param call whose steps they are */
-  constructor(private readonly call: Access) {}
+  /**
+   * @param call whose steps they are
+   * @param onLongWait from now on the call waits for other callers
+   */
+  constructor(
+    private readonly call: Access,
+    private readonly onLongWait?: () => void,
+  ) {}
 
   /** Of what the member holds now. */
   get header(): ResponseHeaderIn {
@@ -118,9 +158,12 @@ export class Steps implements Waiting {
     return etcdHeader(this.call.replica, revision);
   }
 
-  /** What a range finds in what the member holds now. */
+  /** What a range finds in what the member holds now. @throws QuorateError when the caller has lost what it needs */
   find(query: RangeQuery): readonly KeyVersion[] {
-    return this.call.machine.range(query).items;
+    const { call } = this;
+    const denial = call.denialOf(call.needs);
+    if (denial) throw denial;
+    return call.machine.range(confined(call.rights, query)).items;
   }
 
   cancel(): void {
@@ -188,6 +231,8 @@ export class Steps implements Waiting {
 
   /** Waits until `seen` answers true to a version written to the range after the revision, or a compaction makes it worth another look. */
   until(range: KeyRange, after: Revision, seen: (version: KeyVersion) => boolean): Promise<void> {
+    this.onLongWait?.();
+    const isHidden = ({ key }: KeyVersion): boolean => isReserved(key) && this.call.rights.hidesReserved(range);
     return this.wait((resolve) => {
       const done = (): void => {
         watcher.cancel();
@@ -195,7 +240,7 @@ export class Steps implements Waiting {
       };
       const watcher: Watcher = this.call.watch([range], after, {
         onChanges(_revision, changes) {
-          if (changes.some(({ current }) => seen(current))) done();
+          if (changes.some(({ current }) => !isHidden(current) && seen(current))) done();
           return true;
         },
         onCompacted: done,

@@ -1,5 +1,6 @@
 import { Code } from '../../base/errors.js';
 import { keyBytes, keyOf, revision as revisionOf } from '../../base/ids.js';
+import { need } from '../../model/grant.js';
 import {
   type LockRequest,
   type LockResponseIn,
@@ -18,6 +19,7 @@ import {
   firstOf,
   foundIn,
   inSteps,
+  needsToClaim,
   putOf,
   rangeOf,
   type Steps,
@@ -27,8 +29,11 @@ const noValue = Buffer.alloc(0);
 
 /** `v3lockpb.Lock`: whoever has the oldest key under a name holds the lock, until the key is deleted or its lease ends. */
 export function serveLock(table: Handlers): void {
-  table.unary(lockService.lock, inSteps(lock));
-  table.unary(lockService.unlock, inSteps(unlock));
+  table.unary(lockService.lock, inSteps(needsToClaim, lock));
+  table.unary(
+    lockService.unlock,
+    inSteps(({ key }) => [need.keys('write', keyOf(key))], unlock),
+  );
 }
 
 async function lock(steps: Steps, { name, lease: int64 }: LockRequest): Promise<LockResponseIn> {

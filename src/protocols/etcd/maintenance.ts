@@ -1,6 +1,7 @@
 /** `etcdserverpb.Maintenance`. */
 import { Code, QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
+import { need } from '../../model/grant.js';
 import {
   type AlarmRequest,
   type AlarmResponseIn,
@@ -20,7 +21,7 @@ import { AlarmType } from '../../proto/gen/etcdserverpb/AlarmType.js';
 import type { AlarmKind } from '../../replica/alarms.js';
 import type { Member } from '../../server/access.js';
 import { asItIs } from '../../server/call.js';
-import type { Handlers } from '../../server/handlers.js';
+import { type Handlers, needing } from '../../server/handlers.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { etcdError, otherEtcdError } from './errors.js';
 import { KeySpaceHash } from './hash.js';
@@ -33,12 +34,15 @@ export function serveMaintenance(table: Handlers): void {
   table.unary(maintenanceService.alarm, onAlarm);
   table.unary(maintenanceService.status, onStatus);
   // Space of what was deleted is given back all the time. etcd answers without a header.
-  table.unary(maintenanceService.defragment, (_request, call) => call.reply({}));
+  table.unary(maintenanceService.defragment, (_request, call) => {
+    call.require(need.members);
+    call.reply({});
+  });
   table.unary(maintenanceService.hash, onHash);
   table.unary(maintenanceService.hashKV, onHashKv);
   table.serverStream(maintenanceService.snapshot, (_request, call) => streamEtcdSnapshot(call));
-  table.unary(maintenanceService.moveLeader, onMoveLeader);
-  table.unary(maintenanceService.downgrade, onDowngrade);
+  table.unary(maintenanceService.moveLeader, needing(need.members, onMoveLeader));
+  table.unary(maintenanceService.downgrade, needing(need.members, onDowngrade));
 }
 
 /** What each kind is called here. */
@@ -49,6 +53,7 @@ const alarmNames = { corrupt: 'CORRUPT', nospace: 'NOSPACE' } as const satisfies
 
 /** An alarm ends when its cause does, so none is taken back by hand: the answer names those that were, like etcd's without even a header. */
 function onAlarm({ action, alarm: wanted }: AlarmRequest, call: UnaryCall<AlarmResponseIn>): void {
+  call.require(action === AlarmAction.GET ? need.status : need.members);
   if (action === AlarmAction.ACTIVATE)
     throw otherEtcdError(Code.UNIMPLEMENTED, 'etcdserver: alarms cannot be raised by hand');
   const listed = action === AlarmAction.GET ? call.replica.alarms : [];
@@ -57,6 +62,7 @@ function onAlarm({ action, alarm: wanted }: AlarmRequest, call: UnaryCall<AlarmR
 }
 
 function onStatus(_request: StatusRequest, call: UnaryCall<StatusResponseIn>): void {
+  call.require(need.status);
   call.settle(statusOf(call.replica, () => call.revision));
 }
 
@@ -81,12 +87,17 @@ async function statusOf(replica: Member, revision: () => Revision): Promise<Stat
   };
 }
 
+/** A CRC is linear: those of two revisions give a short value away. So it is for who may have all values anyway. */
+const hashNeed = need.snapshot;
+
 /** etcd hashes its whole file here, which no two members need to have equal; the content says more. */
 function onHash(_request: HashRequest, call: UnaryCall<HashResponseIn>): void {
+  call.require(hashNeed);
   hashed(call, call.revision, (hash) => ({ header: etcdHeader(call.replica, call.revision), hash }));
 }
 
 function onHashKv({ revision }: HashKVRequest, call: UnaryCall<HashKVResponseIn>): void {
+  call.require(hashNeed);
   call.readAt(asItIs, ({ revision: current, compactedRevision }) => {
     const wanted = numberOf(revision);
     // etcd refuses the compacted revision itself too, which a range may still read.

@@ -16,11 +16,16 @@ export interface WatchOrder {
   readonly progressNotify: boolean;
 }
 
-/** Undefined: the range is empty, which etcd refuses for a watch. */
-export function orderOf(request: WatchCreateRequest): WatchOrder | undefined {
+export function watchedKeysOf(request: WatchCreateRequest): KeyRange {
   // The least key that there can be stands for none (etcd).
   const key = keyOf(request.key.length === 0 ? Buffer.of(0) : request.key);
   const end = request.range_end.length === 0 ? undefined : keyOf(request.range_end);
+  return { key, end };
+}
+
+/** Undefined: the range is empty, which etcd refuses for a watch. */
+export function orderOf(request: WatchCreateRequest): WatchOrder | undefined {
+  const { key, end } = watchedKeysOf(request);
   if (end !== undefined && end !== TO_THE_END && end <= key) return undefined;
   return {
     range: { key, end },

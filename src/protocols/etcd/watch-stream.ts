@@ -1,18 +1,34 @@
 /** A stream of `etcdserverpb.Watch`: many watches, each with an id. */
+import { Code, type QuorateError } from '../../base/errors.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
+import { need } from '../../model/grant.js';
 import { type WatchCreateRequest, type WatchRequest, WatchResponse, type WatchResponseIn } from '../../proto/etcd.js';
 import type { Conversation, Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
+import type { KeyRange } from '../../watch/types.js';
+import { etcdTextOf, withCode } from './errors.js';
 import { etcdHeader } from './header.js';
 import { type EncodedEvents, fragmentsOf, sharedMessage } from './watch-events.js';
-import { orderOf } from './watch-request.js';
+import { orderOf, watchedKeysOf } from './watch-request.js';
 import { WatchedRange, type WatchHost } from './watched-range.js';
 
 /** Stands for no watch, or for all of the stream. */
 const NO_WATCH = '-1';
 const duplicateId = 'mvcc: duplicate watch ID provided on the WatchStream';
 const emptyRange = 'mvcc: watcher range is empty';
+
+const goCodeNames: Readonly<Record<number, string>> = {
+  3: 'InvalidArgument',
+  7: 'PermissionDenied',
+  16: 'Unauthenticated',
+};
+
+/** As Go prints a status: clients compare the whole text. */
+function cancelReasonOf(denial: QuorateError): string {
+  const { code, text } = etcdTextOf(denial);
+  return `rpc error: code = ${goCodeNames[code] ?? 'Unknown'} desc = ${text}`;
+}
 
 export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   /** By id. A watch that a compaction has ended keeps its id until it is cancelled (etcd). */
@@ -28,6 +44,9 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   /** A progress request waits for watches that are catching up. */
   private progressWanted = false;
   private looking = false;
+  /** While the member catches up: answers go in the order of the requests, by which clients tell whose they are. */
+  private postponed: WatchRequest[] | undefined;
+  private readonly openedWithUsers: boolean;
 
   /**
    * @param progressMs how long a watch with progress_notify is silent before it hears of progress
@@ -38,12 +57,29 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     private readonly progressMs: number,
     private readonly leader: Running,
   ) {
+    this.openedWithUsers = call.machine.auth.enabled;
     call.onDrain(() => this.guarded(() => this.onDrain()));
   }
 
   // ---- from the caller ----
 
   onMessage(request: WatchRequest): void {
+    if (this.postponed) this.postponed.push(request);
+    else if (request.create_request && this.denialOf(watchedKeysOf(request.create_request))) this.postpone(request);
+    else this.handle(request);
+  }
+
+  /** The grant may just have been made at another member. */
+  private postpone(request: WatchRequest): void {
+    const postponed = [request];
+    this.postponed = postponed;
+    this.call.after(this.call.authenticator.catchUp(), () => {
+      this.postponed = undefined;
+      for (const each of postponed) this.handle(each);
+    });
+  }
+
+  private handle(request: WatchRequest): void {
     if (this.ended) return;
     if (request.create_request) this.onCreateRequest(request.create_request);
     else if (request.cancel_request) this.onCancelRequest(request.cancel_request.watch_id);
@@ -64,6 +100,12 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   }
 
   private onCreateRequest(request: WatchCreateRequest): void {
+    const denial = this.denialOf(watchedKeysOf(request));
+    if (denial) {
+      this.call.noteDenial(denial);
+      this.refuse(cancelReasonOf(denial));
+      return;
+    }
     const order = orderOf(request);
     const chosen = request.watch_id !== '0';
     const taken = chosen && this.watches.has(request.watch_id);
@@ -73,6 +115,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     }
     const watch = new WatchedRange(this, chosen ? request.watch_id : this.freeId(), order);
     this.watches.set(watch.id, watch);
+    this.call.audit?.onRead([need.keys('read', order.range.key, order.range.end)]);
     const { machine } = this.call;
     this.send({ watch_id: watch.id, created: true }, machine.revision);
     if (order.startRevision < 0 && (machine.compactedRevision > 0 || order.startRevision < -1)) {
@@ -103,6 +146,32 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     this.watches.delete(id);
     this.send({ watch_id: id, canceled: true }, this.call.revision);
     this.arrived();
+  }
+
+  // ---- rights ----
+
+  checkRights(): void {
+    for (const watch of this.watches.values()) {
+      if (watch.over) continue;
+      const denial = this.denialOf(watch.order.range);
+      if (denial) this.takeAway(watch, denial);
+      else watch.followRights();
+    }
+    this.arrived();
+  }
+
+  private denialOf({ key, end }: KeyRange): QuorateError | undefined {
+    return this.call.denialOf([need.keys('read', key, end)]);
+  }
+
+  /** A stream shows its token once. Where another token may help, it ends as "unavailable": etcd's Go client then logs in and resumes its watches. */
+  private takeAway(watch: WatchedRange, denial: QuorateError): void {
+    const mayLogIn = denial.reason === 'LOGIN_REQUIRED' ? !this.openedWithUsers : denial.reason !== 'PERMISSION_DENIED';
+    if (mayLogIn) throw withCode(Code.UNAVAILABLE, denial);
+    this.call.noteDenial(denial);
+    watch.end();
+    this.watches.delete(watch.id);
+    this.send({ watch_id: watch.id, canceled: true, cancel_reason: cancelReasonOf(denial) }, this.call.revision);
   }
 
   // ---- progress ----

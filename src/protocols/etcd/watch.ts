@@ -19,6 +19,7 @@ const defaultTiming: WatchTiming = { progressMs: 600_000, leaderGraceMs };
 export function serveWatch(table: Handlers, replica: Member, timing: WatchTiming = defaultTiming): void {
   const leaders = new LeaderMonitor(replica, timing.leaderGraceMs);
   table.bidi(watchService.watch, (call) => {
+    call.requireByParts();
     // It would tell old changes as new ones; etcd's clients go on elsewhere.
     if (call.replica.isBehind) throw behind();
     return new EtcdWatchStream(call, timing.progressMs, leaders.watch(call));

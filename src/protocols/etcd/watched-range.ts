@@ -1,6 +1,7 @@
 import { assert, present } from '../../base/assert.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
+import { outsideReserved } from '../../base/ranges.js';
 import type { Change } from '../../machine/types.js';
 import type { Access } from '../../server/access.js';
 import type { Watcher, WatchSink } from '../../watch/types.js';
@@ -41,6 +42,11 @@ export class WatchedRange implements WatchSink {
   private heldUpTo = revisionOf(0);
   /** A large revision is being encoded. */
   private encoding = false;
+  /** The first revision that is held, and the one that is being encoded. */
+  private heldFrom = revisionOf(0);
+  private encodingAt = revisionOf(0);
+  private startedAfter = revisionOf(0);
+  private hidesReserved = false;
 
   constructor(
     private readonly host: WatchHost,
@@ -51,8 +57,26 @@ export class WatchedRange implements WatchSink {
 
   /** @param after deliver what is newer */
   start(after: Revision): void {
-    this.watcher = this.host.call.watch([this.order.range], after, this);
+    const { call } = this.host;
+    const { range } = this.order;
+    this.startedAfter = after;
+    this.hidesReserved = call.rights.hidesReserved(range);
+    this.watcher = call.watch(this.hidesReserved ? outsideReserved(range.key, range.end) : [range], after, this);
     if (this.host.full) this.watcher.pause();
+  }
+
+  /** If the caller now sees less of the range, or more, all that is not sent yet is read again. */
+  followRights(): void {
+    const { watcher } = this;
+    if (!watcher || this.hidesReserved === this.host.call.rights.hidesReserved(this.order.range)) return;
+    let sent = Math.max(this.startedAfter, watcher.deliveredRevision);
+    if (this.encoding) sent = this.encodingAt - 1;
+    if (this.held.length > 0) sent = this.heldFrom - 1;
+    watcher.cancel();
+    this.held = [];
+    this.heldBytes = 0;
+    this.encoding = false;
+    this.start(revisionOf(sent));
   }
 
   /** It is over: cancelled, or overtaken by a compaction. */
@@ -136,6 +160,7 @@ export class WatchedRange implements WatchSink {
   private take(revision: Revision, events: EncodedEvents): void {
     if (events.count === 0) return;
     if (this.heldBytes + events.bytes.length > limits.watchHeldBytes) this.flush();
+    if (this.held.length === 0) this.heldFrom = revision;
     this.held.push(events);
     this.heldBytes += events.bytes.length;
     this.heldUpTo = revision;
@@ -156,8 +181,10 @@ export class WatchedRange implements WatchSink {
 
   private encodeInTurns(revision: Revision, encoder: EventEncoder): void {
     this.encoding = true;
+    this.encodingAt = revision;
+    const { watcher } = this;
     const turn = (): void => {
-      if (this.ended) return;
+      if (this.ended || this.watcher !== watcher) return;
       this.host.guarded(() => {
         const events = encoder.encode(this.host.call.machine, performance.now() + turnMs);
         if (!events) {

@@ -45,13 +45,13 @@ test.each([
 test.each([
   ['user', authService.userAdd],
   ['role', authService.roleAdd],
-])('a %s needs a name, and cannot be added', async (what, method) => {
+])('a %s needs a name of at most 256 characters', async (what, method) => {
   expect(await api.client.failure(method, {})).toMatchObject({
     code: Code.INVALID_ARGUMENT,
     text: `etcdserver: ${what} name is empty`,
   });
-  expect(await api.client.failure(method, { name: 'a' })).toMatchObject({
-    code: Code.UNIMPLEMENTED,
-    text: 'etcdserver: users and roles are not supported: authentication is always off',
+  expect(await api.client.failure(method, { name: 'a'.repeat(257) })).toMatchObject({
+    code: Code.INVALID_ARGUMENT,
+    text: expect.stringContaining('256'),
   });
 });

@@ -81,7 +81,7 @@ describe('a call', () => {
     ],
     ['/v3/lease/revoke', '{"ID":"77"}', 404, 5, 'etcdserver: requested lease not found'],
     ['/v3/auth/authenticate', '', 412, 9, 'etcdserver: authentication is not enabled'],
-    ['/v3/auth/user/add', '{"name":"a"}', 501, 12, undefined],
+    ['/v3/maintenance/downgrade', '{}', 501, 12, undefined],
     ['/v3/election/leader', '{}', 500, 2, 'election: no leader'],
     ['/v3/kv/range', '{bad', 400, 3, "invalid character 'b' looking for beginning of object key string"],
     ['/v3/kv/range', '{"key":"***"}', 400, 3, 'illegal base64 data at input byte 0'],

@@ -1,0 +1,168 @@
+/** `etcdserverpb.Auth`: changes of users and roles, checked in etcd's order. */
+import { newSigningKey } from '../../auth/sessions.js';
+import { QuorateError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import type { AuthTable } from '../../machine/auth/table.js';
+import type { AuthChange } from '../../machine/commands/change-auth.js';
+import { type NamedGrant, need } from '../../model/grant.js';
+import { grantText } from '../../model/grant-text.js';
+import { ANONYMOUS_ROLE, ROOT_ROLE, ROOT_USER, type Role, type User } from '../../model/users.js';
+import { checkAuthName } from '../../model/validate.js';
+import {
+  type AuthEnableResponseIn,
+  type AuthRoleAddRequest,
+  type AuthRoleDeleteRequest,
+  type AuthRoleGrantPermissionRequest,
+  type AuthRoleRevokePermissionRequest,
+  type AuthUserAddRequest,
+  type AuthUserChangePasswordRequest,
+  type AuthUserDeleteRequest,
+  type AuthUserGrantRoleRequest,
+  type AuthUserRevokeRoleRequest,
+  authService,
+} from '../../proto/etcd.js';
+import { changeAuth, withPasswordHash } from '../../server/change-auth.js';
+import type { Handlers } from '../../server/handlers.js';
+import type { UnaryCall } from '../../server/unary-call.js';
+import { etcdError } from './errors.js';
+import { etcdHeader } from './header.js';
+import { grantOf } from './permission.js';
+
+export function serveAuthChanges(table: Handlers): void {
+  table.unary(authService.authEnable, changing(enable));
+  table.unary(authService.authDisable, changing(disable));
+  table.unary(authService.userAdd, changing(addUser));
+  table.unary(authService.userDelete, changing(deleteUser));
+  table.unary(authService.userChangePassword, changing(changePassword));
+  table.unary(authService.userGrantRole, changing(grantRole));
+  table.unary(authService.userRevokeRole, changing(revokeRole));
+  table.unary(authService.roleAdd, changing(addRole));
+  table.unary(authService.roleDelete, changing(deleteRole));
+  table.unary(authService.roleGrantPermission, changing(grantPermission));
+  table.unary(authService.roleRevokePermission, changing(revokePermission));
+}
+
+/** With a password that is still to be hashed. Undefined: it is so already. */
+type Plan = (AuthChange & { readonly password?: string | undefined }) | undefined;
+
+/** The machine has the last word. The plan looks first, so that what changes nothing needs neither a hash nor the level of users. */
+function changing<Req>(
+  plan: (auth: AuthTable, request: Req) => Plan,
+): (request: Req, call: UnaryCall<AuthEnableResponseIn>) => void {
+  return (request, call) => {
+    call.require(need.admin);
+    call.readAt(undefined, ({ auth }) => {
+      const answer = (revision = call.revision) => ({ header: etcdHeader(call.replica, revision) });
+      const planned = plan(auth, request);
+      if (!planned) {
+        call.reply(answer());
+        return;
+      }
+      const { password, ...change } = planned;
+      withPasswordHash(call, password, (passwordHash) =>
+        changeAuth(call, { ...change, ...(passwordHash !== undefined && { passwordHash }) }, '', answer),
+      );
+    });
+  };
+}
+
+function enable(auth: AuthTable): Plan {
+  if (auth.enabled) return undefined;
+  const root = auth.users.get(ROOT_USER);
+  if (!root?.roles.includes(ROOT_ROLE)) throw etcdError(root ? 'RootRoleNotExist' : 'RootUserNotExist');
+  return { action: 'enable', signingKey: newSigningKey() };
+}
+
+function disable(auth: AuthTable): Plan {
+  return auth.enabled ? { action: 'disable' } : undefined;
+}
+
+function addUser(auth: AuthTable, request: AuthUserAddRequest): Plan {
+  const { name, options } = request;
+  if (name === '') throw etcdError('UserEmpty');
+  if (auth.users.get(name)) throw etcdError('UserAlreadyExist');
+  return {
+    action: 'addUser',
+    user: checkAuthName(name, 'user'),
+    password: options?.no_password ? undefined : passwordOf(request),
+  };
+}
+
+function deleteUser(auth: AuthTable, { name }: AuthUserDeleteRequest): Plan {
+  return { action: 'deleteUser', user: userNamed(auth, name).name };
+}
+
+function changePassword(auth: AuthTable, request: AuthUserChangePasswordRequest): Plan {
+  return { action: 'setPassword', user: userNamed(auth, request.name).name, password: passwordOf(request) };
+}
+
+/** An empty one is none. Beside a password a hash does not count (etcd). */
+function passwordOf({ password, hashedPassword }: AuthUserChangePasswordRequest): string | undefined {
+  if (password === '' && hashedPassword !== '')
+    throw new QuorateError('INVALID_FIELD', 'hashedPassword is not supported: send the password');
+  return password || undefined;
+}
+
+function grantRole(auth: AuthTable, { user, role }: AuthUserGrantRoleRequest): Plan {
+  if (userNamed(auth, user).roles.includes(role)) return undefined;
+  return { action: 'grantRole', user, role: role === ROOT_ROLE ? role : roleNamed(auth, role).name };
+}
+
+function revokeRole(auth: AuthTable, { name, role }: AuthUserRevokeRoleRequest): Plan {
+  if (!userNamed(auth, name).roles.includes(role)) throw etcdError('RoleNotGranted');
+  return { action: 'revokeRole', user: name, role };
+}
+
+function addRole(_auth: AuthTable, { name }: AuthRoleAddRequest): Plan {
+  if (name === '') throw etcdError('RoleEmpty');
+  return { action: 'addRole', role: checkAuthName(name, 'role'), grants: [] };
+}
+
+function deleteRole(auth: AuthTable, { role }: AuthRoleDeleteRequest): Plan {
+  if (auth.enabled && role === ROOT_ROLE) throw etcdError('InvalidAuthMgmt');
+  return { action: 'deleteRole', role: roleNamed(auth, role).name };
+}
+
+function grantPermission(auth: AuthTable, { name, perm }: AuthRoleGrantPermissionRequest): Plan {
+  // Where there are no roles at all, that is said first, as by etcd 3.4.
+  if (auth.roles.size === 0) throw etcdError('RoleNotFound');
+  if (!perm) throw etcdError('PermissionNotGiven');
+  const grant = grantOf(perm);
+  if (!grant) throw etcdError('InvalidAuthMgmt');
+  const role = roleNamed(auth, name).name;
+  // To a script that was written for etcd it is a name like any other.
+  if (role === ANONYMOUS_ROLE)
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `role ${role} is that of callers without a name: choose another name, or use "quorate grant" to open keys to everybody`,
+    );
+  if (isLonger(grant, limits.grantLength))
+    throw new QuorateError('INVALID_FIELD', `a permission must have at most ${limits.grantLength} characters`);
+  return { action: 'addGrants', role, grants: [grant], anyVerb: true };
+}
+
+function revokePermission(auth: AuthTable, { role, key, range_end }: AuthRoleRevokePermissionRequest): Plan {
+  const { name } = roleNamed(auth, role);
+  const grant = grantOf({ permType: 0, key, range_end });
+  if (!grant || isLonger(grant, limits.roleGrantBytes)) throw etcdError('PermissionNotGranted');
+  return { action: 'revokeGrants', role: name, grants: [grant], anyVerb: true };
+}
+
+/** As text; a huge one is not written out first. */
+function isLonger(grant: NamedGrant, most: number): boolean {
+  return Math.max(grant.key.length, grant.end?.length ?? 0) > most || grantText(grant).length > most;
+}
+
+/** @throws QuorateError UserNotFound */
+export function userNamed(auth: AuthTable, name: string): User {
+  const user = auth.users.get(name);
+  if (!user) throw etcdError('UserNotFound');
+  return user;
+}
+
+/** @throws QuorateError RoleNotFound */
+export function roleNamed(auth: AuthTable, name: string): Role {
+  const role = auth.roles.get(name);
+  if (!role) throw etcdError('RoleNotFound');
+  return role;
+}
