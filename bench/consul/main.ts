@@ -2,7 +2,7 @@
  * Consul's API under load. `waiting`: how long after a change blocked queries are answered while 1,000 wait, and how many wake for a change of another service.
  * `ttl`: what 10,000 services cost that report their checks every ten seconds; with `--consul BINARY` the same beside a real Consul, in turns.
  *
- *   npm run bench:consul -- [--parts waiting,ttl] [--waiting 1000] [--services 10000] [--seconds 20] [--rounds 3] [--consul /path/to/consul]
+ *   npm run bench:consul -- [--parts waiting,ttl] [--waiting 1000] [--ask-at-once] [--services 10000] [--seconds 20] [--rounds 3] [--consul /path/to/consul]
  */
 import { parseArgs } from 'node:util';
 import { TestCluster } from '../../test/support/cluster.js';
@@ -15,6 +15,7 @@ const { values } = parseArgs({
   options: {
     parts: { type: 'string', default: 'waiting,ttl' },
     waiting: { type: 'string', default: '1000' },
+    'ask-at-once': { type: 'boolean', default: false },
     services: { type: 'string', default: '10000' },
     seconds: { type: 'string', default: '20' },
     rounds: { type: 'string', default: '3' },
@@ -32,10 +33,13 @@ try {
     console.log(
       `${values.waiting} blocked queries, each for a service of its own: answered after ${own[own.length >> 1]?.toFixed(1)} ms (median), ${own.at(-1)?.toFixed(1)} ms (most)`,
     );
-    const { median, p99, most, woken } = await answerTimes(new Api(first), new Api(second), Number(values.waiting));
+    const count = Number(values.waiting);
+    const { changes, woken } = await answerTimes(new Api(first), new Api(second), count, values['ask-at-once']);
+    const row = (place: number) => changes.map((times) => times.at(place)?.toFixed(0).padStart(4)).join('');
     console.log(
-      `${values.waiting} blocked queries, all for the same one: answered after ${median.toFixed(1)} ms (median), ${p99.toFixed(1)} ms (p99), ${most.toFixed(1)} ms (all); ${woken} woke for another service`,
+      `${count} blocked queries, all for the same one: ${woken} woke for another service; change by change, ms`,
     );
+    console.log(`  first answer ${row(0)}\n  median       ${row(count >> 1)}\n  last answer  ${row(-1)}`);
   }
   if (parts.includes('ttl')) {
     const load = { services: Number(values.services), everyMs: 10_000, seconds: Number(values.seconds) };

@@ -1,79 +1,100 @@
-import { connect } from 'node:net';
-import { setTimeout as delay } from 'node:timers/promises';
+/** Milliseconds from the start of a write at one member to the last byte of the answers that wait for it at another. */
+import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { until } from '../../test/support/until.js';
-import type { Api } from './api.js';
+import type { Answer, Api } from './api.js';
+import { Waiter } from './waiter.js';
 
 export interface Times {
-  readonly median: number;
-  readonly p99: number;
-  readonly most: number;
+  /** For each change the times of all answers, sorted. */
+  readonly changes: readonly (readonly number[])[];
   /** Queries that were answered for a change of another service. */
   readonly woken: number;
 }
 
-/** From a change, made at one member, to the answers of all that wait for it at another, milliseconds. */
-export async function answerTimes(member: Api, other: Api, count: number): Promise<Times> {
-  const service = (port: number, Name = 'web') => ({ Name, Port: port });
-  await other.put('agent/service/register', service(1));
+const sharedChanges = 11;
+const ownChanges = 50;
+/** For all queries to arrive: nothing tells from outside when the last one waits. */
+const connectMs = 3_000;
+const askMs = 1_000;
+
+/**
+ * All wait for one service.
+ * @param asksAtOnce each asks again as soon as it has its answer, which holds up the reading of the others' in this one process; else when all have theirs
+ */
+export async function answerTimes(member: Api, other: Api, count: number, asksAtOnce: boolean): Promise<Times> {
+  const register = (Port: number, Name = 'web') => other.put('agent/service/register', { Name, Port });
+  await register(1);
   const path = 'health/service/web?passing';
-  const { index } = await until('the member knows the service', async () => {
-    const answer = await member.ask('GET', path);
-    return answer.text === '[]' ? undefined : answer;
+  const index = await indexWhenKnown(member, path);
+  let arrivals: { readonly at: number; readonly answer: Answer }[] = [];
+  const waiters = Array.from({ length: count }, () => {
+    const waiter: Waiter = new Waiter(member.address, path, (answer) => {
+      arrivals.push({ at: performance.now(), answer });
+      if (asksAtOnce) waiter.ask(answer.index);
+    });
+    waiter.ask(index);
+    return waiter;
   });
-  let answered = 0;
-  let changedAt = 0;
-  const waiting = Array.from({ length: count }, async () => {
-    await firstBytes(member.address, `/v1/${path}&index=${index}&wait=120s`);
-    answered++;
-    return performance.now() - changedAt;
-  });
-  // All are under way, and nothing tells from outside when the last one waits.
-  await delay(3_000);
-  for (let port = 1; port <= 20; port++) await other.put('agent/service/register', service(port, 'another'));
-  await delay(500);
-  const woken = answered;
-  changedAt = performance.now();
-  await other.put('agent/service/register', service(2));
-  const times = (await Promise.all(waiting)).sort((a, b) => a - b);
-  const at = (share: number) => times[Math.min(times.length - 1, Math.floor(times.length * share))] ?? 0;
-  return { median: at(0.5), p99: at(0.99), most: at(1), woken };
+  await delay(connectMs);
+  for (let port = 1; port <= 20; port++) await register(port, 'another');
+  await delay(askMs);
+  const woken = arrivals.length;
+  const changes: number[][] = [];
+  for (let port = 2; woken === 0 && changes.length < sharedChanges; port++) {
+    const changedAt = performance.now();
+    await Promise.all([register(port), pollUntil(() => arrivals.length >= count)]);
+    for (const { answer } of arrivals) mustTell(answer, port);
+    changes.push(arrivals.map(({ at }) => at - changedAt));
+    if (!asksAtOnce) for (const waiter of waiters) waiter.ask(arrivals[0]?.answer.index ?? 0);
+    arrivals = [];
+    await delay(askMs);
+  }
+  for (const waiter of waiters) waiter.close();
+  return { changes, woken };
 }
 
-const changes = 50;
-
-/** The same where each of them waits for a service of its own, and some of these change, one after the other. Sorted. */
+/** Each waits for a service of its own, and some of these change, one after the other. Sorted. */
 export async function ownAnswerTimes(member: Api, other: Api, count: number): Promise<readonly number[]> {
-  const service = (i: number, Port: number) => ({ Name: `own${i}`, Port });
-  for (let i = 0; i < changes; i++) await other.put('agent/service/register', service(i, 1));
-  const pathOf = (i: number) => `health/service/own${i}`;
-  const { index } = await until('the member knows the last service', async () => {
-    const answer = await member.ask('GET', pathOf(changes - 1));
-    return answer.text === '[]' ? undefined : answer;
-  });
-  const waiting = Array.from({ length: count }, (_, i) =>
-    firstBytes(member.address, `/v1/${pathOf(i)}?index=${index}&wait=120s`),
+  const register = (i: number, Port: number) => other.put('agent/service/register', { Name: `own${i}`, Port });
+  for (let i = 0; i < ownChanges; i++) await register(i, 1);
+  const pathOf = (i: number) => `health/service/own${i}?passing`;
+  await indexWhenKnown(member, pathOf(ownChanges - 1));
+  // That of a service which is not there is the present, so that those wait, too, who ask for such a one.
+  const { index } = await member.ask('GET', pathOf(ownChanges));
+  const waiters: Waiter[] = [];
+  const answers = Array.from(
+    { length: count },
+    (_, i) => new Promise<Answer>((resolve) => waiters.push(new Waiter(member.address, pathOf(i), resolve))),
   );
-  // All are under way, and nothing tells from outside when the last one waits.
-  await delay(3_000);
+  for (const waiter of waiters) waiter.ask(index);
+  await delay(connectMs);
   const times: number[] = [];
-  for (let i = 0; i < changes; i++) {
+  for (const [i, awaited] of answers.slice(0, ownChanges).entries()) {
     const changedAt = performance.now();
-    await Promise.all([waiting[i], other.put('agent/service/register', service(i, 2))]);
+    const [answer] = await Promise.all([awaited, register(i, 2)]);
     times.push(performance.now() - changedAt);
+    mustTell(answer, 2);
   }
+  for (const waiter of waiters) waiter.close();
   return times.sort((a, b) => a - b);
 }
 
-/** A caller that costs next to nothing: a whole HTTP client for each would take longer than the member. */
-function firstBytes(address: string, path: string): Promise<void> {
-  const { hostname, port } = new URL(`http://${address}`);
-  return new Promise((resolve, reject) => {
-    const socket = connect(Number(port), hostname, () =>
-      socket.write(`GET ${path} HTTP/1.1\r\nhost: ${address}\r\n\r\n`),
-    );
-    socket.on('error', reject).once('data', () => {
-      resolve();
-      socket.destroy();
-    });
+function indexWhenKnown(member: Api, path: string): Promise<number> {
+  return until('the member knows the service', async () => {
+    const { text, index } = await member.ask('GET', path);
+    return text === '[]' ? undefined : index;
   });
+}
+
+function mustTell({ status, text }: Answer, port: number): void {
+  if (status !== 200 || !text.includes(`"Port":${port},`)) throw new Error(`not the change: ${status} ${text}`);
+}
+
+/**
+ * Reads what has come once a millisecond. Over loopback the writer pays for waking a reader that sleeps on its sockets, and often loses its processor to it, for
+ * each answer; callers on other machines do neither. An answer is seen later so, never earlier.
+ */
+async function pollUntil(isDone: () => boolean): Promise<void> {
+  const never = new Int32Array(new SharedArrayBuffer(4));
+  for (await nextTurn(); !isDone(); await nextTurn()) Atomics.wait(never, 0, 0, 1);
 }

@@ -1,0 +1,48 @@
+import { connect, type Socket } from 'node:net';
+import type { Answer } from './api.js';
+
+/** All read into it, one after the other. */
+const buffer = Buffer.alloc(64 * 1024);
+
+/**
+ * A caller with one connection that costs little. A thousand of them share the processors with the members, where real ones have machines of their own: a whole
+ * HTTP client for each would take longer than the member.
+ */
+export class Waiter {
+  private readonly socket: Socket;
+  private received = '';
+
+  /** @param onAnswer is called when the last byte of an answer is there */
+  constructor(
+    private readonly address: string,
+    private readonly path: string,
+    private readonly onAnswer: (answer: Answer) => void,
+  ) {
+    const { hostname: host, port } = new URL(`http://${address}`);
+    const callback = (length: number): boolean => {
+      this.take(buffer.toString('latin1', 0, length));
+      return true;
+    };
+    this.socket = connect({ host, port: Number(port), onread: { buffer, callback } });
+    this.socket.on('end', () => this.socket.destroy(new Error(`${address} has closed a connection that waits`)));
+  }
+
+  ask(index: number): void {
+    this.socket.write(`GET /v1/${this.path}&index=${index}&wait=120s HTTP/1.1\r\nhost: ${this.address}\r\n\r\n`);
+  }
+
+  close(): void {
+    this.socket.destroy();
+  }
+
+  private take(part: string): void {
+    const all = this.received + part;
+    this.received = all;
+    const headEnd = all.indexOf('\r\n\r\n');
+    if (headEnd < 0) return;
+    const text = all.slice(headEnd + 4);
+    if (text.length < Number(/content-length: (\d+)/i.exec(all)?.[1])) return;
+    this.received = '';
+    this.onAnswer({ status: Number(all.slice(9, 12)), index: Number(/x-consul-index: (\d+)/i.exec(all)?.[1]), text });
+  }
+}
