@@ -4,12 +4,16 @@
  */
 import type { Revision } from '../../base/ids.js';
 import type { Machine } from '../../machine/machine.js';
+import type { Waiting } from '../../replica/types.js';
 import { asItIs } from '../../server/call.js';
-import type { HttpAnswer } from '../../server/http/http-call.js';
+import type { HttpAnswer, HttpCall } from '../../server/http/http-call.js';
 import type { KeyRange } from '../../watch/types.js';
 import { parseGoDuration } from './duration.js';
+import type { AnswerForm, EncodedAnswer } from './encoded-answer.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
+import type { Asker } from './shared-answers.js';
+import type { Sleeper } from './shared-watches.js';
 
 const defaultWaitMs = 300_000;
 const mostWaitMs = 600_000;
@@ -43,86 +47,71 @@ export function answerWhenChanged(
   new BlockingRead(request, ranges, look, question).run();
 }
 
-class BlockingRead {
+class BlockingRead implements Asker, Sleeper, Waiting {
+  readonly call: HttpCall;
   private readonly known: number;
   private readonly end: number;
-  private first: Found | undefined;
+  private readonly form: AnswerForm;
+  /** What the caller has. */
+  private seen: Found | undefined;
+  private timer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly request: ConsulRequest,
-    private readonly ranges: readonly KeyRange[],
-    private readonly look: Look,
-    private readonly question: string,
+    readonly ranges: readonly KeyRange[],
+    readonly look: Look,
+    readonly question: string,
   ) {
+    this.call = request.call;
+    this.form = formOf(request);
     this.known = indexIn(request);
     const waitMs = waitIn(request);
     this.end = this.known > 0 ? performance.now() + waitMs : 0;
   }
 
   run(): void {
-    const { call } = this.request;
-    call.readAt(this.request.has('stale') ? asItIs : undefined, this.read);
+    this.call.readAt(this.request.has('stale') ? asItIs : undefined, this.read);
   }
 
-  private readonly read = (machine: Machine): void => {
-    const { revision } = machine;
-    this.request.answers.find(this.question, machine, this.look, (found) => {
-      const isLater = found.isHash ? found.index !== this.known : found.index > this.known;
-      const isNews = this.first ? !isSame(this.first, found) : isLater;
-      if (isNews || performance.now() >= this.end) this.answer(found);
-      else {
-        this.first ??= found;
-        this.awaitChange(revision);
-      }
-    });
+  readonly wake = (): void => {
+    this.cancel();
+    if (!this.call.over) this.call.readAt(asItIs, this.read);
   };
 
-  private answer({ index, body, status = 200, headers = {} }: Found): void {
-    const { request } = this;
-    const about = {
-      'x-consul-index': String(Math.max(1, index)),
-      'x-consul-knownleader': String(request.call.replica.status().leader !== undefined),
-      'x-consul-lastcontact': '0',
-      ...(request.tellsConsistency && { 'x-consul-effective-consistency': consistencyOf(request) }),
-      ...headers,
-    };
-    if (typeof body === 'string' && status === 200) request.replyText(body, about);
-    else request.call.reply({ status, headers: about, body });
+  cancel(): void {
+    clearTimeout(this.timer);
+    this.request.answers.watches.remove(this);
   }
 
-  private awaitChange(after: Revision): void {
-    const { call } = this.request;
+  onAnswer(answer: EncodedAnswer, revision: Revision): void {
+    const { call } = this;
+    const { found } = answer;
+    const isLater = found.isHash ? found.index !== this.known : found.index > this.known;
+    const isNews = this.seen ? answer.differsFrom(this.seen) : isLater;
+    if (isNews || performance.now() >= this.end) {
+      call.reply(answer.in(this.form, this.request.answers.knowsLeader(call.replica)));
+      return;
+    }
+    this.seen = found;
     call.endsAtStop = true;
-    const again = (): void => {
-      stop();
-      // Not in the midst of what is being handed out.
-      setImmediate(() => call.readAt(asItIs, this.read));
-    };
-    const watcher = call.watch(this.ranges, after, {
-      onChanges: () => {
-        again();
-        return true;
-      },
-      onCompacted: again,
-    });
-    const timer = setTimeout(again, Math.max(0, this.end - performance.now()));
-    const stop = (): void => {
-      clearTimeout(timer);
-      watcher.cancel();
-    };
-    call.wait({ cancel: stop });
+    this.request.answers.watches.add(this, revision);
+    this.timer = setTimeout(this.wake, Math.max(0, this.end - performance.now()));
+    call.wait(this);
   }
+
+  private readonly read = (machine: Machine): void => this.request.answers.find(this, machine);
+}
+
+function formOf(request: ConsulRequest): AnswerForm {
+  return {
+    isPretty: request.has('pretty'),
+    consistency: request.tellsConsistency ? consistencyOf(request) : undefined,
+  };
 }
 
 function consistencyOf(request: ConsulRequest): string {
   if (request.has('stale')) return 'stale';
   return request.has('consistent') ? 'consistent' : 'leader';
-}
-
-function isSame(a: Found, b: Found): boolean {
-  if (a.status !== b.status) return false;
-  if (typeof a.body === 'string' || typeof b.body === 'string') return a.body === b.body;
-  return Buffer.compare(a.body, b.body) === 0;
 }
 
 function indexIn(request: ConsulRequest): number {

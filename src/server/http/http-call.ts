@@ -5,6 +5,7 @@ import type { Calls } from '../calls.js';
 import type { Failure } from '../status.js';
 import { HttpCaller } from './http-caller.js';
 import type { HttpSide } from './http-side.js';
+import { ReadyAnswer } from './ready-answer.js';
 import type { Values } from './routes.js';
 import { queryOf } from './target.js';
 
@@ -34,10 +35,12 @@ export class HttpCall extends Call<HttpAnswer> {
     this.query = queryOf(request);
   }
 
-  protected send({ status, headers, body = '' }: HttpAnswer): void {
+  protected send(answer: HttpAnswer): void {
     this.finish();
     const { response } = this;
     if (response.headersSent || response.destroyed) return;
+    if (answer instanceof ReadyAnswer && answer.writeTo(response)) return;
+    const { status, headers, body = '' } = answer;
     if (typeof body === 'string' || body instanceof Uint8Array) {
       response.writeHead(status, headersOf(status, headers, Buffer.byteLength(body)));
       // Head and body leave together.

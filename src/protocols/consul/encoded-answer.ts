@@ -1,0 +1,63 @@
+import type { HttpAnswer } from '../../server/http/http-call.js';
+import { ReadyAnswer } from '../../server/http/ready-answer.js';
+import type { Found } from './blocking.js';
+import { indented } from './json-text.js';
+
+/** What may differ between the answers to one question. */
+export interface AnswerForm {
+  readonly isPretty: boolean;
+  /** Undefined: the endpoint tells none. */
+  readonly consistency: string | undefined;
+}
+
+interface Encoding extends AnswerForm {
+  readonly knowsLeader: boolean;
+  readonly answer: HttpAnswer;
+}
+
+/** What was found, as it is sent: compared and encoded once, however many get it. */
+export class EncodedAnswer {
+  private readonly encodings: Encoding[] = [];
+  private readonly compared = new WeakMap<Found, boolean>();
+
+  constructor(readonly found: Found) {}
+
+  differsFrom(earlier: Found): boolean {
+    let differs = this.compared.get(earlier);
+    if (differs === undefined) {
+      differs = !isSame(earlier, this.found);
+      this.compared.set(earlier, differs);
+    }
+    return differs;
+  }
+
+  in(form: AnswerForm, knowsLeader: boolean): HttpAnswer {
+    for (const made of this.encodings)
+      if (made.isPretty === form.isPretty && made.consistency === form.consistency && made.knowsLeader === knowsLeader)
+        return made.answer;
+    const answer = encoded(this.found, form, knowsLeader);
+    this.encodings.push({ ...form, knowsLeader, answer });
+    return answer;
+  }
+}
+
+function encoded(found: Found, { isPretty, consistency }: AnswerForm, knowsLeader: boolean): HttpAnswer {
+  const { index, body, status = 200 } = found;
+  const isJson = typeof body === 'string' && status === 200;
+  const headers = {
+    ...(isJson && { 'content-type': 'application/json' }),
+    'x-consul-index': String(Math.max(1, index)),
+    'x-consul-knownleader': String(knowsLeader),
+    'x-consul-lastcontact': '0',
+    ...(consistency !== undefined && { 'x-consul-effective-consistency': consistency }),
+    ...found.headers,
+  };
+  const shown = isJson && isPretty ? indented(body) : body;
+  return new ReadyAnswer(status, headers, typeof shown === 'string' ? Buffer.from(shown) : shown);
+}
+
+function isSame(a: Found, b: Found): boolean {
+  if (a.status !== b.status) return false;
+  if (typeof a.body === 'string' || typeof b.body === 'string') return a.body === b.body;
+  return Buffer.compare(a.body, b.body) === 0;
+}

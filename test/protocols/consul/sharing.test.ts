@@ -1,0 +1,149 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { type Revision, revision } from '../../../src/base/ids.js';
+import type { Look } from '../../../src/protocols/consul/blocking.js';
+import { keyNamed } from '../../../src/protocols/consul/names.js';
+import { type Asker, SharedAnswers } from '../../../src/protocols/consul/shared-answers.js';
+import { SharedWatches, wokenInTurn } from '../../../src/protocols/consul/shared-watches.js';
+import type { Waiting } from '../../../src/replica/types.js';
+import { until } from '../../support/until.js';
+import { ConsulApi } from './consul-api.js';
+
+let consul: ConsulApi;
+let index: Revision;
+beforeEach(async () => {
+  consul = await ConsulApi.start();
+  await consul.put('kv/k', '1');
+  index = consul.api.replica.machine.revision;
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  return consul.stop();
+});
+
+const watches = () => consul.api.replica.hub.size;
+
+describe('reads that wait for the same', () => {
+  async function waiting(query = 'raw') {
+    const { calls } = vi.spyOn(SharedWatches.prototype, 'add').mock;
+    const before = calls.length;
+    const leaving = new AbortController();
+    const answer = fetch(`${consul.url}/kv/k?index=${index}&${query}`, { signal: leaving.signal }).then(
+      async (response) => `${response.status} ${await response.text()}`,
+      () => 'gone',
+    );
+    const [{ call }] = await until('it waits', () => calls[before]);
+    const leave = () => {
+      leaving.abort();
+      return until('the member knows that it is gone', () => 'over' in call && call.over === true);
+    };
+    return { answer, leave };
+  }
+
+  it('have one watch, and each its answer in its own form', async () => {
+    const [plain, pretty] = [await waiting(''), await waiting('pretty')];
+    expect(watches()).toBe(1);
+    const raw = await waiting();
+    expect(watches()).toBe(2);
+    await consul.put('kv/k', '2');
+    expect(await plain.answer).toContain('"Value":"Mg=="');
+    expect(await pretty.answer).toContain('"Value": "Mg=="');
+    expect(await raw.answer).toBe('200 2');
+    expect(watches()).toBe(0);
+  });
+
+  it('go on when the first leaves, and when the time of another is over', async () => {
+    const [first, patient, hasty] = [await waiting(), await waiting(), await waiting('raw&wait=1s')];
+    await first.leave();
+    expect(await hasty.answer).toBe('200 1');
+    await consul.put('kv/k', '2');
+    expect(await patient.answer).toBe('200 2');
+  });
+
+  it('wait on after a change that leaves their answer as it is', async () => {
+    const all = [await waiting(), await waiting()];
+    await consul.put('kv/k?flags=7', '1');
+    await until('they wait again', () => watches() === 1);
+    await consul.put('kv/k', '2');
+    for (const { answer } of all) expect(await answer).toBe('200 2');
+  });
+
+  it('leave no watch behind', async () => {
+    for (const { leave } of [await waiting(), await waiting()]) await leave();
+    expect(watches()).toBe(0);
+  });
+
+  it('all end when the member stops', async () => {
+    const all = [await waiting(), await waiting()];
+    void consul.api.server.stop(0);
+    for (const { answer } of all) expect(await answer).toMatch(/^500 .*stopping/);
+    expect(watches()).toBe(0);
+  });
+});
+
+describe('a shared watch', () => {
+  const sleeper = (wake: () => void) => ({
+    call: consul.api.replica.hub,
+    question: 'k',
+    ranges: [{ key: keyNamed('k'), end: undefined }],
+    wake,
+  });
+
+  it('tells who comes with an older revision what it has missed', async () => {
+    const [shared, wake] = [new SharedWatches(), vi.fn()];
+    shared.add(sleeper(wake), index);
+    shared.add(sleeper(wake), revision(index - 1));
+    await until('both are woken', () => wake.mock.calls.length === 2);
+    expect(watches()).toBe(0);
+  });
+
+  it('wakes more than one turn takes', async () => {
+    const [shared, wake] = [new SharedWatches(), vi.fn()];
+    for (let n = 0; n <= wokenInTurn; n++) shared.add(sleeper(wake), index);
+    await consul.put('kv/k', '2');
+    await until('all are woken', () => wake.mock.calls.length === wokenInTurn + 1);
+  });
+});
+
+describe('a look that takes some turns', () => {
+  function three() {
+    const answers = new SharedAnswers();
+    const look = vi.fn<Look>();
+    const ask = () => {
+      const call = { over: false, wait: vi.fn<(waiting: Waiting) => void>(), fail: vi.fn() };
+      const wake = (): void => answers.find(asker, consul.api.replica.machine);
+      const asker = { call, question: 'k', look, onAnswer: vi.fn<Asker['onAnswer']>(), wake };
+      wake();
+      return asker;
+    };
+    const askers = [ask(), ask(), ask()] as const;
+    /** Ends the newest look, and says how many answers each has. */
+    const end = () => {
+      look.mock.lastCall?.[1]({ index: 1, body: '[]' });
+      return askers.map(({ onAnswer }) => onAnswer.mock.calls.length);
+    };
+    return { look, askers, end };
+  }
+
+  it('is made once, for all that are still there', () => {
+    const { look, askers, end } = three();
+    askers[1].call.wait.mock.lastCall?.[0].cancel();
+    expect(end()).toEqual([1, 0, 1]);
+    expect(look).toHaveBeenCalledOnce();
+  });
+
+  it('is taken over when its call is over', async () => {
+    const { look, askers, end } = three();
+    askers[0].call.over = true;
+    await until('another looks', () => look.mock.calls.length === 2);
+    expect(end()).toEqual([0, 1, 1]);
+  });
+
+  it('fails only for whom the answer fails', () => {
+    const { askers, end } = three();
+    askers[1].onAnswer.mockImplementation(() => {
+      throw new Error('its own');
+    });
+    expect(end()).toEqual([1, 1, 1]);
+    expect(askers.map(({ call }) => call.fail.mock.calls.length)).toEqual([0, 1, 0]);
+  });
+});
