@@ -17,6 +17,12 @@ export function missingEtcd(): string | undefined {
   return `NOT COMPARED WITH ETCD: ${missing.join(' and ')} not installed (Debian: etcd-server and etcd-client)`;
 }
 
+interface EtcdOptions {
+  readonly program?: string;
+  /** Further ones, or others, for the member with this client URL. */
+  readonly flags?: (url: string) => readonly string[];
+}
+
 export class EtcdCluster implements Store {
   readonly name = 'etcd';
   private readonly processes: ChildProcess[] = [];
@@ -29,7 +35,7 @@ export class EtcdCluster implements Store {
   ) {}
 
   /** Starts the members and waits until each of them has a leader. */
-  static async start(members: number): Promise<EtcdCluster> {
+  static async start(members: number, { program = 'etcd', flags }: EtcdOptions = {}): Promise<EtcdCluster> {
     const directory = await mkdtemp(path.join(tmpdir(), 'etcd-'));
     const ports = await freePorts(2 * members);
     const names = Array.from({ length: members }, (_, i) => `n${i + 1}`);
@@ -39,11 +45,12 @@ export class EtcdCluster implements Store {
     const founders = names.map((name, i) => `${name}=${peers[i]}`).join(',');
     try {
       names.forEach((name, i) => {
-        cluster.boot([
+        cluster.boot(program, [
           ...['--name', name, '--data-dir', path.join(directory, name), '--initial-cluster', founders],
           ...['--listen-client-urls', `http://${clients[i]}`, '--advertise-client-urls', `http://${clients[i]}`],
           ...['--listen-peer-urls', `${peers[i]}`, '--initial-advertise-peer-urls', `${peers[i]}`],
           ...['--logger', 'zap', '--log-level', 'error'],
+          ...(flags?.(`http://${clients[i]}`) ?? []),
         ]);
       });
       for (const client of clients) await until(`etcd at ${client} is healthy`, () => isHealthy(client), startMs);
@@ -59,8 +66,8 @@ export class EtcdCluster implements Store {
     await rm(this.directory, { recursive: true, force: true });
   }
 
-  private boot(args: readonly string[]): void {
-    const child = spawn('etcd', args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  private boot(program: string, args: readonly string[]): void {
+    const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     this.processes.push(child);
     const collect = (chunk: Buffer) => {
       this.output = (this.output + chunk.toString()).slice(-16_384);

@@ -1,5 +1,6 @@
 /** Calls of etcd's API as a plain gRPC client makes them: the message that came back, or code and text. */
-import { Client, type ClientDuplexStream, credentials, type ServiceError } from '@grpc/grpc-js';
+import { Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { secureChannel } from '../../src/client/tls.js';
 import type { Message, Method } from '../../src/proto/schema.js';
 
 const callMs = 15_000;
@@ -13,10 +14,17 @@ export interface Failure {
 export type Answer<Res> = { readonly response: Res } | Failure;
 
 export class Wire {
+  /** Goes with every call. */
+  readonly metadata = new Metadata();
   private readonly client: Client;
 
-  constructor(readonly address: string) {
-    this.client = new Client(address, credentials.createInsecure(), {
+  constructor(
+    readonly address: string,
+    tls?: Parameters<typeof secureChannel>[1],
+  ) {
+    const security = secureChannel(address, tls);
+    this.client = new Client(address, security.credentials, {
+      ...security.options,
       'grpc.max_receive_message_length': messageBytes,
       'grpc.enable_retries': 0,
     });
@@ -29,7 +37,7 @@ export class Wire {
     return new Promise((resolve, reject) => {
       const options = { deadline: Date.now() + callMs };
       const bytes = request.encode(message);
-      this.client.makeUnaryRequest(path, passThrough, passThrough, bytes, options, (error, answer) => {
+      this.client.makeUnaryRequest(path, passThrough, passThrough, bytes, this.metadata, options, (error, answer) => {
         try {
           if (error) resolve(failureOf(error));
           else if (answer) resolve({ response: response.decode(answer) });
@@ -46,7 +54,7 @@ export class Wire {
     onMessage: (message: ResOut) => void,
   ): WireStream<Req> {
     const { path, request, response } = method;
-    const call = this.client.makeBidiStreamRequest(path, passThrough, passThrough);
+    const call = this.client.makeBidiStreamRequest(path, passThrough, passThrough, this.metadata);
     return new WireStream(call, request, (bytes) => onMessage(response.decode(bytes)));
   }
 
@@ -75,6 +83,10 @@ export class WireStream<Req extends object> {
 
   send(message: Req): void {
     this.call.write(this.request.encode(message));
+  }
+
+  halfClose(): void {
+    this.call.end();
   }
 
   cancel(): void {

@@ -1,0 +1,49 @@
+/** Reads and writes scenarios.txt, whose head says what its lines mean. */
+import { readFileSync, writeFileSync } from 'node:fs';
+
+const file = new URL('scenarios.txt', import.meta.url);
+
+export interface Step {
+  /** From 0. */
+  readonly line: number;
+  readonly text: string;
+  /** As recorded. */
+  readonly etcd: string;
+  /** Where Quorate answers otherwise: what, and the row of docs/etcd-compatibility.md that says why. */
+  here?: { readonly answer: string; readonly row: string };
+}
+
+export interface Scenario {
+  readonly name: string;
+  readonly steps: Step[];
+}
+
+export function readScenarios(): Scenario[] {
+  const scenarios: Scenario[] = [];
+  for (const [line, whole] of readLines().entries()) {
+    if (whole === '' || whole.startsWith('#')) continue;
+    const [text = '', answer = ''] = whole.split(' => ');
+    const steps = scenarios.at(-1)?.steps;
+    const last = steps?.at(-1);
+    const row = /^ {2}here \((.+)\)$/.exec(text)?.[1];
+    if (whole.startsWith('== ')) scenarios.push({ name: whole.slice(3), steps: [] });
+    else if (row !== undefined && last) last.here = { answer, row };
+    else steps?.push({ line, text, etcd: answer });
+  }
+  return scenarios;
+}
+
+export function record({ steps }: Scenario, played: readonly string[]): void {
+  const lines = readLines();
+  for (const [at, { line }] of steps.entries()) lines[line] = played[at] ?? '';
+  writeFileSync(file, lines.join('\n'));
+}
+
+/** In the form that play() gives. */
+export function expected({ steps }: Scenario, store: 'etcd' | 'quorate'): string[] {
+  return steps.map(({ text, etcd, here }) => `${text} => ${store === 'quorate' && here ? here.answer : etcd}`);
+}
+
+function readLines(): string[] {
+  return readFileSync(file, 'utf8').split('\n');
+}

@@ -1,0 +1,9 @@
+// The server of etcd, at the version in go.mod.
+package main
+
+import (
+	"go.etcd.io/etcd/server/v3/etcdmain"
+	"os"
+)
+
+func main() { etcdmain.Main(os.Args) }
