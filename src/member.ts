@@ -1,4 +1,5 @@
 /** Builds and wires one member, and runs it until a signal or a fatal failure. */
+
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { getHeapStatistics } from 'node:v8';
@@ -23,6 +24,8 @@ import { boundsFor } from './replica/bounds.js';
 import { MemberReplica } from './replica/replica.js';
 import { Ticker } from './replica/ticker.js';
 import type { MemberInfo } from './replica/types.js';
+import { answerParent } from './server/answer-parent.js';
+import { ResetListener } from './server/reset-listener.js';
 import { auditDirectoryOf } from './settings/audit-directory.js';
 import { holdingOf } from './settings/holding.js';
 import type { Newcomer } from './settings/join.js';
@@ -174,6 +177,7 @@ export class Member {
       audit,
       onFatal: this.fail,
     });
+    const reset = new ResetListener(self.dataDirectory, api.calls, log);
     const instances = new InstanceMirror(replica);
     const [dns, consulDns] = this.dnsServers(replica, instances, connections, api);
     const isConnected = (member: MemberId) => transport.isConnected(member);
@@ -195,6 +199,8 @@ export class Member {
       await api.start();
       await dns?.start();
       consulDns?.start();
+      await reset.start();
+      answerParent(replica);
       log.info({ client: self.clientAddress, peer: self.peerAddress, pid: process.pid }, 'member is up');
       const signal = await Promise.race([this.stop, this.removal, this.failure]);
       const removed = signal === 'removed';
@@ -206,6 +212,7 @@ export class Member {
       const stopped = async () => {
         dns?.stop();
         consulDns?.stop();
+        await reset.stop();
         // A removed member can answer nobody any more: its callers are sent to others at once.
         if (removed) await replica.stop();
         else await this.handOver(replica);

@@ -61,6 +61,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'member.ts': [
     'audit',
     'collector.ts',
+    'server',
     'base',
     'connections',
     'proto',

@@ -1,6 +1,8 @@
 /** How a member starts that has a join file: the first one founds the cluster, the others ask to be let in. */
+
 import { type Address, formatAddress } from '../base/address.js';
 import { ExitCode, FatalError } from '../base/errors.js';
+import type { Credentials } from '../client/credentials.js';
 import type { Joining, Welcome } from '../member.js';
 import { clusterIdOf, memberIdOf } from '../settings/identity.js';
 import { invitationIn, type JoinFile } from '../settings/join-file.js';
@@ -14,7 +16,11 @@ export interface InvitedOptions {
 }
 
 /** @throws FatalError SETTINGS for what is no join file */
-export function invited(file: string, { data, settings, dns, probes }: InvitedOptions): Joining {
+export function invited(
+  file: string,
+  { data, settings, dns, probes }: InvitedOptions,
+  credentials: Credentials = {},
+): Joining {
   const invitation = invitationIn(file);
   const { name, client, peer, members } = invitation;
   const founds = members.length === 0;
@@ -25,13 +31,21 @@ export function invited(file: string, { data, settings, dns, probes }: InvitedOp
       probes: probes && formatAddress(probes),
     },
     founds,
-    ask: (known) => (founds ? found(invitation, file, known) : join(invitation, known)),
+    ask: (known) => (founds ? found(invitation, file, known) : join(invitation, credentials, known)),
   };
 }
 
-async function join({ name, client, peer, members, ...tls }: JoinFile, known: number | undefined) {
+async function join(
+  { name, client, peer, members, ...tls }: JoinFile,
+  credentials: Credentials,
+  known: number | undefined,
+) {
   const { askToJoin } = await import('./join.js');
-  return askToJoin({ endpoints: members, tls }, { name, clientAddress: client, peerAddress: peer }, known);
+  return askToJoin(
+    { ...credentials, endpoints: members, tls },
+    { name, clientAddress: client, peerAddress: peer },
+    known,
+  );
 }
 
 async function found(

@@ -1,7 +1,7 @@
 /** What a newcomer asks the cluster before it starts: to be added, unless it is a member already; who it is; who the others are. */
 
 import { present } from '../base/assert.js';
-import { ExitCode, FatalError } from '../base/errors.js';
+import { ExitCode, FatalError, isDenial, QuorateError } from '../base/errors.js';
 import { type ClusterMember, type ConnectOptions, connect, type QuorateClient } from '../client/index.js';
 import type { Welcome } from '../member.js';
 
@@ -11,25 +11,33 @@ export interface Newcomer {
   readonly peerAddress: string;
 }
 
+const tokenHint =
+  '; to join, a member needs a token from "quorate token create join --grant members --ttl 1h --out FILE", in --token-file, QUORATE_TOKEN_FILE or QUORATE_TOKEN';
+
 /**
  * @param known the id in its data directory; undefined: that is empty
  * @returns undefined when it was removed from the cluster
  * @throws FatalError when the cluster cannot be asked or does not want it
  */
 export async function askToJoin(
-  { endpoints, tls }: Pick<ConnectOptions, 'tls'> & { readonly endpoints: readonly string[] },
+  cluster: ConnectOptions & { readonly endpoints: readonly string[] },
   newcomer: Newcomer,
   known: number | undefined,
 ): Promise<Welcome | undefined> {
-  const client = connect({ endpoints, tls, timeoutMs: 30_000 });
+  let client: QuorateClient | undefined;
   try {
+    client = connect({ ...cluster, timeoutMs: 30_000 });
     return await ask(client, newcomer, known);
   } catch (error) {
     if (error instanceof FatalError) throw error;
     const why = error instanceof Error ? error.message : String(error);
-    throw new FatalError(`cannot join the cluster at ${endpoints.join(', ')}: ${why}`, ExitCode.SETTINGS);
+    const hint = error instanceof QuorateError && isDenial(error.reason) ? tokenHint : '';
+    throw new FatalError(
+      `cannot join the cluster at ${cluster.endpoints.join(', ')}: ${why}${hint}`,
+      ExitCode.SETTINGS,
+    );
   } finally {
-    await client.close();
+    await client?.close();
   }
 }
 

@@ -1,5 +1,7 @@
 /** The whole command: its parts. */
+
 import { Command } from 'commander';
+import { authCommands } from './commands/auth/index.js';
 import { certificateCommands } from './commands/certs/index.js';
 import { clusterCommands } from './commands/cluster/index.js';
 import { completionCommand } from './commands/completion.js';
@@ -33,6 +35,7 @@ export function program(terminal: Terminal): Command {
     root.addCommand(serviceCommands(terminal));
     root.addCommand(runCommand(terminal));
     root.addCommand(clusterCommands(terminal));
+    for (const command of authCommands(terminal)) root.addCommand(command);
     root.addCommand(certificateCommands(terminal));
     root.addCommand(inviteCommand(terminal));
     root.addCommand(snapshotCommands(terminal));

@@ -1,12 +1,16 @@
 /** A command's connection to the cluster. */
+
 import type { Command } from 'commander';
+import { reasonOf } from '../client/errors.js';
 import { connect, type QuorateClient, QuorateError } from '../client/index.js';
-import { answer, callSettings } from './call.js';
+import { answer, callSettings, type Servers } from './call.js';
 import type { Terminal } from './terminal.js';
 
 export interface Session {
   readonly client: QuorateClient;
   readonly json: boolean;
+  /** For authors and operators: who is logged in, or else the user of the system. */
+  ownName(): Promise<string>;
   /** Prints the result: JSON for programs, text for people. */
   answer(document: object, text: () => string): void;
 }
@@ -21,11 +25,27 @@ export async function withClient(
   const { endpoints, json } = settings;
   const client = connect(settings);
   try {
-    await work({ client, json, answer: (document, text) => answer(terminal, json, document, text) });
+    await work({
+      client,
+      json,
+      ownName: async () => (await loginName(client, settings)) ?? terminal.user(),
+      answer: (document, text) => answer(terminal, json, document, text),
+    });
   } catch (error) {
     throw error instanceof QuorateError && error.reason === 'UNREACHABLE' ? unreachable(error, endpoints) : error;
   } finally {
     await client.close();
+  }
+}
+
+/** Only the cluster knows whose a token or certificate is. */
+async function loginName(client: QuorateClient, { user, token, tokenFile, tls }: Servers): Promise<string | undefined> {
+  if (user || !(token || tokenFile || tls?.cert)) return user;
+  try {
+    return (await client.auth.whoAmI()).user;
+  } catch (error) {
+    if (reasonOf(error) === 'UNIMPLEMENTED') return undefined;
+    throw error;
   }
 }
 

@@ -97,7 +97,7 @@ function retryAfter({ retryDelay: delay }: RetryInfo): number | undefined {
   return ms > 0 ? Math.min(ms, longestRetryMs) : undefined;
 }
 
-function isReason(reason: string): reason is Reason {
+export function isReason(reason: string): reason is Reason {
   return Object.hasOwn(reasons, reason);
 }
 

@@ -1,9 +1,10 @@
 import { Command, Option } from 'commander';
 import { formatAddress } from '../../base/address.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
-import type { TlsOptions } from '../../client/index.js';
+import type { Credentials, TlsOptions } from '../../client/index.js';
 import { loadSettings } from '../../settings/settings.js';
 import type { MemberStart } from '../../start-member.js';
+import { givenCredentials } from '../call.js';
 import { address, endpoints, filePath, size } from '../parse.js';
 
 interface Options {
@@ -28,6 +29,7 @@ export function memberCommand(): Command {
     .option('--settings <file>', 'settings file (default: cluster.yml; with --join: none)', filePath)
     .option('--join <endpoints>', 'join a running cluster: client addresses of its members', endpoints)
     .option('--join-file <file>', 'do what a file of "quorate invite" says: found a cluster, or join one', filePath)
+    .option('--token-file <file>', 'to join where users are on: a token with the grant "members"', filePath)
     .option('--client <address>', 'with --join: host:port where programs connect', address)
     .option('--peer <address>', 'with --join: host:port where the other members connect', address)
     .option('--dns <address>', 'with --join: host:port where it answers DNS queries (default: nowhere)', address)
@@ -46,7 +48,7 @@ SIGTERM and SIGINT stop it, and so does the end of its terminal, unless it was s
 
 A member that joins is added to the cluster as a learner, unless "quorate cluster add" or an etcd client (by its peer address) has
 done that, and becomes a voter once it has caught up. Start it with the same options ever after. Of a settings file it takes the
-timers, the retention, dns and the log.
+timers, the retention, dns and the log. The token is read only until it has joined; QUORATE_TOKEN_FILE or QUORATE_TOKEN do as well.
 
 Examples:
   quorate member --name n1 --settings cluster.yml
@@ -61,7 +63,10 @@ Examples:
       // Loaded here so that no other command pays for it.
       const { runMember } = await import('../../start-member.js');
       const { quota: quotaBytes } = options;
-      const exitCode = await runMember({ ...(await startOf(options, name ?? '', join, joinFile)), quotaBytes });
+      const exitCode = await runMember({
+        ...(await startOf(options, name ?? '', join, joinFile, givenCredentials(command))),
+        quotaBytes,
+      });
       // A member that failed may have left ports and timers behind, which would keep the process.
       process.exit(exitCode);
     });
@@ -72,18 +77,20 @@ async function startOf(
   name: string,
   join: readonly string[] | undefined,
   joinFile: string | undefined,
+  credentials: Credentials,
 ): Promise<MemberStart> {
   if (joinFile !== undefined) {
     const { invited } = await import('../invited.js');
-    return invited(joinFile, options);
+    return invited(joinFile, options, credentials);
   }
-  return join ? joining(options, name, join) : { name, settingsPath: options.settings ?? 'cluster.yml' };
+  return join ? joining(options, name, join, credentials) : { name, settingsPath: options.settings ?? 'cluster.yml' };
 }
 
 function joining(
   { settings, client, peer, dns, probes, data, insecure }: Options,
   name: string,
   join: readonly string[],
+  credentials: Credentials,
 ) {
   if (!client || !peer)
     throw new FatalError('a member that joins needs the addresses --client and --peer', ExitCode.SETTINGS);
@@ -102,7 +109,11 @@ function joining(
     },
     ask: async (known: number | undefined) => {
       const { askToJoin } = await import('../join.js');
-      return askToJoin({ endpoints: join, tls: tlsOf(settings, name) }, { name, clientAddress, peerAddress }, known);
+      return askToJoin(
+        { ...credentials, endpoints: join, tls: tlsOf(settings, name) },
+        { name, clientAddress, peerAddress },
+        known,
+      );
     },
   };
 }

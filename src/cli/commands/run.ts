@@ -5,6 +5,7 @@ import { addCheckOptions } from '../check-options.js';
 import { ProgramExit } from '../exit-codes.js';
 import { addInstanceOptions, type InstanceOptions, instanceData } from '../instance-options.js';
 import { duration, port, serviceName } from '../parse.js';
+import { inheritedCredentials } from '../run/inherited.js';
 import { freePort, ownAddress } from '../run/own-address.js';
 import { Program } from '../run/program.js';
 import { killAfterMs, type RunEvent, runRegistered } from '../run/runner.js';
@@ -53,6 +54,9 @@ does not wait for that. From then on all signals are the program's, as others ar
 started and leaves behind when it was told to end gets the signal, too. The exit code is the program's, or 128 and the number of the signal that
 ended it. What quorate itself has to say goes to standard error.
 
+Where users are on it needs the grant "service register". The program inherits the token, or the user and password, in
+QUORATE_TOKEN_FILE and the like, unless the secret was typed or piped.
+
 In a container it needs an init, and time for consumers to let go: docker run --init --stop-timeout 30
 
 Examples:
@@ -88,6 +92,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
       PORT: String(instance.port),
       QUORATE_ENDPOINTS: endpoints.map((endpoint) => (tls ? `https://${endpoint}` : endpoint)).join(','),
       ...tlsEnvironment,
+      ...inheritedCredentials(settings, terminal.environment),
       QUORATE_INSTANCE: name,
     });
     const code = await runRegistered(program, signals, {

@@ -1,6 +1,5 @@
 import { Command } from 'commander';
-import type { TlsOptions } from '../../client/index.js';
-import { loadSettings, type Settings } from '../../settings/settings.js';
+import { loadSettings } from '../../settings/settings.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { filePath } from '../parse.js';
 import type { Terminal } from '../terminal.js';
@@ -39,8 +38,7 @@ async function up(settingsFile: string, terminal: Terminal): Promise<void> {
   const stopped = new AbortController();
   const watching = ready(
     settings.members.map((member) => member.clientAddress),
-    tlsOf(settings),
-    () => fleet.running,
+    fleet,
     AbortSignal.any([interrupted, stopped.signal]),
   ).then((seen) => {
     fleet.markReady();
@@ -60,16 +58,6 @@ async function up(settingsFile: string, terminal: Terminal): Promise<void> {
     failure?.sentence ?? 'all members have stopped',
     failure?.code === undefined || failure.code === 0 ? CommandExit.FAILED : failure.code,
   );
-}
-
-/** The members' own certificates do for a look at them. One that cannot be read is told by its member. */
-function tlsOf({ tls, members: [first] }: Settings): TlsOptions | undefined {
-  if (!tls || !first) return undefined;
-  try {
-    return tls.credentialsOf(first.name).read();
-  } catch {
-    return undefined;
-  }
 }
 
 function aborted(signal: AbortSignal): Promise<void> {

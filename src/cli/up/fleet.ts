@@ -1,7 +1,9 @@
 /** The member processes of `quorate up`: started together, stopped together, deaths reported. */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { ExitCode } from '../../base/errors.js';
 import { heapOfEach } from '../../base/memory.js';
+import type { ReadyAnswer } from '../../base/parent-channel.js';
 import type { Settings } from '../../settings/settings.js';
 import type { Terminal } from '../terminal.js';
 import { readable } from './log-line.js';
@@ -44,6 +46,10 @@ export class Fleet {
 
   get running(): number {
     return this.members.filter((member) => member.alive).length;
+  }
+
+  look(): (ReadyAnswer | undefined)[] {
+    return this.members.map((member) => member.look());
   }
 
   /** The exit that ended it all: the first with a sentence, or else the first. */

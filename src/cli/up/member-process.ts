@@ -1,7 +1,9 @@
 /** One member as a child process of `quorate up`. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { withHeap } from '../../base/memory.js';
 import { packageFile } from '../../base/package.js';
+import { type ReadyAnswer, readyQuestion } from '../../base/parent-channel.js';
 import { errorSentence } from './log-line.js';
 import { Lines } from './prefix.js';
 
@@ -21,6 +23,8 @@ export class MemberProcess {
   readonly exited: Promise<Exit>;
   private readonly child: ChildProcess;
   private running = true;
+  private answer: ReadyAnswer | undefined;
+  private isAsked = false;
   private sentence: string | undefined;
 
   /**
@@ -50,6 +54,10 @@ export class MemberProcess {
         detached: true,
       },
     );
+    this.child.on('message', (answer: ReadyAnswer) => {
+      this.answer = answer;
+      this.isAsked = false;
+    });
     const { stdout, stderr } = this.child;
     for (const stream of [stdout, stderr]) {
       const lines = new Lines((line) => {
@@ -76,6 +84,15 @@ export class MemberProcess {
 
   get alive(): boolean {
     return this.running;
+  }
+
+  /** Its last answer; it is asked for the next. */
+  look(): ReadyAnswer | undefined {
+    if (!this.child.connected) return undefined;
+    // If it is gone meanwhile, its exit tells.
+    if (!this.isAsked) this.child.send(readyQuestion, () => {});
+    this.isAsked = true;
+    return this.answer;
   }
 
   signal(signal: 'SIGTERM' | 'SIGKILL'): void {

@@ -1,6 +1,7 @@
 /** Finds out when a cluster answers. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { connect, type QuorateClient, type TlsOptions } from '../../client/index.js';
+import type { ReadyAnswer } from '../../base/parent-channel.js';
+import type { Fleet } from './fleet.js';
 
 export interface Ready {
   readonly leader: string;
@@ -8,74 +9,36 @@ export interface Ready {
   readonly endpoints: readonly string[];
 }
 
-const pollMs = 50;
-const callMs = 1_000;
+const pollMs = 25;
 /** How long the last members may take to answer once a majority has a leader. */
 const stragglersMs = 2_000;
 
 /**
  * Resolves when a majority of the members agrees on a leader and a linearizable read works; undefined when aborted first.
  *
- * @param addresses client addresses of all members of the cluster
- * @param tls undefined: nothing is encrypted
- * @param running how many of them are still running: the others are not waited for
+ * @param addresses client addresses of the fleet's members, in its order
  */
 export async function ready(
   addresses: readonly string[],
-  tls: TlsOptions | undefined,
-  running: () => number,
+  fleet: Fleet,
   signal: AbortSignal,
 ): Promise<Ready | undefined> {
-  const endpointsAsked = addresses.map((address) => ({
-    address,
-    client: connect({ endpoints: [address], tls, timeoutMs: callMs }),
-  }));
   let majoritySince: number | undefined;
-  try {
-    while (!signal.aborted) {
-      const seen = await look(endpointsAsked);
-      if (seen && seen.endpoints.length > addresses.length / 2) {
-        majoritySince ??= performance.now();
-        const complete = seen.endpoints.length >= running() || performance.now() - majoritySince > stragglersMs;
-        if (complete && (await reads(endpointsAsked, seen.endpoints))) return signal.aborted ? undefined : seen;
-      }
-      await pause(pollMs, undefined, { signal }).catch(() => undefined);
+  while (!signal.aborted) {
+    const seen = agreed(addresses, fleet.look());
+    if (seen && seen.endpoints.length > addresses.length / 2) {
+      majoritySince ??= performance.now();
+      if (seen.endpoints.length >= fleet.running || performance.now() - majoritySince > stragglersMs) return seen;
     }
-    return undefined;
-  } finally {
-    await Promise.all(endpointsAsked.map(({ client }) => client.close()));
+    await pause(pollMs, undefined, { signal }).catch(() => undefined);
   }
-}
-
-/** One member, and a client that goes to no other. */
-interface Endpoint {
-  readonly address: string;
-  readonly client: QuorateClient;
+  return undefined;
 }
 
 /** The leader of the newest term, and who names it. */
-async function look(endpointsAsked: readonly Endpoint[]): Promise<Ready | undefined> {
-  const answers = await Promise.all(
-    endpointsAsked.map(({ address, client }) => client.cluster.status({ endpoint: address }).catch(() => undefined)),
-  );
-  let newest = 0;
-  for (const answer of answers) if (answer?.leaderId) newest = Math.max(newest, answer.term);
-  let leader = '';
-  const endpoints: string[] = [];
-  answers.forEach((answer, i) => {
-    if (!answer?.leaderId || answer.term !== newest) return;
-    leader = answer.leaderName;
-    endpoints.push(endpointsAsked[i]?.address ?? '');
-  });
-  return leader === '' ? undefined : { leader, endpoints };
-}
-
-/** Whether a linearizable read works through each of the endpoints. */
-async function reads(endpointsAsked: readonly Endpoint[], endpoints: readonly string[]): Promise<boolean> {
-  const results = await Promise.allSettled(
-    endpointsAsked
-      .filter(({ address }) => endpoints.includes(address))
-      .map(({ client }) => client.registry.listServices('quorate')),
-  );
-  return results.every(({ status }) => status === 'fulfilled');
+function agreed(addresses: readonly string[], answers: readonly (ReadyAnswer | undefined)[]): Ready | undefined {
+  const newest = Math.max(...answers.map((answer) => (answer?.leader ? answer.term : 0)));
+  const leaders = answers.map((answer) => (answer?.term === newest ? answer.leader : undefined));
+  const leader = leaders.find((name) => name);
+  return leader ? { leader, endpoints: addresses.filter((_, i) => leaders[i]) } : undefined;
 }

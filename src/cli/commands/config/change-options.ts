@@ -1,7 +1,7 @@
 /** Options that every change of a document takes. */
 import type { Command } from 'commander';
 import { count } from '../../parse.js';
-import type { Terminal } from '../../terminal.js';
+import type { Session } from '../../session.js';
 
 export interface ChangeOptions {
   readonly ifVersion?: number;
@@ -17,9 +17,9 @@ export function addChangeOptions(command: Command): Command {
 }
 
 /** What to send: the user's name stands in for an absent author. */
-export function changeOptions(options: ChangeOptions, terminal: Terminal) {
+export async function changeOptions(options: ChangeOptions, ownName: Session['ownName']) {
   return {
-    author: options.author ?? terminal.user(),
+    author: options.author ?? (await ownName()),
     ...(options.comment === undefined ? {} : { comment: options.comment }),
     ...(options.ifVersion === undefined ? {} : { ifVersion: options.ifVersion }),
   };

@@ -18,8 +18,8 @@ Examples:
   quorate config delete prod/db/url --if-version 4 --comment "moved to vault"`,
     )
     .action((name: DocumentName, options: ChangeOptions, self: Command) =>
-      withClient(self, terminal, async ({ client, answer }) => {
-        const deleted = await client.config.delete(name, changeOptions(options, terminal));
+      withClient(self, terminal, async ({ client, ownName, answer }) => {
+        const deleted = await client.config.delete(name, await changeOptions(options, ownName));
         answer({ ...name, ...deleted }, () => `${name.namespace}/${name.key}: deleted as version ${deleted.version}`);
       }),
     );

@@ -42,9 +42,9 @@ Examples:
       const bytes = options.toUtf8 ? converted(given) : given;
       const strange = noText.test(options.contentType ?? '') ? undefined : strangeEncoding(bytes);
       if (strange !== undefined) terminal.complain(`warning: the value ${strange}; --to-utf8 converts it`);
-      await withClient(self, terminal, async ({ client, answer }) => {
+      await withClient(self, terminal, async ({ client, ownName, answer }) => {
         const published = await client.config.put(name, bytes, {
-          ...changeOptions(options, terminal),
+          ...(await changeOptions(options, ownName)),
           ...(options.contentType === undefined ? {} : { contentType: options.contentType }),
         });
         answer({ ...name, ...published }, () => `${name.namespace}/${name.key}: version ${published.version}`);

@@ -17,8 +17,8 @@ Example:
   quorate config rollback prod/db/url --to 3 --comment "4 was wrong"`,
     )
     .action((name: DocumentName, options: ChangeOptions & { to: number }, self: Command) =>
-      withClient(self, terminal, async ({ client, answer }) => {
-        const published = await client.config.rollback(name, options.to, changeOptions(options, terminal));
+      withClient(self, terminal, async ({ client, ownName, answer }) => {
+        const published = await client.config.rollback(name, options.to, await changeOptions(options, ownName));
         answer(
           { ...name, ...published, toVersion: options.to },
           () => `${name.namespace}/${name.key}: version ${published.version} with the content of version ${options.to}`,

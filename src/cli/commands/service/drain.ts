@@ -6,6 +6,7 @@ import { CommandError } from '../../exit-codes.js';
 import { duration, type InstanceName, instanceName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
+import { asOperator } from './as-operator.js';
 
 interface Options {
   readonly wait: number;
@@ -28,13 +29,15 @@ Example:
   quorate service drain prod/compute/i1 --reason "new kernel" && ssh i1 reboot`,
     )
     .action((name: InstanceName, { wait, reason }: Options, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, ownName, answer }) => {
         const full = `${name.namespace}/${name.service}/${name.id}`;
-        const drained = await client.registry.drain(name, {
-          waitMs: wait,
-          operator: terminal.user(),
-          ...(reason === undefined ? {} : { reason }),
-        });
+        const drained = await asOperator(await ownName(), terminal, (as) =>
+          client.registry.drain(name, {
+            waitMs: wait,
+            ...as,
+            ...(reason === undefined ? {} : { reason }),
+          }),
+        );
         answer({ ...name, ...drained }, () => `${full}: DRAINING; ${drainedText(drained)}`);
         const left = leftText(drained);
         if (left !== '')

@@ -2,6 +2,7 @@ import { Argument, type Command, Option } from 'commander';
 import type { Address } from '../../../base/address.js';
 import { formatDuration } from '../../../base/duration.js';
 import type { InstanceStatus } from '../../../client/instance.js';
+import type { RegistrationState } from '../../../client/registration.js';
 import { callCommand } from '../../call.js';
 import { addCheckOptions } from '../../check-options.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
@@ -60,7 +61,11 @@ Examples:
         const interrupted = terminal.interrupted();
         const over = new AbortController();
         const onReplaced = () => over.abort();
-        const registration = await client.registry.register(instance, { ttlMs, onReplaced });
+        const onStateChange = (state: RegistrationState) => {
+          if (state === 'lost') terminal.complain(`${full}: the registration was lost; registering anew`);
+          if (state === 'reregistered') terminal.complain(`${full}: registered again`);
+        };
+        const registration = await client.registry.register(instance, { ttlMs, onReplaced, onStateChange });
         const { lease } = registration;
         answer({ ...name, id, lease, ttlMs }, () => `${full}: registered until Ctrl-C (lease ${lease})`);
         await aborted(AbortSignal.any([interrupted, over.signal]));

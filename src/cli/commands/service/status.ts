@@ -8,6 +8,7 @@ import { type InstanceName, instanceName, type ServiceName, serviceName } from '
 import { withClient } from '../../session.js';
 import { time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
+import { asOperator } from './as-operator.js';
 import { status } from './selector-options.js';
 
 interface Options {
@@ -34,7 +35,7 @@ Examples:
   quorate service status prod/compute/i1 UP`,
     )
     .action((name: ServiceName | InstanceName, to: InstanceStatus | undefined, { reason }: Options, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, ownName, answer }) => {
         if ('id' in name !== (to !== undefined))
           throw new CommandError(
             'id' in name
@@ -43,10 +44,12 @@ Examples:
             CommandExit.USAGE,
           );
         if ('id' in name && to) {
-          const { revision, status: now = to } = await client.registry.setStatus(name, to, {
-            operator: terminal.user(),
-            ...(reason === undefined ? {} : { reason }),
-          });
+          const { revision, status: now = to } = await asOperator(await ownName(), terminal, (as) =>
+            client.registry.setStatus(name, to, {
+              ...as,
+              ...(reason === undefined ? {} : { reason }),
+            }),
+          );
           const note =
             now === to ? '' : `, as its owner says; what an operator had set is ${to === 'UP' ? 'over' : to}`;
           return answer(

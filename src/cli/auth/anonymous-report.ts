@@ -1,0 +1,82 @@
+/** What stops working when users are turned on: each member knows only its own callers. */
+import { isDenial, type QuorateError } from '../../base/errors.js';
+import type { AnonymousCaller, QuorateClient } from '../../client/index.js';
+import type { CallSettings } from '../call.js';
+import { withConnection } from '../member-views.js';
+import { causeIn } from '../session.js';
+import { table, time } from '../table.js';
+import { lines } from './names.js';
+import { type OpenGrants, openGrantLines, openGrants } from './roles.js';
+
+export interface AnonymousReport extends OpenGrants {
+  readonly callers: readonly AnonymousCaller[];
+  readonly members: readonly MemberCount[];
+}
+
+/** Since when it has counted, or why it did not say. */
+interface MemberCount {
+  readonly name: string;
+  readonly since: Date | null;
+  readonly failure: string | null;
+}
+
+/** A day, less what clocks may differ by. */
+const wholeDayMs = 86_100_000;
+/** What this command and those that prepare for it call; and every client asks for the members besides. */
+const ownCalls = /^\/quorate\.v1\.(?:AuthService\/|ClusterService\/ListMembers$)/;
+
+export async function anonymousReport(client: QuorateClient, settings: CallSettings): Promise<AnonymousReport> {
+  const started = (await client.cluster.members()).members.filter(({ clientAddress }) => clientAddress !== '');
+  const answers = await withConnection(
+    { ...settings, endpoints: started.map(({ clientAddress }) => clientAddress) },
+    ({ auth }) =>
+      Promise.all(
+        started.map(({ name, clientAddress }) =>
+          auth.anonymousCallers(clientAddress).then(
+            ({ since, callers }) => ({ member: { name, since, failure: null }, callers }),
+            (error: QuorateError) => {
+              if (isDenial(error.reason)) throw error;
+              return { member: { name, since: null, failure: causeIn(error.message) }, callers: [] };
+            },
+          ),
+        ),
+      ),
+  );
+  return {
+    callers: summed(answers.flatMap(({ callers }) => callers).filter(({ call }) => !ownCalls.test(call))),
+    members: answers.map(({ member }) => member),
+    ...(await openGrants(client)),
+  };
+}
+
+function summed(callers: readonly AnonymousCaller[]): AnonymousCaller[] {
+  const rows = new Map<string, AnonymousCaller>();
+  for (const caller of callers) {
+    const key = `${caller.address} ${caller.protocol} ${caller.call}`;
+    const known = rows.get(key);
+    const latest = known && known.lastAt > caller.lastAt ? known : caller;
+    rows.set(key, { ...latest, count: caller.count + (known?.count ?? 0) });
+  }
+  return [...rows].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, row]) => row);
+}
+
+export function reportText(report: AnonymousReport): string {
+  const rows = report.callers.map(({ address, protocol, call, count, lastAt }) => [
+    address,
+    protocol,
+    call,
+    count,
+    time(lastAt.getTime()),
+  ]);
+  const callers =
+    rows.length === 0
+      ? 'No member tells of a call without a name during the last day.'
+      : `These have called without a name during the last day. With users on they are refused, unless a role below allows it:\n${table(['ADDRESS', 'PROTOCOL', 'CALL', 'COUNT', 'LAST (UTC)'], rows)}`;
+  return `${callers}\n${lines(...report.members.flatMap(gapOf), '', ...openGrantLines(report))()}`;
+}
+
+function gapOf({ name, since, failure }: MemberCount): string[] {
+  if (!since) return [`${name} did not answer, so its callers are missing: ${failure}`];
+  if (Date.now() - since.getTime() >= wholeDayMs) return [];
+  return [`${name} counts only since its start at ${time(since.getTime())} UTC`];
+}

@@ -1,0 +1,38 @@
+import { type QuorateClient, QuorateError, type RoleInfo } from '../../client/index.js';
+
+/** They count whether they were made or not. */
+const builtIn: readonly RoleInfo[] = [
+  { name: 'anonymous', grants: [] },
+  { name: 'dns', grants: [] },
+  { name: 'root', grants: ['admin'] },
+];
+
+export async function allRoles(client: QuorateClient): Promise<RoleInfo[]> {
+  const byName = new Map([...builtIn, ...(await client.auth.roles())].map((role) => [role.name, role]));
+  return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** @throws QuorateError ROLE_NOT_FOUND */
+export async function roleNamed(client: QuorateClient, name: string): Promise<RoleInfo> {
+  const [role = builtIn.find((each) => each.name === name)] = await client.auth.roles({ name });
+  if (!role) throw new QuorateError('ROLE_NOT_FOUND', `there is no role ${JSON.stringify(name)}`);
+  return role;
+}
+
+/** The grants of callers without a name. */
+export interface OpenGrants {
+  readonly anonymous: readonly string[];
+  readonly dns: readonly string[];
+}
+
+export async function openGrants(client: QuorateClient): Promise<OpenGrants> {
+  const [anonymous, dns] = await Promise.all([roleNamed(client, 'anonymous'), roleNamed(client, 'dns')]);
+  return { anonymous: anonymous.grants, dns: dns.grants };
+}
+
+export function openGrantLines({ anonymous, dns }: OpenGrants): string[] {
+  return [
+    `allowed without a name (role anonymous): ${anonymous.join(', ') || 'nothing'}`,
+    `told by DNS (role dns): ${dns.join(', ') || `nothing; for all services: quorate grant dns service read '*'`}`,
+  ];
+}

@@ -1,0 +1,39 @@
+import type { Command } from 'commander';
+import type { Caller } from '../../../client/index.js';
+import { lines, usersOff } from '../../auth/names.js';
+import { allRoles, openGrantLines, openGrants } from '../../auth/roles.js';
+import { callCommand } from '../../call.js';
+import { withClient } from '../../session.js';
+import type { Terminal } from '../../terminal.js';
+
+export function statusCommand(terminal: Terminal): Command {
+  return callCommand('status', 'say whether users are on; to an administrator also what there is')
+    .addHelpText(
+      'after',
+      `
+Example:
+  quorate auth status --json | jq .enabled`,
+    )
+    .action((_options: object, command: Command) =>
+      withClient(command, terminal, async ({ client, answer }) => {
+        const caller = await client.auth.whoAmI();
+        const { enabled } = caller;
+        const state = enabled ? 'users are on' : usersOff;
+        if (enabled && !isAdministrator(caller)) return answer({ enabled }, () => state);
+        const [{ length: users }, { length: roles }, { length: tokens }, open] = await Promise.all([
+          client.auth.users(),
+          allRoles(client),
+          client.auth.tokens(),
+          openGrants(client),
+        ]);
+        answer(
+          { enabled, users, roles, tokens, ...open },
+          lines(state, `users: ${users}, roles: ${roles}, tokens: ${tokens}`, ...(enabled ? openGrantLines(open) : [])),
+        );
+      }),
+    );
+}
+
+function isAdministrator({ roles, token }: Caller): boolean {
+  return roles.some(({ grants }) => grants.includes('admin')) && (token?.grants.includes('admin') ?? true);
+}

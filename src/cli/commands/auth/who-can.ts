@@ -1,0 +1,48 @@
+import type { Command } from 'commander';
+import type { Allowed } from '../../../client/index.js';
+import { grantOf, usersOff } from '../../auth/names.js';
+import { callCommand } from '../../call.js';
+import { withClient } from '../../session.js';
+import { table } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+const kindOfVerb = new Map([
+  ['read', 'config'],
+  ['write', 'config'],
+  ['register', 'service'],
+  ['manage', 'service'],
+  ['readwrite', 'key'],
+]);
+
+export function whoCanCommand(terminal: Terminal): Command {
+  return callCommand('who-can', 'list who may do something, and by which roles and tokens')
+    .argument('<what...>', '[KIND] VERB NAME, or a KIND that has no verbs')
+    .addHelpText(
+      'after',
+      `
+Without a kind, read and write mean documents, register and manage services. It needs the grant audit.
+
+Examples:
+  quorate who-can read prod/web/limits.json
+  quorate who-can service read prod/web
+  quorate who-can snapshot`,
+    )
+    .action((words: string[], _options: object, command: Command) =>
+      withClient(command, terminal, async ({ client, answer }) => {
+        const kind = kindOfVerb.get(words[0]?.split(' ')[0] ?? '');
+        const grant = grantOf(kind ? [kind, ...words] : words);
+        const allowed = await client.auth.whoCan(grant);
+        answer({ grant, ...allowed }, () => allowedText(allowed));
+      }),
+    );
+}
+
+function allowedText({ enabled, anonymous, dns, users }: Allowed): string {
+  const rows = users.map(({ name, roles, tokens }) => [name, roles.join(', '), tokens.join(', ')]);
+  return [
+    ...(enabled ? [] : [`${usersOff}; with users on:`]),
+    ...(anonymous ? ['everybody, also without a name (role anonymous)'] : []),
+    ...(dns ? ['everybody who asks DNS (role dns)'] : []),
+    rows.length > 0 ? table(['USER', 'ROLES', 'TOKENS'], rows) : 'no user',
+  ].join('\n');
+}

@@ -1,0 +1,36 @@
+import type { Command } from 'commander';
+import type { Caller } from '../../../client/index.js';
+import { roleTable, usersOff } from '../../auth/names.js';
+import { callCommand } from '../../call.js';
+import { withClient } from '../../session.js';
+import { escapeControls, time } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+export function whoamiCommand(terminal: Terminal): Command {
+  return callCommand('whoami', 'say who the cluster takes you for, and what you may do')
+
+    .addHelpText(
+      'after',
+      `
+Example:
+  quorate whoami --token-file ci.token`,
+    )
+    .action((_options: object, command: Command) =>
+      withClient(command, terminal, async ({ client, answer }) => {
+        const caller = await client.auth.whoAmI();
+        const { user = null, by = null, token = null } = caller;
+        answer({ ...caller, user, by, token }, () => callerText(caller));
+      }),
+    );
+}
+
+function callerText({ enabled, user, by, roles, token }: Caller): string {
+  const said = [user === undefined ? 'not logged in' : `${user}, by ${by}`];
+  if (token)
+    said.push(
+      `token ${token.name} ends ${time(token.expiresAt.getTime())} UTC, and allows of the grants below at most: ${token.grants.join(', ')}`,
+    );
+  if (!enabled) said.push(usersOff);
+  else if (roles.length === 0) said.push('no grants');
+  return [...said.map(escapeControls), ...(roles.length > 0 ? [roleTable(roles)] : [])].join('\n');
+}

@@ -1,0 +1,220 @@
+/** The commands for users, and the others where users are on. */
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { silentLog } from '../../src/base/log.js';
+import { readMessage } from '../../src/base/reset-socket.js';
+import { askToJoin } from '../../src/cli/join.js';
+import { run } from '../../src/cli/program.js';
+import { inheritedCredentials } from '../../src/cli/run/inherited.js';
+import { ResetListener } from '../../src/server/reset-listener.js';
+import { type Api, startApi } from '../server/api-client.js';
+import { until } from '../support/until.js';
+import { Users } from '../support/users.js';
+import { FakeTerminal } from './fake-terminal.js';
+
+let api: Api;
+let users: Users;
+let folder: string;
+/** Of the commands that follow. */
+let token: string;
+const addressOf = ({ server }: Api) => `127.0.0.1:${server.port}`;
+
+function membersAre(...all: Api[]): void {
+  const members = all.map((each, i) => ({
+    ...api.replica.members[0],
+    id: i + 1,
+    name: `n${i + 1}`,
+    clientAddress: addressOf(each),
+  }));
+  Object.assign(api.replica, { members });
+}
+
+beforeEach(async () => {
+  folder = mkdtempSync(path.join(tmpdir(), 'quorate-'));
+  api = await startApi();
+  users = new Users(api.replica);
+  membersAre(api);
+  token = '';
+});
+
+afterEach(async () => {
+  await api.stop();
+  rmSync(folder, { recursive: true });
+});
+
+/** @param line a + is a space within a word */
+async function quorate(line: string, ...typed: string[]) {
+  const terminal = new FakeTerminal();
+  Object.assign(terminal.environment, { QUORATE_ENDPOINTS: addressOf(api), QUORATE_TOKEN: token });
+  terminal.typed.push(...typed);
+  terminal.input = 'piped\r\n';
+  const code = await run(
+    line.split(' ').map((word) => word.replaceAll('+', ' ')),
+    terminal,
+  );
+  return { code, output: terminal.output, errors: terminal.errors.join('\n'), questions: terminal.questions };
+}
+
+async function done(line: string, ...typed: string[]): Promise<string> {
+  const { code, output, errors } = await quorate(line, ...typed);
+  expect(code, `${line}: ${errors}`).toBe(0);
+  return output;
+}
+
+const json = async (line: string, ...typed: string[]) => JSON.parse(await done(`${line} --json`, ...typed));
+const ending = (code: number, text: string) => ({ code, errors: expect.stringContaining(text) });
+
+describe('auth enable', () => {
+  it('shows the callers of all members, and what it cannot know', async () => {
+    const [other, gone] = [await startApi(), await startApi()];
+    membersAre(api, other, gone);
+    await gone.stop();
+    await done('grant anonymous metrics');
+    for (const each of [api, other]) await done(`config put prod/a 1 --endpoints ${addressOf(each)}`);
+    const report = await done('auth enable --dry-run').finally(() => other.stop());
+    expect(report).toMatch(/\(UTC\)\n127.0.0.1 +quorate +\S+ConfigService\/Put +2 .*\nn1 counts only since/);
+    expect(report).toContain('n3 did not answer');
+    expect(report).toContain('(role anonymous): metrics');
+    expect(api.replica.machine.auth.enabled).toBe(false);
+  });
+
+  it('needs a yes, and the same password twice', async () => {
+    expect(await quorate('auth enable')).toMatchObject(ending(2, '--yes'));
+    expect(await quorate('auth enable --yes')).toMatchObject(ending(2, '--new-password-file'));
+    expect(await quorate('auth enable', '')).toMatchObject(ending(1, 'nothing was changed'));
+    expect(await quorate('auth enable', 'y', 'a', 'b')).toMatchObject(ending(2, 'differ'));
+    await done('auth enable', 'y', 'a', 'a');
+    expect(await json('auth status')).toEqual({ enabled: true });
+    expect(await quorate('auth enable')).toMatchObject(ending(4, 'already'));
+    expect(await quorate('--user root status', 'a')).toMatchObject({ code: 0, questions: ['Password of root: '] });
+    await done('auth disable --user root', 'a');
+    expect(await json('auth status')).toMatchObject({ enabled: false, users: 1 });
+  });
+});
+
+describe('with users on', () => {
+  beforeEach(() => {
+    token = users.enable().session('root');
+  });
+
+  it('rights are given, shown and taken', async () => {
+    await done('role add web --grant service+register+prod/web');
+    await done('grant web config write prod/web/*');
+    await done('grant web key read a+z');
+    await done('user add ann --role web --new-password-file -');
+    expect(await json('role show web')).toEqual({
+      name: 'web',
+      grants: ['service register prod/web', 'config write prod/web/*', 'key read a%20z'],
+      users: ['ann'],
+    });
+    expect(await done('who-can read prod/web/limits.json')).toMatch(/^ann +web/m);
+    expect(await done('who-can manage prod/web')).not.toContain('ann');
+    await done('user passwd --user ann', 'piped', 'new', 'new');
+    expect(await quorate('status --user ann', 'piped')).toMatchObject(ending(6, 'LOGIN_FAILED'));
+    await done('revoke web config write prod/web/*');
+    expect(await quorate('config watch prod/web/ --user ann', 'new')).toMatchObject(ending(6, 'quorate whoami'));
+    await done('user grant ann root');
+    await done('user revoke ann web');
+    expect(await done('user list')).toMatch(/^ann +yes +root$/m);
+    await done('user delete ann');
+    await done('role delete web');
+    expect(await done('role list')).toMatch(/GRANT\nanonymous +-\ndns +-\nroot +admin\n$/);
+    expect(await quorate('role show web')).toMatchObject({ code: 3 });
+  });
+
+  it('a token goes into a closed file, and signs with the name of its user', async () => {
+    const file = path.join(folder, 'token');
+    await done('user add ci --no-password --role root');
+    expect(await done(`token create deploy --for ci --grant config+write+prod --ttl 1h --out ${file}`)).not.toContain(
+      'qt_',
+    );
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    await done(`config put prod/a 1 --token-file ${file}`);
+    expect(await json('config get prod/a')).toMatchObject({ author: 'ci' });
+    expect(await quorate(`token create lost --out ${folder}/no/file`)).toMatchObject(ending(1, 'taken back'));
+    expect(await quorate(`token create lost --out ${folder}`)).toMatchObject({ code: 2 });
+    expect((await json('token list')).tokens).toMatchObject([{ name: 'deploy', grants: ['config write prod/*'] }]);
+    await done('token revoke deploy --for ci');
+    expect(await quorate(`whoami --token-file ${file}`)).toMatchObject(ending(6, 'INVALID_TOKEN'));
+    token = await done('token create own');
+    expect(await done('whoami')).toContain('root, by token');
+  });
+
+  it.each([
+    'whoami --user ann:marked',
+    'whoami --password=marked',
+    'user add ann:marked',
+    `token revoke qt_marked${'x'.repeat(37)}`,
+  ])('%s is refused without repeating the secret', async (line) => {
+    expect(await quorate(line)).toMatchObject({ code: 2, errors: expect.not.stringContaining('marked') });
+  });
+
+  it('who may register a service may drain it', async () => {
+    token = users.with('service register prod/web').secret;
+    await done('service register prod/web 127.0.0.1:80 --id a --detach');
+    expect(await quorate('service drain prod/web/a')).toMatchObject(ending(0, 'lasts only until'));
+    expect(await json('service status prod/web/a UP')).toMatchObject({ status: 'UP' });
+    expect(await quorate('service drain prod/other/a')).toMatchObject({ code: 6 });
+  });
+
+  it('a newcomer without a token is told how to get one', async () => {
+    const newcomer = { name: 'n4', clientAddress: '127.0.0.1:1', peerAddress: '127.0.0.1:2' };
+    await expect(askToJoin({ endpoints: [addressOf(api)] }, newcomer, undefined)).rejects.toThrow('--grant members');
+  });
+
+  it('a program that is run inherits the login, but no secret that was typed', () => {
+    const ann = { QUORATE_USER: 'ann', QUORATE_PASSWORD: 'p' };
+    expect(inheritedCredentials({ user: 'ann', password: 'p' }, ann)).toEqual(ann);
+    expect({ ...ann, ...inheritedCredentials({ tokenFile: '/t' }, ann) }).toEqual({ QUORATE_TOKEN_FILE: '/t' });
+    expect(inheritedCredentials({ user: 'ann', password: 'typed' }, {})).toEqual({});
+  });
+});
+
+describe('auth reset', () => {
+  let listener: ResetListener;
+  afterEach(() => listener.stop());
+
+  async function listen(directory: string) {
+    const warn = vi.fn();
+    listener = new ResetListener(directory, api.server.calls, { ...silentLog, warn });
+    await listener.start();
+    return warn;
+  }
+
+  it.each([2, 150])('works while users are on, in a directory whose name has %i characters', async (length) => {
+    const directory = path.join(folder, 'n'.repeat(length));
+    const own = path.join(directory, 'reset');
+    mkdirSync(own, { recursive: true, mode: 0o755 });
+    writeFileSync(path.join(own, 'socket'), 'stale');
+    const warn = await listen(directory);
+    const note = vi.spyOn(api.server.calls.audit, 'note');
+    expect(await quorate(`auth reset --data ${folder}`)).toMatchObject({ code: 5, questions: [] });
+    users.enable();
+    await until('it listens', () => existsSync(path.join(own, 'socket')));
+    expect(statSync(own).mode & 0o777).toBe(0o700);
+    await done(`auth reset ann --data ${folder}`, 'new', 'new');
+    expect(warn.mock.calls).toEqual([[{ user: 'ann' }, expect.stringContaining('auth reset')]]);
+    expect(note.mock.calls).toEqual([
+      [{ via: 'local' }, { action: 'auth reset', name: 'ann' }, 'ok', expect.any(Number)],
+    ]);
+    await done('auth disable --user ann', 'new');
+    await until('the socket is gone', () => !existsSync(own));
+  });
+
+  it('refuses what is no request', async () => {
+    users.enable();
+    await listen(folder);
+    const open = () => connect(path.join(folder, 'reset', 'socket'));
+    for (const text of ['null', '{"password', '{"user":"a","password":1}'])
+      expect(await readMessage(open().end(text))).toMatchObject({ reason: 'INVALID_FIELD' });
+    expect(await readMessage(open().end('x'.repeat(200_000)))).toEqual({});
+  });
+
+  it('is only warned of where no socket can be made', async () => {
+    users.enable();
+    expect(await listen(path.join(folder, 'missing'))).toHaveBeenCalledOnce();
+  });
+});
