@@ -166,7 +166,11 @@ export function transact<T, Answer>(
   plan: (txn: RecordTxn) => T,
   done: (result: T, revision: Revision) => void,
 ): void {
-  const send: Send = (txn, settled) =>
-    call.apply({ ...txn, needs: call.needs }, '', 'txn', ({ succeeded }, revision) => settled(succeeded, revision));
+  const send: Send = (txn, settled) => {
+    // The log of a cluster without users, roles and audit is spared them: should users come on meanwhile, the txn is refused.
+    const { users, roles } = call.machine.auth;
+    const needs = users.size + roles.size > 0 || call.audit ? call.needs : undefined;
+    call.apply({ ...txn, needs }, '', 'txn', ({ succeeded }, revision) => settled(succeeded, revision));
+  };
   atLevel(call, since.ownedRecords, () => transactBy(() => call.machine, send, plan, done));
 }

@@ -1,8 +1,12 @@
 /** Who keeps a lease alive, ends it or hangs a key on it decides about all its keys, and so must be allowed to write them (etcd). */
+
+import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
+import { checkRoot, claimRoot, delayRoot, lockRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
 import { type Need, need } from '../../model/grant.js';
-import { REGISTRY_ROOT } from '../../model/registry-keys.js';
+import { instanceNeed } from '../../model/instance-need.js';
 import type { Rights } from '../../model/rights.js';
+import type { KeySpace } from '../key-space.js';
 import { isReserved } from '../reserved.js';
 
 export interface LeasedKeys {
@@ -26,9 +30,22 @@ export function onKeyLeased(lease: LeasedKeys, key: Key): void {
   lease.writers &&= lease.writers.filter((rights) => rights.allows(needToHold(key)));
 }
 
+/** Leases of Consul's sessions and checks are renewed by those whom they serve. To end them or add to them past that API is for administrators. */
+export function mayRenewLease(rights: Rights, lease: LeasedKeys | undefined, keys: KeySpace): boolean {
+  if (!lease || !lacksForLease(rights, lease)) return true;
+  for (const key of lease.keys) if (!rights.allows(needToRenew(key, keys))) return false;
+  return true;
+}
+
 function needToHold(key: Key): Need {
-  if (!isReserved(key)) return need.keys('write', key);
-  if (!key.startsWith(REGISTRY_ROOT)) return need.admin;
-  const [namespace = '', service = ''] = key.slice(REGISTRY_ROOT.length).split('/');
-  return need.service('register', namespace, service);
+  return isReserved(key) ? instanceNeed('register', key) : need.keys('write', key);
+}
+
+function needToRenew(key: Key, keys: KeySpace): Need {
+  if (key.startsWith(sessionRoot) || key.startsWith(claimRoot)) return need.session;
+  for (const root of [lockRoot, delayRoot])
+    if (key.startsWith(root)) return need.keys('write', key.slice(root.length) as Key);
+  if (!key.startsWith(ttlRoot)) return needToHold(key);
+  const pointer = keys.index.get(`${checkRoot}${key.slice(ttlRoot.length)}` as Key);
+  return pointer?.live ? instanceNeed('register', asBuffer(keys.newest(pointer).value).toString() as Key) : need.admin;
 }

@@ -1,6 +1,6 @@
 import type { LeaseId, Principal } from '../../base/ids.js';
 import { need } from '../../model/grant.js';
-import { lacksForLease } from '../auth/lease-rights.js';
+import { mayRenewLease } from '../auth/lease-rights.js';
 import type { Parts } from '../parts.js';
 import type { CommandType } from './command-type.js';
 
@@ -41,7 +41,7 @@ export const leaseKeepAlive: CommandType<'leaseKeepAlive', LeaseKeepAliveCommand
   growth: () => 'none',
 };
 
-function mayRenew({ auth, leases, wallMs }: Parts, id: LeaseId, principal: Principal): boolean {
+function mayRenew({ auth, keys, leases, wallMs }: Parts, id: LeaseId, principal: Principal): boolean {
   const rights = auth.rightsOf(principal, wallMs);
-  return rights?.allows(need.lease) === true && !lacksForLease(rights, leases.ofClients(id));
+  return rights?.allows(need.lease) === true && mayRenewLease(rights, leases.ofClients(id), keys);
 }

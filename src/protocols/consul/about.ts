@@ -1,10 +1,11 @@
 /** What clients ask to learn whom they talk to. */
 
+import { need } from '../../model/grant.js';
 import { idOfNode } from './names.js';
 import { membersOf } from './reading.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest, Json } from './request.js';
-import type { Endpoints } from './router.js';
+import type { Endpoints, Handler } from './router.js';
 
 /** The release of Consul whose behaviour is followed. */
 const version = '1.16.2';
@@ -13,15 +14,30 @@ const revision = 'quorate';
 export const aboutEndpoints: Endpoints = {
   'agent/self': { GET: onSelf },
   'acl/': { GET: onAcl, PUT: onAcl, DELETE: onAcl },
-  'agent/members': { GET: (request) => request.reply(serverList(request)) },
-  'status/leader': { GET: (request) => request.reply(leaderOf(request)) },
+  'agent/members': { GET: telling(serverList) },
+  'catalog/datacenters': { GET: telling(({ settings }) => [settings.datacenter]) },
+  'status/leader': { GET: onLeader },
   'status/peers': {
-    GET: (request) => request.reply(request.call.replica.members.map(({ peerAddress }) => peerAddress)),
+    GET: telling(({ call }) => call.replica.members.map(({ peerAddress }) => peerAddress)),
   },
 };
 
-/** There are none: clients know this answer. */
-function onAcl(): void {
+function telling(about: (request: ConsulRequest) => Json): Handler {
+  return (request) => {
+    request.call.require(need.status);
+    request.reply(about(request));
+  };
+}
+
+/** For everybody, as in Consul: readiness probes ask without a token. */
+function onLeader(request: ConsulRequest): void {
+  request.call.require();
+  request.reply(leaderOf(request));
+}
+
+/** Users and tokens are not managed here: clients know this answer. */
+function onAcl({ call }: ConsulRequest): void {
+  call.require();
   throw refusal(401, 'ACL support disabled');
 }
 
@@ -53,6 +69,7 @@ function serverList(request: ConsulRequest): Json[] {
 
 function onSelf(request: ConsulRequest): void {
   const { settings, machine, call } = request;
+  call.require(need.status);
   const { datacenter } = settings;
   const leastSession = 10_000_000_000;
   const [self] = serverList(request).filter((_, at) => call.replica.members[at]?.id === call.replica.memberId);

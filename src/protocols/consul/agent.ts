@@ -1,8 +1,11 @@
 /** What Consul's agent on "this machine" answers: services and checks that were registered from there. */
+
 import { asBuffer } from '../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
 import { nodeKey } from '../../model/agent-record.js';
+import { instanceNeed } from '../../model/instance-need.js';
+import { ReadFilter } from '../../model/read-filter.js';
 import { parseInstanceKey } from '../../model/registry-keys.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { placeOf, type ReportedChecks, removeCheck } from './checks.js';
@@ -17,6 +20,7 @@ import {
   statusOf,
 } from './definitions.js';
 import { filterIn } from './filter.js';
+import { filteredHeader } from './filtered.js';
 import { allServices, checkKey, nodeAndId, servicesOf, ttlKey } from './names.js';
 import { refusal } from './refusal.js';
 import {
@@ -30,6 +34,7 @@ import {
 } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
+import { ServiceRights, serviceNamed, someService, toChangeNodes, wholeCatalog } from './service-rights.js';
 import { endSessionsOn, newLease } from './sessions.js';
 import { agentServiceJson, checkJson, nodeMaintenance, nodeOfVersion, type ServiceView, serviceOf } from './views.js';
 
@@ -68,11 +73,14 @@ function onRegister(request: ConsulRequest): void {
   const definition = serviceDefinition(machine.node, body);
   const checks = checksOfService(definition.agent, body, now);
   const replacesChecks = request.has('replace-existing-checks');
+  call.require(serviceNamed(request, 'register', definition.agent.name));
   const leases = new Map<string, LeaseId>();
   transact(
     call,
-    (txn) =>
-      registerService(txn, request.namespace, machine.address, definition, checks, {
+    (txn) => {
+      const rights = new ServiceRights(request, txn);
+      rights.register(definition, checks);
+      registerService(txn, request.namespace, rights.ownAddress(), definition, checks, {
         replacesChecks,
         now,
         ttlLease({ id, definition: check }) {
@@ -80,7 +88,8 @@ function onRegister(request: ConsulRequest): void {
           leases.set(id, lease);
           return lease;
         },
-      }),
+      });
+    },
     () => request.done(),
   );
 }
@@ -103,11 +112,13 @@ function serviceIn(txn: RecordTxn, request: ConsulRequest): Registration {
 
 function onDeregister(request: ConsulRequest): void {
   const { call } = request;
+  call.requireAtLeast(someService('register'));
   transact(
     call,
     (txn) => {
       const registration = serviceIn(txn, request);
       const { node, checks = [] } = registration.json.agent;
+      new ServiceRights(request, txn).remove(registration);
       removeService(txn, registration);
       endSessionsOn(
         txn,
@@ -124,9 +135,14 @@ function onDeregister(request: ConsulRequest): void {
 function onServiceMaintenance(request: ConsulRequest): void {
   const enable = enableIn(request);
   const { call } = request;
+  call.requireAtLeast(someService('manage'));
   transact(
     call,
-    (txn) => serviceIn(txn, request).key,
+    (txn) => {
+      const { key } = serviceIn(txn, request);
+      call.require(instanceNeed('manage', key));
+      return key;
+    },
     (key) => {
       const { namespace = '', service = '', instance = '' } = parseInstanceKey(key) ?? {};
       const word = {
@@ -148,6 +164,7 @@ function enableIn(request: ConsulRequest): boolean {
 }
 
 function onNodeMaintenance(request: ConsulRequest): void {
+  request.call.require(toChangeNodes);
   const enable = enableIn(request);
   const { machine } = request;
   const now = Date.now();
@@ -179,22 +196,31 @@ export function ownServices({ call, machine }: ConsulRequest): readonly ServiceV
   });
 }
 
+function readableServices(request: ConsulRequest, readable: ReadFilter): readonly ServiceView[] {
+  return ownServices(request).filter(({ key }) => readable.shows(instanceNeed('read', key)));
+}
+
 function onServices(request: ConsulRequest): void {
+  request.call.require(someService('read'));
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   request.call.readAt(undefined, () => {
-    const services = ownServices(request).map((view) => agentServiceJson(view, datacenter));
+    const readable = new ReadFilter(request.call.rights);
+    const services = readableServices(request, readable).map((view) => agentServiceJson(view, datacenter));
     request.reply(
       Object.fromEntries(services.filter((item) => filter(() => item)).map((item) => [String(item.ID), item])),
+      filteredHeader(request, readable),
     );
   });
 }
 
 function onService(request: ConsulRequest): void {
+  request.call.requireAtLeast(someService('read'));
   const { datacenter } = request.settings;
   request.call.readAt(undefined, () => {
     const view = ownServices(request).find(({ agent }) => agent.id === request.name);
     if (!view) throw refusal(404, `unknown service ID: ${request.name}`);
+    request.call.require(instanceNeed('read', view.key));
     request.reply({
       ...agentServiceJson(view, datacenter),
       ContentHash: view.modifyIndex.toString(16).padStart(16, '0'),
@@ -203,16 +229,21 @@ function onService(request: ConsulRequest): void {
 }
 
 function onChecks(request: ConsulRequest): void {
+  request.call.require(someService('read'));
   const filter = filterIn(request);
   request.call.readAt(undefined, (state) => {
     const version = current(state, nodeKey(request.machine.node));
     const ofNode = version ? nodeOfVersion(version).checks.filter(({ id }) => id !== 'serfHealth') : [];
-    const checks = [...ofNode, ...ownServices(request).flatMap((service) => service.checks)].map((check) =>
+    const readable = new ReadFilter(request.call.rights);
+    const services = readableServices(request, readable);
+    const shown = ofNode.filter(() => services.length > 0 || readable.shows(wholeCatalog(request, 'read')));
+    const checks = [...shown, ...services.flatMap((service) => service.checks)].map((check) =>
       // An agent does not know the indexes of the catalogue.
       checkJson({ ...check, createIndex: 0, modifyIndex: 0 }),
     );
     request.reply(
       Object.fromEntries(checks.filter((item) => filter(() => item)).map((item) => [String(item.CheckID), item])),
+      filteredHeader(request, readable),
     );
   });
 }
@@ -225,12 +256,14 @@ function onCheckRegister(request: ConsulRequest): void {
   const now = Date.now();
   const given = checkRecord(body.ID || body.CheckID || name, name, body, now);
   let lease: LeaseId = NO_LEASE;
+  call.requireAtLeast(someService('register'));
   transact(
     call,
     (txn) => {
       const { node } = machine;
       const registration = serviceId === '' ? undefined : registrationOf(txn, node, serviceId);
       if (serviceId !== '' && !registration) throw refusal(404, `ServiceID "${serviceId}" does not exist`);
+      new ServiceRights(request, txn).addChecks(node, registration, [given]);
       const record = registration ? undefined : ensureNode(txn, { name: node, address: machine.address });
       const before = registration?.json.agent.checks ?? record?.checks ?? [];
       const known = before.find(({ id }) => id === given.id);
@@ -249,6 +282,7 @@ function onCheckRegister(request: ConsulRequest): void {
 }
 
 function onCheckDeregister(request: ConsulRequest): void {
+  request.call.requireAtLeast(someService('register'));
   const { name: id, machine } = request;
   const now = Date.now();
   transact(
@@ -257,6 +291,7 @@ function onCheckDeregister(request: ConsulRequest): void {
       const place = placeOf(txn, machine.node, id);
       if (!place)
         throw refusal(404, `Unknown check ID "${id}". Ensure that the check ID is passed, not the check name.`);
+      new ServiceRights(request, txn).changeCheck(place.node, id);
       removeCheck(txn, place, now);
       endSessionsOn(txn, place.node, [id], (ms) => newLease(request.call, ms));
     },

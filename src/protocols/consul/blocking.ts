@@ -2,8 +2,10 @@
  * Reads that can wait (https://developer.hashicorp.com/consul/api-docs/features/blocking): with `?index=N` they are answered when what was asked for has changed
  * since N, or when `wait` is over. What changes elsewhere in the ranges that they look at wakes nobody: the answer must be another one.
  */
+
 import type { Revision } from '../../base/ids.js';
 import type { Machine } from '../../machine/machine.js';
+import { Rights } from '../../model/rights.js';
 import type { Waiting } from '../../replica/types.js';
 import { asItIs } from '../../server/call.js';
 import type { HttpAnswer, HttpCall } from '../../server/http/http-call.js';
@@ -27,7 +29,7 @@ export interface Found {
   readonly isHash?: true;
   readonly body: string | Uint8Array;
   readonly status?: number;
-  /** Of the body, where it is no JSON. */
+  /** Of the body: that it is no JSON, or that something is left out. */
   readonly headers?: HttpAnswer['headers'];
 }
 
@@ -49,6 +51,7 @@ export function answerWhenChanged(
 
 class BlockingRead implements Asker, Sleeper, Waiting {
   readonly call: HttpCall;
+  rights = Rights.none;
   private readonly known: number;
   private readonly end: number;
   private readonly form: AnswerForm;
@@ -70,6 +73,7 @@ class BlockingRead implements Asker, Sleeper, Waiting {
   }
 
   run(): void {
+    this.request.call.rightsListener = this;
     this.call.readAt(this.request.has('stale') ? asItIs : undefined, this.read);
   }
 
@@ -83,8 +87,17 @@ class BlockingRead implements Asker, Sleeper, Waiting {
     this.request.answers.watches.remove(this);
   }
 
+  onRights(): void {
+    if (this.seen && this.rights !== this.call.rights) this.request.answers.watches.onChange(this.question);
+  }
+
   onAnswer(answer: EncodedAnswer, revision: Revision): void {
     const { call } = this;
+    // Rights have changed during the look, or the token has ended just before it.
+    if (this.rights !== call.rights || this.rights === Rights.none) {
+      this.wake();
+      return;
+    }
     const { found } = answer;
     const isLater = found.isHash ? found.index !== this.known : found.index > this.known;
     const isNews = this.seen ? answer.differsFrom(this.seen) : isLater;
@@ -99,7 +112,10 @@ class BlockingRead implements Asker, Sleeper, Waiting {
     call.wait(this);
   }
 
-  private readonly read = (machine: Machine): void => this.request.answers.find(this, machine);
+  private readonly read = (machine: Machine): void => {
+    this.rights = this.call.rights;
+    this.request.answers.find(this, machine);
+  };
 }
 
 function formOf(request: ConsulRequest): AnswerForm {

@@ -1,4 +1,5 @@
 /** The catalogue as somebody writes it who is no agent: it is taken as it is said, and nobody looks after it. */
+
 import { type CheckRecord, type NodeRecord, nodeKey } from '../../model/agent-record.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { placeOn, removeCheck } from './checks.js';
@@ -24,7 +25,9 @@ import {
 } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { endSessionsOn, newLease } from './sessions.js';
+import { ServiceRights, someService, toChangeNodes } from './service-rights.js';
+import { requireEnd } from './session-rights.js';
+import { endSessionsOn, newLease, sessionsOn } from './sessions.js';
 
 export const catalogWriteEndpoints: Endpoints = {
   'catalog/register': { PUT: onRegister },
@@ -61,6 +64,7 @@ interface Registration {
 }
 
 function onRegister(request: ConsulRequest): void {
+  request.call.requireAtLeast(someService('register'));
   const body = request.json(fields) as Registration;
   const { Node: name = '', Address: address = '', Service: service, Check: one, Checks: more = [] } = body;
   request.mustBeHere(body.Datacenter);
@@ -71,21 +75,31 @@ function onRegister(request: ConsulRequest): void {
   transact(
     request.call,
     (txn) => {
-      const node = writeNode(txn, body, name, address, now);
+      const rights = new ServiceRights(request, txn);
+      const node = writeNode(request, txn, body, name, address, now);
       const ofNode = checks.filter(({ ServiceID }) => !ServiceID && !service);
       const ofService = checks.filter((check) => !ofNode.includes(check));
-      if (ofNode.length > 0) putNode(txn, { ...node, checks: merged(node.checks, ofNode, now) }, now);
+      if (ofNode.length > 0) {
+        rights.addChecks(
+          name,
+          undefined,
+          ofNode.map((check) => recordOf(check, now)),
+        );
+        putNode(txn, { ...node, checks: merged(node.checks, ofNode, now) }, now);
+      }
       for (const check of ofNode) txn.put(checkKey(name, idOf(check)), '');
       if (service) {
         const definition = serviceDefinition(name, { ...service, Name: service.Service ?? service.Name ?? '' });
         const own = ofService.map((check) => recordOf(check, now));
         const options = { replacesChecks: false, takesStatus: true, now, ttlLease: noLease } as const;
+        rights.register(definition, own);
         registerService(txn, request.namespace, node.address, definition, own, options);
         return;
       }
       for (const check of ofService) {
         const registration = registrationOf(txn, name, check.ServiceID ?? '');
         if (!registration) throw refusal(500, `Unknown service ID '${check.ServiceID}' for check ID '${idOf(check)}'`);
+        rights.addChecks(name, registration, [recordOf(check, now)]);
         putChecks(txn, registration, merged(registration.json.agent.checks, [check], now), now);
         txn.put(checkKey(name, idOf(check)), registration.key);
       }
@@ -99,7 +113,14 @@ function noLease(): never {
 }
 
 /** What is said of a node takes the place of what was known of it, but for its checks. */
-function writeNode(txn: RecordTxn, body: Registration, name: string, address: string, now: number): NodeRecord {
+function writeNode(
+  { call }: ConsulRequest,
+  txn: RecordTxn,
+  body: Registration,
+  name: string,
+  address: string,
+  now: number,
+): NodeRecord {
   const known = nodeIn(txn, name);
   if (known && body.SkipNodeUpdate) return known;
   const { checks } = known ?? {};
@@ -113,7 +134,9 @@ function writeNode(txn: RecordTxn, body: Registration, name: string, address: st
     ...(body.TaggedAddresses && { taggedAddresses: body.TaggedAddresses }),
     ...(checks && { checks }),
   };
-  if (JSON.stringify(node) !== JSON.stringify(known)) putNode(txn, node, now);
+  if (JSON.stringify(node) === JSON.stringify(known)) return node;
+  call.require(toChangeNodes);
+  putNode(txn, node, now);
   return node;
 }
 
@@ -151,12 +174,15 @@ function onDeregister(request: ConsulRequest): void {
   if (node === '') throw refusal(500, 'Must provide node');
   const now = Date.now();
   const { call } = request;
+  call.requireAtLeast(someService('register'));
   transact(
     call,
     (txn) => {
+      const rights = new ServiceRights(request, txn);
       const gone: string[] = [];
       const remove = (registration: ReturnType<typeof registrationOf>): void => {
         if (!registration) return;
+        rights.remove(registration);
         gone.push(...(registration.json.agent.checks ?? []).map(({ id }) => id));
         removeService(txn, registration);
       };
@@ -164,9 +190,12 @@ function onDeregister(request: ConsulRequest): void {
       else if (checkId !== '') {
         const place = placeOn(txn, node, checkId);
         if (!place) return;
+        rights.changeCheck(node, checkId);
         removeCheck(txn, place, now);
         gone.push(checkId);
       } else {
+        call.require(toChangeNodes);
+        for (const session of sessionsOn(txn.machine, node)) requireEnd(call, session);
         for (const registration of registrationsOf(txn, node)) remove(registration);
         const record = nodeIn(txn, node);
         for (const check of record?.checks ?? []) forgetCheck(txn, node, check);

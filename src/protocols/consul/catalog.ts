@@ -1,11 +1,10 @@
 import { filterIn } from './filter.js';
-import { answerNodes, answerServices, type Located, rangeOfAll, rangeOfService } from './reading.js';
+import { answerNodes, answerServices, type Located } from './reading.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
 import { byNodeAndId, catalogServiceJson, type NodeView, nodeJson, serviceJson } from './views.js';
 
 export const catalogEndpoints: Endpoints = {
-  'catalog/datacenters': { GET: (request) => request.reply([request.settings.datacenter]) },
   'catalog/services': { GET: onServices },
   'catalog/service/': { GET: onService },
   'catalog/nodes': { GET: onNodes },
@@ -16,7 +15,7 @@ function onServices(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   const isWanted = nodeFilterIn(request);
-  answerServices(request, rangeOfAll(request), (located) => {
+  answerServices(request, undefined, (located) => {
     const tags = new Map<string, Set<string>>();
     for (const { node, service } of located) {
       if (!isWanted(node) || !filter(() => catalogServiceJson(node, service, datacenter))) continue;
@@ -32,7 +31,7 @@ function onServices(request: ConsulRequest): void {
 function onService(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
-  answerServices(request, rangeOfService(request, request.nameOf('service')), (located) => {
+  answerServices(request, request.nameOf('service'), (located) => {
     const items = chosen(request, located).map(({ node, service }) => catalogServiceJson(node, service, datacenter));
     return JSON.stringify(items.filter((item) => filter(() => item)));
   });

@@ -1,15 +1,18 @@
 /** What services say of their checks. */
+
 import { asBuffer } from '../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
 import type { Machine as State } from '../../machine/machine.js';
 import type { CheckRecord, CheckStatus, NodeRecord } from '../../model/agent-record.js';
+import { instanceNeed } from '../../model/instance-need.js';
 import type { KeepAliveBatcher } from '../../server/keep-alive.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { allChecks, checkKey, nodeAndId, ttlKey } from './names.js';
 import { refusal } from './refusal.js';
 import { forgetCheck, nodeIn, putChecks, putNode, type Registration, registrationAt } from './registrations.js';
 import type { ConsulRequest } from './request.js';
+import { ServiceRights, someService } from './service-rights.js';
 import { endSessionsOn, newLease } from './sessions.js';
 import { serviceOf } from './views.js';
 
@@ -100,11 +103,14 @@ export class ReportedChecks {
   report(request: ConsulRequest, id: string, report: Report): void {
     const { call } = request;
     const { node } = request.machine;
-    const lease = this.isNoNews(call.machine, node, id, report);
-    if (lease === undefined) {
+    call.requireAtLeast(someService('register'));
+    const known = this.isNoNews(call.machine, node, id, report);
+    if (!known) {
       this.write(request, id, report);
       return;
     }
+    const { lease, instance } = known;
+    call.require(instanceNeed('register', instance));
     // Nothing has changed: only the clock begins anew, with those of many others in one command.
     const owner = {
       principal: call.principal,
@@ -119,15 +125,21 @@ export class ReportedChecks {
     this.batcher.add({ lease, request: undefined, owner, answer: undefined });
   }
 
-  /** The lease that keeps the check alive, if that is all that is to be done. */
-  private isNoNews(machine: State, node: string, id: string, { status, output }: Report): LeaseId | undefined {
+  /** The lease that keeps the check alive, and whose it is, if that is all that is to be done. */
+  private isNoNews(
+    machine: State,
+    node: string,
+    id: string,
+    { status, output }: Report,
+  ): { readonly lease: LeaseId; readonly instance: Key } | undefined {
     const pointer = current(machine, checkKey(node, id));
     const version =
       pointer && pointer.value.length > 0 ? current(machine, asBuffer(pointer.value).toString() as Key) : undefined;
     const check = version && serviceOf(version).checks.find((each) => each.id === id);
     if (check?.status !== status || check.definition?.ttlMs === undefined) return undefined;
     const isKnown = check.output === output || Date.now() - (check.reportedAtMs ?? 0) < outputEveryMs;
-    return isKnown ? machine.leaseOf(ttlKey(node, id)) || undefined : undefined;
+    const lease = machine.leaseOf(ttlKey(node, id));
+    return version && isKnown && lease ? { lease, instance: version.key } : undefined;
   }
 
   private write(request: ConsulRequest, id: string, report: Report): void {
@@ -141,6 +153,7 @@ export class ReportedChecks {
         const place = placeOf(txn, node, id);
         if (!place)
           throw refusal(404, `Unknown check ID "${id}". Ensure that the check ID is passed, not the check name.`);
+        new ServiceRights(request, txn).changeCheck(place.node, id);
         const { check } = place;
         const ttlMs = check.definition?.ttlMs;
         if (ttlMs === undefined) throw refusal(500, `CheckID "${id}" does not have associated TTL`);

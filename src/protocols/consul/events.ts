@@ -1,10 +1,12 @@
 /** Events that clients send each other; the last ones are kept. */
+
 import { createHash, randomUUID } from 'node:crypto';
 import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { rangeQuery } from '../../instances/range-query.js';
 import type { Machine } from '../../machine/machine.js';
+import { instanceNeed } from '../../model/instance-need.js';
 import { transact } from '../../server/record-txn.js';
 import { ownServices } from './agent.js';
 import { answerWhenChanged, type Look } from './blocking.js';
@@ -13,6 +15,7 @@ import { eventRoot } from './names.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
+import { wholeCatalog } from './service-rights.js';
 
 export const eventEndpoints: Endpoints = { 'event/fire/': { PUT: onFire }, 'event/list': { GET: onList } };
 
@@ -34,6 +37,7 @@ function eventsIn(machine: Machine): readonly { readonly key: Key; readonly even
 }
 
 function onFire(request: ConsulRequest): void {
+  request.call.require(wholeCatalog(request, 'manage'));
   const { name, body } = request;
   if (name === '') throw refusal(400, 'Missing name');
   for (const filter of ['node', 'service', 'tag'])
@@ -62,6 +66,7 @@ function onFire(request: ConsulRequest): void {
 }
 
 function onList(request: ConsulRequest): void {
+  request.call.require(wholeCatalog(request, 'read'));
   const wanted = request.text('name');
   const look: Look = (machine, found) => {
     const events = eventsIn(machine)
@@ -79,8 +84,10 @@ function isFor({ NodeFilter, ServiceFilter, TagFilter }: Event, request: ConsulR
   if (ServiceFilter === '') return true;
   const [service, tag] = [patternOf(ServiceFilter), patternOf(TagFilter)];
   return ownServices(request).some(
-    ({ agent: { name, tags = [] } }) =>
-      service.matcher(name).find() && (TagFilter === '' || tags.some((each) => tag.matcher(each).find())),
+    ({ key, agent: { name, tags = [] } }) =>
+      request.call.rights.allows(instanceNeed('read', key)) &&
+      service.matcher(name).find() &&
+      (TagFilter === '' || tags.some((each) => tag.matcher(each).find())),
   );
 }
 

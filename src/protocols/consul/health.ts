@@ -1,12 +1,14 @@
 import { current } from '../../instances/range-query.js';
 import { type AgentRecord, nodeKey } from '../../model/agent-record.js';
+import { instanceNeed } from '../../model/instance-need.js';
 import { ownServices } from './agent.js';
 import { chosen, nodeFilterIn } from './catalog.js';
 import { filterIn } from './filter.js';
-import { answerNodes, answerServices, rangeOfService } from './reading.js';
+import { answerNodes, answerServices } from './reading.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
+import { serviceNamed, someService } from './service-rights.js';
 import {
   agentServiceJson,
   byId,
@@ -42,10 +44,17 @@ const statusCodes = { passing: 200, warning: 429, critical: 503, maintenance: 50
 type Aggregated = (typeof worstLast)[number];
 
 function onAgentHealth(request: ConsulRequest, wants: (agent: AgentRecord) => boolean, isOne: boolean): void {
-  request.call.readAt(undefined, (machine) => {
+  const { call } = request;
+  call.requireAtLeast(someService('read'));
+  call.readAt(undefined, (machine) => {
     const version = current(machine, nodeKey(request.machine.node));
     const ofNode = version ? nodeOfVersion(version).checks : [];
-    const found = ownServices(request).filter(({ agent }) => wants(agent));
+    // Services of several namespaces may have the name.
+    const found = ownServices(request).filter(
+      ({ agent, key }) => wants(agent) && (isOne || call.rights.allows(instanceNeed('read', key))),
+    );
+    call.require(...found.map(({ key }) => instanceNeed('read', key)));
+    if (!isOne && found.length === 0) call.require(serviceNamed(request, 'read', request.name));
     const items = found.map((service) => {
       const checks = [...ofNode.filter(({ id }) => id !== 'serfHealth'), ...service.checks];
       const { datacenter } = request.settings;
@@ -74,11 +83,11 @@ function aggregated(checks: readonly CheckView[]): Aggregated {
 }
 
 function onService(request: ConsulRequest): void {
-  const prefix = rangeOfService(request, request.nameOf('service'));
+  const name = request.nameOf('service');
   const { datacenter } = request.settings;
   const onlyPassing = request.isTrue('passing');
   const filter = filterIn(request);
-  answerServices(request, prefix, (located) => {
+  answerServices(request, name, (located) => {
     const items = chosen(request, located).flatMap(({ node, service }) => {
       const checks = checksFor(node, service);
       if (onlyPassing && !isPassing(checks)) return [];
@@ -90,7 +99,7 @@ function onService(request: ConsulRequest): void {
 
 function onChecks(request: ConsulRequest): void {
   const filter = filterIn(request);
-  answerServices(request, rangeOfService(request, request.nameOf('service')), (located) => {
+  answerServices(request, request.nameOf('service'), (located) => {
     const checks = chosen(request, located).flatMap(({ service }) => service.checks);
     return JSON.stringify(
       [...checks]

@@ -2,15 +2,17 @@
  * Keys as Consul has them: those of the one key space that do not begin with a slash. Flags and lock index, which only Consul knows, stand in a record beside a
  * key while one of them is not 0; who holds it, on the lease of the session.
  */
+
 import { asBuffer } from '../../base/bytes.js';
 import { type Key, keyBytes, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { current, rangeQuery } from '../../instances/range-query.js';
 import type { Machine } from '../../machine/machine.js';
+import { delayRoot, lockRoot } from '../../model/consul-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { RecordTxn } from '../../server/record-txn.js';
 import type { KeyRange } from '../../watch/types.js';
-import { beside, delayRoot, itemRoot, keyNamed, keysBelow, lockRoot } from './names.js';
+import { beside, itemRoot, keyNamed, keysBelow } from './names.js';
 import type { SessionRecord } from './sessions.js';
 
 export interface Item {

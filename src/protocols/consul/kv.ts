@@ -3,15 +3,19 @@ import { limits } from '../../base/limits.js';
 import { KeyPages, type Span } from '../../instances/key-pages.js';
 import { current } from '../../instances/range-query.js';
 import type { Machine } from '../../machine/machine.js';
+import { type Need, namesBelow, need } from '../../model/grant.js';
 import type { KeyVersion } from '../../model/key-version.js';
+import type { ReadFilter } from '../../model/read-filter.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import type { KeyRange } from '../../watch/types.js';
 import { answerWhenChanged, type Found } from './blocking.js';
+import { filteredLook } from './filtered.js';
 import { type Item, Items, itemJson, itemOf, rangesBelow, rangesOf } from './items.js';
 import { keyNamed, keysBelow } from './names.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
+import { requireUse } from './session-rights.js';
 import { checkSessionId, sessionIn } from './sessions.js';
 
 export const kvEndpoints: Endpoints = { 'kv/': { GET: onGet, PUT: onPut, DELETE: onDelete } };
@@ -26,6 +30,7 @@ function onGet(request: ConsulRequest): void {
 
 function onOne(request: ConsulRequest): void {
   const key = keyIn(request);
+  request.call.require(need.keys('read', key));
   const isRaw = request.has('raw');
   answerWhenChanged(request, rangesOf(key), (machine, found) => {
     const version = current(machine, key);
@@ -47,11 +52,13 @@ function rawAnswer({ modifyIndex, value }: Item): Found {
 
 function onRecurse(request: ConsulRequest): void {
   const { name } = request;
-  answerWhenChanged(request, rangesBelow(name), (machine, found) => {
+  request.call.require(toListBelow(name));
+  const look = filteredLook(request, (machine, found, readable) => {
     const items: string[] = [];
     visit(
       request,
       keysBelow(name),
+      readable,
       (version, now) => void items.push(itemJson(itemOf(now, version))),
       () =>
         found(
@@ -61,16 +68,19 @@ function onRecurse(request: ConsulRequest): void {
         ),
     );
   });
+  answerWhenChanged(request, rangesBelow(name), look);
 }
 
 function onKeys(request: ConsulRequest): void {
   const { name } = request;
   const separator = request.text('separator') || request.text('seperator');
-  answerWhenChanged(request, rangesBelow(name), (machine, found) => {
+  request.call.require(toListBelow(name));
+  const look = filteredLook(request, (machine, found, readable) => {
     const names = new Set<string>();
     visit(
       request,
       keysBelow(name),
+      readable,
       ({ key }) => {
         const text = keyBytes(key).toString();
         const end = separator === '' ? -1 : text.indexOf(separator, name.length);
@@ -84,19 +94,31 @@ function onKeys(request: ConsulRequest): void {
         ),
     );
   });
+  answerWhenChanged(request, rangesBelow(name), look);
 }
 
-/** Goes through all keys of the ranges, in as many turns as it takes. */
+export function toListBelow(prefix: string): Need {
+  const { key, end } = namesBelow(keyNamed(prefix));
+  return need.some(need.keys('read', key, end));
+}
+
+export function toDeleteBelow(prefix: string): readonly Need[] {
+  return keysBelow(prefix).map(({ key, end }) => need.keys('write', key, end));
+}
+
+/** Goes through the keys of the ranges that may be read, in as many turns as it takes. */
 function visit(
   { call }: ConsulRequest,
   ranges: readonly KeyRange[],
+  readable: ReadFilter,
   each: (version: KeyVersion, machine: Machine) => void,
   done: () => void,
 ): void {
   const page = { keysOnly: false, pageKeys: 100, pageBytes: limits.pageBytes };
   const pages = new KeyPages(ranges.map(spanOf), call.revision, page);
   call.inTurns((machine) => {
-    for (const version of pages.next(machine)) each(version, machine);
+    for (const version of pages.next(machine))
+      if (readable.shows(need.keys('read', version.key))) each(version, machine);
     if (pages.done) done();
     return pages.done;
   });
@@ -122,32 +144,41 @@ function keyIn(request: ConsulRequest): Key {
 
 function onPut(request: ConsulRequest): void {
   const key = keyIn(request);
+  const { call } = request;
+  call.require(need.keys('write', key));
   const ways = ['cas', 'acquire', 'release'].filter((way) => request.has(way));
-  if (ways.length > 1) throw refusal(400, `Conflicting flags: ${request.call.query.toString()}`);
+  if (ways.length > 1) {
+    const told = new URLSearchParams(call.query);
+    told.delete('token');
+    throw refusal(400, `Conflicting flags: ${told}`);
+  }
   const value = request.body;
   const flags = flagsIn(request.text('flags'));
   const cas = request.has('cas') ? casIn(request) : undefined;
   const holder = request.text('acquire') || request.text('release');
   const session = ways[0] === 'acquire' || ways[0] === 'release' ? checkSessionId(holder) : undefined;
+  if (session !== undefined) call.require(need.session);
   const act = (txn: RecordTxn): boolean => {
     const items = new Items(txn);
     if (session !== undefined && ways[0] === 'release') return items.unlock(key, value, flags, session);
     if (session !== undefined) {
       const found = sessionIn(txn, session);
       if (!found) throw refusal(500, `invalid session "${session}"`);
+      requireUse(call, found);
       return items.lock(key, value, flags, found);
     }
     if (cas !== undefined && !isAt(txn.machine, items.get(key), cas)) return false;
     items.set(key, { value, flags });
     return true;
   };
-  transact(request.call, act, (done) => request.reply(done));
+  transact(call, act, (done) => request.reply(done));
 }
 
 function onDelete(request: ConsulRequest): void {
   const { name } = request;
   if (request.has('recurse')) {
     if (request.has('cas')) throw refusal(400, 'Conflicting flags: recurse and cas');
+    request.call.require(...toDeleteBelow(name));
     transact(
       request.call,
       (txn) => new Items(txn).deleteBelow(name),
@@ -156,6 +187,7 @@ function onDelete(request: ConsulRequest): void {
     return;
   }
   const key = keyIn(request);
+  request.call.require(need.keys('write', key));
   const cas = request.has('cas') ? casIn(request) : undefined;
   transact(
     request.call,

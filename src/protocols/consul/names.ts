@@ -1,30 +1,23 @@
 /** Where the records of this protocol are in the key space, and what instances are called whose names Quorate does not take. */
+
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type Key, keyOfText } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange, TO_THE_END } from '../../base/ranges.js';
 import { nodeRoot, keyPart as part } from '../../model/agent-record.js';
+import { checkRoot, claimRoot, consulRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
 import type { KeyRange } from '../../watch/types.js';
 import { refusal } from './refusal.js';
 
-const root = '/quorate/consul/';
-
 /** Flags and lock index of a key, where one is not 0. */
-export const itemRoot = `${root}item/`;
-/** Who holds a key, on the lease of the session. */
-export const lockRoot = `${root}lock/`;
-/** Nobody else may lock the key; on a lease that outlives the session by its lock delay. */
-export const delayRoot = `${root}delay/`;
-export const sessionRoot = `${root}session/`;
-/** Where the instance is that an agent knows by an id; and the one that has a check. */
-const serviceRoot = `${root}service/`;
-const checkRoot = `${root}check/`;
-/** On a lease while a service says in time that it is well. */
-const ttlRoot = `${root}ttl/`;
-export const eventRoot = `${root}event/`;
+export const itemRoot = `${consulRoot}item/`;
+/** Where the instance is that an agent knows by an id. */
+const serviceRoot = `${consulRoot}service/`;
+export const eventRoot = `${consulRoot}event/`;
 
 export const sessionKey = (id: string): Key => `${sessionRoot}${id}` as Key;
+export const claimKey = (id: string): Key => `${claimRoot}${id}` as Key;
 export const serviceKey = (node: string, id: string): Key => `${serviceRoot}${part(node)}/${part(id)}` as Key;
 export const checkKey = (node: string, id: string): Key => `${checkRoot}${part(node)}/${part(id)}` as Key;
 export const ttlKey = (node: string, id: string): Key => `${ttlRoot}${part(node)}/${part(id)}` as Key;

@@ -6,10 +6,15 @@ import { prefixRange } from '../../base/ranges.js';
 import { scan } from '../../instances/scan.js';
 import type { Machine } from '../../machine/machine.js';
 import { membersService } from '../../model/agent-record.js';
+import { type Need, need } from '../../model/grant.js';
+import { instanceNeed } from '../../model/instance-need.js';
+import type { ReadFilter } from '../../model/read-filter.js';
 import { namespacePrefix, servicePrefix } from '../../model/registry-keys.js';
-import { answerWhenChanged, type Look } from './blocking.js';
+import { answerWhenChanged } from './blocking.js';
+import { filteredLook } from './filtered.js';
 import { allNodes, takenName } from './names.js';
 import type { ConsulRequest } from './request.js';
+import { serviceNamed, wholeCatalog } from './service-rights.js';
 import { type NodeView, nodeOf, nodeOfRecord, nodeOfVersion, type ServiceView, serviceOf } from './views.js';
 
 export interface Located {
@@ -18,7 +23,7 @@ export interface Located {
 }
 
 /** Where the instances of a service are. */
-export function rangeOfService({ namespace }: ConsulRequest, service: string): Key {
+function rangeOfService({ namespace }: ConsulRequest, service: string): Key {
   return servicePrefix(namespace, takenName(service));
 }
 
@@ -32,21 +37,25 @@ export function membersOf({ call }: ConsulRequest): readonly Located[] {
   });
 }
 
-export function rangeOfAll({ namespace }: ConsulRequest): Key {
+function rangeOfAll({ namespace }: ConsulRequest): Key {
   return namespacePrefix(namespace);
 }
 
 /**
- * Answers with what `made` makes of the services below a prefix, in no order, and again when that has become something else.
+ * Answers with what `made` makes of the instances of a service, in no order, and again when that has become something else.
+ * @param name undefined: all services that the caller may read
  */
 export function answerServices(
   request: ConsulRequest,
-  prefix: Key,
+  name: string | undefined,
   made: (services: readonly Located[]) => string,
 ): void {
-  answerWhenChanged(request, [prefixRange(prefix), allNodes], (machine, found) =>
-    readServices(request, machine, prefix, (services, index) => found({ index, body: made(services) })),
+  request.call.require(name === undefined ? toList(request) : serviceNamed(request, 'read', name));
+  const prefix = name === undefined ? rangeOfAll(request) : rangeOfService(request, name);
+  const look = filteredLook(request, (machine, found, readable) =>
+    readServices(request, machine, prefix, readable, (services, index) => found({ index, body: made(services) })),
   );
+  answerWhenChanged(request, [prefixRange(prefix), allNodes], look);
 }
 
 /** The same with all nodes, by name: those without a service too, and that of the caller, which is there before anybody registers it. */
@@ -54,43 +63,53 @@ export function answerNodes(
   request: ConsulRequest,
   made: (nodes: readonly NodeView[], services: readonly Located[]) => string,
 ): void {
+  request.call.require(toList(request));
+  const toReadAll = wholeCatalog(request, 'read');
   const prefix = rangeOfAll(request);
   const { node: name, address } = request.machine;
-  const look: Look = (machine, found) =>
-    readServices(request, machine, prefix, (services, index) => {
+  const look = filteredLook(request, (machine, found, readable) =>
+    readServices(request, machine, prefix, readable, (services, index) => {
       const nodes = new Map(services.map(({ node }) => [node.name, node]));
-      if (!nodes.has(name)) nodes.set(name, nodeOfRecord({ name, address }, 1, 1));
       scan(
         request.call,
         allNodes.key,
         (version) => {
           const node = nodeOfVersion(version);
-          nodes.set(node.name, node);
+          if (nodes.has(node.name) || readable.shows(toReadAll)) nodes.set(node.name, node);
           return true;
         },
         () => {
+          if (!nodes.has(name)) nodes.set(name, nodeOfRecord({ name, address }, 1, 1));
           const sorted = [...nodes.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
           found({ index: Math.max(index, machine.lastChange(allNodes)), body: made(sorted, services) });
         },
       );
-    });
+    }),
+  );
   answerWhenChanged(request, [prefixRange(prefix), allNodes], look, `${request.question} ${name}`);
+}
+
+function toList({ namespace }: ConsulRequest): Need {
+  return need.some(need.services('read', namespace));
 }
 
 function readServices(
   request: ConsulRequest,
   machine: Machine,
   prefix: Key,
+  readable: ReadFilter,
   done: (services: readonly Located[], index: number) => void,
 ): void {
   const nodes = new Map<string, NodeView>();
   const located: Located[] = [];
   const changed = machine.lastChange(prefixRange(prefix));
+  const showsAll = readable.rights.allows(need.services('read', request.namespace));
   const floor = machine.compactedRevision;
   scan(
     request.call,
     prefix,
     (version) => {
+      if (!showsAll && !readable.shows(instanceNeed('read', version.key))) return true;
       const service = serviceOf(version);
       const { node: name } = service.agent;
       const node = nodes.get(name) ?? nodeOf(request.call.machine, service);
@@ -103,7 +122,8 @@ function readServices(
       // A service of which nothing is known gets the present: whatever comes will be later.
       const index = changed === 0 && located.length === 0 ? revision : Math.max(changed, ofNodes, floor);
       const ofMembers = prefix === rangeOfAll(request) || prefix === rangeOfService(request, membersService);
-      done(ofMembers ? [...located, ...membersOf(request)] : located, index);
+      const showsMembers = ofMembers && readable.shows(serviceNamed(request, 'read', membersService));
+      done(showsMembers ? [...located, ...membersOf(request)] : located, index);
     },
   );
 }

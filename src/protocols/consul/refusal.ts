@@ -1,4 +1,4 @@
-import { QuorateError } from '../../base/errors.js';
+import { isDenial, QuorateError } from '../../base/errors.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { Failure } from '../../server/status.js';
 
@@ -11,5 +11,6 @@ export function refusal(status: number, text: string): QuorateError {
 export function failureAnswer({ reason, message, metadata }: Failure): HttpAnswer {
   const text = reason === 'NO_QUORUM' ? 'No cluster leader' : message;
   const headers = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' };
+  if (isDenial(reason)) return { status: 403, headers, body: 'Permission denied' };
   return { status: Number(metadata.status ?? 500), headers, body: text };
 }

@@ -1,8 +1,10 @@
 /** A request of Consul's API: what all of them may say, and how they are answered. */
+
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { isLoopback, parseAddress } from '../../base/address.js';
-import type { HttpAnswer, HttpCall } from '../../server/http/http-call.js';
+import type { HttpAnswer } from '../../server/http/http-call.js';
+import type { ConsulCall } from './consul-call.js';
 import { type FieldNames, readJson } from './json-body.js';
 import { indented } from './json-text.js';
 import { nodeOfAddress, takenName } from './names.js';
@@ -25,7 +27,7 @@ export type Json = string | number | boolean | null | undefined | readonly Json[
 
 export class ConsulRequest {
   constructor(
-    readonly call: HttpCall,
+    readonly call: ConsulCall,
     private readonly request: IncomingMessage,
     readonly settings: ConsulSettings,
     readonly answers: SharedAnswers,

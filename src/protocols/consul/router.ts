@@ -1,13 +1,15 @@
 /** Finds what answers a path of Consul's API; the rules about paths are those of its server. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { Calls } from '../../server/calls.js';
 import { readBody } from '../../server/http/body.js';
-import { type HttpAnswer, HttpCall } from '../../server/http/http-call.js';
+import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { HttpMethod, HttpSide } from '../../server/http/http-side.js';
 import { targetOf } from '../../server/http/target.js';
-import { failureAnswer, refusal } from './refusal.js';
+import { ConsulCall } from './consul-call.js';
+import { refusal } from './refusal.js';
 import { ConsulRequest, type ConsulSettings } from './request.js';
 import { SharedAnswers } from './shared-answers.js';
 
@@ -46,21 +48,21 @@ export class Router {
 
   private onRequest(method: HttpMethod, request: IncomingMessage, response: ServerResponse): void {
     const { path, query } = targetOf(request);
-    const written = path.slice(base.length);
+    const written = this.pathToServe(path.slice(base.length), query);
     const asked = decoded(written);
     const found = asked === undefined ? undefined : this.find(asked);
-    const call = new HttpCall(this.calls, request, response, base + (found?.path ?? ''), {}, failureAnswer);
+    const call = new ConsulCall(this.calls, request, response, base + (found?.path ?? ''));
     if (asked === undefined) {
       call.fail(refusal(400, 'invalid URL escape'));
       return;
     }
     const clean = cleaned(written);
     const handler = found?.handlers[method];
-    if (clean !== written) call.reply(redirection(clean, query));
-    else if (!found && this.endpoints.has(`${asked}/`)) call.reply(redirection(`${clean}/`, query));
+    if (clean !== written) tellAnybody(call, redirection(clean, query));
+    else if (!found && this.endpoints.has(`${asked}/`)) tellAnybody(call, redirection(`${clean}/`, query));
     else if (!found) call.fail(refusal(404, 'Invalid URL path: not a recognized HTTP API endpoint'));
-    else if (method === 'OPTIONS') call.reply({ status: 200, headers: { allow: allowed(found.handlers) } });
-    else if (!handler) call.reply(otherMethods(method, found.handlers));
+    else if (method === 'OPTIONS') tellAnybody(call, { status: 200, headers: { allow: allowed(found.handlers) } });
+    else if (!handler) tellAnybody(call, otherMethods(method, found.handlers));
     else {
       const begin = (body: Buffer): void =>
         call.serve(() =>
@@ -71,7 +73,15 @@ export class Router {
     }
   }
 
-  private withBody(request: IncomingMessage, call: HttpCall, begin: (body: Buffer) => void): void {
+  /** A redirect would have to repeat a token in the query, so such a request is answered as where it would be sent. */
+  private pathToServe(written: string, query: string): string {
+    if (this.calls.replica.machine.auth.users.size === 0 || !new URLSearchParams(query).has('token')) return written;
+    const clean = cleaned(written);
+    const asked = decoded(clean) ?? '';
+    return !this.find(asked) && this.endpoints.has(`${asked}/`) ? `${clean}/` : clean;
+  }
+
+  private withBody(request: IncomingMessage, call: ConsulCall, begin: (body: Buffer) => void): void {
     const most = limits.consulBodyBytes;
     readBody(
       request,
@@ -95,6 +105,12 @@ export class Router {
     }
     return undefined;
   }
+}
+
+/** What is the same in every cluster. */
+function tellAnybody(call: ConsulCall, answer: HttpAnswer): void {
+  call.require();
+  call.reply(answer);
 }
 
 /** With the same method and body. */

@@ -1,15 +1,21 @@
 import { NO_LEASE } from '../../base/ids.js';
 import { KeyPages } from '../../instances/key-pages.js';
 import { current } from '../../instances/range-query.js';
+import { denied } from '../../machine/auth/refusals.js';
+import { NOT_ALLOWED } from '../../machine/commands/lease-keep-alive.js';
+import { asError } from '../../machine/failure.js';
+import { need } from '../../model/grant.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { answerWhenChanged } from './blocking.js';
 import { placeOn } from './checks.js';
 import { parseGoDuration } from './duration.js';
-import { sessionKey } from './names.js';
+import { claimKey, sessionKey } from './names.js';
 import { refusal } from './refusal.js';
 import { nodeIn } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
+import { ServiceRights } from './service-rights.js';
+import { requireEnd, requireUse, userOf } from './session-rights.js';
 import {
   allSessions,
   checkSessionId,
@@ -59,6 +65,7 @@ const mostTtlMs = 86_400_000;
 const defaultDelayMs = 15_000;
 
 function onCreate(request: ConsulRequest): void {
+  request.call.require(need.session);
   const wanted = request.body.length === 0 ? {} : (request.json(fields) as Wanted);
   const { Name: name = '', Behavior: behavior = 'release', TTL: ttl = '' } = wanted;
   if (behavior !== 'release' && behavior !== 'delete') throw refusal(500, `Invalid Behavior setting '${behavior}'`);
@@ -67,34 +74,46 @@ function onCreate(request: ConsulRequest): void {
   const { call } = request;
   const leaseMs = ttlMs === 0 ? foreverMs : 2 * ttlMs;
   const delayMs = Math.min(lockDelayMs, mostDelayMs);
-  const session: SessionRecord = {
+  const session = {
     id: newSessionId(),
     name,
+    user: userOf(call),
     node: wanted.Node ?? request.machine.node,
     behavior,
     ttl,
     lockDelayMs,
     nodeChecks: wanted.NodeChecks ?? wanted.Checks ?? ['serfHealth'],
     serviceChecks: wanted.ServiceChecks ?? null,
-    lease: newLease(call, leaseMs),
-    delayLease: delayMs > 0 ? newLease(call, leaseMs + delayMs) : NO_LEASE,
-  };
+  } as const;
+  let leases: Pick<SessionRecord, 'lease' | 'delayLease'> | undefined;
   transact(
     call,
     (txn) => {
-      mustHold(txn, session, request.machine.node);
-      txn.put(sessionKey(session.id), JSON.stringify(session), session.lease);
+      mustHold(request, txn, session);
+      // Not before: a refused call would leave them behind.
+      leases ??= {
+        lease: newLease(call, leaseMs),
+        delayLease: delayMs > 0 ? newLease(call, leaseMs + delayMs) : NO_LEASE,
+      };
+      const record: SessionRecord = { ...session, ...leases };
+      txn.put(sessionKey(session.id), JSON.stringify(record), leases.lease);
+      if (delayMs > 0 && txn.machine.auth.enabled) txn.put(claimKey(session.id), '', leases.delayLease);
     },
     () => request.reply({ ID: session.id }),
   );
 }
 
-/** What a session rests on must be there, and well. @param own the node of the caller, which needs no record */
-function mustHold(txn: RecordTxn, { node, nodeChecks, serviceChecks }: SessionRecord, own: string): void {
+/** What a session rests on must be there, and well. The node of the caller needs no record. */
+function mustHold(
+  request: ConsulRequest,
+  txn: RecordTxn,
+  { node, nodeChecks, serviceChecks }: Pick<SessionRecord, 'node' | 'nodeChecks' | 'serviceChecks'>,
+): void {
   const record = nodeIn(txn, node);
-  if (!record && node !== own) throw refusal(500, 'Missing node registration');
+  if (!record && node !== request.machine.node) throw refusal(500, 'Missing node registration');
   for (const id of [...(nodeChecks ?? []), ...(serviceChecks ?? []).map(({ ID }) => ID)]) {
     if (id === 'serfHealth' && !record?.external) continue;
+    new ServiceRights(request, txn).readCheck(node, id);
     const check = placeOn(txn, node, id)?.check;
     if (!check) throw refusal(500, `Missing check '${id}' registration`);
     if (check.status === 'critical') throw refusal(500, `Check '${id}' is in critical state`);
@@ -126,6 +145,7 @@ function idIn({ name }: ConsulRequest): string {
 }
 
 function onRenew(request: ConsulRequest): void {
+  request.call.require(need.session);
   const id = idIn(request);
   const missing = () => refusal(404, `Session id '${id}' not found`);
   const { call } = request;
@@ -133,8 +153,10 @@ function onRenew(request: ConsulRequest): void {
     const version = current(machine, sessionKey(id));
     if (!version) throw missing();
     const session = parseSession(version);
+    requireUse(call, session);
     const ids = session.delayLease === NO_LEASE ? [session.lease] : [session.lease, session.delayLease];
     call.apply({ kind: 'leaseKeepAlive', ids }, '', 'leaseKeepAlive', ({ ttlsMs: [left = 0] }) => {
+      if (left === NOT_ALLOWED) throw asError(denied(call.machine.auth, call.principal, need.leasedKeys));
       if (left === 0) throw missing();
       request.replyText(`[${sessionJson(session, version.createRevision)}]`);
     });
@@ -142,19 +164,24 @@ function onRenew(request: ConsulRequest): void {
 }
 
 function onDestroy(request: ConsulRequest): void {
+  request.call.require(need.session);
   const id = idIn(request);
   const { call } = request;
   call.readAt(undefined, (machine) => {
     const version = current(machine, sessionKey(id));
     if (!version) return request.reply(true);
     const known = parseSession(version);
+    requireEnd(call, known);
     const delayMs = Math.min(known.lockDelayMs, mostDelayMs);
     const delay = delayMs > 0 ? newLease(call, delayMs) : NO_LEASE;
     transact(
       call,
       (txn) => {
         const session = sessionIn(txn, id);
-        if (session) endSession(txn, session, delay);
+        if (!session) return;
+        // It may have locked more before a second try.
+        requireEnd(call, session);
+        endSession(txn, session, delay);
       },
       () => request.reply(true),
     );
@@ -172,6 +199,7 @@ function ofId(request: ConsulRequest): (session: SessionRecord) => boolean {
 }
 
 function answerSessions(request: ConsulRequest, wants: (session: SessionRecord) => boolean): void {
+  request.call.require(need.session);
   answerWhenChanged(request, [allSessions], (machine, found) => {
     const sessions: string[] = [];
     const page = { keysOnly: false, pageKeys: 100, pageBytes: 1 << 20 };

@@ -2,22 +2,26 @@
  * Sessions, by which clients hold keys. A session is a record on a lease of twice its TTL, and with it hangs every lock that it holds: when the lease ends, so do
  * they, on all members alike. Where there is a lock delay a second lease lives on for so long, and keeps others from the keys.
  */
+
 import { randomBytes, randomUUID } from 'node:crypto';
 import { asBuffer } from '../../base/bytes.js';
-import { type Key, type LeaseId, NO_LEASE, type Revision } from '../../base/ids.js';
+import { type Key, type LeaseId, NO_LEASE, type Principal, type Revision } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { rangeQuery } from '../../instances/range-query.js';
 import type { LeaseGrantCommand } from '../../machine/commands/lease-grant.js';
 import type { Machine } from '../../machine/machine.js';
+import { delayRoot, lockRoot, sessionRoot } from '../../model/consul-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { Access } from '../../server/access.js';
 import type { RecordTxn } from '../../server/record-txn.js';
-import { delayRoot, lockRoot, sessionKey, sessionRoot } from './names.js';
+import { claimKey, sessionKey } from './names.js';
 import { refusal } from './refusal.js';
 
 export interface SessionRecord {
   readonly id: string;
   readonly name: string;
+  /** The user who has made it; undefined: a caller without a name. */
+  readonly user?: Principal | undefined;
   readonly node: string;
   readonly behavior: 'release' | 'delete';
   /** As it was asked for; '' for one that only ends when it is told to. */
@@ -75,7 +79,7 @@ export function newLease(call: Pick<Access, 'replicate' | 'waitUntil'>, ttlMs: n
 }
 
 /** What hangs on a lease now, other than the session itself. */
-function heldBy(machine: Machine, { lease }: SessionRecord): readonly Key[] {
+export function heldBy(machine: Machine, { lease }: SessionRecord): readonly Key[] {
   return (machine.lease(lease)?.keys ?? []).filter((key) => !key.startsWith(sessionRoot));
 }
 
@@ -85,6 +89,7 @@ function heldBy(machine: Machine, { lease }: SessionRecord): readonly Key[] {
  */
 export function endSession(txn: RecordTxn, session: SessionRecord, delayLease: LeaseId): void {
   txn.delete(sessionKey(session.id));
+  txn.delete(claimKey(session.id));
   for (const key of heldBy(txn.machine, session)) {
     if (!txn.get(key)) continue;
     txn.delete(key);
@@ -103,14 +108,16 @@ export function endSessionsOn(
   checks: readonly string[] | 'all',
   grant: (ttlMs: number) => LeaseId,
 ): void {
-  const { machine } = txn;
-  const { items } = machine.range(rangeQuery(allSessions.key, allSessions.end, everything));
-  for (const version of items) {
-    const session = parseSession(version);
+  for (const session of sessionsOn(txn.machine, node)) {
     const restsOn = [...(session.nodeChecks ?? []), ...(session.serviceChecks ?? []).map(({ ID }) => ID)];
-    if (session.node !== node || !(checks === 'all' || restsOn.some((id) => checks.includes(id)))) continue;
-    if (!txn.get(version.key)) continue;
+    if (!(checks === 'all' || restsOn.some((id) => checks.includes(id)))) continue;
+    if (!txn.get(sessionKey(session.id))) continue;
     const delayMs = Math.min(session.lockDelayMs, mostDelayMs);
     endSession(txn, session, delayMs > 0 ? grant(delayMs) : NO_LEASE);
   }
+}
+
+export function sessionsOn(machine: Machine, node: string): readonly SessionRecord[] {
+  const { items } = machine.range(rangeQuery(allSessions.key, allSessions.end, everything));
+  return items.map(parseSession).filter((session) => session.node === node);
 }

@@ -1,5 +1,6 @@
 import type { Revision } from '../../base/ids.js';
 import type { Machine } from '../../machine/machine.js';
+import type { Rights } from '../../model/rights.js';
 import type { Member } from '../../server/access.js';
 import type { HttpCall } from '../../server/http/http-call.js';
 import type { Look } from './blocking.js';
@@ -9,6 +10,8 @@ import { SharedWatches } from './shared-watches.js';
 export interface Asker {
   readonly call: Pick<HttpCall, 'over' | 'wait' | 'fail'>;
   readonly question: string;
+  /** By which it looks. Any change of rights gives each caller new ones. */
+  readonly rights: Rights;
   readonly look: Look;
   onAnswer(answer: EncodedAnswer, revision: Revision): void;
   /** Nothing came of the look that it has waited for: it has to ask again. It must not throw. */
@@ -22,11 +25,14 @@ interface Search {
   isDone: boolean;
 }
 
-/** Many wait for the same, and are woken by the same change: the answer to a question is made once for a revision. */
+/** By question. */
+type Answers = Map<string, EncodedAnswer | Search>;
+
+/** Many wait for the same, and are woken by the same change: the answer to a question is made once for a revision and the same rights. */
 export class SharedAnswers {
   readonly watches = new SharedWatches();
   private revision = 0 as Revision;
-  private readonly answers = new Map<string, EncodedAnswer | Search>();
+  private byRights = new WeakMap<Rights, Answers>();
   private hasLeader: boolean | undefined;
 
   /** Asked once for all that are answered in one go: the status is a report on the whole cluster. */
@@ -43,41 +49,45 @@ export class SharedAnswers {
   find(asker: Asker, machine: Machine): void {
     const { revision } = machine;
     if (revision !== this.revision) {
-      this.answers.clear();
+      this.byRights = new WeakMap();
       this.revision = revision;
     }
-    const known = this.answers.get(asker.question);
+    let answers = this.byRights.get(asker.rights);
+    if (!answers) {
+      answers = new Map();
+      this.byRights.set(asker.rights, answers);
+    }
+    const known = answers.get(asker.question);
     if (known instanceof EncodedAnswer) asker.onAnswer(known, revision);
     else if (known) {
       known.others.add(asker);
       asker.call.wait({ cancel: () => void known.others.delete(asker) });
-    } else this.search(asker, machine);
+    } else this.search(asker, machine, answers);
   }
 
-  private search(looker: Asker, machine: Machine): void {
+  private search(looker: Asker, machine: Machine, answers: Answers): void {
     const { revision } = machine;
     const search: Search = { looker, others: new Set(), isDone: false };
     looker.look(machine, (found) => {
       search.isDone = true;
       const answer = new EncodedAnswer(found);
-      // It may have taken some turns.
-      if (this.revision === revision) this.answers.set(looker.question, answer);
+      answers.set(looker.question, answer);
       for (const asker of [looker, ...search.others]) tell(asker, answer, revision);
     });
     if (search.isDone) return;
-    this.answers.set(looker.question, search);
-    this.attend(search);
+    answers.set(looker.question, search);
+    this.attend(search, answers);
   }
 
   /** A look ends without a word when its call fails or its caller leaves. While it lasts the loop is busy anyway, so to ask in each turn costs nothing. */
-  private attend(search: Search): void {
+  private attend(search: Search, answers: Answers): void {
     const { looker, others, isDone } = search;
     if (isDone) return;
     if (!looker.call.over) {
-      setImmediate(() => this.attend(search));
+      setImmediate(() => this.attend(search, answers));
       return;
     }
-    if (this.answers.get(looker.question) === search) this.answers.delete(looker.question);
+    if (answers.get(looker.question) === search) answers.delete(looker.question);
     for (const asker of others) asker.wake();
   }
 }

@@ -23,7 +23,7 @@ interface Watch {
  */
 export const wokenInTurn = 1024;
 
-/** One watch for all that wait with the same question. */
+/** One watch for all that wait with the same question, whatever their rights: it only wakes them, and each looks by its own. */
 export class SharedWatches {
   private readonly watches = new Map<string, Watch>();
   private due = new Set<Sleeper>();
@@ -58,7 +58,8 @@ export class SharedWatches {
     this.watches.delete(question);
   }
 
-  private onChange(question: string): void {
+  /** Wakes all that wait with the question. */
+  onChange(question: string): void {
     for (const sleeper of this.watches.get(question)?.sleepers ?? []) this.due.add(sleeper);
     this.end(question);
     // Not in the midst of what is being handed out.

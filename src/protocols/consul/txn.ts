@@ -1,14 +1,20 @@
 /** Several operations at once, all or none (https://developer.hashicorp.com/consul/api-docs/txn). */
+
 import type { CheckStatus } from '../../model/agent-record.js';
+import { type Need, need } from '../../model/grant.js';
+import { ReadFilter } from '../../model/read-filter.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { placeOn, replaceCheck, reported } from './checks.js';
 import { type CheckBody, checkFields, statusOf } from './definitions.js';
+import { filteredHeader } from './filtered.js';
 import { type Item, Items, itemJson } from './items.js';
-import { flagsIn, isAt } from './kv.js';
+import { flagsIn, isAt, toDeleteBelow, toListBelow } from './kv.js';
 import { keyNamed } from './names.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
+import { ServiceRights, someService } from './service-rights.js';
+import { requireUse } from './session-rights.js';
 import { checkSessionId, endSessionsOn, newLease, sessionIn } from './sessions.js';
 import { checkJson } from './views.js';
 
@@ -40,13 +46,14 @@ interface Operation {
   readonly Check?: CheckOperation;
 }
 
-/** One result, written once it is known which index the txn has made. */
-type Result = (index: number) => string;
+/** One result, written once it is known which index the txn has made, and what the caller may read then. Undefined: it is left out. */
+type Result = (index: number, readable: ReadFilter) => string | undefined;
 
 /** An operation that fails lets all of them fail. */
 class Failure extends Error {}
 
 function onTxn(request: ConsulRequest): void {
+  request.call.requireAtLeast(need.status);
   const operations = request.json(fields, true) as readonly Operation[];
   if (operations.length > mostOperations)
     throw refusal(413, `Transaction contains too many operations (${operations.length} > ${mostOperations})`);
@@ -68,8 +75,10 @@ function onTxn(request: ConsulRequest): void {
       return { results, errors };
     },
     ({ results, errors }, revision) => {
-      if (errors.length > 0) request.replyText(JSON.stringify({ Results: null, Errors: errors }), {}, 409);
-      else request.replyText(`{"Results":[${results.map((result) => result(revision)).join(',')}],"Errors":null}`);
+      if (errors.length > 0) return request.replyText(JSON.stringify({ Results: null, Errors: errors }), {}, 409);
+      const readable = new ReadFilter(request.call.rights);
+      const shown = results.flatMap((result) => result(revision, readable) ?? []);
+      request.replyText(`{"Results":[${shown.join(',')}],"Errors":null}`, filteredHeader(request, readable));
     },
   );
 }
@@ -101,6 +110,8 @@ class Run {
     const fail = (why: string) => new Failure(why);
     if (name === '') throw fail('Must provide key');
     const key = keyNamed(name);
+    const { call } = this.request;
+    call.require(...needsOf(verb, name));
     const value = bytesOf(Value);
     const flags = flagsIn(String(Flags));
     const { items, txn } = this;
@@ -131,6 +142,7 @@ class Run {
         if (Session === '') throw fail('missing session');
         const session = sessionIn(txn, checkSessionId(Session));
         if (!session) throw fail(`failed to lock key "${name}", invalid session "${Session}"`);
+        requireUse(call, session);
         if (!items.lock(key, value, flags, session)) throw fail(`failed to lock key "${name}", lock is already held`);
         return written();
       }
@@ -148,7 +160,7 @@ class Run {
         ];
       }
       case 'get-tree':
-        return items.below(name).map((item) => resultOf(item, true));
+        return items.below(name).map(resultIfReadable);
       case 'check-index':
         checkIndex();
         return written();
@@ -179,7 +191,13 @@ class Run {
   private onCheck({ Verb: verb = '', Check: check = {} }: CheckOperation): readonly Result[] {
     const { Node: node = '', CheckID: id = '', Status = '', Output = '', Notes: notes, ModifyIndex: index = 0 } = check;
     const place = placeOn(this.txn, node, id);
-    if (!place) throw new Failure(`check "${id}" not found on node "${node}"`);
+    if (!place) {
+      this.request.call.require(someService('read'));
+      throw new Failure(`check "${id}" not found on node "${node}"`);
+    }
+    const rights = new ServiceRights(this.request, this.txn);
+    if (verb === 'get') rights.readCheck(node, id);
+    else rights.changeCheck(node, id);
     const version = 'registration' in place ? this.txn.get(place.registration.key) : undefined;
     const at = version?.modRevision ?? 0;
     const service = 'registration' in place ? place.registration.json.agent : undefined;
@@ -197,10 +215,36 @@ class Run {
   }
 }
 
+function needsOf(verb: string, name: string): readonly Need[] {
+  const key = keyNamed(name);
+  switch (verb) {
+    case 'get':
+    case 'get-or-empty':
+    case 'check-index':
+    case 'check-session':
+    case 'check-not-exists':
+      return [need.keys('read', key)];
+    case 'get-tree':
+      return [toListBelow(name)];
+    case 'delete-tree':
+      return toDeleteBelow(name);
+    case 'lock':
+    case 'unlock':
+      return [need.keys('write', key), need.session];
+    default:
+      return [need.keys('write', key)];
+  }
+}
+
 function bytesOf(base64: string): Buffer {
   if (/^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/.test(base64))
     return Buffer.from(base64, 'base64');
   throw refusal(400, 'Failed to parse body: illegal base64 data');
+}
+
+function resultIfReadable(item: Item): Result {
+  const result = resultOf(item, true);
+  return (revision, readable) => (readable.shows(need.keys('read', item.key)) ? result(revision, readable) : undefined);
 }
 
 function resultOf(item: Item, hasValue: boolean): Result {

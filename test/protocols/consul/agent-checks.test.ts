@@ -1,4 +1,5 @@
 /** Checks that agents have registered, as a member looks after them. */
+
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -7,6 +8,7 @@ import { systemClock } from '../../../src/health/clock.js';
 import { InstanceMirror } from '../../../src/instances/mirror.js';
 import { AgentChecks } from '../../../src/protocols/consul/probing/agent-checks.js';
 import { until } from '../../support/until.js';
+import { Users } from '../../support/users.js';
 import { ConsulApi } from './consul-api.js';
 
 let consul: ConsulApi;
@@ -132,4 +134,15 @@ it('a service that was critical for too long goes, and takes its checks along', 
   });
   await until('it is gone', async () => (await consul.get('agent/services')).json.web === undefined);
   expect((await consul.put('agent/check/pass/service:web')).status).toBe(404);
+});
+
+it('goes on with users on, and an alias then copies no output', async () => {
+  const users = new Users(consul.api.replica).enable();
+  consul = consul.showing({ 'x-consul-token': users.with('service register default').secret });
+  await add('db', { TTL: '10s', Status: 'passing' });
+  consul.api.replica.advance(10_001);
+  await becomes('db', 'critical');
+  await add('web', { AliasService: 'db', Status: 'passing' });
+  await becomes('web', 'critical');
+  expect((await checkOf('web')).Output).toBe('Aliased check failing.');
 });

@@ -12,13 +12,21 @@ export interface Answer {
 }
 
 export class ConsulApi {
-  private constructor(readonly api: Api) {}
+  private constructor(
+    readonly api: Api,
+    private readonly headers: Record<string, string> = {},
+  ) {}
 
   static async start(): Promise<ConsulApi> {
     const api = await startApi();
     api.replica.level = KNOWN_LEVEL;
     api.replica.advance(1);
     return new ConsulApi(api);
+  }
+
+  /** The same member, called with these headers. */
+  showing(headers: Record<string, string>): ConsulApi {
+    return new ConsulApi(this.api, headers);
   }
 
   get url(): string {
@@ -30,6 +38,7 @@ export class ConsulApi {
       body === undefined || typeof body === 'string' || body instanceof Uint8Array ? body : JSON.stringify(body);
     const response = await fetch(`${this.url}/${path}`, {
       method,
+      headers: this.headers,
       redirect: 'manual',
       ...(sent !== undefined && { body: sent }),
     });

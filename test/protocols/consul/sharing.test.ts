@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Revision, revision } from '../../../src/base/ids.js';
+import { Rights } from '../../../src/model/rights.js';
 import type { Look } from '../../../src/protocols/consul/blocking.js';
 import { keyNamed } from '../../../src/protocols/consul/names.js';
 import { type Asker, SharedAnswers } from '../../../src/protocols/consul/shared-answers.js';
@@ -111,7 +112,7 @@ describe('a look that takes some turns', () => {
     const ask = () => {
       const call = { over: false, wait: vi.fn<(waiting: Waiting) => void>(), fail: vi.fn() };
       const wake = (): void => answers.find(asker, consul.api.replica.machine);
-      const asker = { call, question: 'k', look, onAnswer: vi.fn<Asker['onAnswer']>(), wake };
+      const asker = { call, rights: Rights.all, question: 'k', look, onAnswer: vi.fn<Asker['onAnswer']>(), wake };
       wake();
       return asker;
     };

@@ -34,6 +34,8 @@ export class AliasProbe implements AgentProbe {
     const failing =
       checks.find(({ status }) => status === 'critical') ?? checks.find(({ status }) => status === 'warning');
     if (!failing) return { status: 'passing', output: 'All checks passing.' };
+    // Who reads this check may not be allowed to read the other.
+    if (machine.auth.enabled) return { status: failing.status, output: 'Aliased check failing.' };
     return {
       status: failing.status,
       output: `Aliased check ${JSON.stringify(failing.name)} failing: ${failing.output ?? ''}`,

@@ -1,0 +1,14 @@
+/** Where Consul's API keeps the records that decide who may renew its leases. The others are in protocols/consul/names.ts. */
+export const consulRoot = '/quorate/consul/';
+
+/** Who holds a key, on the lease of the session. */
+export const lockRoot = `${consulRoot}lock/`;
+/** Nobody else may lock the key; on a lease that outlives the session by its lock delay. */
+export const delayRoot = `${consulRoot}delay/`;
+export const sessionRoot = `${consulRoot}session/`;
+/** With users on, this claims the lease of a session's lock delay: one without keys is anybody's to revoke. */
+export const claimRoot = `${consulRoot}claim/`;
+/** By node and id: the key of the instance that has a check; empty for a check of the node. */
+export const checkRoot = `${consulRoot}check/`;
+/** By node and id, on a lease while a service says in time that it is well. */
+export const ttlRoot = `${consulRoot}ttl/`;

@@ -1,0 +1,48 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Need } from '../../model/grant.js';
+import { grantText } from '../../model/grant-text.js';
+import type { Calls } from '../../server/calls.js';
+import { HttpCall } from '../../server/http/http-call.js';
+import type { Failure } from '../../server/status.js';
+import { failureAnswer } from './refusal.js';
+
+/** A call of Consul's API: where its token is, and what it needs, which often depends on the records that it finds. */
+export class ConsulCall extends HttpCall {
+  /** Hears that rights have changed, unless that has ended the call. */
+  rightsListener: { onRights(): void } | undefined;
+  private provisional: Need | undefined;
+
+  constructor(calls: Calls, request: IncomingMessage, response: ServerResponse, path: string) {
+    super(calls, request, response, path, {}, failureAnswer);
+  }
+
+  /** Turns strangers away before records are looked at. What is required later must imply it, and takes its place. */
+  requireAtLeast(need: Need): void {
+    this.provisional = need;
+    this.require(need);
+  }
+
+  /** Each once, however often a txn was planned. */
+  override get needs(): readonly Need[] {
+    const all = super.needs;
+    if (all.length < 2) return all;
+    const exact = all.filter((each) => each !== this.provisional);
+    if (exact.length === 0) return all;
+    return [...new Map(exact.map((each) => [`${'some' in each} ${grantText(each)}`, each])).values()];
+  }
+
+  override checkRights(): void {
+    super.checkRights();
+    if (!this.over) this.rightsListener?.onRights();
+  }
+
+  /** In Consul's order. */
+  protected override get credential(): string | undefined {
+    return this.query.get('token') || this.metadata.get('x-consul-token')[0]?.toString() || super.credential;
+  }
+
+  /** Its only 401 says that there are no ACLs, and asks for no password. */
+  protected override sendFailure(failure: Failure): void {
+    this.send(failureAnswer(failure));
+  }
+}

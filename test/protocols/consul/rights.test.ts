@@ -1,0 +1,321 @@
+/** Consul's API with users on, where what a call needs depends on what it finds. */
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { present } from '../../../src/base/assert.js';
+import type { Command } from '../../../src/machine/commands/all.js';
+import { grantText } from '../../../src/model/grant-text.js';
+import { claimKey, sessionKey, takenName, ttlKey } from '../../../src/protocols/consul/names.js';
+import type { FakeReplica } from '../../support/fake-replica.js';
+import { until } from '../../support/until.js';
+import { Users } from '../../support/users.js';
+import { type Answer, ConsulApi } from './consul-api.js';
+
+let nobody: ConsulApi;
+let root: ConsulApi;
+let replica: FakeReplica;
+let users: Users;
+
+beforeEach(async () => {
+  nobody = await ConsulApi.start();
+  replica = nobody.api.replica;
+  users = new Users(replica).enable();
+  root = by(users.session('root'));
+});
+afterEach(() => nobody.stop());
+
+const by = (secret: string) => nobody.showing({ 'x-consul-token': secret });
+/** The first of a test is user1, with the role user1. */
+const granted = (...grants: string[]) => by(users.with(...grants).secret);
+const ok = async (answer: Promise<Answer>) => expect(await answer).toMatchObject({ status: 200 });
+const denied = async (answer: Promise<Answer>) =>
+  expect(await answer).toMatchObject({ status: 403, text: 'Permission denied' });
+const isFiltered = ({ headers }: Answer) => headers.get('x-consul-results-filtered-by-acls') === 'true';
+const ttl = { TTL: '10s', Status: 'passing' };
+const add = (who: ConsulApi, Name: string, more: object = {}) =>
+  who.put('agent/service/register', { Name, Check: ttl, ...more });
+
+function lastNeeds(): readonly string[] | undefined {
+  return replica.submitted.findLast((command) => command.kind === 'txn')?.needs?.map(grantText);
+}
+
+/** user1 loses the grant while the call's command is on its way. */
+async function revokedMeanwhile(grant: string, call: () => Promise<Answer>): Promise<Answer> {
+  replica.quorum = false;
+  const answer = call();
+  await until('it is proposed', () => replica.waiting > 0);
+  users.revoke('user1', grant);
+  replica.quorum = true;
+  return answer;
+}
+
+describe('credentials', () => {
+  it('count in the order of query, header and authorization', async () => {
+    const token = users.token(users.with('key write a').name, 't');
+    const bearer = { authorization: `Bearer ${token}` };
+    await ok(by('wrong').put(`kv/a?token=${token}`));
+    await ok(by(token).put('kv/a?token='));
+    await ok(nobody.showing(bearer).put('kv/a'));
+    await denied(nobody.showing({ ...bearer, 'x-consul-token': 'wrong' }).put('kv/a'));
+    await denied(nobody.put('kv/a'));
+  });
+
+  it('may be a password', async () => {
+    const passwordHash = await nobody.api.server.calls.authenticator.hasher.hash('right');
+    users.change({ action: 'setPassword', user: 'root', passwordHash });
+    const basic = (password: string) => nobody.showing({ authorization: `Basic ${btoa(`root:${password}`)}` });
+    await ok(basic('right').put('kv/a'));
+    await denied(basic('wrong').put('kv/a'));
+  });
+
+  it('are repeated neither by errors nor by redirects', async () => {
+    const token = users.token('root', 't');
+    expect((await nobody.put(`kv/a?cas=1&release=x&token=${token}`)).text).toBe('Conflicting flags: cas=1&release=x');
+    await ok(nobody.put(`kv//a?token=${token}`));
+    expect((await nobody.get(`kv?keys&token=${token}`)).json).toEqual(['a']);
+    expect((await nobody.get('kv?keys')).status).toBe(307);
+  });
+
+  it('are not asked for by the ACL endpoints', async () => {
+    const { status, headers } = await nobody.get('acl/tokens');
+    expect([status, headers.has('www-authenticate')]).toEqual([401, false]);
+  });
+});
+
+describe('a service with the right to register itself', () => {
+  const grant = 'service register default/web';
+  let web: ConsulApi;
+  beforeEach(async () => {
+    web = granted(grant);
+    await ok(add(root, 'db', { Checks: [{ ...ttl, CheckID: 'db' }], Check: {} }));
+    await ok(root.put('agent/check/register', { Name: 'disk', ...ttl }));
+    await ok(add(web, 'web'));
+  });
+
+  it('lives its whole life by it, and its txns name nothing else', async () => {
+    for (const [path, body] of [
+      ['service/register', { Name: 'web', Check: ttl }],
+      ['check/register', { Name: 'more', ServiceID: 'web', ...ttl }],
+      ['check/warn/more'],
+      ['check/deregister/more'],
+      ['service/deregister/web'],
+    ] as const) {
+      await ok(web.put(`agent/${path}`, body));
+      expect(lastNeeds()).toEqual([grant]);
+    }
+    expect((await web.put('agent/check/pass/service:web')).status).toBe(404);
+  });
+
+  it('renews a TTL without a write, while it may', async () => {
+    const pass = () => web.put('agent/check/pass/service:web');
+    await ok(pass());
+    const { revision } = replica.machine;
+    await ok(pass());
+    expect(replica.machine.revision).toBe(revision);
+    await denied(granted('service register default/db').put('agent/check/pass/service:web'));
+    await denied(revokedMeanwhile(grant, pass));
+  });
+
+  it('is checked again when its txn is applied', async () => {
+    users.grant('user1', 'service register default/other');
+    await denied(revokedMeanwhile(grant, () => web.put('agent/service/deregister/web')));
+    await ok(root.get('agent/service/web'));
+  });
+
+  const here = { Node: 'localhost', SkipNodeUpdate: true };
+  const withCheck = (Check: object) => ['agent/service/register', { Name: 'web', Check }] as const;
+  it.each<readonly [string, unknown]>([
+    ['agent/service/register', { Name: 'web', ID: 'db' }],
+    ['agent/service/register?ns=other', { Name: 'web' }],
+    ...['db', [...Buffer.from('db')], 'disk', 'serfHealth', '_node_maintenance'].map((CheckID) =>
+      withCheck({ ...ttl, CheckID }),
+    ),
+    withCheck({ AliasService: 'db' }),
+    withCheck({ AliasService: 'later' }),
+    withCheck({ AliasNode: 'elsewhere' }),
+    ['agent/check/register', { Name: 'db', ServiceID: 'web', ...ttl }],
+    ['agent/check/register', { Name: 'new', ServiceID: 'db', ...ttl }],
+    ['agent/check/register', { Name: 'new', ...ttl }],
+    ['agent/check/fail/db', ''],
+    ['agent/check/fail/disk', ''],
+    ['agent/check/deregister/db', ''],
+    ['agent/service/deregister/db', ''],
+    ['agent/service/maintenance/web?enable=false', ''],
+    ['catalog/register', { Node: 'localhost', Address: '10.0.0.9', Service: { Service: 'web' } }],
+    ['catalog/register', { ...here, Node: 'new', Service: { Service: 'web' } }],
+    ['catalog/register', { ...here, Service: { Service: 'web', ID: 'db' } }],
+    ['catalog/register', { ...here, Check: { CheckID: 'db', ServiceID: 'web' } }],
+    ['catalog/register', { ...here, Check: { CheckID: 'new' } }],
+    ['catalog/deregister', { ...here, ServiceID: 'db' }],
+    ['catalog/deregister', { ...here, CheckID: 'db' }],
+    ['catalog/deregister', here],
+    ['txn', [{ Check: { Verb: 'get', Check: { ...here, CheckID: 'db' } } }]],
+    ['txn', [{ Check: { Verb: 'set', Check: { ...here, CheckID: 'db', Status: 'critical' } } }]],
+  ])('is refused %s %j before the log', async (path, body) => {
+    const before = replica.submitted.length;
+    await denied(web.put(path, body));
+    expect(replica.submitted).toHaveLength(before);
+    await ok(root.put(path, body));
+  });
+
+  it('leaves the address of its node as the catalogue has it', async () => {
+    await ok(root.put('catalog/register', { Node: 'localhost', Address: '10.0.0.9' }));
+    await ok(add(web, 'web'));
+    await ok(web.put('catalog/register', { ...here, Service: { Service: 'web', ID: 'second' } }));
+    expect((await root.get('catalog/service/db')).json).toMatchObject([{ Address: '10.0.0.9' }]);
+  });
+
+  it('is granted by the name that Quorate has for it', async () => {
+    await denied(add(granted('service register default/my*'), 'my app'));
+    await ok(add(granted(`service register default/${takenName('my app')}`), 'my app'));
+  });
+});
+
+describe('lists', () => {
+  beforeEach(async () => {
+    for (const name of ['web', 'hidden']) {
+      await add(root, name);
+      await root.put(`kv/${name}/a`, 'x');
+    }
+    await root.put('catalog/register', { Node: 'hidden', Address: '10.0.0.9', Check: { Name: 'disk' } });
+  });
+
+  it.each([
+    ['catalog/services', 'web'],
+    ['catalog/nodes', 'localhost'],
+    ['catalog/node/localhost', 'web'],
+    ['health/state/any', 'web'],
+    ['agent/services', 'web'],
+    ['agent/checks', 'web'],
+    ['kv/?recurse', 'web/a'],
+    ['kv/?keys&separator=/', 'web/'],
+  ])('%s leaves out what may not be read, whoever has asked before', async (path, shown) => {
+    const reader = granted('service read default/web', 'key read web/*');
+    const [whole, part] = [await root.get(path), await reader.get(path)];
+    expect([whole.text.includes('hidden'), isFiltered(whole)]).toEqual([true, false]);
+    expect([part.text.includes('hidden'), isFiltered(part)]).toEqual([false, true]);
+    expect(part.text).toContain(shown);
+  });
+
+  it('do not show all nodes to the reader of another namespace', async () => {
+    const { text } = await granted('service read team').get('catalog/nodes?ns=team');
+    expect(text).toContain('localhost');
+    expect(text).not.toContain('hidden');
+  });
+
+  it('do not tell callers without a name that there is more', async () => {
+    users.grant('anonymous', 'key read web/*');
+    const answer = await nobody.get('kv/?keys');
+    expect([answer.json, isFiltered(answer)]).toEqual([['web/a'], false]);
+  });
+
+  it('that are waited for follow the rights', async () => {
+    const reader = granted('key read web/*');
+    const wait = () => reader.waiting(`kv/?keys&index=${replica.machine.revision}`);
+    const more = await wait();
+    await root.put('kv/hidden/b');
+    users.grant('user1', 'metrics');
+    await root.put('kv/hidden/c');
+    users.grant('user1', 'key read hidden/a');
+    expect((await more.answer).json).toEqual(['hidden/a', 'web/a']);
+    const fewer = await wait();
+    users.revoke('user1', 'key read web/*');
+    expect((await fewer.answer).json).toEqual(['hidden/a']);
+    const none = await wait();
+    users.revoke('user1', 'key read hidden/a');
+    await denied(none.answer);
+  });
+
+  it('in a txn go by the rights that hold when it is applied', async () => {
+    await root.put('kv/web/b');
+    const reader = granted('key read web/a', 'key read web/b');
+    const answer = await revokedMeanwhile('key read web/b', () =>
+      reader.put('txn', [{ KV: { Verb: 'get-tree', Key: 'web/' } }]),
+    );
+    expect([answer.json.Results, isFiltered(answer)]).toMatchObject([[{ KV: { Key: 'web/a' } }], true]);
+  });
+
+  it('are deleted whole or not at all', async () => {
+    const writer = granted('key write web/*');
+    await denied(writer.delete('kv/?recurse'));
+    await denied(
+      writer.put(
+        'txn',
+        ['web/', 'w'].map((Key) => ({ KV: { Verb: 'delete-tree', Key } })),
+      ),
+    );
+    await ok(root.get('kv/web/a'));
+    await ok(writer.delete('kv/web/?recurse'));
+  });
+});
+
+describe('a session', () => {
+  const keys = 'key readwrite service/*';
+  let owner: ConsulApi;
+  let id: string;
+  beforeEach(async () => {
+    owner = granted(keys, 'session');
+    id = await owner.session({ TTL: '10s', Behavior: 'delete' });
+  });
+
+  it('serves its user, by any token that may write what it holds', async () => {
+    expect((await owner.put(`kv/service/leader?acquire=${id}`)).json).toBe(true);
+    const [narrow, wide] = [by(users.token('user1', 'narrow', ['session'])), by(users.token('user1', 'wide'))];
+    for (const verb of ['renew', 'destroy']) {
+      await denied(narrow.put(`session/${verb}/${id}`));
+      await ok(wide.put(`session/${verb}/${id}`));
+    }
+    expect(lastNeeds()).toEqual(['session', 'key write service/leader']);
+    expect((await owner.get('kv/service/leader')).status).toBe(404);
+  });
+
+  it('keeps the lease of its lock delay alive', async () => {
+    await owner.put(`kv/service/a?acquire=${id}`);
+    for (let round = 0; round < 3; round++) {
+      replica.advance(15_000);
+      await ok(owner.put(`session/renew/${id}`));
+    }
+    expect((await owner.put(`kv/service/b?acquire=${id}`)).json).toBe(true);
+  });
+
+  it('serves no other user but administrators', async () => {
+    const other = granted(keys, 'session', 'service manage *');
+    for (const path of ['session/renew/', 'session/destroy/', 'kv/service/a?acquire='])
+      await denied(other.put(path + id));
+    await denied(other.put('txn', [{ KV: { Verb: 'lock', Key: 'service/a', Session: id } }]));
+    await denied(other.put('catalog/deregister', { Node: 'localhost' }));
+    await ok(root.put(`session/destroy/${id}`));
+  });
+
+  it('from before users were on serves those who may write what it holds', async () => {
+    users.change({ action: 'disable' });
+    const old = await nobody.session();
+    await ok(nobody.put(`kv/service/a?acquire=${old}`));
+    users.enable();
+    const other = granted('key write other', 'session');
+    for (const path of ['session/renew/', 'session/destroy/', 'kv/other?acquire=']) await denied(other.put(path + old));
+    await ok(owner.put(`session/renew/${old}`));
+  });
+
+  it('does not rest on a check that may not be read, and leaves no lease then', async () => {
+    await add(root, 'db');
+    const before = replica.submitted.length;
+    await denied(owner.put('session/create', { ServiceChecks: [{ ID: 'service:db' }] }));
+    expect(replica.submitted).toHaveLength(before);
+  });
+
+  it('has leases that other protocols do not revoke, and so has a check', async () => {
+    await add(root, 'db');
+    const { machine } = replica;
+    const other = present(machine.auth.users.get(users.with(keys, 'session').name), 'it was made');
+    for (const key of [sessionKey(id), claimKey(id), ttlKey('localhost', 'service:db')]) {
+      const revoke: Command = { kind: 'leaseRevoke', id: present(machine.leaseOf(key), 'it is there') };
+      expect(machine.denialOf(revoke, other.id, Date.now())?.reason).toBe('PERMISSION_DENIED');
+    }
+  });
+});
+
+it('a cluster without users has no needs in its log', async () => {
+  users.change({ action: 'disable' });
+  users.change({ action: 'deleteUser', user: 'root' });
+  await ok(nobody.put('kv/a'));
+  expect(lastNeeds()).toBeUndefined();
+});
