@@ -239,7 +239,7 @@ export class Member {
     replica: MemberReplica,
     instances: InstanceMirror,
     connections: Connections,
-    { calls: { anonymous } }: ClientPort,
+    { calls: { anonymous, audit } }: ClientPort,
   ): readonly [DnsServer | undefined, SharedDnsPort | undefined] {
     const { self, settings, log } = this;
     const { consul } = settings;
@@ -257,6 +257,7 @@ export class Member {
       log,
       connections,
       anonymous,
+      audit,
     };
     return [
       self.dnsAddress === undefined ? undefined : new DnsServer({ ...common, address: addressOf(self.dnsAddress) }),

@@ -26,6 +26,11 @@ export function answerTo(message: Buffer, way: Way, knowledge: Knowledge): Buffe
   return written(query, replyOf(query, knowledge, most), most);
 }
 
+/** The answer says that there is no such name. */
+export function isNameError(answer: Buffer): boolean {
+  return (answer.readUInt16BE(2) & 0xf) === Rcode.NXDOMAIN;
+}
+
 function replyOf({ opcode, isFormed, question, edns }: Query, knowledge: Knowledge, most: number): Reply {
   if (opcode !== 0) return failed(Rcode.NOTIMP);
   if (!isFormed || !question) return failed(Rcode.FORMERR);

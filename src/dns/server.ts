@@ -6,6 +6,8 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { type AddressInfo, createServer, type Server } from 'node:net';
+import { actionOfNeed } from '../audit/actions.js';
+import type { Audit } from '../audit/audit.js';
 import type { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { plainAddress } from '../auth/origin.js';
 import type { Address } from '../base/address.js';
@@ -25,7 +27,7 @@ import { ReadFilter } from '../model/read-filter.js';
 import type { Replica } from '../replica/types.js';
 import type { Host } from './endpoints.js';
 import { RegistryFollower } from './follower.js';
-import { answerTo, type Way } from './message.js';
+import { answerTo, isNameError, type Way } from './message.js';
 import { type NameServer, nameServerHosts } from './name-servers.js';
 import { TcpConversation } from './tcp.js';
 import { answerDatagrams } from './udp.js';
@@ -50,6 +52,8 @@ export interface DnsServerOptions {
   readonly connections?: Connections;
   /** Where questions are counted. */
   readonly anonymous?: AnonymousCallers;
+  /** Hears of questions for what is hidden. */
+  readonly audit?: Pick<Audit, 'note'>;
 }
 
 export class DnsServer {
@@ -113,7 +117,7 @@ export class DnsServer {
   }
 
   private answer(query: Buffer, way: Way, from: string | undefined): Buffer | undefined {
-    const { ttlSeconds, random, replica, anonymous } = this.options;
+    const { ttlSeconds, random, replica, anonymous, audit } = this.options;
     const filter = new ReadFilter(replica.machine.auth.dnsRights);
     const answer = answerTo(query, way, {
       filter,
@@ -128,7 +132,13 @@ export class DnsServer {
       serial: replica.machine.revision % 2 ** 32,
       nameServers: () => this.nameServers(),
     });
-    if (answer) anonymous?.count(plainAddress(from), 'dns');
+    if (!answer) return undefined;
+    const address = plainAddress(from);
+    anonymous?.count(address, 'dns');
+    if (filter.lacked && isNameError(answer)) {
+      const who = { via: 'anonymous', from: address, protocol: 'dns', call: 'dns' } as const;
+      audit?.note(who, actionOfNeed(filter.lacked), 'PERMISSION_DENIED');
+    }
     return answer;
   }
 

@@ -15,6 +15,7 @@ let replica: FakeReplica;
 let server: DnsServer;
 let users: Users;
 let anonymous: AnonymousCallers;
+let noted: unknown[];
 
 /** The records, or the code of the failure. A resolver of its own each time, which remembers nothing. */
 function ask(name: string, type = 'A'): Promise<unknown> {
@@ -27,6 +28,7 @@ beforeEach(async () => {
   consul = await ConsulApi.start();
   replica = consul.api.replica;
   anonymous = new AnonymousCallers();
+  noted = [];
   server = new DnsServer({
     address: { host: '127.0.0.1', port: 0 },
     nameServers: [],
@@ -37,6 +39,7 @@ beforeEach(async () => {
     random: Math.random,
     log: silentLog,
     anonymous,
+    audit: { note: (...line) => void noted.push(line) },
   });
   await server.start();
   for (const [Node, Address, Service] of [
@@ -103,4 +106,12 @@ test('questions count as calls without a name', async () => {
   const before = anonymous.all()[0]?.count ?? 0;
   await ask('web.service.quorate');
   expect(anonymous.all()).toMatchObject([{ address: '127.0.0.1', call: 'dns', count: before + 1 }]);
+});
+
+test('the audit hears of what is hidden, and not of what is told or is not there', async () => {
+  users.grant('dns', 'service read default/web');
+  for (const service of ['web', 'none', 'db']) await ask(`${service}.service.consul`);
+  expect(noted).toMatchObject([
+    [{ from: '127.0.0.1', protocol: 'dns' }, { action: 'service read', name: 'default/db' }, 'PERMISSION_DENIED'],
+  ]);
 });
