@@ -32,6 +32,8 @@ export abstract class Admission {
   private isStarting = false;
   private audited: CallAudit | undefined;
   private isSecondStart = false;
+  /** The revision of users by which the caller was looked for. */
+  private identifiedAt = 0;
 
   constructor(
     protected readonly calls: Calls,
@@ -117,6 +119,13 @@ export abstract class Admission {
     return this.principal === ANONYMOUS || this.principal === UNKNOWN_CALLER;
   }
 
+  /** It has shown something that this member did not know, and may know by now: one that lags may not even have known that users are on. */
+  protected get mayBeKnownNow(): boolean {
+    const { auth } = this;
+    if (auth.revision === this.identifiedAt || !auth.enabled || !this.isAnonymous || this.loginFailure) return false;
+    return (this.credential ?? this.origin.certificateName) !== undefined;
+  }
+
   /** See Authenticator.identify. etcd's clients call it `token`. */
   protected get credential(): string | undefined {
     const { metadata } = this.caller;
@@ -147,6 +156,7 @@ export abstract class Admission {
 
   /** Finds out who calls, and runs the handler. */
   protected admit(handler: () => void, hasCaughtUp = false): void {
+    this.identifiedAt = this.auth.revision;
     const found = this.auth.users.size === 0 ? ANONYMOUS : this.authenticator.identify(this.origin, this.credential);
     if (typeof found === 'number') {
       this.principal = found;

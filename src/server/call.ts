@@ -1,5 +1,5 @@
 import { AssertionFailure } from '../base/assert.js';
-import type { QuorateError } from '../base/errors.js';
+import { isDenial, type QuorateError } from '../base/errors.js';
 import { type Revision, revision as revisionOf } from '../base/ids.js';
 import type { OverListener } from '../grpc/call.js';
 import type { Command } from '../machine/commands/all.js';
@@ -81,6 +81,8 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     const onOutcome: OutcomeCallback = (error, outcome) => {
       if (this.finished) return;
       if (!outcome) this.fail(error);
+      else if (outcome.result.kind === 'error' && isDenial(outcome.result.reason) && this.mayBeKnownNow)
+        this.admitAgain(() => this.apply(command, requestId, kind, done));
       else if (outcome.result.kind === 'error') this.failWith(outcome.result);
       else this.attempt(() => done(resultOf(outcome, kind), outcome.revision, this.machine));
     };
@@ -174,7 +176,15 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     this.waiting?.cancel();
   }
 
+  private admitAgain(step: () => void): void {
+    this.attempt(() => this.admit(step, true));
+  }
+
   private readNow(read: (machine: Machine) => void): void {
+    if (this.mayBeKnownNow) {
+      this.admitAgain(() => this.readNow(read));
+      return;
+    }
     try {
       this.check();
       read(this.machine);

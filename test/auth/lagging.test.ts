@@ -1,0 +1,36 @@
+/** A member that learns of users only while a call waits at it, as one does that has just joined. */
+import { Metadata } from '@grpc/grpc-js';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { tokenHash } from '../../src/base/token-secret.js';
+import { configService } from '../../src/proto/quorate.js';
+import { type Api, startApi } from '../server/api-client.js';
+import { Users } from '../support/users.js';
+
+let api: Api;
+beforeEach(async () => {
+  api = await startApi();
+});
+afterEach(() => api.stop());
+
+it.each([
+  ['good', 'prod', 'ok'],
+  ['good', 'other', 'PERMISSION_DENIED'],
+  ['wrong', 'prod', 'INVALID_TOKEN'],
+])('answers a %s token in %s as the others do: %s', async (secret, namespace, expected) => {
+  const { replica, client } = api;
+  const metadata = new Metadata();
+  metadata.set('authorization', `Bearer ${secret}`);
+  replica.quorum = false;
+  const answers = Promise.allSettled([
+    client.call(configService.put, { namespace, key: 'a', value: Buffer.from('1') }, {}, metadata),
+    client.call(configService.list, { namespace }, {}, metadata),
+  ]);
+  await vi.waitFor(() => expect(replica.waiting).toBe(2), 5_000);
+  const users = new Users(replica).enable();
+  const token = { user: users.with('config write prod').name, name: 'ci', sha256: tokenHash('good'), grants: [] };
+  users.change({ action: 'addToken', ...token, expiresAtMs: Date.now() + 60_000 });
+  replica.quorum = true;
+  const outcomes = (await answers).map((each) => (each.status === 'fulfilled' ? 'ok' : each.reason.reason));
+  expect(outcomes).toEqual([expected, expected]);
+  expect(replica.machine.config(namespace, 'a')?.version).toBe(expected === 'ok' ? 1 : undefined);
+});
