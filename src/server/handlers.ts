@@ -38,7 +38,7 @@ export function needing<Req, Res extends object>(
 /** Serves over gRPC. */
 export class HandlerTable implements Handlers {
   constructor(
-    private readonly server: GrpcServer,
+    private readonly server: Pick<GrpcServer, 'register'>,
     private readonly calls: Calls,
     private readonly dialect: Dialect = nativeDialect,
   ) {}

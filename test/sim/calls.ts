@@ -1,6 +1,6 @@
 /** Calls to members, each answered once and in time, and what is known of them: what was called, when, and what came of it. */
 import { FatalError, type QuorateError } from '../../src/base/errors.js';
-import type { Revision } from '../../src/base/ids.js';
+import type { Principal, Revision } from '../../src/base/ids.js';
 import type { Command } from '../../src/machine/commands/all.js';
 import type { BulkCommand } from '../../src/machine/commands/bulk.js';
 import type { Machine } from '../../src/machine/machine.js';
@@ -28,8 +28,8 @@ export interface Operation {
 
 /** Answers may be so late: ticks and turns of the member. */
 const lateMs = 400;
-/** What a member says when the command may have been applied all the same. */
-const unknownReasons = new Set(['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING']);
+/** What a member says when the command may have been applied all the same; LOGIN_REQUIRED by another try, as a member that lags behind the level sends no name. */
+const unknownReasons = new Set(['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING', 'LOGIN_REQUIRED']);
 
 export class Calls {
   made = 0;
@@ -40,6 +40,8 @@ export class Calls {
     private readonly world: World,
     private readonly linearizable: Linearizable,
     private readonly exactlyOnce: ExactlyOnce,
+    /** In whose name write() writes. */
+    private readonly principal: Principal,
   ) {}
 
   /**
@@ -93,7 +95,14 @@ export class Calls {
       }
       done(answer);
     };
-    const waiting = replica.submit(command, requestId, member.clock.now() + deadlineMs, onOutcome, queue);
+    const waiting = replica.submit(
+      command,
+      requestId,
+      member.clock.now() + deadlineMs,
+      onOutcome,
+      queue,
+      this.principal,
+    );
     return () => {
       if (answered.cancel()) waiting.cancel();
     };
@@ -245,6 +254,9 @@ export class Expected {
 function answerOf(error: QuorateError | undefined, outcome: Outcome | undefined): Answer {
   if (error) return { kind: 'unknown', reason: error.reason };
   if (!outcome) return { kind: 'unknown', reason: 'no outcome' };
-  if (outcome.result.kind === 'error') return { kind: 'refused', reason: outcome.result.reason };
+  if (outcome.result.kind === 'error') {
+    const { reason } = outcome.result;
+    return { kind: reason === 'LOGIN_REQUIRED' ? 'unknown' : 'refused', reason };
+  }
   return { kind: 'done', outcome };
 }

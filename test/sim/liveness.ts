@@ -9,6 +9,7 @@ import { termLed } from './faults.js';
 import type { SimMember } from './members.js';
 import type { Operators } from './operators.js';
 import type { Simulation } from './simulation.js';
+import { places } from './users/dice.js';
 import type { Versions } from './versions.js';
 
 /** Elections, images, retries and slow disks all take part of it. */
@@ -19,14 +20,9 @@ const lateChangeMs = 6_000;
 const restMs = 4_000;
 /** A lease that nobody renews may live so much longer: the cluster clock moves with commits only. */
 const leaseSlackMs = 4_000;
-/** Of the service that sessions register in. */
-const guardOff: Command = {
-  kind: 'putService',
-  namespace: 'app',
-  service: 's',
-  json: Buffer.from('{"guard":{"off":true}}'),
-  ifVersion: undefined,
-};
+/** Users have so long once the level is there. */
+const upgradedMs = 3_000;
+const guardOff = { kind: 'putService', json: Buffer.from('{"guard":{"off":true}}'), ifVersion: undefined } as const;
 const probe = {
   kind: 'put' as const,
   key: 'probe' as Key,
@@ -49,7 +45,7 @@ export class Liveness {
     const { world, swarm, faults, members, clients, senders, greedy, sessions, followers, operators, versions } =
       this.simulation;
     for (const client of greedy) client.active = false;
-    const { consumers, deployments } = this.simulation;
+    const { consumers, deployments, population } = this.simulation;
     // A member without its data cannot be missed: it is not electable, and the others' quorum was counted with it.
     const missed = members.some(({ isWhole }) => !isWhole) ? members.length : 0;
     versions?.finish();
@@ -76,14 +72,20 @@ export class Liveness {
     await this.within('a write through every member is acknowledged', () => written.size === this.alive.length);
     await this.within('a read through every member is answered', () => read.size === this.alive.length);
     if (versions) await this.raiseLevel(versions);
+    if (versions && population) {
+      population.active = true;
+      await world.advance(world.now + upgradedMs);
+      population.active = false;
+    }
     for (const client of [...clients, ...senders]) client.active = false;
     await this.within('bulk writes are answered', () => senders.every(({ isDone }) => isDone));
     await this.withSlowDisks();
     await world.advance(world.now + restMs);
     // Guards would hold what ends now for minutes.
-    if (sessions.length > 0) {
+    const ofSessions = sessions.length > 0 ? [{ namespace: 'app', name: 's' }] : [];
+    for (const { namespace, name: service } of population ? places : ofSessions) {
       const off = new Set<SimMember>();
-      for (const member of this.alive) this.tryWrite(member, off, guardOff);
+      for (const member of this.alive) this.tryWrite(member, off, { ...guardOff, namespace, service });
       await this.within('guards can be switched off', () => off.size === this.alive.length);
     }
     await this.within(

@@ -1,4 +1,4 @@
-/** npm run sim -- [--seed N] [--seeds N] [--from N] [--keep-going] [--verbose], or --mutants [--only name,…] (see mutants/main.ts) */
+/** npm run sim -- [--seed N] [--seeds N] [--from N] [--users | --no-users] [--keep-going] [--verbose], or --mutants [--only name,…] (see mutants/main.ts) */
 import { parseArgs } from 'node:util';
 import { Simulation } from './simulation.js';
 
@@ -12,6 +12,8 @@ const { values } = parseArgs({
     seeds: { type: 'string' },
     from: { type: 'string' },
     'keep-going': { type: 'boolean', default: false },
+    users: { type: 'boolean', default: false },
+    'no-users': { type: 'boolean', default: false },
     verbose: { type: 'boolean', default: false },
   },
 });
@@ -36,11 +38,22 @@ let trips = 0;
 let drains = 0;
 let completeDrains = 0;
 let told = 0;
-for (; running < from + count; running++) {
-  if (values.seed !== undefined) process.stdout.write(`seed ${running}\n`);
-  const report = await new Simulation(running, values.verbose).run();
+let withUsers = 0;
+const judged = { allowed: 0, refused: 0, repeats: 0, shown: 0, turnedAway: 0, endedStreams: 0 };
+
+/** Whether the next world has users. Unless told otherwise, every fourth seed is played once more with them. */
+function* worlds(): Generator<boolean> {
+  for (; running < from + count; running++) {
+    if (running > from && (running - from) % 500 === 0) process.stdout.write(`… seed ${running}\n`);
+    if (!values.users) yield false;
+    if (values.users || (!values['no-users'] && running % 4 === 0)) yield true;
+  }
+}
+
+for (const users of worlds()) {
+  if (values.seed !== undefined) process.stdout.write(`seed ${running}${users ? ' with users' : ''}\n`);
+  const report = await new Simulation(running, { verbose: values.verbose, users }).run();
   simulatedMs += report.simulatedMs;
-  if (running > from && (running - from) % 500 === 0) process.stdout.write(`… seed ${running}\n`);
   events += report.events;
   calls += report.calls;
   acknowledged += report.acknowledged;
@@ -48,10 +61,12 @@ for (; running < from + count; running++) {
   drains += report.drains;
   completeDrains += report.completeDrains;
   told += report.told;
+  if (users) withUsers++;
+  for (const name of Object.keys(judged) as (keyof typeof judged)[]) judged[name] += report.judged?.[name] ?? 0;
   if (report.violation) {
     const { checker, sentence } = report.violation;
     if (!values.verbose && !values['keep-going']) process.stdout.write(`${report.lastLines.join('\n')}\n`);
-    process.stdout.write(`replay: npm run sim -- --seed ${running}\n`);
+    process.stdout.write(`replay: npm run sim -- --seed ${running}${users ? ' --users' : ''}\n`);
     process.stdout.write(`violation: ${checker}: ${sentence} (seed ${running})\n`);
     violations++;
     if (!values['keep-going']) process.exit(1);
@@ -67,6 +82,11 @@ process.stdout.write(
     `${(events / count).toFixed(0)} events, ${(calls / count).toFixed(0)} calls and ${(acknowledged / count).toFixed(0)} acknowledged writes a seed; ` +
     `guards stepped in ${trips} times, ${drains} drains were answered, ${completeDrains} of them with nobody missing, ${told} messages to consumers\n`,
 );
+if (withUsers > 0)
+  process.stdout.write(
+    `${withUsers} worlds with users: ${judged.allowed} writes allowed and ${judged.refused} refused when applied, ${judged.repeats} repeats, ` +
+      `${judged.shown} answers and events shown, ${judged.turnedAway} calls refused, ${judged.endedStreams} streams ended as their rights went\n`,
+  );
 if (violations > 0) {
   process.stdout.write(`${violations} seeds with a violation\n`);
   process.exitCode = 1;

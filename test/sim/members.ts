@@ -20,7 +20,7 @@ import { Scope, type World } from './world.js';
 export const tickMs = 50;
 const heartbeatTicks = 2;
 export const clusterId = 77 as ClusterId;
-const wallClockBase = 1_700_000_000_000;
+export const wallClockBase = 1_700_000_000_000;
 
 /** Who wants to know what becomes of members. */
 export interface MemberEvents {
@@ -65,6 +65,7 @@ export class SimMember {
   private lives = 0;
   private wallOffset = 0;
   private newestWallTime = 0;
+  private wallBeforeSet = 0;
   private transport: MemoryTransport | undefined;
   private booting = false;
   private stopping: Scope | undefined;
@@ -93,6 +94,16 @@ export class SimMember {
 
   get up(): boolean {
     return this.replica !== undefined;
+  }
+  get isStopping(): boolean {
+    return this.stopping === this.scope;
+  }
+  /** The clock on its wall, and the latest time that this has shown. */
+  get wallMs(): number {
+    return wallClockBase + Math.floor(this.world.now + this.wallOffset);
+  }
+  get latestWallMs(): number {
+    return Math.max(this.wallBeforeSet, this.wallMs);
   }
   /** Whether there is anything to start. */
   get isDown(): boolean {
@@ -219,7 +230,7 @@ export class SimMember {
   /** As a signal does. */
   async stop(): Promise<void> {
     const { replica, store, transport, scope } = this;
-    if (!replica || !store || !transport || this.stopping === scope) return;
+    if (!replica || !store || !transport || this.isStopping) return;
     this.stopping = scope;
     this.world.trace.note('stops', this.id);
     await replica.stop();
@@ -314,11 +325,12 @@ export class SimMember {
   /** The clock on the wall is set now and then, and goes back when it is. */
   setWallClock(milliseconds: number): void {
     this.world.trace.note('wall clock is set', this.id, Math.round(milliseconds));
+    this.wallBeforeSet = this.latestWallMs;
     this.wallOffset += milliseconds;
   }
 
   private wallTime(): number {
-    const time = wallClockBase + Math.floor(this.world.now + this.wallOffset);
+    const time = this.wallMs;
     // Who loses the data and the time at once is beyond what incarnations promise.
     this.newestWallTime = this.wiped ? Math.max(time, this.newestWallTime + 1) : Math.max(time, this.newestWallTime);
     return this.wiped ? this.newestWallTime : time;

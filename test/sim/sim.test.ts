@@ -17,3 +17,11 @@ test('a seed decides everything', async () => {
   expect(again.events).toBe(report.events);
   expect((await other.run()).traceHash).not.toBe(report.traceHash);
 });
+
+test('with users, writes are refused and streams end, and a seed decides that, too', async () => {
+  const report = await new Simulation(9, { users: true }).run();
+  expect(report.violation).toBeUndefined();
+  for (const what of ['allowed', 'refused', 'repeats', 'shown', 'turnedAway', 'endedStreams'] as const)
+    expect(report.judged?.[what], what).toBeGreaterThan(0);
+  expect(await new Simulation(9, { users: true }).run()).toEqual(report);
+});

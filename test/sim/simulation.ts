@@ -1,6 +1,6 @@
 /** One seed: builds the world, lets it live through faults, heals it, and sees that everything goes on and all is right. */
 import { present } from '../../src/base/assert.js';
-import type { MemberId } from '../../src/base/ids.js';
+import { ANONYMOUS, MEMBER, type MemberId } from '../../src/base/ids.js';
 import type { Machine } from '../../src/machine/machine.js';
 import type { Raft } from '../../src/raft/raft.js';
 import { Aimed } from './aimed.js';
@@ -50,6 +50,8 @@ import { Session } from './sessions.js';
 import { SlowDisks } from './slow-disks.js';
 import { drawSwarm, type Swarm } from './swarm.js';
 import { Client } from './traffic.js';
+import { type Judged, Population } from './users/population.js';
+import { inSimulatedProcess } from './users/process.js';
 import { drawMixture, Versions } from './versions.js';
 import { Follower } from './watches.js';
 import { type Scope, type Violation, World } from './world.js';
@@ -70,7 +72,15 @@ export interface Report {
   readonly drains: number;
   readonly completeDrains: number;
   readonly told: number;
+  /** Undefined: the world has no users. */
+  readonly judged: Judged | undefined;
   readonly lastLines: readonly string[];
+}
+
+export interface SimulationOptions {
+  readonly verbose?: boolean;
+  /** The seed's other world: the same kind of cluster and faults, with users in the place of most clients. */
+  readonly users?: boolean;
 }
 
 export class Simulation {
@@ -94,6 +104,8 @@ export class Simulation {
   readonly drains: Drains;
   /** Undefined: the seed is not about services. */
   readonly deployments: Deployments | undefined;
+  /** Undefined: the world has no users. */
+  readonly population: Population | undefined;
   readonly faults: Faults;
   readonly slowDisks: SlowDisks;
   /** Undefined: the members stay those of the settings. */
@@ -123,12 +135,12 @@ export class Simulation {
   private readonly machines = new WeakSet<Machine>();
   private tags = 0;
 
-  constructor(seed: number, verbose = false) {
+  constructor(seed: number, { verbose = false, users = false }: SimulationOptions = {}) {
     const world = new World(seed);
     this.world = world;
     world.trace.verbose = verbose;
     const drawn = contested(drawSwarm(world.random('swarm')), world.random('contest'));
-    const swarm = crowded(drawn, world.random('crowd'));
+    const swarm = users ? { ...drawn, clients: 1, sessions: 0, watches: 1 } : crowded(drawn, world.random('crowd'));
     this.swarm = swarm;
     world.trace.note('is of', 'seed', JSON.stringify(swarm));
     this.leaders = new Leaders(world, this.history);
@@ -167,7 +179,7 @@ export class Simulation {
     this.healths = new Healths(world);
     this.marks = new Marks(world);
     this.locks = new Locks(world);
-    this.calls = new Calls(world, linearizable, this.exactlyOnce);
+    this.calls = new Calls(world, linearizable, this.exactlyOnce, users ? MEMBER : ANONYMOUS);
     const reshaping = drawReshaping(world.random('reshaping'));
     const ids = Array.from({ length: reshaping?.founders ?? swarm.members }, (_, i) => (i + 1) as MemberId);
     const network = new SimNetwork(world, swarm, (id) => present(fleet.get(id), 'a member that runs').scope);
@@ -201,18 +213,19 @@ export class Simulation {
     const { exactlyOnce } = this;
     const around = { world, swarm, members, calls, linearizable, exactlyOnce, nextTag: () => this.nextTag() };
     this.clients = times(swarm.clients, (i) => new Client(around, i));
-    this.senders = times(drawSenders(world.random('bulk senders')), (i) => new BulkSender(around, i));
+    this.senders = times(users ? 0 : drawSenders(world.random('bulk senders')), (i) => new BulkSender(around, i));
     this.greedy = times(swarm.greedy, (i) => new Greedy(around, i));
-    const discovery = drawDiscovery(world.random('discovery'));
+    const discovery = users ? undefined : drawDiscovery(world.random('discovery'));
     const sessions = Math.max(swarm.sessions, discovery?.sessions ?? 0);
     this.sessions = times(sessions, (i) => new Session(around, this.leases, this.guards, i));
-    this.lockers = times(drawLockers(world.random('lockers')), (i) => new Locker(around, this.leases, i));
+    this.lockers = times(users ? 0 : drawLockers(world.random('lockers')), (i) => new Locker(around, this.leases, i));
     this.followers = times(swarm.watches, (i) => new Follower(around, this.history, i));
     this.consumers = times(discovery?.consumers ?? 0, (i) => new Consumer(around, this.history, i));
     this.drains = new Drains(world, this.consumers, exact ? 1 + swarm.clockSpread : undefined);
     this.deployments = discovery && new Deployments(around, discovery.drainMs, sessions, this.drains);
     if (discovery) new Cuts(around, discovery.cutMs, this.sessions);
     if (discovery) new Maintenance(around, sessions);
+    this.population = users ? new Population(world, members, swarm.electionTicks * tickMs) : undefined;
     this.faults = new Faults(world, swarm, network, fleet, calls, reshaping !== undefined);
     this.slowDisks = new SlowDisks(world, swarm, fleet, this.faults);
     this.aimed = new Aimed(world, swarm, members, calls, this.history, this.faults);
@@ -245,9 +258,14 @@ export class Simulation {
     return `op${++this.tags}`;
   }
 
-  async run(): Promise<Report> {
+  run(): Promise<Report> {
+    return this.population ? inSimulatedProcess(this.world, this.fleet, () => this.live()) : this.live();
+  }
+
+  private async live(): Promise<Report> {
     const { world } = this;
     await world.advance(this.swarm.faultyMs);
+    if (this.population) this.population.active = false;
     // Who loses files while the members change is rarely one of a majority that can be told.
     const most = this.losses?.losing.most === true && !this.operators;
     if (most && !world.violation) {
@@ -271,6 +289,7 @@ export class Simulation {
       drains: this.drains.answered,
       completeDrains: this.drains.complete,
       told: this.consumers.reduce((sum, { told }) => sum + told, 0),
+      judged: this.population?.judged,
       lastLines: world.trace.last(200),
     };
   }
@@ -310,6 +329,7 @@ export class Simulation {
     if (this.machines.has(machine)) return;
     this.machines.add(machine);
     this.states.onLoaded(member);
+    this.population?.permissions.observe(machine);
     const apply = machine.apply.bind(machine);
     machine.apply = (batch, own) => {
       const applied = apply(batch, own);

@@ -48,6 +48,11 @@ export class World {
     return this.first;
   }
 
+  /** Whose event it is. */
+  get scope(): Scope {
+    return this.happened ?? this.always;
+  }
+
   /** The first one counts: what follows may come of it. */
   violated(checker: string, sentence: string): void {
     if (this.first) return;

@@ -38,7 +38,7 @@ if (values.list) {
   for (const { name, plants } of chosen) console.log(`${name.padEnd(width)}${plants}`);
   process.exit();
 }
-if (!values['skip-clean']) await checkClean(Math.max(0, ...chosen.map(({ seeds }) => seeds)));
+if (!values['skip-clean']) for (const users of [false, true]) await checkClean(users);
 console.log(`${'planted bug'.padEnd(width)}${'found by'.padEnd(28)}${'seeds'.padStart(6)}${'seconds'.padStart(9)}`);
 const started = performance.now();
 for await (const { words, found } of inOrder(chosen, jobs, judge)) {
@@ -57,7 +57,9 @@ function choose(only: string | undefined): readonly Mutant[] {
 }
 
 /** What is found must be the planted bug: without it the same seeds pass. */
-async function checkClean(seeds: number): Promise<void> {
+async function checkClean(users: boolean): Promise<void> {
+  const seeds = Math.max(0, ...chosen.map((mutant) => (Boolean(mutant.users) === users ? mutant.seeds : 0)));
+  const worlds = users ? ' with users' : '';
   if (seeds === 0) return;
   const copy = new Copy();
   const began = performance.now();
@@ -65,20 +67,22 @@ async function checkClean(seeds: number): Promise<void> {
   const firsts = Array.from({ length: Math.ceil(seeds / share) }, (_, i) => from + i * share);
   const run = async (first: number): Promise<{ first: number; verdict: Verdict }> => ({
     first,
-    verdict: await simulate(copy, first, Math.min(share, from + seeds - first), 4 * limitMs),
+    verdict: await simulate(copy, first, Math.min(share, from + seeds - first), users, 4 * limitMs),
   });
   let passed = true;
   try {
     for await (const { first, verdict } of inOrder(firsts, jobs, run)) {
       if (verdict.kind === 'survived') continue;
       passed = false;
-      const at = verdict.kind === 'found' ? `${verdict.by}, seed ${first + verdict.seeds - 1}` : 'it does not run';
+      const at =
+        verdict.kind === 'found' ? `${verdict.by}, seed ${first + verdict.seeds - 1}${worlds}` : 'it does not run';
       console.log(`NOTHING PLANTED AND YET: ${at}: ${verdict.sentence}\n`);
     }
   } finally {
     copy.remove();
   }
-  if (passed) console.log(`nothing planted: seeds ${from} to ${from + seeds - 1} pass in ${secondsSince(began)} s\n`);
+  if (passed)
+    console.log(`nothing planted: seeds ${from} to ${from + seeds - 1}${worlds} pass in ${secondsSince(began)} s\n`);
   else failures++;
 }
 

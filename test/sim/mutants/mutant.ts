@@ -18,6 +18,8 @@ export interface Mutant {
   readonly edits: readonly Edit[];
   /** Found within so many seeds, or it counts as survived. */
   readonly seeds: number;
+  /** It is looked for in the worlds with users, and not in those without. */
+  readonly users?: true;
   /** The checkers of which one must find it; undefined: any may. */
   readonly expect?: readonly string[];
   /**

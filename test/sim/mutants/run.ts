@@ -22,10 +22,25 @@ const violation = /^violation: ([^:]+): (.*) \(seed (\d+)\)$/m;
 const thrown = /\b(?:Type|Reference|Syntax|Range)Error\b|ERR_MODULE_NOT_FOUND/;
 
 /** Simulates seeds on the tree as it is in this copy. */
-export async function simulate(copy: Copy, from: number, seeds: number, limitMs: number): Promise<Verdict> {
+export async function simulate(
+  copy: Copy,
+  from: number,
+  seeds: number,
+  users: boolean,
+  limitMs: number,
+): Promise<Verdict> {
   const ended = await node(
     copy,
-    ['--import', 'tsx', 'test/sim/main.ts', '--from', `${from}`, '--seeds', `${seeds}`],
+    [
+      '--import',
+      'tsx',
+      'test/sim/main.ts',
+      '--from',
+      `${from}`,
+      '--seeds',
+      `${seeds}`,
+      users ? '--users' : '--no-users',
+    ],
     limitMs,
   );
   if (ended.code === 0) return { kind: 'survived' };
@@ -52,7 +67,7 @@ export async function hunt(mutant: Mutant, from: number, limitMs: number): Promi
   try {
     copy.plant(mutant);
     if (mutant.unit) return await runTests(copy, mutant.unit.test, limitMs);
-    const verdict = await simulate(copy, from, mutant.seeds, limitMs);
+    const verdict = await simulate(copy, from, mutant.seeds, mutant.users === true, limitMs);
     if (verdict.kind !== 'found' || !mutant.expect || mutant.expect.includes(verdict.by)) return verdict;
     return { kind: 'broken', sentence: `found by ${verdict.by}, not by ${mutant.expect.join(' or ')}` };
   } finally {

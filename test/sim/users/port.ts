@@ -1,0 +1,94 @@
+/** The client port of one run of a member: the product's own from the table of methods on, without HTTP/2 and without scrypt. */
+import { Socket } from 'node:net';
+import { Authenticator } from '../../../src/auth/authenticator.js';
+import { originOf } from '../../../src/auth/origin.js';
+import { PasswordHasher } from '../../../src/auth/password-hasher.js';
+import { present } from '../../../src/base/assert.js';
+import { silentLog } from '../../../src/base/log.js';
+import type { Method } from '../../../src/grpc/call.js';
+import { UNKNOWN } from '../../../src/grpc/status.js';
+import { etcdDialect } from '../../../src/protocols/etcd/dialect.js';
+import { serveKv } from '../../../src/protocols/etcd/kv.js';
+import { serveLease } from '../../../src/protocols/etcd/lease.js';
+import { serveWatch } from '../../../src/protocols/etcd/watch.js';
+import { serveUsers } from '../../../src/protocols/quorate/auth.js';
+import { serveBulk } from '../../../src/protocols/quorate/bulk.js';
+import { serveConfig } from '../../../src/protocols/quorate/config.js';
+import { serveRegistry } from '../../../src/protocols/quorate/registry.js';
+import type { MemberReplica } from '../../../src/replica/replica.js';
+import { Calls } from '../../../src/server/calls.js';
+import { type Dialect, nativeDialect } from '../../../src/server/dialect.js';
+import { HandlerTable } from '../../../src/server/handlers.js';
+import type { SimMember } from '../members.js';
+import type { Scope, World } from '../world.js';
+import type { Credential } from './policy.js';
+import { type Listener, Wire } from './wire.js';
+
+const hashMs = 20;
+
+/** Takes its time, so that rights can change meanwhile. */
+class PlainHasher extends PasswordHasher {
+  override hash(password: string): Promise<string> {
+    return new Promise((resolve) => setTimeout(() => resolve(password), hashMs));
+  }
+
+  override async verify(password: string, stored: string | undefined): Promise<boolean> {
+    return (await this.hash(password)) === stored;
+  }
+}
+
+/** To be made and called in events of its member: see process.ts. */
+export class Port {
+  readonly scope: Scope;
+  private readonly methods = new Map<string, Method>();
+  private readonly sockets = new Map<string | undefined, Socket>();
+
+  constructor(
+    world: World,
+    readonly member: SimMember,
+    readonly replica: MemberReplica,
+  ) {
+    this.scope = member.scope;
+    const error = ({ err, path }: Record<string, unknown>): void => world.violated('assertion', `${path}: ${err}`);
+    const onFatal = (thrown: unknown): void => world.after(0, this.scope, () => member.fail(thrown));
+    const authenticator = new Authenticator(replica, new PlainHasher());
+    const calls = new Calls(replica, '9.9.9', { ...silentLog, error }, onFatal, authenticator);
+    const server = { register: (path: string, method: Method) => this.methods.set(path, method) };
+    const tableOf = (dialect: Dialect): HandlerTable =>
+      new HandlerTable(server, calls, { ...dialect, statusOf: ({ reason }) => ({ code: UNKNOWN, details: reason }) });
+    const [native, etcd] = [tableOf(nativeDialect), tableOf(etcdDialect)];
+    serveConfig(native);
+    serveRegistry(native, replica);
+    serveBulk(native);
+    serveUsers(native, calls.anonymous);
+    serveKv(etcd);
+    serveLease(etcd, replica);
+    serveWatch(etcd, replica);
+    calls.start();
+  }
+
+  /** A real member closes its port before it stops its replica. */
+  get isOpen(): boolean {
+    return this.scope.alive && !this.member.isStopping;
+  }
+
+  /** Begins a call; the wire takes its requests. */
+  open(path: string, credential: Credential, listener: Listener): Wire {
+    const method = present(this.methods.get(path), `${path} is served`);
+    const socket = this.socketOf(credential.kind === 'certificate' ? credential.user : undefined);
+    return new Wire(method, socket, headerOf(credential), listener);
+  }
+
+  /** All without a certificate share one connection, as behind a proxy. */
+  private socketOf(certificateName: string | undefined): Socket {
+    const socket = this.sockets.get(certificateName) ?? new Socket();
+    this.sockets.set(certificateName, socket);
+    Object.assign(originOf(socket), { certificateName });
+    return socket;
+  }
+}
+
+function headerOf(credential: Credential): string | undefined {
+  if (credential.kind === 'password') return `Basic ${btoa(`${credential.user}:${credential.password}`)}`;
+  return 'secret' in credential ? `Bearer ${credential.secret}` : undefined;
+}

@@ -1,0 +1,91 @@
+/** One call of gRPC without a connection. Its caller reads at once whatever is sent. */
+import type { Socket } from 'node:net';
+import type { Reason } from '../../../src/base/errors.js';
+import type { Metadata, Method, OverListener, Requests, SingleCall, StreamCall } from '../../../src/grpc/call.js';
+import { type CallStatus, OK } from '../../../src/grpc/status.js';
+
+export interface Listener {
+  onMessage(message: Buffer): void;
+  /** @param reason undefined: all went well, or the caller has hung up */
+  onEnd(reason: Reason | undefined): void;
+}
+
+export class Wire implements SingleCall, StreamCall {
+  readonly metadata: Metadata;
+  readonly deadline = Number.POSITIVE_INFINITY;
+  readonly isEncrypted = true;
+  readonly caller = '';
+  readonly waitingBytes = 0;
+  private over = false;
+  private paused = false;
+  private readonly unread: Buffer[] = [];
+  private requests: Requests | undefined;
+  private server: OverListener | undefined;
+
+  constructor(
+    private readonly method: Method,
+    readonly socket: Socket,
+    authorization: string | undefined,
+    private readonly listener: Listener,
+  ) {
+    this.metadata = { get: (key) => (key === 'authorization' && authorization ? [authorization] : []) };
+  }
+
+  // ---- for the caller ----
+
+  request(message: Buffer): void {
+    if (this.method.kind === 'bidi') {
+      this.requests ??= this.method.onCall(this);
+      this.unread.push(message);
+      this.handOver();
+    } else this.method.onCall(message, this);
+  }
+
+  hangUp(): void {
+    this.end({ code: OK, details: '' });
+  }
+
+  // ---- for the member ----
+
+  respond(failure: CallStatus | null, answer?: Buffer): void {
+    if (answer) this.send(answer);
+    this.end(failure ?? { code: OK, details: '' });
+  }
+
+  send(message: Buffer): void {
+    if (!this.over) this.listener.onMessage(message);
+  }
+
+  /** The details are the reason: see Port. */
+  end({ code, details }: CallStatus): void {
+    if (this.over) return;
+    this.over = true;
+    this.listener.onEnd(code === OK ? undefined : (details as Reason));
+    queueMicrotask(() => this.server?.onOver());
+  }
+
+  onOver(listener: OverListener): void {
+    this.server = listener;
+  }
+
+  pause(): void {
+    this.paused = true;
+  }
+
+  resume(): void {
+    this.paused = false;
+    queueMicrotask(() => this.handOver());
+  }
+
+  accept(): void {}
+
+  onSent(): void {}
+
+  private handOver(): void {
+    while (!this.paused && !this.over) {
+      const message = this.unread.shift();
+      if (!message) return;
+      this.requests?.onMessage(message);
+    }
+  }
+}

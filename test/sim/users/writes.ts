@@ -1,0 +1,168 @@
+/** What users write, each with what the manual says that it takes. */
+import type { LeaseId } from '../../../src/base/ids.js';
+import { bulkService } from '../../../src/proto/bulk.js';
+import { kVService, leaseService } from '../../../src/proto/etcd.js';
+import { BulkAction } from '../../../src/proto/gen/quorate/v1/BulkAction.js';
+import { configService, registryService } from '../../../src/proto/quorate.js';
+import { int64OfLease } from '../../../src/protocols/etcd/int64.js';
+import type { World } from '../world.js';
+import type { Caller } from './caller.js';
+import type { Dice } from './dice.js';
+
+/** All callers use the same request id and the same name of a bulk stream for so long. */
+const sharedIdMs = 400;
+
+export class Writes {
+  /** Everybody uses the newest, whoever has asked for them. */
+  private leases: LeaseId[] = [];
+  private granted = 0;
+  private readonly labels = new Set<string>();
+
+  constructor(
+    private readonly world: World,
+    private readonly dice: Dice,
+  ) {}
+
+  any(caller: Caller): void {
+    const { put, deleteRange, txn, publish, register, deregister, lease, keepAlive, bulk } = this;
+    const kinds = [
+      put,
+      put,
+      put,
+      put,
+      deleteRange,
+      txn,
+      publish,
+      publish,
+      register,
+      deregister,
+      lease,
+      keepAlive,
+      bulk,
+    ];
+    this.dice.pick(kinds).call(this, caller);
+  }
+
+  /** Something that watches tell of. */
+  news(caller: Caller): void {
+    this.dice.pick([this.put, this.publish, this.register]).call(this, caller);
+  }
+
+  private put(caller: Caller): void {
+    const { path } = this.dice.place();
+    const [lease, prev_kv] = [this.someLease(), this.dice.chance(0.2)];
+    const request = { ...putOf(path, caller.tag), prev_kv, lease: lease ? int64OfLease(lease) : 0 };
+    caller.write(kVService.put, request, { needs: [`key ${prev_kv ? 'readwrite' : 'write'} ${path}`], lease });
+  }
+
+  private deleteRange(caller: Caller): void {
+    const { path } = this.dice.place();
+    const label = path + caller.tag;
+    const request = { key: Buffer.from(path), range_end: Buffer.from(label) };
+    caller.write(kVService.deleteRange, request, { needs: [`key write ${path}*`], label });
+  }
+
+  private txn(caller: Caller): void {
+    const [compared, then, otherwise] = [this.dice.place().path, this.dice.place().path, this.dice.place().path];
+    const request = {
+      compare: [{ key: Buffer.from(compared), version: 0 }],
+      success: [{ request_put: putOf(then, caller.tag) }],
+      failure: [{ request_put: putOf(otherwise, caller.tag) }],
+    };
+    const needs = [`key read ${compared}`, `key write ${then}`, `key write ${otherwise}`];
+    caller.write(kVService.txn, request, { needs });
+  }
+
+  private publish(caller: Caller): void {
+    const [one, other] = [this.dice.place(), this.dice.place()];
+    const places = one.path === other.path || this.dice.chance(0.7) ? [one] : [one, other];
+    const put = { value: Buffer.from(caller.tag) };
+    const request = {
+      changes: places.map(({ namespace, name }) => ({ namespace, key: name, put })),
+      comment: caller.tag,
+      requestId: this.dice.chance(0.7) ? this.sharedId('request') : '',
+    };
+    caller.write(configService.publish, request, { needs: places.map(({ path }) => `config write ${path}`) });
+  }
+
+  private register(caller: Caller): void {
+    const { namespace, name, path } = this.dice.place();
+    const lease = this.someLease();
+    const instance = { namespace, service: name, id: 'i', address: '192.0.2.1', port: 80, zone: caller.tag };
+    const request = { instance, requestId: caller.tag, ...(lease ? { lease } : { ttlMs: 1_500 }) };
+    caller.write(registryService.register, request, { needs: [`service register ${path}`], lease });
+  }
+
+  private deregister(caller: Caller): void {
+    const { namespace, name, path } = this.dice.place();
+    const request = { namespace, service: name, id: 'i', requestId: caller.tag };
+    caller.write(registryService.deregister, request, { needs: [`service register ${path}`] });
+  }
+
+  private lease(caller: Caller): void {
+    const old = this.dice.chance(0.4) ? this.claim('leaseRevoke') : undefined;
+    if (old) {
+      caller.write(leaseService.leaseRevoke, { ID: int64OfLease(old.lease) }, { needs: ['lease'], ...old });
+      return;
+    }
+    const id = `abc0${++this.granted}` as LeaseId;
+    const demand = { needs: ['lease'], label: `leaseGrant ${id}` };
+    caller.write(leaseService.leaseGrant, { ID: int64OfLease(id), TTL: 2 }, demand, () => {
+      this.leases = [id, ...this.leases].slice(0, 2);
+    });
+  }
+
+  private keepAlive(caller: Caller): void {
+    const claimed = this.claim('leaseKeepAlive');
+    if (!claimed) return;
+    const { lease, label } = claimed;
+    const method = this.dice.chance(0.5) ? registryService.keepAlive : leaseService.leaseKeepAlive;
+    const stream = caller.stream<object, object>(method, 'lease', this.dice.between(500, 2_000));
+    const renew = (): void => {
+      stream.send({ lease, ID: int64OfLease(lease) }, { [label]: { needs: ['lease'], lease } });
+      stream.after(this.dice.between(50, 500), renew);
+    };
+    renew();
+  }
+
+  /** Each packet is the first of a stream, whose name others use, too. */
+  private bulk(caller: Caller): void {
+    const stream = caller.stream(bulkService.write, 'lease', this.dice.between(200, 2_000));
+    const send = (number: number): void => {
+      const { namespace, name, path } = this.dice.place();
+      const [value, comment] = [`${caller.tag}.${number}k`, `${caller.tag}.${number}d`];
+      const operations = [putOf(path, value), { action: BulkAction.PUBLISH, namespace, ...putOf(name, comment) }];
+      stream.send(
+        { stream: this.sharedId('stream'), first: 1, comment, operations },
+        {
+          [`packet ${value}`]: { needs: ['lease'] },
+          [value]: { needs: [`key write ${path}`] },
+          [comment]: { needs: [`config write ${path}`] },
+        },
+      );
+      stream.after(this.dice.between(100, 1_000), () => send(number + 1));
+    };
+    send(1);
+  }
+
+  private someLease(): LeaseId | undefined {
+    return this.dice.chance(0.7) ? this.dice.any(this.leases) : undefined;
+  }
+
+  /** Such a command has nothing but its lease to be known by, so only one call may send it. */
+  private claim(kind: 'leaseRevoke' | 'leaseKeepAlive'): { lease: LeaseId; label: string } | undefined {
+    const lease = this.leases.findLast((id) => !this.labels.has(`${kind} ${id}`));
+    if (!lease) return undefined;
+    const label = `${kind} ${lease}`;
+    this.labels.add(label);
+    return { lease, label };
+  }
+
+  private sharedId(kind: string): string {
+    return `shared-${kind}-${Math.floor(this.world.now / sharedIdMs)}`;
+  }
+}
+
+function putOf(key: string, value: string): { key: Buffer; value: Buffer } {
+  return { key: Buffer.from(key), value: Buffer.from(value) };
+}
