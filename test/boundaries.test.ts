@@ -86,6 +86,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   cli: [
     'base',
     'proto',
+    'model',
     'client',
     'settings',
     'certs',

@@ -8,6 +8,7 @@ import { CommandError, CommandExit } from '../exit-codes.js';
 import { type Check, check } from '../import/check.js';
 import { type ConsulOptions, importConsul } from '../import/consul/import-consul.js';
 import { type Copied, type CopyParties, copy } from '../import/copy.js';
+import { type EtcdLoginOptions, etcdCredentials } from '../import/etcd-credentials.js';
 import { EtcdServer, Refused } from '../import/etcd-server.js';
 import { follow } from '../import/follow.js';
 import { ImportState } from '../import/import-state.js';
@@ -15,12 +16,15 @@ import { rangeOf, shown } from '../import/key-range.js';
 import { Leases } from '../import/leases.js';
 import { countKeys } from '../import/pages.js';
 import { ProgressBar } from '../import/progress.js';
+import { type ImportedUsers, UsersImport } from '../import/users.js';
 import { importLines } from '../lines/import-lines.js';
 import { endpoints, filePath } from '../parse.js';
 import { withClient } from '../session.js';
+import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
-interface EtcdOptions {
+interface EtcdOptions extends EtcdLoginOptions {
+  readonly users?: boolean;
   readonly fromEtcd: readonly string[];
   readonly prefix: string;
   readonly follow?: boolean;
@@ -49,6 +53,9 @@ export function importCommand(terminal: Terminal): Command {
     .option('--etcd-cacert <file>', 'certificate of the CA of the etcd', filePath)
     .option('--etcd-cert <file>', 'own certificate for the etcd, where it asks for one', filePath)
     .option('--etcd-key <file>', 'its key', filePath)
+    .option('--etcd-user <name>', 'log in to the etcd as this user; the password is asked for, or is ETCDCTL_PASSWORD')
+    .option('--etcd-password-file <file>', 'file with its password', filePath)
+    .option('--no-users', 'leave out the users and roles of the etcd, as --prefix does')
     .option('--from-consul <endpoints>', 'addresses of the HTTP API of a Consul: host:port,host:port', endpoints)
     .option('--prefix <prefix>', 'copy only keys that begin with this')
     .option('--follow', 'then copy every change until Ctrl-C, and keep leases alive that live at the etcd')
@@ -71,6 +78,8 @@ TTL, and lasts as long as it does at the etcd and then one TTL after the end of 
 
 A run that was interrupted goes on where it was; a later run copies what changed and deletes what was deleted at the etcd. At the end
 both sides are compared. Keys under ${reservedRoot} are the cluster's own and are left out.
+
+Users and roles that the cluster lacks are added, without passwords; those that it has are left alone. Users are never turned on.
 
 From a Consul: copies keys with their flags, and services with their nodes and checks; sessions and locks stay where they are. Services that
 come this way are as Consul says, until their programs register here. A token is taken from CONSUL_HTTP_TOKEN.
@@ -139,7 +148,8 @@ async function runImport(options: EtcdOptions, settings: CallSettings, terminal:
       `keys under ${reservedRoot} are the cluster's own and cannot be imported; publish them with "quorate config put"`,
       CommandExit.USAGE,
     );
-  const etcd = new EtcdServer('the etcd', etcdServers(options), settings.timeoutMs);
+  const source = { ...etcdServers(options), ...(await etcdCredentials(options, terminal)) };
+  const etcd = new EtcdServer('the etcd', source, settings.timeoutMs, '--etcd-user');
   const cluster = new EtcdServer('the cluster', settings, settings.timeoutMs);
   const client = connect(settings);
   const leasesEnd = new AbortController();
@@ -177,6 +187,7 @@ class Import {
   private readonly bar: ProgressBar;
   private readonly interrupted: AbortSignal;
   private skipped = 0;
+  private auth: ImportedUsers | undefined;
 
   constructor(
     private readonly parties: CopyParties,
@@ -191,6 +202,7 @@ class Import {
   async run(): Promise<void> {
     await this.countSkipped();
     await this.copy();
+    if (this.options.users && this.options.prefix === '') await this.copyUsers();
     if (this.options.follow) await this.follow();
     this.report(await this.check());
   }
@@ -230,6 +242,15 @@ class Import {
     } finally {
       bar.clear();
     }
+  }
+
+  /** Told at once: passwords are to be set while the import follows. */
+  private async copyUsers(): Promise<void> {
+    const { etcd, client } = this.parties;
+    this.auth = await new UsersImport(etcd, client.auth, this.interrupted).run();
+    const { users, roles, notes } = this.auth;
+    if (users.length + roles.length > 0) this.bar.line(`added: ${users.length} users, ${roles.length} roles`);
+    for (const note of notes) this.terminal.complain(escapeControls(note));
   }
 
   private async follow(): Promise<void> {
@@ -284,6 +305,7 @@ class Import {
       ...counts,
       examples: names,
       state: file,
+      auth: this.auth,
     };
     answer(terminal, json, document, () => {
       const lines = [`copied: ${copied.puts} keys, ${granted} leases; deleted: ${copied.deletes} keys`];

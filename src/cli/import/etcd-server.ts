@@ -1,13 +1,20 @@
 /** A cluster that speaks etcd's protocol: the one that is copied, and ours. Calls move on to the next endpoint when one does not answer. */
-import { type ChannelOptions, Client, type ClientDuplexStream, type ServiceError } from '@grpc/grpc-js';
+import { type ChannelOptions, Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { Code } from '../../base/errors.js';
+import { Secret } from '../../client/credentials.js';
 import { secureChannel } from '../../client/tls.js';
+import { authService } from '../../proto/etcd.js';
 import type { Method } from '../../proto/schema.js';
 import type { Servers } from '../call.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 
 const pauseMs = 200;
 const attemptMs = 5_000;
+/** etcd says most of these as INVALID_ARGUMENT, so only the text tells. */
+const needsLogin = /^etcdserver: (user name is empty|invalid auth token|revision of auth store is old)/;
+const isRefusedForGood = /^(etcdserver|auth): (permission denied|authentication failed|too many wrong passwords)/;
+/** For one call. A token of etcd's may be void again at once, when somebody changes a role. */
+const mostLogins = 3;
 
 const clientOptions: ChannelOptions = {
   'grpc.max_receive_message_length': -1,
@@ -40,16 +47,24 @@ export class EtcdServer {
   private readonly clients: readonly Client[];
   private current = 0;
   private closed = false;
+  private readonly user: string | undefined;
+  private readonly secret: Secret | undefined;
+  /** What calls show; undefined: the next one logs in. */
+  private login: Promise<Metadata> | undefined;
 
   /**
    * @param role what people call it: "the etcd", "the cluster"
    * @param timeoutMs how long a call is tried
+   * @param loginOptions by which people say who they are there
    */
   constructor(
     readonly role: string,
-    { endpoints, tls }: Servers,
+    { endpoints, tls, ...credentials }: Servers,
     private readonly timeoutMs: number,
+    private readonly loginOptions = '--user or --token-file',
   ) {
+    this.user = credentials.user;
+    this.secret = Secret.of(credentials);
     this.endpoints = endpoints;
     this.clients = endpoints.map((endpoint) => {
       const security = secureChannel(endpoint, tls);
@@ -59,7 +74,7 @@ export class EtcdServer {
 
   /**
    * Calls until it is answered: what is called must do no harm when it is done twice. `retried` of the answer: an earlier try may have been done.
-   * @throws Refused; CommandError UNAVAILABLE when nobody answers in time
+   * @throws Refused; CommandError UNAVAILABLE when nobody answers in time, DENIED
    */
   async call<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,
@@ -68,10 +83,17 @@ export class EtcdServer {
   ): Promise<Res> {
     const deadline = Date.now() + this.timeoutMs;
     const request = method.request.encode(message);
-    for (;;) {
+    for (let logins = 1; ; ) {
       try {
-        return await this.attempt(method, request, Math.min(deadline, Date.now() + attemptMs));
+        const until = Math.min(deadline, Date.now() + attemptMs);
+        return await this.attempt(method, request, await this.loggedIn(until), until);
       } catch (error) {
+        const { message: text } = refusal(error);
+        if (needsLogin.test(text) && logins++ < mostLogins) {
+          this.login = undefined;
+          continue;
+        }
+        if (needsLogin.test(text) || isRefusedForGood.test(text)) throw this.denied(text);
         if (this.closed || signal?.aborted || !isTransient(error)) throw refusal(error);
         if (Date.now() + pauseMs >= deadline) throw this.unreachable(error);
         this.moveOn();
@@ -80,14 +102,17 @@ export class EtcdServer {
     }
   }
 
-  stream<Req extends object, Res extends object>(
+  /** After it has failed, call moveOn(): its token may have ended. */
+  async stream<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,
-  ): ClientDuplexStream<Req, Res> {
-    return this.client.makeBidiStreamRequest(method.path, method.request.encode, method.response.decode);
+  ): Promise<ClientDuplexStream<Req, Res>> {
+    const metadata = await this.loggedIn(Date.now() + attemptMs);
+    return this.client.makeBidiStreamRequest(method.path, method.request.encode, method.response.decode, metadata);
   }
 
-  /** The next call asks another member. */
+  /** The next call asks another member, and logs in there. */
   moveOn(): void {
+    this.login = undefined;
     this.current = (this.current + 1) % this.clients.length;
   }
 
@@ -102,9 +127,39 @@ export class EtcdServer {
     return client;
   }
 
+  private loggedIn(deadline: number): Promise<Metadata> {
+    this.login ??= this.token(deadline).then(
+      (token) => Metadata.fromHttp2Headers(token ? { token } : {}),
+      (error: unknown) => {
+        this.login = undefined;
+        const { message } = refusal(error);
+        if (message === 'etcdserver: authentication is not enabled') return new Metadata();
+        throw isRefusedForGood.test(message) ? this.denied(message) : error;
+      },
+    );
+    return this.login;
+  }
+
+  private async token(deadline: number): Promise<string | undefined> {
+    const { user, secret } = this;
+    secret?.reload();
+    if (user === undefined) return secret?.reveal();
+    const { authenticate } = authService;
+    const request = authenticate.request.encode({ name: user, password: secret?.reveal() });
+    return (await this.attempt(authenticate, request, new Metadata(), deadline)).token;
+  }
+
+  private denied(text: string): CommandError {
+    return new CommandError(
+      `${this.role} does not allow it (${text}): log in with ${this.loginOptions}, as one who has the rights`,
+      CommandExit.DENIED,
+    );
+  }
+
   private attempt<Res extends object>(
     { path, response }: Method<never, object, object, Res>,
     request: Buffer,
+    metadata: Metadata,
     deadline: number,
   ): Promise<Res> {
     return new Promise((resolve, reject) => {
@@ -112,7 +167,7 @@ export class EtcdServer {
         if (answer === undefined) reject(error);
         else resolve(answer);
       };
-      this.client.makeUnaryRequest(path, asIs, response.decode, request, { deadline }, done);
+      this.client.makeUnaryRequest(path, asIs, response.decode, request, metadata, { deadline }, done);
     });
   }
 

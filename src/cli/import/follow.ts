@@ -66,10 +66,11 @@ class Watch {
   /** Ends when it is aborted, with an error when the stream does. */
   async run(signal: AbortSignal): Promise<'compacted' | 'ended'> {
     const { etcd, range, state } = this.parties;
-    const stream = etcd.stream(watchService.watch);
+    const stream = await etcd.stream(watchService.watch);
     const cancel = () => stream.cancel();
     signal.addEventListener('abort', cancel, { once: true });
     try {
+      if (signal.aborted) cancel();
       const start_revision = (BigInt(state.progress.revision) + 1n).toString();
       stream.write({ request_union: 'create_request', create_request: { ...range, start_revision } });
       for await (const message of messages(stream)) {

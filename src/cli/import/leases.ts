@@ -95,9 +95,12 @@ export class Leases {
   }
 
   /** False: the cluster does not know it any more. */
-  private keptAlive(id: string): Promise<boolean> {
+  private async keptAlive(id: string): Promise<boolean> {
+    const stream = await this.cluster.stream(leaseService.leaseKeepAlive).catch((error: unknown) => {
+      this.cluster.moveOn();
+      throw error;
+    });
     return new Promise((resolve, reject) => {
-      const stream = this.cluster.stream(leaseService.leaseKeepAlive);
       stream.on('data', ({ TTL }: { TTL: string }) => {
         resolve(Number(TTL) > 0);
         stream.end();

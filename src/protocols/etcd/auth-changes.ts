@@ -4,6 +4,7 @@ import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { AuthTable } from '../../machine/auth/table.js';
 import type { AuthChange } from '../../machine/commands/change-auth.js';
+import { grantOf } from '../../model/etcd-permission.js';
 import { type NamedGrant, need } from '../../model/grant.js';
 import { grantText } from '../../model/grant-text.js';
 import { ANONYMOUS_ROLE, ROOT_ROLE, ROOT_USER, type Role, type User } from '../../model/users.js';
@@ -26,7 +27,6 @@ import type { Handlers } from '../../server/handlers.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { etcdError } from './errors.js';
 import { etcdHeader } from './header.js';
-import { grantOf } from './permission.js';
 
 export function serveAuthChanges(table: Handlers): void {
   table.unary(authService.authEnable, changing(enable));

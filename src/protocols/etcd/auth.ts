@@ -1,6 +1,7 @@
 /** `etcdserverpb.Auth`: logging in and reading. Users and roles are the same as over every other protocol. */
 import { ANONYMOUS } from '../../base/ids.js';
 import type { AuthTable } from '../../machine/auth/table.js';
+import { permissionsOf, rootPermission } from '../../model/etcd-permission.js';
 import { need } from '../../model/grant.js';
 import { ROOT_ROLE, type User } from '../../model/users.js';
 import { type AuthenticateRequest, type AuthenticateResponseIn, authService } from '../../proto/etcd.js';
@@ -9,7 +10,6 @@ import type { UnaryCall } from '../../server/unary-call.js';
 import { roleNamed, serveAuthChanges, userNamed } from './auth-changes.js';
 import { etcdError } from './errors.js';
 import { etcdHeader } from './header.js';
-import { permissionsOf, rootPermission } from './permission.js';
 
 export function serveAuth(table: Handlers): void {
   table.unary(authService.authenticate, onAuthenticate);

@@ -1,6 +1,7 @@
 /** A cluster that speaks Consul's HTTP API: the one that is copied, and ours. */
 import { type IncomingMessage, request } from 'node:http';
 import { request as secureRequest } from 'node:https';
+import { Secret } from '../../../client/credentials.js';
 import type { Servers } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { pause } from '../etcd-server.js';
@@ -26,17 +27,20 @@ interface Ask {
 
 export class ConsulServer {
   private current = 0;
+  private readonly secret: Secret | undefined;
 
   /**
-   * @param role what people call it: "Consul", "the cluster"
+   * @param role what people call it
    * @param timeoutMs how long a call is tried
    */
   constructor(
-    readonly role: string,
+    readonly role: 'Consul' | 'the cluster',
     private readonly servers: Servers,
     private readonly timeoutMs: number,
     private readonly token?: string,
-  ) {}
+  ) {
+    this.secret = Secret.of(servers);
+  }
 
   /** @param index waits for so long until there is something newer */
   async get<T>(
@@ -64,6 +68,7 @@ export class ConsulServer {
     for (;;) {
       try {
         const answer = await this.attempt(ask);
+        if (isDenied(answer) && this.secret?.reload()) continue;
         if (answer.status < 500) return this.checked(answer, ask.path);
         throw new Error(answer.text.trim() || `status ${answer.status}`);
       } catch (error) {
@@ -78,7 +83,12 @@ export class ConsulServer {
 
   private checked(answer: ConsulAnswer, path: string): ConsulAnswer {
     const { status, text } = answer;
-    if (status === 401 || status === 403)
+    if (isDenied(answer) && this.role === 'the cluster')
+      throw new CommandError(
+        `the cluster does not allow ${path} (${text.trim()}): log in with --user or --token-file, as one who has the rights`,
+        CommandExit.DENIED,
+      );
+    if (isDenied(answer))
       throw new CommandError(
         `${this.role} does not allow ${path} (${text.trim()}): set CONSUL_HTTP_TOKEN`,
         CommandExit.USAGE,
@@ -96,10 +106,18 @@ export class ConsulServer {
     );
   }
 
+  private credential(): Record<string, string> {
+    const { secret, token } = this;
+    const { user } = this.servers;
+    if (!secret) return token ? { 'x-consul-token': token } : {};
+    if (user === undefined) return { authorization: `Bearer ${secret.reveal()}` };
+    return { authorization: `Basic ${Buffer.from(`${user}:${secret.reveal()}`).toString('base64')}` };
+  }
+
   private attempt({ method, path, body = '', waitMs = 0, signal }: Ask): Promise<ConsulAnswer> {
     const { endpoints, tls } = this.servers;
     const endpoint = endpoints[this.current] ?? '';
-    const headers = { 'content-length': Buffer.byteLength(body), ...(this.token && { 'x-consul-token': this.token }) };
+    const headers = { 'content-length': Buffer.byteLength(body), ...this.credential() };
     const options = { method, headers, timeout: waitMs + patienceMs, ...(signal && { signal }) };
     return new Promise((resolve, reject) => {
       const onResponse = (response: IncomingMessage): void => {
@@ -124,6 +142,10 @@ export class ConsulServer {
       asked.end(body);
     });
   }
+}
+
+function isDenied({ status }: ConsulAnswer): boolean {
+  return status === 401 || status === 403;
 }
 
 function pem(text: string | Uint8Array | undefined): Buffer | undefined {

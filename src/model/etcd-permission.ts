@@ -1,10 +1,9 @@
 /** etcd's permissions are grants of the kind `key`. */
-import { keyBytes, keyOf } from '../../base/ids.js';
-import { upperBound } from '../../base/ranges.js';
-import { type Grant, type NamedGrant, need } from '../../model/grant.js';
-import { endOfRequest } from './range.js';
+import { keyBytes, keyOf } from '../base/ids.js';
+import { upperBound } from '../base/ranges.js';
+import { type Grant, type NamedGrant, need } from './grant.js';
 
-export interface Permission {
+interface Permission {
   readonly permType: number;
   readonly key: Buffer;
   readonly range_end: Buffer;
@@ -15,7 +14,7 @@ const verbOfType = ['read', 'write', 'readwrite'] as const;
 
 /** Undefined: it has no key, an empty range, or a type that is none. */
 export function grantOf({ permType, key: start, range_end }: Permission): NamedGrant | undefined {
-  const [verb, key, end] = [verbOfType[permType], keyOf(start), endOfRequest(range_end)];
+  const [verb, key, end] = [verbOfType[permType], keyOf(start), keyOf(range_end) || undefined];
   return verb && key !== '' && upperBound(key, end) > key ? need.keys(verb, key, end) : undefined;
 }
 
