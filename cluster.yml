@@ -66,6 +66,16 @@ consul:
   # Connections that one address may have open on that port. Default: 200
   connections: 200
 
+audit:
+  # Who has changed what, and who was refused (docs/audit.md): auto (while users are on), always or off. Default: auto
+  mode: auto
+  # Record reads, too. Default: false
+  reads: false
+  # A file ends at this size, and each member keeps about so many full ones. Defaults: 64MiB, 10
+  # They are in audit/ of its data directory, or with `directory: /var/log/quorate` in a directory of its name there.
+  size: 64MiB
+  files: 10
+
 log:
   # debug, info, warn or error. Default: info
   level: info

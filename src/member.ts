@@ -215,7 +215,10 @@ export class Member {
         await reset.stop();
         // A removed member can answer nobody any more: its callers are sent to others at once.
         if (removed) await replica.stop();
-        else await this.handOver(replica);
+        else {
+          await audit.beforeStop();
+          await this.handOver(replica);
+        }
         await api.stop(stopGraceMs);
         await audit.stop();
         await replica.stop();

@@ -45,6 +45,8 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
       return [onService('settings', command)];
     case 'changeAuth':
       return ofAuth(command.change);
+    case 'auditHeads':
+      return [];
     default:
       return unreachable(command);
   }
@@ -74,7 +76,7 @@ export function memberName(id: MemberId, members: readonly MemberInfo[]): string
 }
 
 export function onLease(action: string, id: LeaseId): Action {
-  return { action, name: String(id) };
+  return { action, name: id || undefined };
 }
 
 const plain = /^[!-$&-)+-~]*$/;

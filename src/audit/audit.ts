@@ -1,9 +1,17 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { QuorateError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
+import type { ListAuditRequest } from '../proto/audit.js';
 import type { Replica } from '../replica/types.js';
 import { AuditDirectory, type FileSettings } from './directory.js';
 import { type Action, Actor, type AuditOutcome, entryText, type Who } from './entry.js';
+import { Heads } from './heads.js';
 import { LineBuffer } from './line-buffer.js';
+import { listPage, type Page } from './list.js';
 import { Refusals } from './refusals.js';
+import { Serial } from './serial.js';
+import { type VerifiedFile, verifyNext } from './verify.js';
 import { AuditWriter } from './writer.js';
 
 export interface AuditSettings extends FileSettings {
@@ -14,6 +22,8 @@ export interface AuditSettings extends FileSettings {
 
 const off: AuditSettings = { mode: 'off', reads: false, directory: '', fileBytes: 0, files: 0 };
 const minuteMs = 60_000;
+const commitAtStopMs = 500;
+const closeMs = 1_000;
 
 /** The audit of one member: what its callers have changed, and what they were refused (docs/audit.md). */
 export class Audit {
@@ -21,16 +31,19 @@ export class Audit {
   readonly refusals = new Refusals((text) => this.lines.add(text));
   private readonly directory: AuditDirectory;
   private readonly writer: AuditWriter;
+  private readonly heads: Heads;
+  private readonly readers = new Serial();
   private timer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly replica: Replica,
-    log: Log,
+    private readonly log: Log,
     readonly settings = off,
   ) {
     this.directory = new AuditDirectory(settings);
-    this.writer = new AuditWriter(this.directory);
+    this.writer = new AuditWriter(this.directory, () => void this.commit());
     this.lines = new LineBuffer(this.writer, this.actor({ via: 'member' }), log);
+    this.heads = new Heads(replica, this.directory, this.writer, this.lines);
   }
 
   get isOn(): boolean {
@@ -53,13 +66,72 @@ export class Audit {
     else this.refusals.add(actor, what, outcome);
   }
 
+  /** See listPage. */
+  list(request: ListAuditRequest): Promise<Page> {
+    return this.read(async () => {
+      await this.lines.flush();
+      return listPage(this.directory, request);
+    });
+  }
+
+  /** See verifyNext. The member must have passed a read barrier. */
+  verifyNext(after: string, sinceMs: number): Promise<VerifiedFile | undefined> {
+    return this.read(async () => {
+      const names = await this.directory.names();
+      await this.heads.commit();
+      return verifyNext(this.directory, names, this.heads, after, sinceMs);
+    });
+  }
+
   start(): void {
-    this.timer = setInterval(() => this.refusals.endMinute(), minuteMs).unref();
+    if (this.settings.mode === 'off') return;
+    // Without a leader yet, the first minute does it.
+    this.heads.commit().catch(() => {});
+    this.timer = setInterval(() => {
+      this.refusals.endMinute();
+      void this.commit();
+    }, minuteMs).unref();
+  }
+
+  /** When all members are stopped together, no quorum is left by the time of stop(). */
+  async beforeStop(): Promise<void> {
+    this.refusals.flush();
+    await within(commitAtStopMs, this.commit());
   }
 
   async stop(): Promise<void> {
     clearInterval(this.timer);
     this.refusals.flush();
-    await this.lines.afterLines(() => this.writer.close());
+    const closed = this.lines.afterLines(() => this.writer.close());
+    await within(
+      closeMs,
+      closed.catch((error: unknown) => this.log.warn({ why: String(error) }, 'the audit file is not closed')),
+    );
+    await within(commitAtStopMs, this.commit());
   }
+
+  private async commit(): Promise<void> {
+    if (this.settings.mode === 'off') return;
+    await this.heads.commit().catch((error: unknown) => {
+      if (error instanceof QuorateError && error.reason === 'MEMBER_STOPPING') return;
+      this.log.warn(
+        { why: String(error) },
+        'the head of the audit is not committed; its newest lines are not protected yet',
+      );
+    });
+  }
+
+  private async read<T>(step: () => Promise<T>): Promise<T> {
+    if (this.readers.size >= limits.auditReaders)
+      throw new QuorateError('OVERLOADED', 'too many callers read the audit');
+    this.refusals.flush();
+    return this.readers.run(step).catch((error: NodeJS.ErrnoException) => {
+      throw error.syscall ? new QuorateError('AUDIT_UNREADABLE', `the audit cannot be read: ${error.message}`) : error;
+    });
+  }
+}
+
+/** Neither a stuck disk nor a lost quorum holds up a stop. */
+function within(ms: number, work: Promise<void>): Promise<void> {
+  return Promise.race([work, pause(ms, undefined, { ref: false })]);
 }

@@ -1,7 +1,6 @@
 /** The files of a member's audit. Each is named by the time at which it was begun, so names sort by age and never come again. */
-import { readdir, rm, stat } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { limits } from '../base/limits.js';
 
 export interface FileSettings {
   /** Of this member alone. */
@@ -45,24 +44,7 @@ export class AuditDirectory {
     return `${new Date(this.lastBegunMs).toISOString().replace(/[-:]/g, '')}.jsonl`;
   }
 
-  /**
-   * Files before this one are due to go; empty: none. It goes by the bytes of later files, so the short files of restarts cost no history, and it tells a file
-   * that rotation has removed from one that somebody else has.
-   */
-  async oldestKept(): Promise<string> {
-    const { files, fileBytes } = this.settings;
-    let bytes = 0;
-    for (const [at, name] of (await this.names()).reverse().slice(1).entries()) {
-      bytes += (await stat(this.pathOf(name)).catch(ifMissing))?.size ?? 0;
-      if (bytes >= (files - 1) * fileBytes || at + 2 >= limits.auditFiles) return name;
-    }
-    return '';
-  }
-
-  /** @returns see oldestKept */
-  async removeOld(): Promise<string> {
-    const oldest = await this.oldestKept();
+  async removeBefore(oldest: string): Promise<void> {
     for (const name of await this.names()) if (name < oldest) await rm(this.pathOf(name), { force: true });
-    return oldest;
   }
 }

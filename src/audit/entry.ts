@@ -31,7 +31,7 @@ export class Actor {
     readonly member: string,
     readonly who: Who,
   ) {
-    this.fields = `${ascii(JSON.stringify({ member, ...who })).slice(1, -1)},"action":"`;
+    this.fields = flat(ascii(JSON.stringify({ member, ...who })).slice(1, -1), ',"action":"');
   }
 }
 
@@ -40,8 +40,27 @@ export function entryText(actor: Actor, what: Action, outcome: AuditOutcome, rev
   let text = actor.fields + what.action;
   if (what.name !== undefined) text += `","name":"${escaped(what.name)}`;
   if (what.detail !== undefined) text += `","detail":"${escaped(what.detail)}`;
-  if (outcome === 'ok' && revision > 0) return `${text}","outcome":"ok","revision":${revision}}\n`;
+  if (outcome === 'ok' && revision > 0) return text + endAt(revision);
   return `${text}","outcome":"${outcome}"${count > 1 ? `,"count":${count}` : ''}}\n`;
+}
+
+const okAt = '","outcome":"ok","revision":';
+const lastDigits = Array.from({ length: 1_000 }, (_, digits) => `${String(digits).padStart(3, '0')}}\n`);
+let lastThousands = 0;
+let firstDigits = '';
+
+/** Each revision is a number that V8 has not formatted before, which is slow. */
+function endAt(revision: number): string {
+  const thousands = Math.floor(revision / 1_000);
+  if (thousands === 0) return `${okAt}${revision}}\n`;
+  if (thousands !== lastThousands) firstDigits = flat(okAt, String(thousands));
+  lastThousands = thousands;
+  return firstDigits + lastDigits[revision % 1_000];
+}
+
+/** Unlike +, which makes a tree that every line would walk again. */
+function flat(...parts: string[]): string {
+  return parts.join('');
 }
 
 /** How lines begin. A date is formatted once a second. */
@@ -57,7 +76,7 @@ export class TimeField {
     if (second !== this.second) this.ofSecond = `{"time":"${new Date(ms).toISOString().slice(0, -4)}`;
     this.ms = ms;
     this.second = second;
-    this.text = `${this.ofSecond}${String(ms % 1_000).padStart(3, '0')}Z",`;
+    this.text = flat(this.ofSecond, String(ms % 1_000).padStart(3, '0'), 'Z",');
     return this.text;
   }
 }

@@ -1,7 +1,7 @@
 import { Complaints } from '../base/complaints.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
-import { type Actor, entryText, TimeField } from './entry.js';
+import { type Action, type Actor, entryText, TimeField } from './entry.js';
 import { Serial } from './serial.js';
 import type { AuditWriter } from './writer.js';
 
@@ -22,8 +22,6 @@ export class LineBuffer {
   private bytes = 0;
   private lines = 0;
   private timer: NodeJS.Timeout | undefined;
-  /** A write that has not taken its lines yet. */
-  private due: Promise<void> | undefined;
   private lostTold = 0;
   private lostSinceMs = 0;
 
@@ -48,10 +46,14 @@ export class LineBuffer {
     if (this.bytes >= blockBytes) void this.flush();
   }
 
+  /** What the member says of its audit. */
+  addOwn(what: Action): void {
+    this.add(entryText(this.self, what, 'ok'));
+  }
+
   /** Until all lines so far are written or lost. */
   flush(): Promise<void> {
-    this.due ??= this.disk.run(() => this.write());
-    return this.due;
+    return this.disk.runShared(() => this.write());
   }
 
   /** Runs a step of the writer after all lines so far, and beside no other. */
@@ -67,7 +69,6 @@ export class LineBuffer {
   }
 
   private async write(): Promise<void> {
-    this.due = undefined;
     clearTimeout(this.timer);
     const { pieces, lines } = this;
     const untold = this.lost - this.lostTold;

@@ -20,7 +20,10 @@ export class AuditWriter {
   readonly synced = new Map<string, AuditHead>();
   private file: OpenFile | undefined;
 
-  constructor(private readonly directory: AuditDirectory) {}
+  constructor(
+    private readonly directory: AuditDirectory,
+    private readonly onBegun: () => void,
+  ) {}
 
   /** Writes all or nothing. */
   async append(pieces: readonly Buffer[], lines: number): Promise<void> {
@@ -78,8 +81,7 @@ export class AuditWriter {
     const handle = await open(directory.pathOf(head.file), 'wx', 0o600);
     this.synced.set(head.file, head);
     this.file = { handle, inode: (await handle.stat()).ino, head };
-    const oldest = await directory.removeOld();
-    for (const name of this.synced.keys()) if (name < oldest) this.synced.delete(name);
+    this.onBegun();
     return this.file;
   }
 }

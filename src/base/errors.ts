@@ -78,6 +78,7 @@ export const reasons = {
   USER_EXISTS: Code.FAILED_PRECONDITION,
   ROLE_EXISTS: Code.FAILED_PRECONDITION,
   TOKEN_EXISTS: Code.FAILED_PRECONDITION,
+  AUDIT_UNREADABLE: Code.FAILED_PRECONDITION,
   AUTH_LIMIT: Code.FAILED_PRECONDITION,
   CANCELLED: Code.CANCELLED,
   // The client's own: no answer in time, no endpoint to talk to, no instance to pick, a call that the server does not know,

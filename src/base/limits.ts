@@ -260,6 +260,14 @@ export const limits = {
   auditFloodAddresses: 8,
   /** Refusals whose repeats are counted. */
   auditFolded: 10_000,
+  /** A page of the audit ends with so many entries, bytes of them, or bytes that were looked through. */
+  auditPageEntries: 1_000,
+  auditPageBytes: 1_024 * 1_024,
+  auditScanBytes: 16 * 1_024 * 1_024,
+  /** Calls that wait to read the audit; one reads at a time. */
+  auditReaders: 16,
+  /** In one file; further ones are joined with the last. */
+  auditFindings: 100,
 } as const;
 
 assert(

@@ -1,6 +1,7 @@
 /** The whole command: its parts. */
 
 import { Command } from 'commander';
+import { auditCommands } from './commands/audit/index.js';
 import { authCommands } from './commands/auth/index.js';
 import { certificateCommands } from './commands/certs/index.js';
 import { clusterCommands } from './commands/cluster/index.js';
@@ -38,6 +39,7 @@ export function program(terminal: Terminal): Command {
     for (const command of authCommands(terminal)) root.addCommand(command);
     root.addCommand(certificateCommands(terminal));
     root.addCommand(inviteCommand(terminal));
+    root.addCommand(auditCommands(terminal));
     root.addCommand(snapshotCommands(terminal));
     root.addCommand(dataCommands(terminal));
     root.addCommand(importCommand(terminal));

@@ -1,4 +1,6 @@
 /** The client as a whole. */
+
+import { AuditClient } from './audit.js';
 import { AuthClient } from './auth.js';
 import { BulkWriter } from './bulk/bulk-writer.js';
 import type { BulkOptions } from './bulk/options.js';
@@ -13,6 +15,7 @@ export class QuorateClient {
   readonly registry: RegistryClient;
   readonly cluster: ClusterClient;
   readonly auth: AuthClient;
+  readonly audit: AuditClient;
   private closing: Promise<void> | undefined;
 
   /** Made by connect(). */
@@ -20,6 +23,7 @@ export class QuorateClient {
     this.config = new ConfigClient(connection);
     this.registry = new RegistryClient(connection);
     this.cluster = new ClusterClient(connection);
+    this.audit = new AuditClient(connection);
     this.auth = new AuthClient(connection);
   }
 

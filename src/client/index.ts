@@ -2,6 +2,15 @@
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
 export type {
+  AuditClient,
+  AuditEntry,
+  AuditFinding,
+  AuditList,
+  AuditOptions,
+  AuditQuery,
+  AuditVerification,
+} from './audit.js';
+export type {
   Allowed,
   AnonymousCaller,
   AuthClient,

@@ -45,6 +45,16 @@ export function parseGrant(text: string): Grant {
   return { kind, verb, ...(kind === 'key' ? keysIn(text, name, end) : namesIn(text, kind, name)) };
 }
 
+/** Reads what namesText writes; undefined: it is nothing of the kind. */
+export function parseNames(text: string): Names | undefined {
+  try {
+    const grant = parseGrant(`key read ${text}`);
+    return 'key' in grant ? grant : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 function isNamedKind(word: string): word is NamedKind {
   return Object.hasOwn(verbs, word);
 }

@@ -11,6 +11,7 @@ export const protoFiles = [
   'quorate/v1/cluster.proto',
   'quorate/v1/bulk.proto',
   'quorate/v1/auth.proto',
+  'quorate/v1/audit.proto',
   'quorate/internal/command.proto',
   'quorate/internal/record.proto',
   'quorate/internal/peer.proto',

@@ -33,6 +33,7 @@ import { serveWatch } from './etcd/watch.js';
 import { serveHttpReads } from './http/reads.js';
 import { ProbePort } from './probe-port.js';
 import { servePrometheus } from './prometheus/prometheus.js';
+import { serveAudit } from './quorate/audit.js';
 import { serveUsers } from './quorate/auth.js';
 import { serveBulk } from './quorate/bulk.js';
 import { serveCluster } from './quorate/cluster.js';
@@ -84,6 +85,7 @@ const services = [
   'quorate.v1.ClusterService',
   'quorate.v1.BulkService',
   'quorate.v1.AuthService',
+  'quorate.v1.AuditService',
 ];
 
 /** The client port of a member: over HTTP/2 the native and the etcd API, health and reflection; over HTTP/1.1 etcd's JSON gateway, plain reads, health, metrics and targets for Prometheus. */
@@ -124,6 +126,7 @@ export class ClientPort {
     serveRegistry(table, replica);
     serveCluster(table, replica);
     serveBulk(table);
+    serveAudit(table, this.calls.audit);
     serveUsers(table, this.calls.anonymous);
     serveEtcd(new LeaderRequired(new HandlerTable(this.server, this.calls, etcdDialect)), replica);
     serveEtcd(new LeaderRequired(new JsonGateway(this.http, this.calls, etcdDialect)), replica);

@@ -1,17 +1,29 @@
-import type { Revision } from '../base/ids.js';
+import { actionOfMemberChange, memberName } from '../audit/actions.js';
+import type { Action } from '../audit/entry.js';
+import type { MemberId, Revision } from '../base/ids.js';
 import type { Metadata, ServerCall } from '../grpc/call.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
 import type { CommandQueue } from '../replica/command-queue.js';
-import type { OutcomeCallback, Replica, Waiting } from '../replica/types.js';
+import type { MemberChange, OutcomeCallback, Replica, Waiting } from '../replica/types.js';
 import type { Watcher, WatchHub } from '../watch/types.js';
 import { Admission } from './admission.js';
 import type { Calls } from './calls.js';
 import { waitUntil as endOfWait } from './deadline.js';
 
-type ThroughTheCall = 'machine' | 'hub' | 'submit' | 'submitPacked' | 'readBarrier' | 'waitForRevision' | 'openImage';
+type ThroughTheCall =
+  | 'machine'
+  | 'hub'
+  | 'submit'
+  | 'submitPacked'
+  | 'readBarrier'
+  | 'waitForRevision'
+  | 'openImage'
+  | 'changeMembership'
+  | 'transferLeadership'
+  | 'raiseLevel';
 
-/** What a call may know and ask of its member, except for what the member holds. */
+/** What a call may know and ask of its member, except for what the member holds and what the audit must hear of. */
 export type Member = Omit<Replica, ThroughTheCall> & { readonly hub: Pick<WatchHub, 'size'> };
 
 /**
@@ -84,6 +96,34 @@ export abstract class Access extends Admission {
     return (
       command.kind === 'changeAuth' && command.change.action === 'enable' && this.calls.audit.settings.mode !== 'off'
     );
+  }
+
+  /** See Replica.changeMembership. */
+  changeMembership(change: MemberChange): Promise<MemberId> {
+    const what = actionOfMemberChange(change, this.replica.members);
+    return this.recorded(this.calls.replica.changeMembership(change, this.waitUntil), () => what);
+  }
+
+  /** See Replica.transferLeadership. */
+  transferLeadership(to: MemberId | undefined): Promise<MemberId> {
+    return this.recorded(this.calls.replica.transferLeadership(to), (leader = to) => ({
+      action: 'leader transfer',
+      name: leader === undefined ? undefined : memberName(leader, this.replica.members),
+    }));
+  }
+
+  /** See Replica.raiseLevel. */
+  raiseLevel(): Promise<number> {
+    return this.recorded(this.calls.replica.raiseLevel(this.waitUntil), (level) => ({
+      action: 'cluster upgrade',
+      detail: level === undefined ? undefined : `to level ${level}`,
+    }));
+  }
+
+  /** See CallAudit.followPromise. */
+  protected recorded<T>(promise: Promise<T>, what: (value: T | undefined) => Action): Promise<T> {
+    this.audit?.followPromise(promise, what);
+    return promise;
   }
 
   /** See Replica.readBarrier. */

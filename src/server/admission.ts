@@ -112,7 +112,9 @@ export abstract class Admission {
 
   /** The call ends with this. */
   protected noteFailure(failure: Failure): void {
-    if (isDenial(failure.reason) && !this.loginFailure) this.audit?.onDenied(failure, this.required ?? []);
+    const needs = this.required ?? [];
+    if (!isDenial(failure.reason)) this.audit?.onAnswer(needs, failure.reason);
+    else if (!this.loginFailure) this.audit?.onDenied(failure, needs);
   }
 
   get isAnonymous(): boolean {

@@ -1,9 +1,9 @@
 /** What one call tells the audit. */
-import { actionOfNeed, actionOfNeedText, actionsOf } from '../audit/actions.js';
+import { actionOfNeed, actionOfNeedText, actionsOf, onLease } from '../audit/actions.js';
 import type { Action, Actor, AuditOutcome, Who } from '../audit/entry.js';
 import type { Origin } from '../auth/origin.js';
 import { isDenial, QuorateError, type Reason } from '../base/errors.js';
-import { ANONYMOUS, type Principal } from '../base/ids.js';
+import { ANONYMOUS, type LeaseId, type Principal } from '../base/ids.js';
 import type { AuthTable } from '../machine/auth/table.js';
 import type { Command, SingleCommand } from '../machine/commands/all.js';
 import type { BulkCommand } from '../machine/commands/bulk.js';
@@ -47,7 +47,7 @@ export class CallAudit {
     this.actor = actor;
   }
 
-  record(what: Action, outcome: AuditOutcome, revision?: number): void {
+  private record(what: Action, outcome: AuditOutcome, revision?: number): void {
     this.calls.audit.record(this.actor, what, outcome, revision);
   }
 
@@ -93,15 +93,20 @@ export class CallAudit {
     );
   }
 
+  onRefusedRenewal(lease: LeaseId, endsCall: boolean): void {
+    this.isDenied ||= endsCall;
+    this.record(onLease('lease renew', lease), 'PERMISSION_DENIED');
+  }
+
   /** The call is answered, or its stream begins. */
-  onAnswer(needs: readonly Need[]): void {
-    if (this.isRead) this.onRead(needs);
+  onAnswer(needs: readonly Need[], failure?: Reason): void {
+    if (this.isRead) this.onRead(needs, failure);
     this.isRead = false;
   }
 
-  onRead(needs: readonly Need[]): void {
+  onRead(needs: readonly Need[], failure?: Reason): void {
     if (!this.calls.audit.settings.reads) return;
-    for (const need of needs) this.record(actionOfNeed(need), 'ok', this.calls.replica.machine.revision);
+    for (const need of needs) this.record(actionOfNeed(need), failure ?? 'ok', this.calls.replica.machine.revision);
   }
 
   /** The call ends with a denial. */

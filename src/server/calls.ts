@@ -91,7 +91,7 @@ export class Calls {
 
 /** And the logins that these need. An image that is saved is as wrong as any other answer. */
 const aboutMembers =
-  /^\/(?:quorate\.v1\.ClusterService|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/metrics$|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$/;
+  /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/metrics$|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$/;
 
 /**
  * What this member would answer is not what the cluster holds, and the others, who are a majority, can answer. Where there is no majority nobody knows who is

@@ -7,6 +7,7 @@ import { NOT_ALLOWED } from '../machine/commands/lease-keep-alive.js';
 import type { Outcome } from '../machine/types.js';
 import { CommandQueue } from '../replica/command-queue.js';
 import type { OutcomeCallback, Replica } from '../replica/types.js';
+import type { CallAudit } from './call-audit.js';
 import type { Conversation, Input, MessageStream, Running } from './message-stream.js';
 
 /** The messages of an API family. */
@@ -94,7 +95,8 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
   constructor(
     private readonly messages: KeepAliveMessages<Req>,
     private readonly batcher: KeepAliveBatcher,
-    private readonly call: MessageStream & Input & { readonly principal: Principal },
+    private readonly call: MessageStream &
+      Input & { readonly principal: Principal; readonly audit?: CallAudit | undefined },
     /** Runs for as long as the conversation. */
     private readonly companion?: Running,
   ) {
@@ -122,6 +124,7 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
   }
 
   onRenewed(renewal: Renewal<Req>, ttlMs: number, revision: Revision): void {
+    if (ttlMs === NOT_ALLOWED) this.call.audit?.onRefusedRenewal(renewal.lease, this.messages.denial !== undefined);
     if (ttlMs === NOT_ALLOWED && this.messages.denial) this.end(this.messages.denial);
     renewal.answer = this.messages.answer(renewal.lease, Math.max(0, ttlMs), revision, renewal.request);
     this.flush();

@@ -17,6 +17,7 @@ export const publicFiles = [
   'quorate/v1/cluster.proto',
   'quorate/v1/bulk.proto',
   'quorate/v1/auth.proto',
+  'quorate/v1/audit.proto',
   'etcd/rpc.proto',
   'etcd/lock.proto',
   'etcd/election.proto',

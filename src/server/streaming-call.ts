@@ -140,8 +140,6 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   /** See Replica.openImage. */
   openImage(): Promise<Image> {
-    const image = this.calls.replica.openImage();
-    this.audit?.followPromise(image, () => ({ action: 'snapshot' }));
-    return image;
+    return this.recorded(this.calls.replica.openImage(), () => ({ action: 'snapshot' }));
   }
 }

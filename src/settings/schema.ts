@@ -193,7 +193,7 @@ const audit = section({
   mode: choice(['auto', 'always', 'off']).default('auto'),
   reads: z.boolean({ error: 'must be true or false' }).default(false),
   directory: file('a directory').optional(),
-  size: size('64KiB', '1GiB').prefault('64MiB'),
+  size: size('64KiB', '256MiB').prefault('64MiB'),
   files: z
     .int({ error: 'must be a whole number' })
     .min(2, 'must be at least 2')

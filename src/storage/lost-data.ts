@@ -1,6 +1,7 @@
 /** What becomes of a member whose data directory lacks something, and whom no majority of others can help. */
 import { readdir, rename } from 'node:fs/promises';
 import path from 'node:path';
+import { AUDIT_FOLDER } from '../base/audit-folder.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import { syncDirectory } from '../base/sync-directory.js';
 import { termAfterLoss } from '../raft/accepted-loss.js';
@@ -49,6 +50,11 @@ export async function setAside(damaged: DamagedDirectory): Promise<string> {
   await rename(damaged.directory, aside);
   await syncDirectory(path.dirname(aside));
   return aside;
+}
+
+/** The other members have the data of a directory that was put aside, but not its audit. Where there is none, or it cannot be moved, the member starts without. */
+export async function takeAuditBack(directory: string): Promise<void> {
+  await rename(path.join(asideOf(directory), AUDIT_FOLDER), path.join(directory, AUDIT_FOLDER)).catch(() => {});
 }
 
 /** What a new directory lacks, if one was put aside: a start that did that may have ended before the new one was made. */

@@ -3,7 +3,7 @@ import type { Log } from '../base/log.js';
 import { DamagedDirectory } from './damage.js';
 import type { Verified } from './files/open-files.js';
 import { LevelStore } from './leveldb.js';
-import { lossOf, setAside } from './lost-data.js';
+import { lossOf, setAside, takeAuditBack } from './lost-data.js';
 import type { Identity, StoredState, StoreOptions } from './store.js';
 
 export interface OpenedStore {
@@ -42,7 +42,9 @@ export async function openStore(
     );
   }
   const anew = new LevelStore(directory, { ...options, lost: await lossOf(directory) });
-  return { store: anew, stored: await anew.open(identity) };
+  const stored = await anew.open(identity);
+  await takeAuditBack(directory);
+  return { store: anew, stored };
 }
 
 function rescue(directory: string): string {

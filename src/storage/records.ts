@@ -196,6 +196,7 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   putService: 14,
   bulk: 16,
   changeAuth: 17,
+  auditHeads: 18,
 };
 const commandKinds = new Map(
   (Object.keys(commandNumbers) as Command['kind'][]).map((kind) => [commandNumbers[kind], kind]),

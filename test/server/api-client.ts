@@ -138,8 +138,11 @@ export interface Api {
   stop(): Promise<void>;
 }
 
-export async function startApi(log: Log = silentLog, options: Partial<ClientPortOptions> = {}): Promise<Api> {
-  const replica = new FakeReplica();
+export async function startApi(
+  log: Log = silentLog,
+  options: Partial<ClientPortOptions> = {},
+  replica = new FakeReplica(),
+): Promise<Api> {
   const server = new ClientPort({
     address: '127.0.0.1:0',
     replica,

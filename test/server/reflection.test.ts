@@ -71,6 +71,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
       'grpc.health.v1.Health',
       'grpc.reflection.v1.ServerReflection',
       'grpc.reflection.v1alpha.ServerReflection',
+      'quorate.v1.AuditService',
       'quorate.v1.AuthService',
       'quorate.v1.BulkService',
       'quorate.v1.ClusterService',

@@ -1,5 +1,6 @@
 /** Users, roles and tokens: records of the machine outside the key space, and what each principal may do by them. */
-import { ANONYMOUS, MEMBER, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
+import { ANONYMOUS, MEMBER, type MemberId, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
+import type { AuditHead } from '../../model/audit-head.js';
 import type { Grant } from '../../model/grant.js';
 import { Rights } from '../../model/rights.js';
 import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE, type Role, type Token, type User } from '../../model/users.js';
@@ -29,6 +30,8 @@ export class AuthTable {
   readonly roles: RecordMap<Role>;
   /** By the hash of their secret. */
   readonly tokens: RecordMap<Token>;
+  /** By member and file. They change no rights, so `revision` does not count them. */
+  readonly auditHeads: RecordMap<{ readonly member: MemberId; readonly head: AuditHead }>;
   private readonly states: RecordMap<AuthState>;
   private readonly keys: RecordMap<string>;
   private state = initial;
@@ -45,6 +48,7 @@ export class AuthTable {
     this.users = new RecordMap<User>(journal, 'user/', index);
     this.tokens = new RecordMap<Token>(journal, 'token/', index);
     this.roles = new RecordMap(journal, 'role/');
+    this.auditHeads = new RecordMap(journal, 'audit/');
     this.keys = new RecordMap(journal, SIGNING_KEY_RECORD);
     this.states = new RecordMap<AuthState>(journal, 'state/', (_before, after = initial) => {
       this.state = after;
@@ -126,7 +130,8 @@ export class AuthTable {
 
   /** Puts back a record of an image. */
   load(name: string, json: string): void {
-    for (const map of [this.users, this.roles, this.tokens, this.states, this.keys]) map.load(name, json);
+    for (const map of [this.users, this.roles, this.tokens, this.states, this.keys, this.auditHeads])
+      map.load(name, json);
   }
 }
 

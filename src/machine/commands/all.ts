@@ -7,6 +7,7 @@ import type { CommandIn, Command as CommandOut } from '../../proto/command.js';
 import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
 import type { Result } from '../types.js';
+import { type AuditHeadsCommand, auditHeads } from './audit-heads.js';
 import type { BulkCommand } from './bulk.js';
 import { type ChangeAuthCommand, changeAuth } from './change-auth.js';
 import type { CommandType, Growth, Kind } from './command-type.js';
@@ -41,6 +42,7 @@ interface Commands {
   readonly setHealth: SetHealthCommand;
   readonly putService: PutServiceCommand;
   readonly changeAuth: ChangeAuthCommand;
+  readonly auditHeads: AuditHeadsCommand;
 }
 
 /** One that stands alone. */
@@ -65,6 +67,7 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   setHealth,
   putService,
   changeAuth,
+  auditHeads,
 };
 
 type Of<K extends SingleKind> = Commands[K] & { readonly kind: K };

@@ -67,7 +67,7 @@ function onMemberAdd({ peerURLs, isLearner }: MemberAddRequest, call: UnaryCall<
   call.readAt(undefined, () => {
     refuseTaken(replica, peerAddress, undefined);
     call.settle(
-      made(replica.changeMembership(added, call.waitUntil)).then((id) => {
+      made(call.changeMembership(added)).then((id) => {
         const answer = membersAnswer(call);
         const unlisted = { ...added, id, learner: true };
         const member = answer.members.find(({ ID }) => ID === id) ?? memberView(unlisted, call.isEncrypted);
@@ -98,8 +98,7 @@ function onMemberUpdate({ ID, peerURLs }: MemberUpdateRequest, call: UnaryCall<M
 }
 
 function change(call: UnaryCall<MembersAnswer>, wanted: MemberChange): void {
-  const { replica } = call;
-  call.settle(made(replica.changeMembership(wanted, call.waitUntil)).then(() => membersAnswer(call)));
+  call.settle(made(call.changeMembership(wanted)).then(() => membersAnswer(call)));
 }
 
 function made(changed: Promise<MemberId>): Promise<MemberId> {

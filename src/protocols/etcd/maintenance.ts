@@ -134,7 +134,7 @@ function onMoveLeader({ targetID }: MoveLeaderRequest, call: UnaryCall<MoveLeade
     return;
   }
   call.settle(
-    replica.transferLeadership(target.id).then(
+    call.transferLeadership(target.id).then(
       () => ({}),
       (thrown: unknown) => {
         throw thrown instanceof QuorateError && thrown.reason === 'TRANSFER_FAILED' ? tookTooLong() : thrown;

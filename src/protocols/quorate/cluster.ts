@@ -132,7 +132,7 @@ function onListMembers(_request: ListMembersRequest, call: UnaryCall<ListMembers
 function onTransferLeadership(request: TransferLeadershipRequest, call: UnaryCall<TransferLeadershipResponseIn>): void {
   const { replica } = call;
   call.settle(
-    replica.transferLeadership(memberId(replica, request.to)).then((leaderId) => ({
+    call.transferLeadership(memberId(replica, request.to)).then((leaderId) => ({
       header: headerOf(replica, call.revision),
       leaderId,
       leaderName: memberName(replica, leaderId),
@@ -150,9 +150,7 @@ function memberId(replica: Member, name: string): MemberId | undefined {
 
 function onUpgrade(_request: UpgradeRequest, call: UnaryCall<UpgradeResponseIn>): void {
   const { replica } = call;
-  call.settle(
-    replica.raiseLevel(call.waitUntil).then((level) => ({ header: headerOf(replica, call.revision), level })),
-  );
+  call.settle(call.raiseLevel().then((level) => ({ header: headerOf(replica, call.revision), level })));
 }
 
 function onCompact(request: CompactRequest, call: UnaryCall<CompactResponseIn>): void {

@@ -53,7 +53,7 @@ async function add(
   const { replica } = call;
   const promote = !stayLearner || replaces !== undefined;
   const asked = { name, clientAddress, peerAddress };
-  const id = await replica.changeMembership({ kind: 'add', ...asked, promote, replaces }, call.waitUntil);
+  const id = await call.changeMembership({ kind: 'add', ...asked, promote, replaces });
   // It may be a voter by now, or be about to be removed again.
   const added = replica.members.find((member) => member.id === id) ?? { id, ...asked, learner: true };
   return { header: headerOf(replica, call.revision), member: memberView(added) };
@@ -63,20 +63,14 @@ function onPromoteMember({ name }: PromoteMemberRequest, call: UnaryCall<Promote
   const { replica } = call;
   const { id } = memberOf(replica, name, true);
   call.settle(
-    replica
-      .changeMembership({ kind: 'promote', id }, call.waitUntil)
-      .then(() => ({ header: headerOf(replica, call.revision) })),
+    call.changeMembership({ kind: 'promote', id }).then(() => ({ header: headerOf(replica, call.revision) })),
   );
 }
 
 function onRemoveMember(request: RemoveMemberRequest, call: UnaryCall<RemoveMemberResponseIn>): void {
   const { replica } = call;
   const id = request.id === 0 ? memberOf(replica, request.name, false).id : (request.id as MemberId);
-  call.settle(
-    replica
-      .changeMembership({ kind: 'remove', id }, call.waitUntil)
-      .then(() => ({ header: headerOf(replica, call.revision) })),
-  );
+  call.settle(call.changeMembership({ kind: 'remove', id }).then(() => ({ header: headerOf(replica, call.revision) })));
 }
 
 /** Two may have one name while one replaces the other: `learner` tells which is meant. */

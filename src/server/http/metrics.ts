@@ -44,6 +44,7 @@ function pageOf(
   addConnections(page, all);
   if (credentials) addCertificates(page, credentials);
   addRaft(page, calls);
+  addAudit(page, calls);
   addLoad(page, calls.replica.load());
   return page.toString();
 }
@@ -95,6 +96,11 @@ function addConnections(page: MetricsPage, { room, size, closed }: Connections):
 function addCertificates(page: MetricsPage, { ends }: Credentials): void {
   const times = Object.entries(ends).map(([certificate, end]) => [{ certificate }, seconds(end)] as const);
   page.gauges('quorate_certificate_expiry_timestamp_seconds', 'When a certificate expires, since 1970.', times);
+}
+
+function addAudit(page: MetricsPage, { audit: { lines } }: Calls): void {
+  page.counter('quorate_audit_lines_total', 'Lines written to the audit.', [[{}, lines.written]]);
+  page.counter('quorate_audit_lost_lines_total', 'Lines of the audit that the disk did not take.', [[{}, lines.lost]]);
 }
 
 function addRaft(page: MetricsPage, { replica }: Calls): void {

@@ -1,0 +1,59 @@
+/** Each member has the audit of its own callers, so an answer is whole only if all give theirs. */
+import { Code, isDenial } from '../../../base/errors.js';
+import { type QuorateClient, QuorateError } from '../../../client/index.js';
+import type { CallSettings } from '../../call.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import { memberViews, withConnection } from '../../member-views.js';
+import { causeIn } from '../../session.js';
+import { escapeControls } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+export interface Silent {
+  readonly member: string;
+  readonly why: string;
+}
+
+/** Says on standard error who is silent or records nothing. @throws QuorateError when the request or the caller is refused */
+export async function askAll<Answer extends { readonly recording: boolean }>(
+  settings: CallSettings,
+  terminal: Terminal,
+  ask: (client: QuorateClient, endpoint: string) => Promise<Answer>,
+): Promise<{ answers: (Answer & { member: string })[]; silent: Silent[] }> {
+  const views = await memberViews(settings, settings.timeoutMs, false);
+  const members = views.filter(({ name }) => name !== undefined);
+  // A member that is silent at its own address may have answered at one of the endpoints.
+  const once = members.filter(
+    (view) => view === (members.find(({ name, status }) => status && name === view.name) ?? view),
+  );
+  const results = await Promise.all(
+    (once.length > 0 ? once : views).map(async ({ address, name: member = address, status, failure = 'no answer' }) => {
+      const result = status
+        ? await withConnection({ ...settings, endpoints: [address] }, (client) => ask(client, address)).catch(whySilent)
+        : failure;
+      return { member, result };
+    }),
+  );
+  results.sort((a, b) => a.member.localeCompare(b.member));
+  const answers = results.flatMap(({ member, result }) => (typeof result === 'string' ? [] : [{ member, ...result }]));
+  const silent = results.flatMap(({ member, result }) =>
+    typeof result === 'string' ? [{ member, why: causeIn(result) }] : [],
+  );
+  for (const { member, why } of silent) terminal.complain(escapeControls(`${member} did not answer: ${why}`));
+  const off = answers.filter(({ recording }) => !recording).map(({ member }) => member);
+  if (off.length > 0)
+    terminal.complain(
+      `the audit is off at ${off.join(', ')}: it is on while users are, unless audit.mode says otherwise`,
+    );
+  return { answers, silent };
+}
+
+export function failIfSilent(silent: readonly Silent[]): void {
+  if (silent.length === 0) return;
+  const names = silent.map(({ member }) => member).join(', ');
+  throw new CommandError(`the audit of ${names} is left out`, CommandExit.UNAVAILABLE);
+}
+
+function whySilent(error: unknown): string {
+  if (!(error instanceof QuorateError) || isDenial(error.reason) || error.code === Code.INVALID_ARGUMENT) throw error;
+  return error.message;
+}

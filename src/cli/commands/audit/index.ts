@@ -1,0 +1,62 @@
+import type { Command } from 'commander';
+import type { AuditEntry, AuditQuery } from '../../../client/index.js';
+import { answer, callCommand, callSettings } from '../../call.js';
+import { positive } from '../../parse.js';
+import { type Cell, table, time } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+import { askAll, failIfSilent } from './all-members.js';
+import { since } from './since.js';
+import { verifyCommand } from './verify.js';
+
+export function auditCommands(terminal: Terminal): Command {
+  return callCommand('audit', 'who has changed what, and who was refused; asks all members')
+    .option('--who <user>', 'only this user, or "anonymous"')
+    .option('--what <name>', 'only this document, service, key, user, role or member; or a prefix and *')
+    .option('--since <time>', 'how long ago, such as 2d, or a time such as 2026-03-01T09:30Z', since)
+    .option('--refused', 'only what was refused')
+    .option('--logins', 'also logins that succeeded')
+    .option('--limit <count>', 'so many of the newest', positive, 100)
+    .addCommand(verifyCommand(terminal))
+    .addHelpText(
+      'after',
+      `
+Needs the grant "audit". If a member is silent, the others' entries are shown and the exit code is 5.
+
+Examples:
+  quorate audit --who ann --what 'prod/web/*' --since 2d
+  quorate audit --refused --limit 20`,
+    )
+    .action(async ({ who, what, since, refused, logins, limit }: AuditQuery & { limit: number }, command: Command) => {
+      const settings = callSettings(command, terminal);
+      const query = { who, what, since, refused, logins, limit: limit + 1 };
+      const { answers, silent } = await askAll(settings, terminal, (client, at) => client.audit.list(at, query));
+      const all = answers.flatMap(({ entries }) => entries).sort((a, b) => a.time.getTime() - b.time.getTime());
+      const entries = all.slice(-limit);
+      const more = all.length > limit;
+      if (answers.length > 0)
+        answer(terminal, settings.json, { entries, more, silent }, () =>
+          entries.length === 0 ? 'no entries' : table(header, entries.map(rowOf)),
+        );
+      if (more && !settings.json) terminal.complain(`these are the newest ${limit}; --limit shows more`);
+      failIfSilent(silent);
+    });
+}
+
+const header = ['TIME (UTC)', 'MEMBER', 'WHO', 'FROM', 'PROTOCOL', 'OUTCOME', 'REVISION', 'WHAT'];
+
+function rowOf(entry: AuditEntry): Cell[] {
+  const { member, user, via, token, from, protocol, call, action, name, detail, outcome, revision, count } = entry;
+  const who = user === undefined ? `(${via})` : `${user} (${token === undefined ? via : `token ${token}`})`;
+  const note = detail ?? (name === undefined && call);
+  const what = [action, name, note && `(${note})`].filter(Boolean).join(' ');
+  return [
+    time(entry.time.getTime()),
+    member,
+    who,
+    from,
+    protocol,
+    count > 1 ? `${outcome} x${count}` : outcome,
+    revision,
+    what,
+  ];
+}
