@@ -6,6 +6,10 @@ export function newTokenSecret(): string {
   return `qt_${randomBytes(32).toString('base64url')}`;
 }
 
+export function isTokenSecret(text: string): boolean {
+  return /^qt_[\w-]{43}$/.test(text);
+}
+
 export function tokenHash(secret: string): string {
   return createHash('sha256').update(secret).digest('hex');
 }

@@ -120,7 +120,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     if (!this.request || this.awaitsLogin) return;
     const { isLogin } = this.procedure;
     const login = isLogin ? undefined : this.identity.pending(this.only);
-    if (login) {
+    if (login !== undefined) {
       this.awaitsLogin = true;
       const wasPreferred = !this.only && endpoint === this.ring.preferred;
       // The login may have found that member dead.

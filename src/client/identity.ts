@@ -1,6 +1,8 @@
 /** What a client shows with its calls, and how it comes by something new when that is refused. */
+
 import { Metadata } from '@grpc/grpc-js';
 import { isDenial, QuorateError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { type Credentials, credentialVariables, Secret } from './credentials.js';
 import type { Endpoint } from './endpoint.js';
@@ -22,7 +24,8 @@ export class Identity {
   metadata = nameless;
   private readonly user: string | undefined;
   private readonly secret: Secret | undefined;
-  private mustLogIn: boolean;
+  /** Milliseconds since 1970. While users are off no denial tells that a session has ended, and the client would count as nameless. */
+  private loginAt = 0;
   /** Under way. A call for one member logs in there, so that it tells of that member and of no other. */
   private readonly logins = new Map<Endpoint | undefined, Promise<Failure | undefined>>();
   private barred: { readonly failure: Failure; readonly until: number } | undefined;
@@ -36,12 +39,11 @@ export class Identity {
   ) {
     this.user = credentials.user;
     this.secret = Secret.of(credentials);
-    this.mustLogIn = this.user !== undefined;
-    if (this.mustLogIn && !this.secret) {
+    if (this.user !== undefined && !this.secret) {
       const ways = `password, passwordFile, ${credentialVariables.password} or ${credentialVariables.passwordFile}`;
       throw new QuorateError('INVALID_FIELD', `a user needs a password: give ${ways}`);
     }
-    if (this.secret && !this.mustLogIn) this.metadata = bearer(this.secret.reveal());
+    if (this.secret && this.user === undefined) this.metadata = bearer(this.secret.reveal());
   }
 
   get hasSecret(): boolean {
@@ -51,9 +53,9 @@ export class Identity {
   /** What a call must wait for before it is sent: a login, and why that failed. Undefined: nothing. */
   pending(only?: Endpoint): Promise<Failure | undefined> | undefined {
     const { user, secret } = this;
-    if (!this.mustLogIn || user === undefined || !secret) return undefined;
+    if (user === undefined || !secret || Date.now() < this.loginAt) return undefined;
     const begun = this.logins.get(only);
-    if (begun) return begun;
+    if (begun !== undefined) return begun;
     if (this.reload()) this.barred = undefined;
     if (this.barred && performance.now() < this.barred.until) return Promise.resolve(this.barred.failure);
     const login = this.login(user, secret.reveal(), only)
@@ -74,13 +76,13 @@ export class Identity {
       return shown !== this.metadata;
     }
     if (reason === 'PERMISSION_DENIED' && shown !== nameless) return false;
-    if (shown === this.metadata) this.mustLogIn = true;
+    if (shown === this.metadata) this.loginAt = 0;
     return true;
   }
 
   private show(metadata: Metadata): undefined {
     this.metadata = metadata;
-    this.mustLogIn = false;
+    this.loginAt = Date.now() + 0.99 * limits.sessionMs;
     this.barred = undefined;
     this.waitMs = firstWaitMs;
     return undefined;

@@ -1,7 +1,9 @@
 /** A password or token in a file. No error shows anything of what is in it. */
+
 import { closeSync, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { QuorateError } from '../base/errors.js';
 import { readPeopleText } from '../base/people-text.js';
+import { isTokenSecret } from '../base/token-secret.js';
 import { messageOf } from './errors.js';
 
 export const mostSecretBytes = 16_384;
@@ -11,6 +13,7 @@ export const mostSecretBytes = 16_384;
  * @throws QuorateError INVALID_FIELD
  */
 export function readSecretFile(file: string): { readonly secret: string; readonly lasts: boolean } {
+  if (isTokenSecret(file)) throw refusal('a token', 'was given where the name of its file belongs');
   let descriptor: number | undefined;
   try {
     descriptor = openSync(file, 'r');

@@ -46,7 +46,8 @@ export class StreamLogin {
   /** Whether it is worth opening the stream again. */
   renew(denial: QuorateError): boolean {
     const { ring, identity } = this.connection;
-    return ++this.denials <= ring.size && identity.renew(denial, this.shown);
+    // One more than there are members: a stream that rests may see two sessions end.
+    return this.denials++ <= ring.size && identity.renew(denial, this.shown);
   }
 
   /** After an answer, and after the end. */

@@ -160,6 +160,17 @@ describe('with users on', () => {
     expect(await quorate('service drain prod/other/a')).toMatchObject({ code: 6 });
   });
 
+  it('an export is whole, or prints nothing', async () => {
+    await done('config put prod/a 1 --content-type text/csv');
+    await done('config put prod/a/b 2 --content-type text/plain');
+    const whole = await done('export');
+    expect(whole).toMatch(/text\/csv.*\n.*text\/plain/);
+    token = users.with('key read *').secret;
+    expect(await quorate('export')).toMatchObject({ ...ending(6, '"config read *"'), output: '' });
+    token = users.with('config read prod').secret;
+    expect(await done('export --documents prod/')).toBe(whole);
+  });
+
   it('a newcomer without a token is told how to get one', async () => {
     const newcomer = { name: 'n4', clientAddress: '127.0.0.1:1', peerAddress: '127.0.0.1:2' };
     await expect(askToJoin({ endpoints: [addressOf(api)] }, newcomer, undefined)).rejects.toThrow('--grant members');

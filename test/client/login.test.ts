@@ -85,6 +85,21 @@ describe('a password', () => {
     expect(await put(own)).toBe('ok');
   });
 
+  it('is left aside where members know no users', async () => {
+    await root.auth.disable();
+    vi.spyOn(Authenticator.prototype, 'login').mockRejectedValue(new QuorateError('UNIMPLEMENTED', 'no such method'));
+    expect(await put(client(ann))).toBe('ok');
+  });
+
+  it('gives a new session each day, also while nothing is denied', async () => {
+    await root.auth.disable();
+    const own = client(ann);
+    await put(own);
+    const { now } = Date;
+    vi.spyOn(Date, 'now').mockImplementation(() => now() + 86_400_000);
+    expect(await own.auth.whoAmI()).toMatchObject({ user: 'ann' });
+  });
+
   it('waits unused until users are on', async () => {
     await root.auth.disable();
     const own = client({ user: 'bob', password: 'later' });

@@ -54,7 +54,7 @@ export interface TestClusterOptions {
   /** Files that each member may have open. */
   readonly openFiles?: number;
   /** Members have certificates, and take nothing from each other without; clients() speak TLS. */
-  readonly tls?: boolean;
+  readonly tls?: boolean | { readonly clients: 'optional' };
 }
 
 export class TestCluster {
@@ -120,7 +120,7 @@ export class TestCluster {
     const list = members.map((member) => `  - ${JSON.stringify(member)}\n`);
     await writeFile(
       cluster.settingsPath,
-      `cluster: ${clusterName}\nmembers:\n${list.join('')}data: data\nlog: { format: json }\n${raftSettings[timers]}\n${tls ? 'tls: {}\n' : ''}${settings}\n`,
+      `cluster: ${clusterName}\nmembers:\n${list.join('')}data: data\nlog: { format: json }\n${raftSettings[timers]}\n${tls ? `tls: ${JSON.stringify(tls === true ? {} : tls)}\n` : ''}${settings}\n`,
     );
     return cluster;
   }

@@ -1,9 +1,11 @@
 import type { Command } from 'commander';
+import { connect } from '../../client/index.js';
 import { callCommand, callSettings } from '../call.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { EtcdServer, Refused } from '../import/etcd-server.js';
 import { rangeOf } from '../import/key-range.js';
 import { countKeys } from '../import/pages.js';
+import { documentsRoot } from '../lines/content-types.js';
 import { type Exported, exportDocuments, exportKeys } from '../lines/export-lines.js';
 import type { Terminal } from '../terminal.js';
 
@@ -43,13 +45,20 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
     );
   const { timeoutMs, ...servers } = callSettings(command, terminal);
   const cluster = new EtcdServer('the cluster', servers, timeoutMs);
+  const client = connect({ ...servers, timeoutMs });
+  const withKeys = prefix !== undefined || documents === undefined;
+  const withDocuments = documents !== undefined || prefix === undefined;
   const exported: Exported = { keys: 0, documents: 0, leased: 0 };
   try {
-    const { revision } = await countKeys(cluster, rangeOf(prefix ?? ''));
-    if (prefix !== undefined || documents === undefined)
+    // Both are asked for before a line is printed: half an export must not pass for a backup.
+    let revision = '0';
+    if (withKeys) revision = await readable(cluster, prefix ?? '', `key read ${prefix ?? ''}*`);
+    if (withDocuments)
+      revision = await readable(cluster, documentsRoot + (documents ?? ''), `config read ${documents ?? ''}*`);
+    if (withKeys)
       for await (const line of exportKeys(cluster, prefix ?? '', revision, exported)) terminal.write(`${line}\n`);
-    if (documents !== undefined || prefix === undefined)
-      for await (const line of exportDocuments(cluster, documents ?? '', revision, exported))
+    if (withDocuments)
+      for await (const line of exportDocuments(cluster, client.config, documents ?? '', revision, exported))
         terminal.write(`${line}\n`);
     const left = exported.leased > 0 ? `; left out: ${exported.leased} keys that hang on leases` : '';
     terminal.complain(
@@ -59,5 +68,19 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
     throw error instanceof Refused ? new CommandError(error.message) : error;
   } finally {
     cluster.close();
+    await client.close();
+  }
+}
+
+/** @returns the current revision */
+async function readable(cluster: EtcdServer, prefix: string, grant: string): Promise<string> {
+  try {
+    return (await countKeys(cluster, rangeOf(prefix))).revision;
+  } catch (error) {
+    if (!(error instanceof CommandError) || error.exitCode !== CommandExit.DENIED) throw error;
+    throw new CommandError(
+      `${error.message}; this export needs "${grant}", and --prefix or --documents ask for less`,
+      CommandExit.DENIED,
+    );
   }
 }

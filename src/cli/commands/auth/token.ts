@@ -1,6 +1,7 @@
 import { lstatSync } from 'node:fs';
 import type { Command } from 'commander';
 import { replaceFile } from '../../../base/replace-file.js';
+import { isTokenSecret } from '../../../base/token-secret.js';
 import { messageOf } from '../../../client/errors.js';
 import type { QuorateClient } from '../../../client/index.js';
 import { authName, lines, repeated } from '../../auth/names.js';
@@ -109,7 +110,7 @@ Example:
     .action((name: string, options: { for?: string }, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         // The cluster would quote it in its refusal and its audit.
-        if (/^qt_[\w-]{43}$/.test(name))
+        if (isTokenSecret(name))
           throw new CommandError(
             'give the name of the token, not the token: "quorate whoami --token-file FILE" tells it',
             CommandExit.USAGE,

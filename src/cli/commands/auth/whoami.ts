@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Caller } from '../../../client/index.js';
 import { roleTable, usersOff } from '../../auth/names.js';
-import { callCommand } from '../../call.js';
+import { callCommand, callSettings } from '../../call.js';
 import { withClient } from '../../session.js';
 import { escapeControls, time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -20,6 +20,10 @@ Example:
         const caller = await client.auth.whoAmI();
         const { user = null, by = null, token = null } = caller;
         answer({ ...caller, user, by, token }, () => callerText(caller));
+        if (user === null && callSettings(command, terminal).tls?.cert)
+          terminal.complain(
+            'the certificate does not count: no user has its name, or members ask for none (tls.clients in their settings)',
+          );
       }),
     );
 }

@@ -1,0 +1,70 @@
+/** The content types of documents that were read as raw keys: their histories have them. */
+import { type ConfigClient, QuorateError } from '../../client/index.js';
+import { type KeyValue, kVService } from '../../proto/etcd.js';
+import { CommandExit, exitCodeOf } from '../exit-codes.js';
+import type { EtcdServer } from '../import/etcd-server.js';
+import { rangeOf } from '../import/key-range.js';
+
+export const documentsRoot = '/quorate/config/';
+const historyRoot = '/quorate/history/';
+/** etcdserverpb.RangeRequest.SortOrder. */
+const descending = 2 as const;
+
+export function documentNameOf({ key }: KeyValue): string {
+  return key.toString('utf8').slice(documentsRoot.length);
+}
+
+export class ContentTypes {
+  /** One call for a whole page, but for administrators only. */
+  private readsRaw = true;
+
+  constructor(
+    private readonly cluster: EtcdServer,
+    private readonly config: ConfigClient,
+    private readonly revision: string,
+  ) {}
+
+  async of(documents: readonly KeyValue[]): Promise<string[]> {
+    const records = await this.lastRecords(documents);
+    return Promise.all(documents.map((document, i) => typeIn(records[i], document) ?? this.askFor(document)));
+  }
+
+  private async lastRecords(documents: readonly KeyValue[]): Promise<(KeyValue | undefined)[]> {
+    if (!this.readsRaw || documents.length === 0) return [];
+    const success = documents.map((document) => ({
+      request: 'request_range' as const,
+      request_range: { ...rangeOf(historyOf(document)), revision: this.revision, sort_order: descending, limit: 1 },
+    }));
+    try {
+      const { responses } = await this.cluster.call(kVService.txn, { success });
+      return responses.map(({ response_range }) => response_range?.kvs[0]);
+    } catch (error) {
+      if (exitCodeOf(error) !== CommandExit.DENIED) throw error;
+      this.readsRaw = false;
+      return [];
+    }
+  }
+
+  private async askFor(document: KeyValue): Promise<string> {
+    const name = documentNameOf(document);
+    // Nearly always it is still the newest version.
+    for (const limit of [1, undefined]) {
+      const versions = await this.config.history(name, { limit, withoutValues: true });
+      const found = versions.find(({ revision }) => revision === Number(document.mod_revision));
+      if (found) return found.contentType;
+    }
+    throw new QuorateError('REVISION_COMPACTED', `${name} has changed too often meanwhile: export again`);
+  }
+}
+
+function historyOf(document: KeyValue): string {
+  return `${historyRoot}${documentNameOf(document)}/`;
+}
+
+/** A record begins with a line of JSON. Undefined: there is none, or it is that of a document below this one. */
+function typeIn(record: KeyValue | undefined, document: KeyValue): string | undefined {
+  if (!record || record.key.includes('/', historyOf(document).length)) return undefined;
+  const head: unknown = JSON.parse(record.value.toString('utf8', 0, record.value.indexOf('\n')));
+  const type = typeof head === 'object' && head !== null && 'contentType' in head ? head.contentType : '';
+  return typeof type === 'string' ? type : '';
+}
