@@ -2,6 +2,7 @@
 import { unreachable } from '../base/assert.js';
 import { type Key, keyOfText, type LeaseId, type MemberId } from '../base/ids.js';
 import { limits } from '../base/limits.js';
+import { RESERVED_ROOT } from '../base/ranges.js';
 import type { SingleCommand } from '../machine/commands/all.js';
 import type { AuthChange } from '../machine/commands/change-auth.js';
 import type { TxnCommand } from '../machine/commands/txn.js';
@@ -110,12 +111,18 @@ function ofOperation(operation: Operation, result?: Result): readonly Action[] {
   return operation.kind === 'range' ? [] : actionsOf(operation, result);
 }
 
-/** The keys of records tell people nothing, and may hold the id of a session. One that has not succeeded is made anew. */
+/** Reserved keys tell people nothing, and may hold the id of a session: the needs stand for them. A txn that has not succeeded is made anew. */
 function ofRecords({ success, needs = [] }: TxnCommand, result: Result | undefined): readonly Action[] {
   if (success.length === 0 || (result?.kind === 'txn' && !result.succeeded)) return [];
-  const writing = needs.filter((need) => !('verb' in need) || need.verb !== 'read');
+  const ofKeys = success.flatMap((each) =>
+    'key' in each && !each.key.startsWith(RESERVED_ROOT) ? ofOperation(each) : [],
+  );
+  const writing = needs.filter(
+    (need) => !('verb' in need) || (need.verb !== 'read' && (need.kind !== 'key' || ofKeys.length === 0)),
+  );
   const once = new Map(writing.map((need) => [grantText(need), need]));
-  return once.size > 0 ? [...once.values()].map(actionOfNeed) : [{ action: 'write' }];
+  const all = [...ofKeys, ...[...once.values()].map(actionOfNeed)];
+  return all.length > 0 ? all : [{ action: 'write' }];
 }
 
 function ofAuth(change: AuthChange): readonly Action[] {

@@ -10,6 +10,7 @@ import type { BulkCommand } from '../machine/commands/bulk.js';
 import { NOT_ALLOWED } from '../machine/commands/lease-keep-alive.js';
 import type { BulkResult, Outcome } from '../machine/types.js';
 import type { Need } from '../model/grant.js';
+import { decodeCommand } from '../replica/command-codec.js';
 import type { OutcomeCallback, Waiting } from '../replica/types.js';
 import type { Calls } from './calls.js';
 import { protocolOf } from './protocol-of.js';
@@ -52,20 +53,20 @@ export class CallAudit {
   }
 
   /** Submits a command and records what becomes of it, also if the caller does not wait for that. */
-  follow(command: Command, done: OutcomeCallback, submit: (done: OutcomeCallback) => Waiting): Waiting {
+  follow(command: Command | Uint8Array, done: OutcomeCallback, submit: (done: OutcomeCallback) => Waiting): Waiting {
     const { audit } = this.calls;
     const wasOn = audit.isOn;
     let isOpen = true;
     this.isRead = false;
     const waiting = submit((error, outcome) => {
       isOpen = false;
-      if (outcome && (wasOn || audit.isOn)) this.onOutcome(command, outcome);
-      else if (!outcome) this.onFailure(command, outcomeOf(error));
+      if (outcome && (wasOn || audit.isOn)) this.onOutcome(unpacked(command), outcome);
+      else if (!outcome) this.onFailure(unpacked(command), outcomeOf(error));
       done(error, outcome);
     });
     return {
       cancel: () => {
-        if (isOpen) this.onFailure(command, 'unknown');
+        if (isOpen) this.onFailure(unpacked(command), 'unknown');
         isOpen = false;
         waiting.cancel();
       },
@@ -161,6 +162,11 @@ export class CallAudit {
     }
     return isSaid;
   }
+}
+
+/** Not before it is needed: the collector would copy the operations of all packets that are under way. */
+function unpacked(command: Command | Uint8Array): Command {
+  return command instanceof Uint8Array ? decodeCommand(command).command : command;
 }
 
 function partsOf(command: Command): readonly SingleCommand[] {

@@ -1,6 +1,5 @@
 import type { QuorateError } from '../base/errors.js';
 import type { OverListener, ServerCall } from '../grpc/call.js';
-import { decodeCommand } from '../replica/command-codec.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import { withPrincipal } from '../replica/principal-codec.js';
 import type { OutcomeCallback, Waiting } from '../replica/types.js';
@@ -135,7 +134,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   replicatePacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
     const submit = (onOutcome: OutcomeCallback): Waiting =>
       this.calls.replica.submitPacked(withPrincipal(command, this.principal), deadlineMs, onOutcome, this.queue);
-    return this.audit?.follow(decodeCommand(command).command, done, submit) ?? submit(done);
+    return this.audit?.follow(command, done, submit) ?? submit(done);
   }
 
   /** See Replica.openImage. */

@@ -170,12 +170,15 @@ it("tells of members, the leader, the level, snapshots, and Consul's records", a
   await as(root).cluster.upgrade();
   await etcd('maintenance/snapshot', root, {});
   await http('/v1/agent/service/register', root, { method: 'PUT', body: '{"Name":"web","Port":80}' });
+  for (const method of ['PUT', 'DELETE']) await http('/v1/kv/a', root, { method });
   expect(await member.told()).toEqual([
     'root: member remove n3 ok',
     'root: leader transfer n2 ok',
     expect.stringMatching(/^root: cluster upgrade to level \d+ ok$/),
     'root: snapshot ok',
     'root: service register default/web ok',
+    'root: key put a ok',
+    'root: key delete a ok',
   ]);
 });
 
