@@ -61,7 +61,8 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   /** For what changes something without a command, such as the members: the step runs if the caller may by the newest rights. */
   ifAllowed(need: Need, step: () => void): void {
     this.require(need);
-    if (this.machine.auth.enabled) this.readAt(undefined, step);
+    // A follower may not know yet that users are on, and the leader does what it passes on.
+    if (this.machine.auth.enabled || this.replica.status().role !== 'leader') this.readAt(undefined, step);
     else step();
   }
 

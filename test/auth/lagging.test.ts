@@ -2,7 +2,7 @@
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { tokenHash } from '../../src/base/token-secret.js';
-import { configService } from '../../src/proto/quorate.js';
+import { clusterService, configService } from '../../src/proto/quorate.js';
 import { type Api, startApi } from '../server/api-client.js';
 import { Users } from '../support/users.js';
 
@@ -33,4 +33,15 @@ it.each([
   const outcomes = (await answers).map((each) => (each.status === 'fulfilled' ? 'ok' : each.reason.reason));
   expect(outcomes).toEqual([expected, expected]);
   expect(replica.machine.config(namespace, 'a')?.version).toBe(expected === 'ok' ? 1 : undefined);
+});
+
+it('lets nobody without a name change the members meanwhile', async () => {
+  const { replica, client } = api;
+  replica.loseLeader();
+  replica.quorum = false;
+  const outcome = client.call(clusterService.removeMember, { name: 'n3' }).catch(({ reason }) => reason);
+  await vi.waitFor(() => expect(replica.waiting + replica.changes.length).toBe(1), 5_000);
+  new Users(replica).enable();
+  replica.quorum = true;
+  expect([await outcome, replica.changes]).toEqual(['LOGIN_REQUIRED', []]);
 });
