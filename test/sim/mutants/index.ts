@@ -11,6 +11,7 @@ import { machineBugs } from './machine-bugs.js';
 import { membershipBugs } from './membership-bugs.js';
 import type { Mutant } from './mutant.js';
 import { readBugs } from './read-bugs.js';
+import { rightsBugs } from './rights-bugs.js';
 import { watchBugs } from './watch-bugs.js';
 
 export const mutants: readonly Mutant[] = [
@@ -26,4 +27,5 @@ export const mutants: readonly Mutant[] = [
   ...contentsBugs,
   ...levelBugs,
   ...lockBugs,
+  ...rightsBugs,
 ];

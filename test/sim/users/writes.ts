@@ -11,17 +11,22 @@ import type { Dice } from './dice.js';
 
 /** All callers use the same request id and the same name of a bulk stream for so long. */
 const sharedIdMs = 400;
+/** Keep-alives come on one beat, and in each world by one API, so that those of several callers share a command. */
+const beatMs = 200;
 
 export class Writes {
   /** Everybody uses the newest, whoever has asked for them. */
   private leases: LeaseId[] = [];
   private granted = 0;
+  private readonly renewsNatively: boolean;
   private readonly labels = new Set<string>();
 
   constructor(
     private readonly world: World,
     private readonly dice: Dice,
-  ) {}
+  ) {
+    this.renewsNatively = dice.chance(0.6);
+  }
 
   any(caller: Caller): void {
     const { put, deleteRange, txn, publish, register, deregister, lease, keepAlive, bulk } = this;
@@ -116,11 +121,11 @@ export class Writes {
     const claimed = this.claim('leaseKeepAlive');
     if (!claimed) return;
     const { lease, label } = claimed;
-    const method = this.dice.chance(0.5) ? registryService.keepAlive : leaseService.leaseKeepAlive;
-    const stream = caller.stream<object, object>(method, 'lease', this.dice.between(500, 2_000));
+    const method = this.renewsNatively ? registryService.keepAlive : leaseService.leaseKeepAlive;
+    const stream = caller.stream<object, object>(method, 'lease', this.dice.between(1_000, 3_000));
     const renew = (): void => {
       stream.send({ lease, ID: int64OfLease(lease) }, { [label]: { needs: ['lease'], lease } });
-      stream.after(this.dice.between(50, 500), renew);
+      stream.after((Math.round(this.world.now / beatMs) + 1) * beatMs - this.world.now, renew);
     };
     renew();
   }
