@@ -8,6 +8,8 @@ export interface Against {
   readonly minutes: number;
   /** Percent by which a row may be worse. */
   readonly worst: number;
+  /** The members of this checkout have users. */
+  readonly users?: boolean;
   /** Where all samples are written. */
   readonly file: string | undefined;
 }
@@ -51,6 +53,7 @@ npm run bench -- --against DIR [options]
   --only row,row     these rows alone, as above; --list tells them
   --minutes M        no round begins later (default 10); six are needed for a verdict
   --worst P          how many percent a row may be worse (default 3)
+  --users            this checkout with users and the audit on, so that --against . --users tells what they cost
   --json FILE        where all samples are written
   --directory DIR    as above`;
 
@@ -71,6 +74,7 @@ export function parseBenchArguments(args: readonly string[]): BenchOptions {
       against: { type: 'string' },
       minutes: { type: 'string' },
       worst: { type: 'string' },
+      users: { type: 'boolean' },
       json: { type: 'string' },
     },
   });
@@ -86,7 +90,7 @@ export function parseBenchArguments(args: readonly string[]): BenchOptions {
   };
 }
 
-const ofComparison = ['minutes', 'worst', 'json'] as const;
+const ofComparison = ['minutes', 'worst', 'json', 'users'] as const;
 const ofStores = ['quick', 'runs', 'seconds', 'store'] as const;
 
 function againstOf(values: Readonly<Partial<Record<string, string | boolean>>>): Against | undefined {
@@ -98,6 +102,7 @@ function againstOf(values: Readonly<Partial<Record<string, string | boolean>>>):
     checkout: path.resolve(against),
     minutes: positive('minutes', minutes) ?? 10,
     worst: positive('worst', worst) ?? 3,
+    ...(values.users === true && { users: true }),
     file: typeof json === 'string' ? json : undefined,
   };
 }

@@ -9,7 +9,8 @@ import { kVService, maintenanceService } from '../../src/proto/etcd.js';
 import { freePorts } from '../../test/support/ports.js';
 import { until } from '../../test/support/until.js';
 import { ask } from '../driver/ask.js';
-import { encrypted } from '../driver/connection.js';
+import { encrypted, sessions } from '../driver/connection.js';
+import { enableUsers } from './users.js';
 
 const startMs = 180_000;
 const askMs = 2_000;
@@ -36,6 +37,8 @@ export interface StoreKind {
   command(directory: string, members: readonly MemberPlan[], member: MemberPlan): readonly string[];
   /** Its members are called over TLS, and call each other so; their certificates are in `certs`. */
   readonly encrypts?: boolean;
+  /** Users are on, and the load is one of them. */
+  readonly hasUsers?: boolean;
   /** Added to the environment of the members. */
   readonly environment?: Readonly<Record<string, string>>;
 }
@@ -76,6 +79,7 @@ export class Cluster {
       await kind.prepare(directory, members);
       for (const member of members) cluster.boot(member);
       await cluster.leader();
+      if (kind.hasUsers) await enableUsers(cluster.addresses);
     } catch (error) {
       const { output } = cluster;
       await cluster.stop();
@@ -169,6 +173,7 @@ export class Cluster {
   async stop(): Promise<void> {
     await Promise.all(this.members.map((member) => this.signal(member, 'SIGKILL')));
     await rm(this.directory, { recursive: true, force: true });
+    for (const address of this.addresses) sessions.delete(address);
     clusters.delete(this);
   }
 

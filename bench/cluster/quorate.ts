@@ -13,6 +13,7 @@ export interface QuorateOptions {
   /** The program as it was written, file by file, which profiles can tell apart. */
   readonly inParts?: boolean;
   readonly encrypts?: boolean;
+  readonly hasUsers?: boolean;
   /** Further lines of the settings file. */
   readonly settings?: string;
   /** These go before the program of a member. */
@@ -25,6 +26,7 @@ export function quorateWith({
   checkout = root,
   inParts = false,
   encrypts = false,
+  hasUsers = false,
   settings = '',
   nodeArguments = [],
   environment = {},
@@ -33,6 +35,7 @@ export function quorateWith({
   return {
     name: 'quorate',
     encrypts,
+    hasUsers,
     environment,
     missing() {
       if (existsSync(main)) return undefined;

@@ -2,6 +2,7 @@
 import { connectWith } from '../../src/client/client.js';
 import { registryService } from '../../src/proto/quorate.js';
 import type { Cluster } from '../cluster/cluster.js';
+import { benchUser } from '../cluster/users.js';
 import { call } from '../driver/ask.js';
 import { Connection } from '../driver/connection.js';
 import { prefixed } from '../driver/frames.js';
@@ -100,7 +101,10 @@ const bulk: Load = {
   count: bulkWrites,
   async open(cluster) {
     const endpoints = await addressesOf(cluster, 'leader');
-    const client = connectWith({ endpoints }, { membersMs: Number.POSITIVE_INFINITY });
+    const client = connectWith(
+      { endpoints, ...(cluster.kind.hasUsers && benchUser) },
+      { membersMs: Number.POSITIVE_INFINITY },
+    );
     const dice = new Dice(1);
     return {
       async run() {

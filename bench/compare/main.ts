@@ -25,7 +25,7 @@ export async function compareWith(
   { only, tls, directory = tmpdir() }: BenchOptions,
 ): Promise<number> {
   const old = quorateWith({ checkout: against.checkout });
-  const own = quorateWith({ encrypts: tls });
+  const own = quorateWith({ encrypts: tls, hasUsers: against.users });
   const missing = old.missing();
   const rows = loads
     .filter(({ name }) => only.length === 0 || isNamed(name, only))

@@ -16,6 +16,8 @@ import { Status, statusOfReset } from './status.js';
 
 /** Addresses of members that are to be called over TLS. */
 export const encrypted = new Set<string>();
+/** What is shown to the members that have users, by their addresses. */
+export const sessions = new Map<string, string>();
 
 const readBytes = 256 * 1024;
 /** What the server may send before it has to wait for us; renewed long before it is used up. */
@@ -61,7 +63,7 @@ export class Connection {
     readonly address: string,
   ) {
     this.output = new Output(socket);
-    this.writer = new HeaderWriter(address);
+    this.writer = new HeaderWriter(address, sessions.get(address));
   }
 
   /** @throws Error when nobody accepts at host:port */

@@ -114,7 +114,10 @@ export class HeaderWriter {
   private readonly inserted = new Map<string, number>();
   private readonly blocks = new Map<string, Buffer>();
 
-  constructor(private readonly authority: string) {}
+  constructor(
+    private readonly authority: string,
+    private readonly token?: string,
+  ) {}
 
   /** Each block must be sent, and in this order: the server's table follows them. */
   block(path: string): Buffer {
@@ -138,6 +141,7 @@ export class HeaderWriter {
       this.header(0, 'te', 'trailers'),
       this.header(58, 'user-agent', 'quorate-bench'),
     ];
+    if (this.token !== undefined) parts.push(this.header(0, 'token', this.token));
     return Buffer.concat(parts);
   }
 

@@ -1,0 +1,25 @@
+import { authService, type ChangeAuthRequestIn } from '../../src/proto/auth.js';
+import { ask } from '../driver/ask.js';
+import { sessions } from '../driver/connection.js';
+
+export const benchUser = { user: 'bench', password: 'of the bench' };
+
+/** An administrator's rights are not looked up at all, so the load is a user with grants as a team has them. */
+const grants = [
+  'key readwrite *',
+  'service register *',
+  ...Array.from({ length: 20 }, (_, n) => `config write team${n}`),
+];
+
+/** Turns users on, and the audit with them; from then on the load program is logged in at these members. */
+export async function enableUsers(addresses: readonly string[]): Promise<void> {
+  const [address = ''] = addresses;
+  const changes: readonly ChangeAuthRequestIn[] = [
+    { addRole: { name: 'load', grants } },
+    { addUser: { ...benchUser, roles: ['load'] } },
+    { enable: { user: 'root', password: 'of root' } },
+  ];
+  for (const change of changes) await ask(address, authService.change, change);
+  const { session } = await ask(address, authService.login, benchUser);
+  for (const each of addresses) sessions.set(each, session);
+}
