@@ -126,7 +126,7 @@ function etcdServers({ fromEtcd, etcdCacert, etcdCert, etcdKey }: EtcdOptions): 
 }
 
 function importFile(file: string, options: ImportOptions, self: Command, terminal: Terminal): Promise<void> {
-  const { fromEtcd, fromConsul, prefix, follow: following, state, author = terminal.user(), comment = '' } = options;
+  const { fromEtcd, fromConsul, prefix, follow: following, state, author, comment = '' } = options;
   if (
     fromEtcd !== undefined ||
     fromConsul !== undefined ||
@@ -139,7 +139,9 @@ function importFile(file: string, options: ImportOptions, self: Command, termina
       CommandExit.USAGE,
     );
   const { timeoutMs } = callSettings(self, terminal);
-  return withClient(self, terminal, (session) => importLines(session, file, { author, comment }, timeoutMs, terminal));
+  return withClient(self, terminal, async (session) =>
+    importLines(session, file, { author: author ?? (await session.ownName()), comment }, timeoutMs, terminal),
+  );
 }
 
 async function runImport(options: EtcdOptions, settings: CallSettings, terminal: Terminal): Promise<void> {
