@@ -1,0 +1,110 @@
+import { tokenHash } from '../../../src/base/token-secret.js';
+import { auditService } from '../../../src/proto/audit.js';
+import { authService } from '../../../src/proto/auth.js';
+import { bulkService } from '../../../src/proto/bulk.js';
+import { clusterService, configService, registryService } from '../../../src/proto/quorate.js';
+import { grpc, http, type Row } from './row.js';
+
+const value = Buffer.from('1');
+export const document = { namespace: 'prod', key: 'web/a' };
+const instance = { namespace: 'prod', service: 'web', id: 'w1' };
+export const registration = { instance: { ...instance, address: '127.0.0.1', port: 80 }, ttlMs: 60_000 };
+const member = { name: 'n4', clientAddress: '127.0.0.1:1', peerAddress: '127.0.0.1:2' };
+const reads = ['config read prod/web/a'];
+const writes = ['config write prod/web/a'];
+const finds = ['service read prod/web'];
+const registers = ['service register prod/web'];
+const manages = ['service manage prod/web'];
+const packet = { stream: 's', first: 1 };
+
+const changes = [
+  { enable: { user: 'eve', password: 'x' } },
+  { disable: true },
+  { addUser: { user: 'eve' } },
+  { setPassword: { user: 'user1', password: 'x' } },
+  { deleteUser: 'user1' },
+  { grantRole: { user: 'user1', role: 'root' } },
+  { revokeRole: { user: 'user1', role: 'user1' } },
+  { addRole: { name: 'new' } },
+  { deleteRole: 'user1' },
+  { addGrants: { name: 'user1', grants: ['admin'] } },
+  { revokeGrants: { name: 'user1', grants: ['key read k'] } },
+  { addToken: { user: 'user1', name: 'new', sha256: tokenHash('x') } },
+  { revokeToken: { user: 'user1', name: 'ci' } },
+];
+
+export const nativeRows: readonly Row[] = [
+  grpc(configService.get, reads, document),
+  grpc(configService.history, reads, document),
+  grpc(configService.list, ['config read prod/web/*'], { namespace: 'prod', prefix: 'web/' }),
+  grpc(configService.watch, reads, document, { streams: true }),
+  grpc(configService.watch, ['config read prod/*'], { namespace: 'prod' }, { streams: true }),
+  grpc(configService.put, writes, { ...document, value }),
+  grpc(configService.delete, writes, document),
+  grpc(configService.rollback, writes, { ...document, toVersion: 1 }),
+  grpc(configService.publish, [...reads, 'config write test/b'], {
+    changes: [{ namespace: 'test', key: 'b', put: { value } }],
+    preconditions: [{ ...document, version: 1 }],
+  }),
+  grpc(bulkService.write, ['key write k'], { ...packet, operations: [{ key: Buffer.from('k'), value }] }),
+  grpc(bulkService.write, writes, {
+    ...packet,
+    operations: [{ action: 2, namespace: 'prod', key: Buffer.from(document.key), value }],
+  }),
+
+  grpc(registryService.register, registers, registration),
+  grpc(registryService.deregister, registers, instance),
+  grpc(registryService.keepAlive, 'a name', { lease: '9' }, { streams: true }),
+  grpc(registryService.setStatus, registers, { ...instance, status: 2 }),
+  grpc(registryService.setStatus, manages, { ...instance, status: 2, operatorName: 'ann' }),
+  grpc(registryService.drain, registers, instance),
+  grpc(registryService.drain, manages, { ...instance, operatorName: 'ann' }),
+  grpc(registryService.acknowledge, finds, { subscriber: 's', revision: 1 }, { lists: true }),
+  grpc(registryService.putService, manages, { settings: { namespace: 'prod', name: 'web' } }),
+  grpc(registryService.getService, finds, { namespace: 'prod', name: 'web' }),
+  grpc(registryService.listServices, finds, { namespace: 'prod' }, { lists: true }),
+  grpc(registryService.listInstances, finds, instance),
+  grpc(registryService.watch, finds, { namespace: 'prod', services: ['web'] }, { streams: true }),
+  grpc(registryService.watch, ['service read prod/*'], { namespace: 'prod' }, { streams: true }),
+
+  grpc(clusterService.status, 'a name', {}),
+  grpc(clusterService.status, ['members'], { withStateHash: true }),
+  grpc(clusterService.listMembers, 'a name', {}),
+  grpc(clusterService.transferLeadership, ['members'], {}),
+  grpc(clusterService.addMember, ['members'], member),
+  grpc(clusterService.promoteMember, ['members'], { name: 'n2' }),
+  grpc(clusterService.removeMember, ['members'], { name: 'n2' }),
+  grpc(clusterService.replaceMember, ['members'], { name: 'n2', successor: member }),
+  grpc(clusterService.upgrade, ['members'], {}),
+  grpc(clusterService.compact, ['admin'], {}),
+  grpc(clusterService.snapshot, ['snapshot'], {}),
+
+  grpc(authService.login, 'nothing', { user: 'ann', password: 'right' }),
+  grpc(authService.whoAmI, 'nothing', {}),
+  ...changes.map((change) => grpc(authService.change, ['admin'], change, { variant: Object.keys(change)[0] })),
+  ...['users', 'roles', 'tokens'].map((kind) =>
+    grpc(authService.list, ['admin'], { kind, name: 'user1' }, { variant: kind }),
+  ),
+  grpc(auditService.list, ['audit'], {}),
+  grpc(auditService.verify, ['audit'], {}),
+  grpc(authService.whoCan, ['audit'], { grant: 'admin' }),
+  grpc(authService.listAnonymousCallers, ['audit'], {}),
+
+  ...['GET', 'HEAD'].flatMap((method) => [
+    http(`${method} /api/v1/config/{namespace}/{key...}`, reads, { url: '/api/v1/config/prod/web/a' }),
+    http(`${method} /api/v1/services/{namespace}/{service}`, finds, { url: '/api/v1/services/prod/web' }),
+    http(`${method} /sd/prometheus`, finds, { lists: true }),
+    http(`${method} /metrics`, ['metrics']),
+  ]),
+  ...['/version', '/health', '/livez', '/readyz'].map((path) => http(`GET ${path}`, 'nothing')),
+  ...[
+    '/grpc.health.v1.Health/Check',
+    '/grpc.health.v1.Health/List',
+    '/grpc.health.v1.Health/Watch',
+    '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo',
+    '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo',
+  ].map((path) => {
+    const empty = { name: '', encode: () => Buffer.alloc(0), decode: () => ({}) };
+    return grpc({ ...authService.whoAmI, path, request: empty, response: empty }, 'nothing', {});
+  }),
+];
