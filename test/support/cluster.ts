@@ -41,6 +41,7 @@ export interface TestClusterOptions {
   readonly cluster?: string;
   /** Further lines of the settings file, such as `retention: { log: 1MiB }`. */
   readonly settings?: string;
+  readonly logLevel?: string;
   /** Quick unless told: tests should not wait for elections. */
   readonly timers?: keyof typeof raftSettings;
   /** Members answer DNS queries. */
@@ -100,6 +101,7 @@ export class TestCluster {
     slowSyncs: canBeSlow = false,
     openFiles,
     tls = false,
+    logLevel = 'info',
   }: TestClusterOptions = {}): Promise<TestCluster> {
     const directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
     const ports = await freePorts((dns ? 3 : 2) * count);
@@ -120,7 +122,7 @@ export class TestCluster {
     const list = members.map((member) => `  - ${JSON.stringify(member)}\n`);
     await writeFile(
       cluster.settingsPath,
-      `cluster: ${clusterName}\nmembers:\n${list.join('')}data: data\nlog: { format: json }\n${raftSettings[timers]}\n${tls ? `tls: ${JSON.stringify(tls === true ? {} : tls)}\n` : ''}${settings}\n`,
+      `cluster: ${clusterName}\nmembers:\n${list.join('')}data: data\nlog: { format: json, level: ${logLevel} }\n${raftSettings[timers]}\n${tls ? `tls: ${JSON.stringify(tls === true ? {} : tls)}\n` : ''}${settings}\n`,
     );
     return cluster;
   }
