@@ -21,7 +21,7 @@ export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigRes
   checkConfigPrefix(prefix);
   const pageSize = checkLimit(request.pageSize, 'page_size', defaultPageSize, limits.pageItems);
   const list = `${namespace}/${prefix}`;
-  const after = request.pageToken === '' ? undefined : parsePageToken(list, request.pageToken);
+  const after = request.pageToken === '' ? undefined : parsePageToken(list, request.pageToken, prefix);
   call.require(need.documents('read', namespace, prefix));
   call.read(readOfPage(after, request.read), (machine) => {
     const revision = after?.revision ?? machine.revision;

@@ -23,13 +23,19 @@ export function pageToken(list: string, { revision, key }: PagePosition): string
 }
 
 /**
+ * @param prefix of all keys of the list. Anybody can compute the digest, and a position before the prefix would show what the caller may not read.
  * @param same what lists have in common whose tokens fit, for people
  * @throws QuorateError INVALID_PAGE_TOKEN for anything that pageToken did not make for the same list
  */
-export function parsePageToken(list: string, token: string, same = 'namespace and prefix'): PagePosition {
+export function parsePageToken(
+  list: string,
+  token: string,
+  prefix: string,
+  same = 'namespace and prefix',
+): PagePosition {
   const [, digest, revisionText, key] = pattern.exec(Buffer.from(token, 'base64url').toString()) ?? [];
   const revision = Number(revisionText) as Revision;
-  if (key === undefined || digest !== digestOf(list, revision, key))
+  if (!key?.startsWith(prefix) || digest !== digestOf(list, revision, key))
     throw new QuorateError(
       'INVALID_PAGE_TOKEN',
       `page_token is not the next_page_token of a list with the same ${same}`,

@@ -35,7 +35,7 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
     });
   const list = `instances ${namespace}/${service} ${selectorText(selector)}`;
   const after =
-    paged && request.pageToken !== '' ? parsePageToken(list, request.pageToken, 'service and selector') : undefined;
+    paged && request.pageToken !== '' ? parsePageToken(list, request.pageToken, '', 'service and selector') : undefined;
   const instances: InstanceIn[] = [];
   let checksum = 0;
   let bytes = 0;
