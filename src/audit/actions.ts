@@ -7,7 +7,7 @@ import type { SingleCommand } from '../machine/commands/all.js';
 import type { AuthChange } from '../machine/commands/change-auth.js';
 import type { TxnCommand } from '../machine/commands/txn.js';
 import type { Operation, Result } from '../machine/types.js';
-import type { Grant, Names, Need } from '../model/grant.js';
+import { cutNames, type Grant, type Names, type Need } from '../model/grant.js';
 import { grantText, namesText } from '../model/grant-text.js';
 import type { MemberChange, MemberInfo } from '../replica/types.js';
 import type { Action } from './entry.js';
@@ -87,7 +87,7 @@ export function onNames(action: string, names: Names): Action {
   const most = limits.auditNameLength;
   if (key.length <= most && (end?.length ?? 0) <= most)
     return { action, name: end === undefined && plain.test(key) ? key : namesText(names), detail: undefined };
-  const name = namesText({ key: key.slice(0, most) as Key, end: end?.slice(0, most) as Key | undefined });
+  const name = namesText(cutNames(names, most));
   return { action, name, detail: 'the name is cut' };
 }
 

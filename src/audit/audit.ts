@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
+import { Serial } from '../base/serial.js';
 import type { ListAuditRequest } from '../proto/audit.js';
 import type { Replica } from '../replica/types.js';
 import { AuditDirectory, type FileSettings } from './directory.js';
@@ -10,7 +11,6 @@ import { Heads } from './heads.js';
 import { LineBuffer } from './line-buffer.js';
 import { listPage, type Page } from './list.js';
 import { Refusals } from './refusals.js';
-import { Serial } from './serial.js';
 import { type VerifiedFile, verifyNext } from './verify.js';
 import { AuditWriter } from './writer.js';
 

@@ -1,6 +1,7 @@
 import { MEMBER } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
+import { Serial } from '../base/serial.js';
 import { syncDirectory } from '../base/sync-directory.js';
 import { isAfter } from '../machine/commands/audit-heads.js';
 import { asError } from '../machine/failure.js';
@@ -10,7 +11,6 @@ import type { OutcomeCallback, Replica } from '../replica/types.js';
 import type { AuditDirectory } from './directory.js';
 import type { LineBuffer } from './line-buffer.js';
 import { recoverFile } from './recover.js';
-import { Serial } from './serial.js';
 import type { AuditWriter } from './writer.js';
 
 /** Has the cluster keep a head for each file of this member, where whoever can write to its disk does not reach. */

@@ -1,8 +1,8 @@
 import { Complaints } from '../base/complaints.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
+import { Serial } from '../base/serial.js';
 import { type Action, type Actor, entryText, TimeField } from './entry.js';
-import { Serial } from './serial.js';
 import type { AuditWriter } from './writer.js';
 
 /** Text becomes bytes while it is young: the collector would copy its many small parts. */
@@ -15,6 +15,7 @@ export class LineBuffer {
   written = 0;
   lost = 0;
   private readonly time = new TimeField();
+  /** A disk that is stuck holds one thread of Node's pool, and not those that LevelDB needs. */
   private readonly disk = new Serial();
   private readonly complaints: Complaints;
   private text = '';

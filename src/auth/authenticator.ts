@@ -1,7 +1,9 @@
 /** Who is calling: by password, session, token or certificate. */
+
 import { QuorateError } from '../base/errors.js';
 import { ANONYMOUS, MEMBER, type Principal, UNKNOWN_CALLER } from '../base/ids.js';
 import { limits } from '../base/limits.js';
+import { Serial } from '../base/serial.js';
 import { tokenHash } from '../base/token-secret.js';
 import type { AuthTable } from '../machine/auth/table.js';
 import type { Replica } from '../replica/types.js';
@@ -12,6 +14,7 @@ import { newSigningKey, readSession, type Session, signSession } from './session
 
 export class Authenticator {
   private readonly passwords: Passwords;
+  private readonly newPasswords = new Serial();
 
   constructor(
     private readonly replica: Pick<Replica, 'machine' | 'readBarrier' | 'submit'>,
@@ -58,6 +61,13 @@ export class Authenticator {
   async login(attempt: Attempt): Promise<Session & { readonly token: string }> {
     const session = sessionOf(await this.passwords.check(attempt));
     return { ...session, token: signSession(session, this.auth.signingKey ?? (await this.makeSigningKey())) };
+  }
+
+  /** Every user may change their password at will, so a login waits behind one such hash at most. @throws QuorateError OVERLOADED */
+  hashNewPassword(password: string): Promise<string> {
+    if (this.newPasswords.size >= limits.waitingPasswords)
+      throw new QuorateError('OVERLOADED', 'too many passwords are set at once');
+    return this.newPasswords.run(() => this.hasher.hash(password));
   }
 
   /** What another member has just acknowledged may be on its way here. One that is cut off goes by what it has. */

@@ -240,6 +240,8 @@ export const limits = {
   sessionMs: 86_400_000,
   /** Passwords that wait to be hashed. */
   waitingLogins: 1_000,
+  /** New ones, in a line of their own. */
+  waitingPasswords: 100,
   /** How long a member tries to catch up before it refuses a caller by the rights that it knows. */
   rightsCatchUpMs: 1_000,
   /** Kinds of calls without a name, by address, that a member counts. */

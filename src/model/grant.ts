@@ -43,6 +43,11 @@ export function namesBelow(prefix: string): Names {
   return prefix === '' ? allNames : prefixRange(prefix as Key);
 }
 
+/** For showing: a key may have a megabyte, which takes long to escape. */
+export function cutNames({ key, end }: Names, most: number): Names {
+  return { key: key.slice(0, most) as Key, end: end?.slice(0, most) as Key | undefined };
+}
+
 export function allowedBy({ kind, verb }: NamedGrant): readonly string[] {
   const ofKind: Readonly<Record<string, readonly string[]>> = verbs[kind];
   return ofKind[verb] ?? [];

@@ -27,7 +27,7 @@ export function withPasswordHash<Answer>(
   step: (hash: string | undefined) => void,
 ): void {
   if (password === undefined) step(undefined);
-  else if (password.length <= limits.passwordLength) call.after(call.authenticator.hasher.hash(password), step);
+  else if (password.length <= limits.passwordLength) call.after(call.authenticator.hashNewPassword(password), step);
   else
     throw new QuorateError('INVALID_FIELD', `password must have at most ${limits.passwordLength} characters`, {
       field: 'password',

@@ -1,7 +1,7 @@
 /** What callers are told about users and rights. */
 import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { Grant, Need } from '../../model/grant.js';
+import { cutNames, type Grant, type Need } from '../../model/grant.js';
 import { grantText } from '../../model/grant-text.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
@@ -12,7 +12,8 @@ import type { AuthTable } from './table.js';
 const mostOfNeed = 400;
 
 export function denied(auth: AuthTable, principal: Principal, lacking: Need): ErrorResult {
-  const need = grantText(lacking).slice(0, mostOfNeed);
+  const short = 'verb' in lacking ? { ...lacking, ...cutNames(lacking, mostOfNeed) } : lacking;
+  const need = grantText(short).slice(0, mostOfNeed);
   if (principal === ANONYMOUS)
     return failure('LOGIN_REQUIRED', 'this cluster has users: log in with a password, a token or a certificate', {
       need,

@@ -38,6 +38,8 @@ export class AuthTable {
   private readonly principals = new Map<Principal, User | Token>();
   /** Until the next change. */
   private readonly known = new Map<Principal, { readonly rights: Rights; readonly untilMs: number }>();
+  /** By roles and a token's grants: thousands of callers may have the same large role. */
+  private readonly shared = new Map<string, Rights>();
   private ofDns: Rights | undefined;
 
   constructor(journal: Journal) {
@@ -58,6 +60,11 @@ export class AuthTable {
   /** False: everybody may do everything. */
   get enabled(): boolean {
     return this.state.enabled;
+  }
+
+  /** No user or role was ever made. */
+  get isUnused(): boolean {
+    return this.state === initial;
   }
 
   get revision(): number {
@@ -92,7 +99,7 @@ export class AuthTable {
     if (!found) {
       const holder = this.holderOf(principal);
       if (!holder && principal !== ANONYMOUS) return undefined;
-      found = { rights: this.rightsOfHolder(holder), untilMs: holder?.token?.expiresAtMs ?? Number.POSITIVE_INFINITY };
+      found = { rights: this.sharedRights(holder), untilMs: holder?.token?.expiresAtMs ?? Number.POSITIVE_INFINITY };
       this.known.set(principal, found);
     }
     return wallMs < found.untilMs ? found.rights : undefined;
@@ -105,6 +112,13 @@ export class AuthTable {
 
   grantsOf(roles: readonly string[]): readonly Grant[] {
     return roles.flatMap((name) => (name === ROOT_ROLE ? [{ kind: 'admin' }] : (this.roles.get(name)?.grants ?? [])));
+  }
+
+  private sharedRights(holder: Holder | undefined): Rights {
+    const name = JSON.stringify([holder?.user.roles, holder?.token?.grants]);
+    const rights = this.shared.get(name) ?? this.rightsOfHolder(holder);
+    this.shared.set(name, rights);
+    return rights;
   }
 
   private rightsOfHolder(holder: Holder | undefined): Rights {
@@ -125,6 +139,7 @@ export class AuthTable {
   commit(enabled = this.enabled): void {
     this.states.set('', { enabled, revision: this.revision + 1, lastPrincipal: this.state.lastPrincipal });
     this.known.clear();
+    this.shared.clear();
     this.ofDns = undefined;
   }
 

@@ -1,4 +1,4 @@
-/** Runs steps one after the other: a disk that is stuck then holds one thread of Node's pool, and not those that LevelDB needs. */
+/** Runs steps one after the other, whether they fail or not. */
 export class Serial {
   /** Steps that wait or run. */
   size = 0;
