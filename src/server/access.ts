@@ -8,6 +8,7 @@ import type { CommandQueue } from '../replica/command-queue.js';
 import type { MemberChange, OutcomeCallback, Replica, Waiting } from '../replica/types.js';
 import type { Watcher, WatchHub } from '../watch/types.js';
 import { Admission } from './admission.js';
+import { type CallAudit, turnsUsersOn } from './call-audit.js';
 import type { Calls } from './calls.js';
 import { waitUntil as endOfWait } from './deadline.js';
 
@@ -85,17 +86,21 @@ export abstract class Access extends Admission {
   replicate(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback): Waiting {
     this.checkCommand(command, requestId);
     const { replica } = this.calls;
-    const audit = this.turnsAuditOn(command) ? this.openAudit() : this.audit;
+    const audit = this.turnsAuditOn(command) ? this.openAudit() : this.auditOfWrite;
     if (!audit) return replica.submit(command, requestId, deadlineMs, done, this.queue, this.principal);
     return audit.follow(command, done, (noted) =>
       replica.submit(command, requestId, deadlineMs, noted, this.queue, this.principal),
     );
   }
 
+  /** Once there are users or roles, the audit may have come on by the time that a write is applied. */
+  protected get auditOfWrite(): CallAudit | undefined {
+    const { users, roles } = this.machine.auth;
+    return users.size + roles.size > 0 && this.calls.audit.settings.mode !== 'off' ? this.openAudit() : this.audit;
+  }
+
   private turnsAuditOn(command: Command): boolean {
-    return (
-      command.kind === 'changeAuth' && command.change.action === 'enable' && this.calls.audit.settings.mode !== 'off'
-    );
+    return turnsUsersOn(command) && this.calls.audit.settings.mode !== 'off';
   }
 
   /** See Replica.changeMembership. */

@@ -58,15 +58,18 @@ export class CallAudit {
     const wasOn = audit.isOn;
     let isOpen = true;
     this.isRead = false;
+    const onNoOutcome = (outcome: AuditOutcome): void => {
+      if (wasOn || audit.isOn || turnsUsersOn(command)) this.onFailure(unpacked(command), outcome);
+    };
     const waiting = submit((error, outcome) => {
       isOpen = false;
       if (outcome && (wasOn || audit.isOn)) this.onOutcome(unpacked(command), outcome);
-      else if (!outcome) this.onFailure(unpacked(command), outcomeOf(error));
+      else if (!outcome) onNoOutcome(outcomeOf(error));
       done(error, outcome);
     });
     return {
       cancel: () => {
-        if (isOpen) this.onFailure(unpacked(command), 'unknown');
+        if (isOpen) onNoOutcome('unknown');
         isOpen = false;
         waiting.cancel();
       },
@@ -162,6 +165,10 @@ export class CallAudit {
     }
     return isSaid;
   }
+}
+
+export function turnsUsersOn(command: Command | Uint8Array): boolean {
+  return 'kind' in command && command.kind === 'changeAuth' && command.change.action === 'enable';
 }
 
 /** Not before it is needed: the collector would copy the operations of all packets that are under way. */

@@ -2,6 +2,7 @@ import type { QuorateError } from '../base/errors.js';
 import type { OverListener, ServerCall } from '../grpc/call.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import { withPrincipal } from '../replica/principal-codec.js';
+import { behind } from '../replica/recovery-watch.js';
 import type { OutcomeCallback, Waiting } from '../replica/types.js';
 import type { Image } from '../storage/store.js';
 import { Access } from './access.js';
@@ -63,6 +64,8 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   checkRights(): void {
     if (!this.running || this.stopped) return;
     this.attempt(() => {
+      // What it has shown may be good: it is to come again, not to give up.
+      if (this.mayBeKnownNow && this.denialOf(this.needs)) throw behind();
       this.check();
       this.running?.checkRights?.();
     });
@@ -134,7 +137,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   replicatePacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
     const submit = (onOutcome: OutcomeCallback): Waiting =>
       this.calls.replica.submitPacked(withPrincipal(command, this.principal), deadlineMs, onOutcome, this.queue);
-    return this.audit?.follow(command, done, submit) ?? submit(done);
+    return this.auditOfWrite?.follow(command, done, submit) ?? submit(done);
   }
 
   /** See Replica.openImage. */

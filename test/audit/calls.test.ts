@@ -6,9 +6,11 @@ import type { AuditSettings } from '../../src/audit/audit.js';
 import { silentLog } from '../../src/base/log.js';
 import { run } from '../../src/cli/program.js';
 import { connectWith } from '../../src/client/client.js';
+import { watchService } from '../../src/proto/etcd.js';
 import { registryService } from '../../src/proto/quorate.js';
 import { FakeTerminal } from '../cli/fake-terminal.js';
 import { collect, startApi } from '../server/api-client.js';
+import { authority, clientTexts, credentialsOf, memberTexts } from '../support/certificates.js';
 import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 import { Audited } from './fixture.js';
@@ -229,4 +231,49 @@ it('the command merges the members by time, names the silent one, and fails on a
     code: 1,
     output: expect.stringMatching(/n2: \S+jsonl, lines 1-\d+: the file was removed/),
   });
+});
+
+it('tells of a write that was on its way when users came on, and of none before', async () => {
+  const { member, users, replica, etcd } = await start();
+  const token = users.token(users.with('key write *').name, 'ci');
+  await etcd('kv/put', token, put('before'));
+  replica.quorum = false;
+  const caller = new AbortController();
+  const calls = [refused(etcd('kv/put', token, put('gone'), caller.signal)), etcd('kv/put', token, put('after'))];
+  await until('both are proposed', () => replica.waiting === 2);
+  caller.abort();
+  await until('one is left', () => replica.waiting === 1);
+  users.enable();
+  replica.quorum = true;
+  await Promise.all(calls);
+  expect(await member.told()).toEqual(['user1: key put after ok']);
+});
+
+it("tells of each of etcd's watches that is refused or taken away", async () => {
+  const { member, users, api } = await start();
+  const { name, secret } = users.enable().with('key read a');
+  const stream = api.client.bidi(watchService.watch, Metadata.fromHttp2Headers({ token: secret }));
+  void collect(stream);
+  for (const key of ['b', 'a']) stream.write({ create_request: { key: Buffer.from(key) } });
+  await until('one is watched', () => api.replica.hub.size === 1);
+  users.revoke(name, 'key read a');
+  expect(await member.told()).toEqual(['user1: key read b PERMISSION_DENIED', 'user1: key read a PERMISSION_DENIED']);
+});
+
+it('names a caller by its certificate, if that is of a user', async () => {
+  const [member, ca] = [new Audited(), await authority()];
+  const credentials = credentialsOf(await memberTexts(ca, 'n1'));
+  const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'required', takesPlain: () => false } as const;
+  const api = await startApi(silentLog, { audit: member.audit, tls }, member.replica);
+  onTestFinished(() => api.stop());
+  for (const name of [member.users.enable().with('config write prod').name, 'stranger']) {
+    const options = { endpoints: [`127.0.0.1:${api.server.port}`], tls: await clientTexts(ca, name) };
+    const client = connectWith(options, { membersMs: Number.POSITIVE_INFINITY });
+    await client.config.put('prod/a', '1').catch(() => {});
+    await client.close();
+  }
+  expect(await member.entries({ what: 'prod/a' })).toMatchObject([
+    { user: 'user1', via: 'certificate', outcome: 'ok' },
+    { user: '', via: 'anonymous', outcome: 'LOGIN_REQUIRED' },
+  ]);
 });

@@ -2,8 +2,8 @@
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { tokenHash } from '../../src/base/token-secret.js';
-import { clusterService, configService } from '../../src/proto/quorate.js';
-import { type Api, startApi } from '../server/api-client.js';
+import { clusterService, configService, registryService } from '../../src/proto/quorate.js';
+import { type Api, collect, startApi } from '../server/api-client.js';
 import { Users } from '../support/users.js';
 
 let api: Api;
@@ -44,4 +44,14 @@ it('lets nobody without a name change the members meanwhile', async () => {
   new Users(replica).enable();
   replica.quorum = true;
   expect([await outcome, replica.changes]).toEqual(['LOGIN_REQUIRED', []]);
+});
+
+it.each([
+  [{ token: 'not known yet' }, 'MEMBER_STARTING'],
+  [{}, 'LOGIN_REQUIRED'],
+])('ends a stream that has shown %j with %s', async (headers, reason) => {
+  const ended = collect(api.client.bidi(registryService.keepAlive, Metadata.fromHttp2Headers(headers)));
+  await vi.waitFor(() => expect(api.server.calls.open.size).toBe(1), 5_000);
+  new Users(api.replica).enable();
+  expect((await ended).error?.reason).toBe(reason);
 });
