@@ -25,6 +25,8 @@ export const asItIs = revisionOf(0);
 export abstract class Call<Answer> extends Access implements OpenCall, OverListener {
   /** One that waits for news, maybe for long, ends at once when the member stops, as streams do. */
   endsAtStop = false;
+  /** One that waits for other callers, as for a lock: it has the grace of a stop, and ends when its rights do. */
+  waitsForOthers = false;
   place = 0;
   private finished = false;
   private waiting: Waiting | undefined;
@@ -66,9 +68,9 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     else step();
   }
 
-  /** Only who waits for news is sent away: a write that is on its way gets the machine's answer. */
+  /** Only who may wait for long is sent away: a write that is on its way gets the machine's answer. */
   checkRights(): void {
-    const denial = this.endsAtStop ? this.denialOf(this.needs) : undefined;
+    const denial = this.endsAtStop || this.waitsForOthers ? this.denialOf(this.needs) : undefined;
     if (denial) this.stop(denial);
   }
 

@@ -66,6 +66,8 @@ export class Calls {
    * @throws QuorateError MEMBER_STOPPING, MEMBER_DIFFERS
    */
   checkServing(path: string): void {
+    // A member is measured for as long as it runs.
+    if (path === '/metrics') return;
     if (this.stopping) throw stoppingError();
     if (this.replica.differsFromMajority && !aboutMembers.test(path)) throw differsError();
   }
@@ -91,7 +93,7 @@ export class Calls {
 
 /** And the logins that these need. An image that is saved is as wrong as any other answer. */
 const aboutMembers =
-  /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/metrics$|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$/;
+  /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$/;
 
 /**
  * What this member would answer is not what the cluster holds, and the others, who are a majority, can answer. Where there is no majority nobody knows who is

@@ -1,9 +1,11 @@
 /** `etcdserverpb.Auth`: changes of users and roles, checked in etcd's order. */
+
 import { newSigningKey } from '../../auth/sessions.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { AuthTable } from '../../machine/auth/table.js';
 import type { AuthChange } from '../../machine/commands/change-auth.js';
+import type { Machine } from '../../machine/machine.js';
 import { grantOf } from '../../model/etcd-permission.js';
 import { type NamedGrant, need } from '../../model/grant.js';
 import { grantText } from '../../model/grant-text.js';
@@ -22,6 +24,7 @@ import {
   type AuthUserRevokeRoleRequest,
   authService,
 } from '../../proto/etcd.js';
+import { asItIs } from '../../server/call.js';
 import { changeAuth, withPasswordHash } from '../../server/change-auth.js';
 import type { Handlers } from '../../server/handlers.js';
 import type { UnaryCall } from '../../server/unary-call.js';
@@ -51,7 +54,7 @@ function changing<Req>(
 ): (request: Req, call: UnaryCall<AuthEnableResponseIn>) => void {
   return (request, call) => {
     call.require(need.admin);
-    call.readAt(undefined, ({ auth }) => {
+    readUsers(call, ({ auth }) => {
       const answer = (revision = call.revision) => ({ header: etcdHeader(call.replica, revision) });
       const planned = plan(auth, request);
       if (!planned) {
@@ -64,6 +67,13 @@ function changing<Req>(
       );
     });
   };
+}
+
+/** After a barrier. A member that knows of no user or role even after trying to catch up says so without a quorum. */
+export function readUsers<Res extends object>(call: UnaryCall<Res>, read: (machine: Machine) => void): void {
+  const goOn = (): void => call.readAt(call.machine.auth.isUnused ? asItIs : undefined, read);
+  if (call.machine.auth.isUnused) call.after(call.authenticator.catchUp(), goOn);
+  else goOn();
 }
 
 function enable(auth: AuthTable): Plan {

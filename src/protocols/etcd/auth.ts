@@ -7,7 +7,7 @@ import { ROOT_ROLE, type User } from '../../model/users.js';
 import { type AuthenticateRequest, type AuthenticateResponseIn, authService } from '../../proto/etcd.js';
 import type { Handlers } from '../../server/handlers.js';
 import type { UnaryCall } from '../../server/unary-call.js';
-import { roleNamed, serveAuthChanges, userNamed } from './auth-changes.js';
+import { readUsers, roleNamed, serveAuthChanges, userNamed } from './auth-changes.js';
 import { etcdError } from './errors.js';
 import { etcdHeader } from './header.js';
 
@@ -60,9 +60,7 @@ function onAuthenticate({ name, password }: AuthenticateRequest, call: UnaryCall
 }
 
 function read<Res extends object>(call: UnaryCall<Res>, answer: (auth: AuthTable) => NoInfer<Res>): void {
-  call.readAt(undefined, ({ auth, revision }) =>
-    call.reply({ header: etcdHeader(call.replica, revision), ...answer(auth) }),
-  );
+  readUsers(call, ({ auth, revision }) => call.reply({ header: etcdHeader(call.replica, revision), ...answer(auth) }));
 }
 
 /** Users may read about themselves and their roles, administrators about all. */

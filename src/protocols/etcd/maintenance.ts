@@ -21,7 +21,7 @@ import { AlarmType } from '../../proto/gen/etcdserverpb/AlarmType.js';
 import type { AlarmKind } from '../../replica/alarms.js';
 import type { Member } from '../../server/access.js';
 import { asItIs } from '../../server/call.js';
-import { type Handlers, needing } from '../../server/handlers.js';
+import type { Handlers } from '../../server/handlers.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { etcdError, otherEtcdError } from './errors.js';
 import { KeySpaceHash } from './hash.js';
@@ -41,8 +41,8 @@ export function serveMaintenance(table: Handlers): void {
   table.unary(maintenanceService.hash, onHash);
   table.unary(maintenanceService.hashKV, onHashKv);
   table.serverStream(maintenanceService.snapshot, (_request, call) => streamEtcdSnapshot(call));
-  table.unary(maintenanceService.moveLeader, needing(need.members, onMoveLeader));
-  table.unary(maintenanceService.downgrade, needing(need.members, onDowngrade));
+  table.unary(maintenanceService.moveLeader, onMoveLeader);
+  table.unary(maintenanceService.downgrade, onDowngrade);
 }
 
 /** What each kind is called here. */
@@ -123,10 +123,16 @@ function hashed<Res extends object>(call: UnaryCall<Res>, at: Revision, answer: 
   });
 }
 
+/** A follower only refuses, which takes no quorum. */
+function onMoveLeader(request: MoveLeaderRequest, call: UnaryCall<MoveLeaderResponseIn>): void {
+  call.require(need.members);
+  if (call.replica.status().leader !== call.replica.memberId) throw etcdError('NotLeader');
+  call.ifAllowed(need.members, () => moveLeader(request, call));
+}
+
 /** etcd answers without a header. */
-function onMoveLeader({ targetID }: MoveLeaderRequest, call: UnaryCall<MoveLeaderResponseIn>): void {
+function moveLeader({ targetID }: MoveLeaderRequest, call: UnaryCall<MoveLeaderResponseIn>): void {
   const { replica } = call;
-  if (replica.status().leader !== replica.memberId) throw etcdError('NotLeader');
   const target = replica.members.find(({ id }) => String(id) === targetID);
   if (!target || target.learner) throw etcdError('BadLeaderTransferee');
   if (target.id === replica.memberId) {
@@ -147,6 +153,7 @@ function tookTooLong(): Error {
   return otherEtcdError(Code.UNAVAILABLE, 'etcdserver: request timed out, leader transfer took too long');
 }
 
-function onDowngrade(_request: object, _call: UnaryCall<DowngradeResponseIn>): void {
+function onDowngrade(_request: object, call: UnaryCall<DowngradeResponseIn>): void {
+  call.require(need.members);
   throw otherEtcdError(Code.UNIMPLEMENTED, 'etcdserver: there is no older version to go back to');
 }

@@ -74,8 +74,8 @@ export class HttpHandlers {
   ) {}
 
   /** Reads: HEAD asks for the same without its body. */
-  get(path: string, onCall: (call: HttpCall) => void): void {
-    for (const method of ['GET', 'HEAD'] as const)
+  get(path: string, onCall: (call: HttpCall) => void, methods: readonly ('GET' | 'HEAD')[] = ['GET', 'HEAD']): void {
+    for (const method of methods)
       this.side.route(method, path, (request, response, values) => {
         const call = new HttpCall(this.calls, request, response, path, values, this.failureAnswer);
         call.serve(() => onCall(call));

@@ -8,7 +8,7 @@ import { need } from '../../model/grant.js';
 import type { ReplicaLoad } from '../../replica/types.js';
 import type { Credentials } from '../../tls/credentials.js';
 import type { Calls } from '../calls.js';
-import { HttpHandlers } from './http-call.js';
+import { type HttpCall, HttpHandlers } from './http-call.js';
 import type { HttpSide } from './http-side.js';
 import { MetricsPage, metricsContentType, seconds } from './metrics-page.js';
 import { textFailure } from './text-failure.js';
@@ -21,13 +21,14 @@ export function serveMetrics(
   all: Connections,
   credentials?: Credentials,
 ): void {
-  new HttpHandlers(side, calls, textFailure).get('/metrics', (call) => {
+  const onScrape = (call: HttpCall): void => {
     call.require(need.metrics);
     call.after(calls.replica.diskBytes(), (diskBytes) => {
       const body = pageOf(calls, diskBytes, connections(), all, credentials);
       call.reply({ status: 200, headers: { 'content-type': metricsContentType }, body });
     });
-  });
+  };
+  new HttpHandlers(side, calls, textFailure).get('/metrics', onScrape, ['GET']);
 }
 
 function pageOf(

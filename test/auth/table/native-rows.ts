@@ -94,8 +94,8 @@ export const nativeRows: readonly Row[] = [
     http(`${method} /api/v1/config/{namespace}/{key...}`, reads, { url: '/api/v1/config/prod/web/a' }),
     http(`${method} /api/v1/services/{namespace}/{service}`, finds, { url: '/api/v1/services/prod/web' }),
     http(`${method} /sd/prometheus`, finds, { lists: true }),
-    http(`${method} /metrics`, ['metrics']),
   ]),
+  http('GET /metrics', ['metrics']),
   ...['/version', '/health', '/livez', '/readyz'].map((path) => http(`GET ${path}`, 'nothing')),
   ...[
     '/grpc.health.v1.Health/Check',
