@@ -29,6 +29,8 @@ const sharedOptions: ReadonlySet<string> = new Set([
 
 /** Where a cluster is, and how to talk to it. */
 export interface Servers extends Credentials {
+  /** See ConnectOptions. */
+  readonly anonymous?: boolean;
   /** "host:port" */
   readonly endpoints: readonly string[];
   /** Undefined: nothing is encrypted. */

@@ -74,6 +74,7 @@ const hints = new Map([
     'LOGIN_FAILED',
     '; an administrator sets a new one with "quorate user passwd", or if locked out with "quorate auth reset"',
   ],
+  ['TOKEN_EXISTS', '; to replace a token, make one of another name, then revoke the old one'],
   ['INVALID_TOKEN', '; "quorate token create" makes a new token'],
   ['PERMISSION_DENIED', '; "quorate whoami" shows your grants, and an administrator adds one with "quorate grant"'],
 ]);

@@ -54,7 +54,7 @@ ${exitCodeHelp()}`,
       .configureOutput({
         writeOut: (text) => terminal.write(text),
         writeErr: (text) => terminal.complain(text.trimEnd()),
-        outputError: (text, write) => write(withoutValue(text)),
+        outputError: (text, write) => write(withFileHint(withoutValue(text))),
       })
       .configureHelp({ sortSubcommands: false });
   }
@@ -64,6 +64,13 @@ ${exitCodeHelp()}`,
 /** Who guesses `--password=…` must not find it in the log of a job. */
 function withoutValue(complaint: string): string {
   return complaint.replace(/(unknown option '--[\w-]*(?:password|token))=.*'/s, "$1'");
+}
+
+function withFileHint(complaint: string): string {
+  return complaint.replace(
+    /unknown option '--(?:password|token)'/,
+    '$&: other users can see arguments, so secrets come from files; see --help',
+  );
 }
 
 function tree(command: Command): Command[] {

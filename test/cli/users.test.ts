@@ -3,7 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } f
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { Authenticator } from '../../src/auth/authenticator.js';
 import { silentLog } from '../../src/base/log.js';
 import { readMessage } from '../../src/base/reset-socket.js';
 import { askToJoin } from '../../src/cli/join.js';
@@ -66,6 +67,29 @@ async function done(line: string, ...typed: string[]): Promise<string> {
 
 const json = async (line: string, ...typed: string[]) => JSON.parse(await done(`${line} --json`, ...typed));
 const ending = (code: number, text: string) => ({ code, errors: expect.stringContaining(text) });
+
+describe('a command that asks each member', () => {
+  it.each(['status', 'audit'])('logs in once: %s', async (command) => {
+    await done('auth enable --yes', 'right', 'right');
+    const gone = await startApi();
+    const line = `${command} --user root --endpoints ${addressOf(gone)},${addressOf(api)},localhost:${api.server.port}`;
+    await gone.stop();
+    const logins = vi.spyOn(Authenticator.prototype, 'login');
+    onTestFinished(() => logins.mockRestore());
+    expect(await quorate(line, 'wrong')).toMatchObject(ending(6, 'LOGIN_FAILED'));
+    expect(logins).toHaveBeenCalledTimes(1);
+    const { output, errors } = await quorate(line, 'right');
+    expect(output + errors).toMatch(/n1 +leader|the audit is off at n1/);
+    expect(logins).toHaveBeenCalledTimes(2);
+  });
+});
+
+it('tells what to do about a secret as an argument, and a token whose name is taken', async () => {
+  expect(await quorate('whoami --token abc')).toMatchObject(ending(2, 'secrets come from files'));
+  await done('user add ci --no-password');
+  await done('token create a --for ci');
+  expect(await quorate('token create a --for ci')).toMatchObject(ending(4, 'another name'));
+});
 
 describe('auth enable', () => {
   it('shows the callers of all members, and what it cannot know', async () => {

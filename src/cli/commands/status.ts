@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { answer, callCommand, callSettings } from '../call.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { leaderOf, type MemberView, memberViews } from '../member-views.js';
+import { loggedIn } from '../one-login.js';
 import { causeIn } from '../session.js';
 import { type Cell, size, table } from '../table.js';
 import type { Terminal } from '../terminal.js';
@@ -23,7 +24,8 @@ Examples:
   quorate status --json | jq -r '.members[] | select(.role == "LEADER").name'`,
     )
     .action(async (options: { hash?: boolean }, command: Command) => {
-      const { timeoutMs, json, ...servers } = callSettings(command, terminal);
+      const { timeoutMs, json, ...given } = callSettings(command, terminal);
+      const servers = await loggedIn(given, timeoutMs);
       const hash = options.hash === true;
       const members = await memberViews(servers, hash ? timeoutMs : Math.min(timeoutMs, probeMs), hash);
       const leader = leaderOf(members);

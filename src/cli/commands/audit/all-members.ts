@@ -4,6 +4,7 @@ import { type QuorateClient, QuorateError } from '../../../client/index.js';
 import type { CallSettings } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { memberViews, withConnection } from '../../member-views.js';
+import { loggedIn } from '../../one-login.js';
 import { causeIn } from '../../session.js';
 import { escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -19,7 +20,9 @@ export async function askAll<Answer extends { readonly recording: boolean }>(
   terminal: Terminal,
   ask: (client: QuorateClient, endpoint: string) => Promise<Answer>,
 ): Promise<{ answers: (Answer & { member: string })[]; silent: Silent[] }> {
-  const views = await memberViews(settings, settings.timeoutMs, false);
+  const { timeoutMs } = settings;
+  const servers = { ...(await loggedIn(settings, timeoutMs)), timeoutMs };
+  const views = await memberViews(servers, timeoutMs, false);
   const members = views.filter(({ name }) => name !== undefined);
   // A member that is silent at its own address may have answered at one of the endpoints.
   const once = members.filter(
@@ -28,7 +31,7 @@ export async function askAll<Answer extends { readonly recording: boolean }>(
   const results = await Promise.all(
     (once.length > 0 ? once : views).map(async ({ address, name: member = address, status, failure = 'no answer' }) => {
       const result = status
-        ? await withConnection({ ...settings, endpoints: [address] }, (client) => ask(client, address)).catch(whySilent)
+        ? await withConnection({ ...servers, endpoints: [address] }, (client) => ask(client, address)).catch(whySilent)
         : failure;
       return { member, result };
     }),

@@ -84,7 +84,7 @@ Example:
         const end = (ms: number) => time(ms) + (ms <= Date.now() ? ' (ended)' : '');
         answer({ tokens }, () =>
           table(
-            ['USER', 'TOKEN', 'ENDS (UTC)', 'GRANTS'],
+            ['USER', 'TOKEN', 'ENDS (UTC)', "OF ITS USER'S GRANTS AT MOST"],
             tokens.map(({ user, name, expiresAt, grants }) => [
               user,
               name,

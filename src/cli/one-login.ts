@@ -1,0 +1,37 @@
+/** One login for a command that asks each member by itself: or a mistyped password would count as many wrong ones. */
+import { isDenial } from '../base/errors.js';
+import { Connection } from '../client/connection.js';
+import { Secret } from '../client/credentials.js';
+import { reasonOf } from '../client/errors.js';
+import type { Servers } from './call.js';
+
+/** Time for a hash, and for a member without a quorum to give up catching up. */
+const loginMs = 3_000;
+
+/**
+ * Puts a session in the place of a password. If no member gives one, the calls that follow tell why.
+ * @throws QuorateError LOGIN_FAILED, LOGIN_DELAYED
+ */
+export async function loggedIn(servers: Servers, timeoutMs: number): Promise<Servers> {
+  const { endpoints, tls, user } = servers;
+  const password = Secret.of(servers);
+  if (!user || !password) return servers;
+  const nameless = { endpoints, tls, anonymous: true };
+  const connection = new Connection(nameless, { membersMs: Number.POSITIVE_INFINITY });
+  const options = { timeoutMs: Math.min(timeoutMs, loginMs) };
+  try {
+    for (const address of endpoints) {
+      try {
+        const { session } = await connection.login(user, password.reveal(), options, connection.endpointAt(address));
+        return { endpoints, tls, token: session };
+      } catch (error) {
+        const reason = reasonOf(error);
+        if (reason === undefined || isDenial(reason)) throw error;
+        if (reason === 'USERS_OFF') return nameless;
+      }
+    }
+    return servers;
+  } finally {
+    await connection.close();
+  }
+}
