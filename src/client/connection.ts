@@ -10,7 +10,7 @@ import { ClientCall, type Procedure } from './client-call.js';
 import { chooseCredentials } from './credentials.js';
 import type { Endpoint } from './endpoint.js';
 import { parseEndpoint, parseEndpoints, wantTls } from './endpoint-list.js';
-import { cancelled } from './errors.js';
+import { cancelled, messageOf, reasonOf } from './errors.js';
 import { Identity } from './identity.js';
 import { opaque } from './opaque.js';
 import { type CallOptions, type ConnectOptions, defaultTuning, type Tuning } from './options.js';
@@ -108,7 +108,11 @@ export class Connection {
   }
 
   login(user: string, password: string, options?: CallOptions, only?: Endpoint): Promise<LoginResponse> {
-    return this.unary(login, { user, password }, options, only);
+    return this.unary(login, { user, password }, options, only).catch((error: unknown) => {
+      if (reasonOf(error) !== 'LOGIN_FAILED' || password === password.trim()) throw error;
+      // No editor shows them.
+      throw new QuorateError('LOGIN_FAILED', `${messageOf(error)} (spaces around a password count)`);
+    });
   }
 
   /** @throws QuorateError INVALID_FIELD */

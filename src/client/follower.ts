@@ -26,6 +26,8 @@ export type WatchEvent<Item, Changes extends ChangesEvent> = SnapshotEvent<Item>
 /** Takes what a source passes on. */
 export interface WatchSink<Event> {
   onEvent(event: Event): void;
+  /** True: ask again until it is allowed. Otherwise a denial is the end. */
+  outlasts?(denial: QuorateError): boolean;
   /** Comes last, and not after close(). No error: the client was closed. */
   onEnd(error: QuorateError | undefined): void;
 }
@@ -188,6 +190,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
 
   private afterLogin(failure: Failure | undefined): void {
     if (!failure) this.open();
+    else if (isDenied(failure)) this.waitOrEnd(failure.error);
     else if (failure.retry === 'never') this.end(failure.error);
     else this.reopening = setTimeout(() => this.open(), this.backoff.next(failure.retryAfterMs));
   }
@@ -297,9 +300,22 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
 
   private onDenial(error: QuorateError): void {
     this.drop();
-    if (!this.login.renew(error)) this.end(error);
+    if (!this.login.renew(error)) this.waitOrEnd(error);
     else if (this.login.doubtsMember) this.moveOn(error.message, false);
     else this.open();
+  }
+
+  /** The secret's file may be replaced, or the grant come back. */
+  private waitOrEnd(denial: QuorateError): void {
+    if (!this.sink?.outlasts?.(denial)) {
+      this.end(denial);
+      return;
+    }
+    const { ring } = this.connection;
+    this.login.reset();
+    // This member may be cut off, and never hear of it.
+    this.endpoint = ring.after(this.endpoint);
+    this.reopening = setTimeout(() => this.open(), this.backoff.next(ring.tuning.deniedMs));
   }
 
   private onFailure(failure: Failure): void {

@@ -53,6 +53,8 @@ export interface Tuning {
   /** Full-jitter back-off between rounds over all endpoints. */
   readonly backoffStartMs: number;
   readonly backoffCapMs: number;
+  /** A view or binding that is denied asks again, not sooner than this. */
+  readonly deniedMs: number;
   /** A watch on which nothing arrived for so long, not even progress, moves on. */
   readonly watchQuietMs: number;
   /** A watch moves on from a member that has not heard from the leader for so long. */
@@ -81,6 +83,7 @@ export const defaultTuning: Tuning = {
   membersMs: 500,
   backoffStartMs: 10,
   backoffCapMs: 500,
+  deniedMs: 2_000,
   watchQuietMs: 6_000,
   leaderContactLimitMs: 5_000,
   aheadLimitMs: 10_000,

@@ -36,7 +36,7 @@ export function secretIn(bytes: Uint8Array, source: string): string {
   if (bytes.length > mostSecretBytes) throw refusal(source, 'is too long for a password or token');
   const { text, problem } = readPeopleText(bytes);
   if (problem !== undefined) throw refusal(source, problem);
-  const [secret, ...more] = text.split(/[\r\n]/).filter((line) => line !== '');
+  const [secret, ...more] = text.split(/[\r\n]/).filter((line) => line.trim() !== '');
   if (secret === undefined) throw refusal(source, 'is empty');
   if (more.length > 0) throw refusal(source, 'must have one line: the password or token');
   return secret;

@@ -53,7 +53,14 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
       return;
     }
     signal?.addEventListener('abort', this.onAbort);
-    source.start({ onEvent: (event) => this.onEvent(event), onEnd: (error) => this.end(error) }, undefined);
+    source.start(
+      {
+        onEvent: (event) => this.onEvent(event),
+        outlasts: (denial) => this.outlasts(denial),
+        onEnd: (error) => this.end(error),
+      },
+      undefined,
+    );
   }
 
   /** The state as far as it is known; changes in place. Documents by key, instances by id. */
@@ -76,7 +83,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     return this.state === 'closed';
   }
 
-  /** Why the view has ended by itself, such as INVALID_NAME. */
+  /** Why the view has ended by itself, such as INVALID_NAME; or the denial that keeps it from following for now. */
   get error(): QuorateError | undefined {
     return this.failure;
   }
@@ -104,7 +111,20 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   private readonly onAbort = (): void => this.close();
 
+  /** Once ready() has resolved nobody would hear of an end, and the program would go by an old state for good. */
+  private outlasts(denial: QuorateError): boolean {
+    if (this.state !== 'live') return false;
+    if (!this.failure)
+      this.log.error(
+        { reason: denial.reason, error: denial.message },
+        'a view is denied: it keeps its state and asks again',
+      );
+    this.failure = denial;
+    return true;
+  }
+
   private onEvent(event: WatchEvent<Item, Changes>): void {
+    this.failure = undefined;
     this.reached = event.revision;
     if (isSnapshot(event)) this.onSnapshot(event);
     else if (event.kind === 'changes') this.onChanges(event);

@@ -2,12 +2,16 @@
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { inspect } from 'node:util';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { inspect, promisify } from 'node:util';
+import { Client, credentials, Server, ServerCredentials } from '@grpc/grpc-js';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { z } from 'zod';
 import { Authenticator } from '../../src/auth/authenticator.js';
 import { QuorateError } from '../../src/base/errors.js';
+import { silentLog } from '../../src/base/log.js';
 import { connectWith } from '../../src/client/client.js';
 import { chooseCredentials } from '../../src/client/credentials.js';
+import { useClient } from '../../src/client/grpc/index.js';
 import type { ConnectOptions, QuorateClient } from '../../src/client/index.js';
 import { type Api, startApi } from '../server/api-client.js';
 import { Users } from '../support/users.js';
@@ -23,7 +27,7 @@ const clients: QuorateClient[] = [];
 function client(options: Partial<ConnectOptions> = {}): QuorateClient {
   const made = connectWith(
     { endpoints: `127.0.0.1:${api.server.port}`, ...options },
-    { membersMs: Number.POSITIVE_INFINITY },
+    { membersMs: Number.POSITIVE_INFINITY, deniedMs: 10 },
   );
   clients.push(made);
   return made;
@@ -85,6 +89,13 @@ describe('a password', () => {
     expect(await put(own)).toBe('ok');
   });
 
+  it('may have blank lines around it in its file, but spaces count', async () => {
+    expect(await put(client({ user: 'ann', passwordFile: saved(`\n${ann.password}\n \t\n`) }))).toBe('ok');
+    await expect(client({ user: 'ann', passwordFile: saved(`${ann.password} \n`) }).auth.whoAmI()).rejects.toThrow(
+      'spaces around',
+    );
+  });
+
   it('is left aside where members know no users', async () => {
     await root.auth.disable();
     vi.spyOn(Authenticator.prototype, 'login').mockRejectedValue(new QuorateError('UNIMPLEMENTED', 'no such method'));
@@ -144,7 +155,7 @@ describe('a token', () => {
     expect(await put(client({ anonymous: true }))).toBe('LOGIN_REQUIRED');
   });
 
-  it('that is taken back ends watches, and registrations are lost until there is another', async () => {
+  it('that is taken back holds up views and registrations until there is another', async () => {
     const own = client({ tokenFile: saved(users.token('ann', 'old')) });
     const view = own.registry.view('prod', 'web');
     const registration = await own.registry.register(instance, { ttlMs: 1_000 });
@@ -152,6 +163,7 @@ describe('a token', () => {
     await soon(() => [view.error?.reason, registration.state]).toEqual(['INVALID_TOKEN', 'lost']);
     saved(users.token('ann', 'new'));
     await soon(() => registration.state).toBe('reregistered');
+    await soon(() => [view.error, view.closed]).toEqual([undefined, false]);
   });
 });
 
@@ -172,6 +184,66 @@ describe('a denial', () => {
     const endpoints = [gone, api].map(({ server }) => `127.0.0.1:${server.port}`);
     await gone.stop();
     expect(await put(client({ endpoints, random: () => 0 }))).toBe('LOGIN_REQUIRED');
+  });
+
+  it('of a bulk writer from its start is certain', async () => {
+    for (const [reason, options] of Object.entries({ LOGIN_REQUIRED: {}, INVALID_TOKEN: { token: 'unknown' } })) {
+      const bulk = client(options).bulk();
+      await bulk.publish('prod/a', '1');
+      expect(await outcome(bulk.end())).toBe(reason);
+    }
+    expect(await root.config.get('prod/a')).toBeUndefined();
+  });
+
+  it('ends a watch, while a binding goes on when the file has the new password', async () => {
+    await put(root);
+    const own = client({ user: 'ann', passwordFile: saved(ann.password) });
+    const schema = z.object({ a: z.string() });
+    expect(await outcome(own.config.bind('other', '', schema).ready())).toBe('PERMISSION_DENIED');
+    const binding = own.config.bind('prod', '', schema);
+    const watch = own.config.watch({ namespace: 'prod' })[Symbol.asyncIterator]();
+    await Promise.all([binding.ready(), watch.next()]);
+    await root.auth.setPassword('another', { user: 'ann' });
+    await root.config.put('prod/a', '2');
+    expect(await outcome(watch.next())).toBe('LOGIN_FAILED');
+    await soon(() => [binding.error?.reason, binding.current.a]).toEqual(['LOGIN_FAILED', '1']);
+    saved('another');
+    await soon(() => [binding.error, binding.current.a]).toEqual([undefined, '2']);
+  });
+
+  it('leaves a grpc-js channel its instances, and it follows again when the grant is back', async () => {
+    const same = (bytes: Buffer) => bytes;
+    const serve = async (name: string) => {
+      const server = new Server();
+      onTestFinished(() => server.forceShutdown());
+      const answer = (_: unknown, done: (error: null, name: Buffer) => void) => done(null, Buffer.from(name));
+      server.register('/web/Name', answer, same, same, 'unary');
+      const port = await promisify(server.bindAsync.bind(server))('127.0.0.1:0', ServerCredentials.createInsecure());
+      await root.registry.grant({ ...instance, port }, { ttlMs: 600_000 });
+    };
+    const caller = (service: string) => {
+      const channel = new Client(`quorate:///prod/${service}`, credentials.createInsecure());
+      onTestFinished(() => channel.close());
+      return () =>
+        new Promise((resolve) =>
+          channel.makeUnaryRequest('/web/Name', same, String, Buffer.alloc(0), (error, name) =>
+            resolve(error?.details ?? name),
+          ),
+        );
+    };
+    const error = vi.fn();
+    useClient(client({ ...ann, log: { ...silentLog, error } }));
+    onTestFinished(() => useClient(undefined));
+    await serve('old');
+    const call = caller('web');
+    expect(await call()).toBe('old');
+    await root.auth.revokeRole('ann', 'web');
+    await soon(() => error.mock.calls[0]?.[0].reason).toBe('PERMISSION_DENIED');
+    await serve('new');
+    expect(await call()).toBe('old');
+    await root.auth.grantRole('ann', 'web');
+    await soon(call).toBe('new');
+    expect(await caller('db')()).toContain('lacks the grant "service read prod/db"');
   });
 
   it('leaves open what became of bulk writes under way', async () => {

@@ -138,7 +138,7 @@ export class ConfigBinding<Value> {
     return this.trouble;
   }
 
-  /** Why the binding has ended by itself, such as INVALID_NAME. */
+  /** Why the binding has ended by itself, such as INVALID_NAME; or the denial that keeps it from following for now. */
   get error(): QuorateError | undefined {
     return this.failure;
   }
@@ -197,7 +197,14 @@ export class ConfigBinding<Value> {
     if (stored) await this.prepareFallback(stored);
     if (this.closed) return;
     if (this.fallback) this.fallbackTimer = setTimeout(() => this.fallBack(), this.fileAfterMs);
-    this.source.start({ onEvent: (event) => this.onEvent(event), onEnd: (error) => this.end(error) }, undefined);
+    this.source.start(
+      {
+        onEvent: (event) => this.onEvent(event),
+        outlasts: (denial) => this.outlasts(denial),
+        onEnd: (error) => this.end(error),
+      },
+      undefined,
+    );
   }
 
   private async prepareFallback(documents: Documents): Promise<void> {
@@ -218,7 +225,20 @@ export class ConfigBinding<Value> {
     this.enforce(this.fallback.value, 'file');
   }
 
+  /** Once ready() has resolved nobody would hear of an end, and the program would go by an old state for good. */
+  private outlasts(denial: QuorateError): boolean {
+    if (!this.inForce) return false;
+    if (!this.failure)
+      this.log.error(
+        { reason: denial.reason, error: denial.message },
+        'a binding is denied: it keeps its state and asks again',
+      );
+    this.failure = denial;
+    return true;
+  }
+
   private onEvent(event: ConfigEvent): void {
+    this.failure = undefined;
     this.reached = event.revision;
     if (event.kind === 'progress') return;
     const known = new Map(this.known);

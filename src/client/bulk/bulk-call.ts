@@ -52,6 +52,8 @@ export class BulkCall {
   private askedAt = 0;
   /** The failure that tells most, should time run out. */
   private telling: QuorateError | undefined;
+  /** A first call without packets has ended well. A denial does not say whether the packets before it were taken, so none is sent until then. */
+  private isAdmitted = false;
   private over = false;
 
   constructor(
@@ -85,7 +87,7 @@ export class BulkCall {
     const { packets } = this;
     if (this.over || this.reopening !== undefined || !packets.hasUnsent) return;
     const stream = this.stream ?? this.open();
-    if (!stream) return;
+    if (!stream || !this.isAdmitted) return;
     while (packets.inFlight < mostInFlight) {
       if (packets.inFlight === 0) this.askedAt = performance.now();
       const packet = packets.next();
@@ -141,9 +143,23 @@ export class BulkCall {
       if (this.stream === stream) this.onBroken(failureOf(error, this.endpoint.address));
     });
     stream.on('end', () => {
-      if (this.stream === stream) this.moveOn(new QuorateError('UNREACHABLE', 'the call ended'), false);
+      if (this.stream === stream) this.onEnded();
     });
+    if (!this.isAdmitted) {
+      this.askedAt = performance.now();
+      stream.end();
+    }
     return stream;
+  }
+
+  private onEnded(): void {
+    if (this.isAdmitted) {
+      this.moveOn(new QuorateError('UNREACHABLE', 'the call ended'), false);
+      return;
+    }
+    this.isAdmitted = true;
+    this.drop();
+    this.send();
   }
 
   private drop(): void {
