@@ -122,7 +122,7 @@ const bugs: readonly Mutant[] = [
     edits: [
       { file: 'src/machine/auth/user-changes.ts', find: '(token) => token.user === name', replace: '() => false' },
     ],
-    seeds: 60,
+    seeds: 100,
   },
   {
     name: 'token-has-all-of-its-user',
@@ -149,7 +149,7 @@ const bugs: readonly Mutant[] = [
         replace: 'auth.rightsOf(principal, 0)',
       },
     ],
-    seeds: 60,
+    seeds: 100,
     expect: ['permissions'],
   },
   {
@@ -171,7 +171,7 @@ const bugs: readonly Mutant[] = [
     plants: 'Streams are not looked at when a token ends.',
     why: 'No entry of the log says that it has.',
     edits: [{ file: 'src/server/calls.ts', find: 'if (ended.length > 0) this.checkRights();', replace: '' }],
-    seeds: 60,
+    seeds: 100,
     expect: ['disclosures', 'streams'],
   },
   {
@@ -253,7 +253,7 @@ const bugs: readonly Mutant[] = [
         replace: '    this.hub.reset(',
       },
     ],
-    seeds: 60,
+    seeds: 100,
     expect: ['disclosures', 'streams'],
   },
   {
@@ -312,7 +312,7 @@ const bugs: readonly Mutant[] = [
     plants: 'Who was not known when a call came in stays without a name.',
     why: 'Found here: a member that has just joined knows of no users, and of all once the call has waited for the log.',
     edits: [{ file: 'src/server/admission.ts', find: 'auth.revision === this.identifiedAt', replace: 'true' }],
-    seeds: 60,
+    seeds: 100,
     expect: ['refusals'],
   },
   {

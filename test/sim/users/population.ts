@@ -18,6 +18,7 @@ export type Judged = Pick<Permissions, 'allowed' | 'refused' | 'repeats'> &
   Pick<Disclosures, 'shown' | 'turnedAway' | 'endedStreams'>;
 
 const setUpMs = 80;
+const sharedLeaseMs = 400;
 
 export class Population implements Judges {
   active = true;
@@ -49,6 +50,11 @@ export class Population implements Judges {
       () => callMs,
       (port) => this.call(port),
     );
+    if (world.random('shared leases')() < 0.25)
+      this.often(
+        () => sharedLeaseMs,
+        (port) => this.shareLease(port),
+      );
   }
 
   get judged(): Judged {
@@ -78,6 +84,11 @@ export class Population implements Judges {
     else if (number < 0.39) administration.login(caller);
     else if (number < 0.42) administration.change(caller);
     else this.writes.any(caller);
+  }
+
+  private shareLease(port: Port): void {
+    const owner = this.administration.credential();
+    this.writes.shareLease(() => this.caller(port, owner), this.caller(port, root));
   }
 
   private caller(port: Port, credential: Credential): Caller {

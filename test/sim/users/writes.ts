@@ -53,6 +53,22 @@ export class Writes {
     this.dice.pick([this.put, this.publish, this.register]).call(this, caller);
   }
 
+  /** A lease fills with its owner's keys, then gets one that the owner may not be allowed to write. Chance alone seldom does that. */
+  shareLease(owner: () => Caller, other: Caller): void {
+    const { namespace } = this.dice.place();
+    this.grant(owner(), (lease) => {
+      const hang = (caller: Caller, key: string): void =>
+        caller.write(
+          kVService.put,
+          { ...putOf(key, caller.tag), lease: int64OfLease(lease) },
+          { needs: [`key write ${key}`], lease },
+        );
+      for (const name of ['x', 'y', 'x']) hang(owner(), `${namespace}/${name}`);
+      hang(other, 'elsewhere');
+      hang(owner(), `${namespace}/x`);
+    });
+  }
+
   private put(caller: Caller): void {
     const { path } = this.dice.place();
     const [lease, prev_kv] = [this.someLease(), this.dice.chance(0.2)];
@@ -110,11 +126,15 @@ export class Writes {
       caller.write(leaseService.leaseRevoke, { ID: int64OfLease(old.lease) }, { needs: ['lease'], ...old });
       return;
     }
-    const id = `abc0${++this.granted}` as LeaseId;
-    const demand = { needs: ['lease'], label: `leaseGrant ${id}` };
-    caller.write(leaseService.leaseGrant, { ID: int64OfLease(id), TTL: 2 }, demand, () => {
+    this.grant(caller, (id) => {
       this.leases = [id, ...this.leases].slice(0, 2);
     });
+  }
+
+  private grant(caller: Caller, done: (lease: LeaseId) => void): void {
+    const id = `abc0${++this.granted}` as LeaseId;
+    const demand = { needs: ['lease'], label: `leaseGrant ${id}` };
+    caller.write(leaseService.leaseGrant, { ID: int64OfLease(id), TTL: 2 }, demand, () => done(id));
   }
 
   private keepAlive(caller: Caller): void {
