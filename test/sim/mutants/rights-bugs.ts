@@ -288,7 +288,7 @@ const bugs: readonly Mutant[] = [
     plants: 'A watch of all keys goes on showing documents to who was an administrator.',
     why: '"All keys" opens no documents.',
     edits: [{ file: 'src/protocols/etcd/watch-stream.ts', find: 'else watch.followRights();', replace: '' }],
-    seeds: 60,
+    seeds: 100,
     expect: ['disclosures'],
   },
   {
