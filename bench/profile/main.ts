@@ -24,6 +24,7 @@ or a row of the bench: ${rows.map(({ name }) => name).join(', ')}
   --to TARGET        leader or spread: who is called (default spread), likewise
   --of MEMBER        leader or follower: who is profiled (default leader)
   --seconds S        how long (default 8)
+  --users            with users and the audit on
   --top N            how many functions are told (default 40)
   --file FILE        where the profile is written (default LOAD.cpuprofile); Chrome's developer tools and speedscope show it as a flame graph`;
 
@@ -35,6 +36,7 @@ const { values, positionals } = parseArgs({
     of: { type: 'string', default: 'leader' },
     seconds: { type: 'string', default: '8' },
     top: { type: 'string', default: '40' },
+    users: { type: 'boolean', default: false },
     file: { type: 'string' },
     help: { type: 'boolean', default: false },
   },
@@ -54,6 +56,7 @@ async function main(): Promise<number> {
   const directory = await mkdtemp(path.join(tmpdir(), 'bench-profile-'));
   const kind = quorateWith({
     inParts: true,
+    hasUsers: values.users,
     nodeArguments: ['--import', agent],
     environment: { QUORATE_PROFILE: directory },
   });
