@@ -7,7 +7,7 @@ import { Serial } from '../base/serial.js';
 import { tokenHash } from '../base/token-secret.js';
 import type { AuthTable } from '../machine/auth/table.js';
 import type { Replica } from '../replica/types.js';
-import type { Origin } from './origin.js';
+import type { Origin, Proof } from './origin.js';
 import { PasswordHasher } from './password-hasher.js';
 import { type Attempt, Passwords } from './passwords.js';
 import { newSigningKey, readSession, type Session, signSession } from './sessions.js';
@@ -30,22 +30,33 @@ export class Authenticator {
     return this.replica.machine.auth;
   }
 
+  /** Who has sent these very headers before, if nothing has changed since: gRPC makes one object of those that are sent with the same bytes. */
+  recall({ proven }: Origin, headers: object): Principal | undefined {
+    const holds = proven?.headers === headers && proven.revision === this.auth.revision;
+    return holds && proven.untilMs > Date.now() ? proven.principal : undefined;
+  }
+
   /**
    * @param credential `Basic …`, `Bearer …`, or a token or session alone; undefined: the certificate counts
    * @returns a promise where a password has to be checked; see Passwords.check for how that fails
    */
-  identify(origin: Origin, credential: string | undefined): Principal | Promise<Principal> {
+  identify(origin: Origin, headers: object, credential: string | undefined): Principal | Promise<Principal> {
     const { auth } = this;
     if (credential === undefined) {
       const name = origin.certificateName;
       return (name === undefined ? undefined : auth.users.get(name)?.id) ?? ANONYMOUS;
     }
     const { proven } = origin;
-    if (proven && this.stillProves(proven, credential)) return proven.principal;
+    if (proven && this.stillProves(proven, credential)) {
+      proven.headers = headers;
+      proven.revision = auth.revision;
+      return proven.principal;
+    }
     // Or guesses on this connection would be compared with it, and not have to wait.
     origin.proven = undefined;
+    const { revision } = auth;
     const remember = (session: Session): Principal => {
-      origin.proven = { credential, signingKey: auth.signingKey, ...session };
+      origin.proven = { credential, signingKey: auth.signingKey, headers, revision, ...session };
       return session.principal;
     };
     const attempt = basicOf(credential, origin.address);
@@ -77,7 +88,7 @@ export class Authenticator {
     });
   }
 
-  private stillProves(proven: NonNullable<Origin['proven']>, credential: string): boolean {
+  private stillProves(proven: Proof, credential: string): boolean {
     const { auth } = this;
     const now = Date.now();
     if (!isSame(proven.credential, credential) || proven.signingKey !== auth.signingKey) return false;

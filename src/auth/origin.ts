@@ -9,7 +9,15 @@ export interface Origin {
   /** The common name of a certificate that the CA has signed. */
   readonly certificateName: string | undefined;
   /** What it has shown last, if that was good: most connections show the same with every call. */
-  proven: (Session & { readonly credential: string; readonly signingKey: string | undefined }) | undefined;
+  proven: Proof | undefined;
+}
+
+export interface Proof extends Session {
+  readonly credential: string;
+  readonly signingKey: string | undefined;
+  /** The headers that it came with, and the revision of users, when it was last found good. */
+  headers: object;
+  revision: number;
 }
 
 const origins = new WeakMap<Socket, Origin>();

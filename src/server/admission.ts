@@ -1,10 +1,10 @@
 import { type Authenticator, basicOf } from '../auth/authenticator.js';
 import { type Origin, originOf } from '../auth/origin.js';
 import { isDenial, QuorateError } from '../base/errors.js';
-import { ANONYMOUS, UNKNOWN_CALLER } from '../base/ids.js';
+import { ANONYMOUS, type Principal, UNKNOWN_CALLER } from '../base/ids.js';
 import type { ServerCall } from '../grpc/call.js';
 import { denied, invalidToken } from '../machine/auth/refusals.js';
-import type { AuthTable } from '../machine/auth/table.js';
+import type { AuthTable, Holder } from '../machine/auth/table.js';
 import type { Command } from '../machine/commands/all.js';
 import { asError } from '../machine/failure.js';
 import { type Need, need } from '../model/grant.js';
@@ -30,6 +30,8 @@ export abstract class Admission {
   private loginFailure: QuorateError | undefined;
   /** The handler is on the stack, so that what is thrown is the answer. */
   private isStarting = false;
+  /** As at the start: the user or the token may be gone when the audit asks. */
+  private holder: Holder | undefined;
   private audited: CallAudit | undefined;
   private isSecondStart = false;
   /** The revision of users by which the caller was looked for. */
@@ -106,7 +108,7 @@ export abstract class Admission {
   }
 
   protected openAudit(): CallAudit {
-    this.audited ??= new CallAudit(this.calls, this.origin, this.principal, this.path);
+    this.audited ??= new CallAudit(this.calls, this.origin, this.principal, this.holder, this.path);
     return this.audited;
   }
 
@@ -159,7 +161,7 @@ export abstract class Admission {
   /** Finds out who calls, and runs the handler. */
   protected admit(handler: () => void, hasCaughtUp = false): void {
     this.identifiedAt = this.auth.revision;
-    const found = this.auth.users.size === 0 ? ANONYMOUS : this.authenticator.identify(this.origin, this.credential);
+    const found = this.auth.users.size === 0 ? ANONYMOUS : this.identify();
     if (typeof found === 'number') {
       this.principal = found;
       this.start(handler, hasCaughtUp);
@@ -176,10 +178,16 @@ export abstract class Admission {
     });
   }
 
+  private identify(): Principal | Promise<Principal> {
+    const { authenticator, origin } = this;
+    const { metadata } = this.caller;
+    return authenticator.recall(origin, metadata) ?? authenticator.identify(origin, metadata, this.credential);
+  }
+
   private start(handler: () => void, hasCaughtUp: boolean): void {
     this.isStarting = true;
     this.audited = undefined;
-    if (this.calls.audit.isOn) this.openAudit();
+    this.holder = this.isAnonymous ? undefined : this.auth.holderOf(this.principal);
     this.isSecondStart = hasCaughtUp;
     try {
       handler();

@@ -4,7 +4,7 @@ import type { Action, Actor, AuditOutcome, Who } from '../audit/entry.js';
 import type { Origin } from '../auth/origin.js';
 import { isDenial, QuorateError, type Reason } from '../base/errors.js';
 import { ANONYMOUS, type LeaseId, type Principal } from '../base/ids.js';
-import type { AuthTable } from '../machine/auth/table.js';
+import type { Holder } from '../machine/auth/table.js';
 import type { Command, SingleCommand } from '../machine/commands/all.js';
 import type { BulkCommand } from '../machine/commands/bulk.js';
 import { NOT_ALLOWED } from '../machine/commands/lease-keep-alive.js';
@@ -22,7 +22,6 @@ const actors = new WeakMap<Origin, { readonly principal: Principal; readonly byP
 export class CallAudit {
   /** That was kept out of the log: it is what the denial is about. */
   refused: Command | undefined;
-  /** Found at once: the user or the token may be gone when the call ends. */
   private readonly actor: Actor;
   private isRead = true;
   /** The denial that ends the call has its line. */
@@ -32,6 +31,7 @@ export class CallAudit {
     private readonly calls: Calls,
     origin: Origin,
     private readonly principal: Principal,
+    holder: Holder | undefined,
     path: string,
   ) {
     let known = actors.get(origin);
@@ -41,7 +41,7 @@ export class CallAudit {
     }
     let actor = known.byPath.get(path);
     if (!actor) {
-      const who = whoIs(calls.replica.machine.auth, principal);
+      const who = whoIs(holder, principal);
       actor = calls.audit.actor({ ...who, from: origin.address, protocol: protocolOf(path), call: path });
       known.byPath.set(path, actor);
     }
@@ -187,8 +187,7 @@ function outcomeOf(thrown: unknown): AuditOutcome {
   return thrown instanceof QuorateError && !inDoubt.includes(thrown.reason) ? thrown.reason : 'unknown';
 }
 
-function whoIs(auth: AuthTable, principal: Principal): Who {
-  const holder = auth.holderOf(principal);
+function whoIs(holder: Holder | undefined, principal: Principal): Who {
   if (!holder) return { via: principal === ANONYMOUS ? 'anonymous' : 'invalid' };
   const { user, token } = holder;
   if (token) return { user: user.name, via: 'token', token: token.name };
