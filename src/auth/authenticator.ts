@@ -1,5 +1,6 @@
 /** Who is calling: by password, session, token or certificate. */
 
+import { AssertionFailure } from '../base/assert.js';
 import { QuorateError } from '../base/errors.js';
 import { ANONYMOUS, MEMBER, type Principal, UNKNOWN_CALLER } from '../base/ids.js';
 import { limits } from '../base/limits.js';
@@ -107,7 +108,7 @@ export class Authenticator {
       const done = (error: QuorateError | undefined): void => {
         const { signingKey } = this.auth;
         if (signingKey !== undefined) resolve(signingKey);
-        else reject(error ?? new QuorateError('USERS_OFF', 'users were turned off meanwhile'));
+        else reject(error ?? new AssertionFailure('a key that was set is there'));
       };
       const deadline = performance.now() + limits.defaultDeadlineMs;
       this.replica.submit({ kind: 'changeAuth', change }, '', deadline, done, undefined, MEMBER);

@@ -158,6 +158,16 @@ describe('with users on', () => {
     ]);
   });
 
+  it('applies a request once that is repeated after they were turned off, and ends its session when they are on again', async () => {
+    const session = await login('ann', 'pä:ss');
+    const request = { ...document('web/a'), requestId: 'once' };
+    await call(session, configService.put, request);
+    await change(root, { disable: true });
+    expect(await call(session, configService.put, request)).toMatchObject({ version: 1 });
+    await change(nobody, { ...enable, requestId: 'again' });
+    expect(await put(session, 'web/a')).toBe('INVALID_TOKEN');
+  });
+
   it('tells who can, and who one is', async () => {
     const ci = await token(ann, 'ci');
     await token(ann, 'other', 'config read prod/web/other');

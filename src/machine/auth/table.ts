@@ -76,9 +76,8 @@ export class AuthTable {
     return this.keys.get('');
   }
 
-  set signingKey(key: string | undefined) {
-    if (key === undefined) this.keys.delete('');
-    else this.keys.set('', key);
+  set signingKey(key: string) {
+    this.keys.set('', key);
   }
 
   /** Undefined: it is no user's, or no longer. */

@@ -21,8 +21,9 @@ import type { CommandType } from './command-type.js';
 
 /** The log has it as JSON: the names of the fields are part of the format. */
 export type AuthChange =
-  /** `signingKey` counts if there is none yet. */
+  /** `signingKey` counts if users were off: older sessions end. */
   | { readonly action: 'enable'; readonly signingKey: string; readonly admin?: NewUser | undefined }
+  /** Unless there is one. */
   | { readonly action: 'setSigningKey'; readonly signingKey: string }
   | { readonly action: 'disable' }
   | ({ readonly action: 'addUser'; readonly roles?: readonly string[] } & NewUser)
@@ -69,14 +70,14 @@ function make({ auth, wallMs }: Parts, change: AuthChange): ErrorResult | undefi
   switch (change.action) {
     case 'enable': {
       const refused = ensureAdmin(auth, change.admin);
-      if (!refused) auth.signingKey ??= change.signingKey;
+      if (!refused && !auth.enabled) auth.signingKey = change.signingKey;
       return refused;
     }
     case 'setSigningKey':
       auth.signingKey ??= change.signingKey;
       return undefined;
     case 'disable':
-      auth.signingKey = undefined;
+      // Sessions stay until users are on again: a request that is repeated across this moment must still be its user's.
       return undefined;
     case 'addUser':
       return addUser(auth, change, change.roles);

@@ -95,8 +95,8 @@ export class Policy {
   private make(change: AuthChange, wallMs: number): void {
     switch (change.action) {
       case 'enable':
+        if (!this.enabled) this.key = change.signingKey;
         this.enabled = true;
-        this.key ??= change.signingKey;
         if (change.admin) this.put(change.admin.user, change.admin.passwordHash, ['root']);
         return;
       case 'setSigningKey':
@@ -104,7 +104,6 @@ export class Policy {
         return;
       case 'disable':
         this.enabled = false;
-        this.key = undefined;
         return;
       case 'addUser':
         this.put(change.user, change.passwordHash, change.roles);
