@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Command } from 'commander';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { program, run } from '../../src/cli/program.js';
 import { runWith } from '../../src/cli/root.js';
 import { loadSettings } from '../../src/settings/settings.js';
@@ -12,6 +12,9 @@ import { TestCluster } from '../support/cluster.js';
 import { Page, root } from './page.js';
 import { callsIn } from './shell.js';
 import { UserProject } from './user-project.js';
+
+// The files and passwords that examples name are the reader's.
+vi.mock('../../src/cli/call.js', async (original) => ({ ...(await original<object>()), findCredentials() {} }));
 
 /** What pages take for granted before their examples, and leave to the reader after them. */
 const around: Readonly<Record<string, readonly [string, string]>> = {

@@ -49,6 +49,9 @@ const workloads: Record<string, (i: number) => readonly Command[]> = {
   'versions of documents': (i) => [publish([document(`prod/apps/${spread(i % (count / 20))}`, 'v')])],
 };
 
+/** V8 may hold on to one a while after its test; freed during the next, it would be taken off that one's bytes. */
+const measured: Machine[] = [];
+
 test.each(Object.entries(workloads))('%s', (_name, commandsOf) => {
   const reader = {
     read(): never {
@@ -57,6 +60,7 @@ test.each(Object.entries(workloads))('%s', (_name, commandsOf) => {
   };
   const machine = new Machine({ reader, cacheBytes: 0 });
   machine.finishLoad(undefined);
+  measured.push(machine);
   const before = heapBytes();
   let sequence = 1;
   for (let i = 0; i < count; ) {
