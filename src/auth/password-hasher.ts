@@ -6,12 +6,14 @@ import { Worker } from 'node:worker_threads';
 export const defaultCost = 15;
 const saltBytes = 16;
 /** The thread takes some 10 MiB, and most members hash a few times a day. */
-const idleMs = 30_000;
+const idleMs = 120_000;
 
 /** As text, since it is too small for a file that the bundle would have to find. */
 const program = `
   const { scryptSync } = require('node:crypto');
   const { parentPort } = require('node:worker_threads');
+  // Calls come first. Only on Linux is a priority the thread's own (setpriority(2)).
+  if (process.platform === 'linux') try { require('node:os').setPriority(10); } catch {}
   parentPort.on('message', ({ password, salt, N }) =>
     parentPort.postMessage(scryptSync(password, salt, 32, { N, r: 8, p: 1, maxmem: 2048 * N })));
 `;

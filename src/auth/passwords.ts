@@ -74,10 +74,7 @@ export class Passwords {
 
   private withoutHashing(attempt: Attempt): Principal | undefined {
     const waitMs = this.waitMs(attempt);
-    if (waitMs > 0)
-      throw new QuorateError('LOGIN_DELAYED', `too many wrong passwords: try again in ${Math.ceil(waitMs / 1_000)} s`, {
-        retryAfterMs: String(waitMs),
-      });
+    if (waitMs > 0) throw delayed(Math.ceil(waitMs / 1_000));
     const proof = this.proven.get(this.proofOf(attempt));
     if (!proof || proof.untilMs < performance.now() || proof.id !== this.users.user(attempt.name)?.password?.id)
       return undefined;
@@ -103,3 +100,13 @@ export class Passwords {
 }
 
 const wrong = new QuorateError('LOGIN_FAILED', 'the name or the password is wrong');
+
+/** By seconds. Made once: to make an error costs more than all else of a refusal. */
+const delays: QuorateError[] = [];
+
+function delayed(seconds: number): QuorateError {
+  delays[seconds] ??= new QuorateError('LOGIN_DELAYED', `too many wrong passwords: try again in ${seconds} s`, {
+    retryAfterMs: String(seconds * 1_000),
+  });
+  return delays[seconds];
+}
