@@ -7,6 +7,25 @@ import { CHECKSUM_BYTES } from './checksum.js';
 const KEEP_BYTES = 2 * 1024 * 1024;
 const FIRST_BYTES = 64 * 1024;
 
+const VIEWS = 1_024;
+
+/** Views of one piece of memory, kept by where they end: records have few lengths, and to make three views costs as much as to lay one out. */
+class Views {
+  private memory: Buffer | undefined;
+  private readonly kept: (Buffer | undefined)[] = new Array(VIEWS);
+
+  of(memory: Buffer, start: number, end: number): Buffer {
+    if (memory !== this.memory) this.kept.fill(undefined);
+    this.memory = memory;
+    if (end >= VIEWS) return memory.subarray(start, end);
+    const known = this.kept[end];
+    if (known?.length === end - start) return known;
+    const view = memory.subarray(start, end);
+    this.kept[end] = view;
+    return view;
+  }
+}
+
 /**
  * Writes big-endian numbers, bytes and protobuf fields. The database copies what it is given, so one buffer serves all records: `key` and `value`
  * are views that are valid until the next start().
@@ -14,6 +33,9 @@ const FIRST_BYTES = 64 * 1024;
 export class RecordBuffer extends WireWriter {
   private valueStart = 0;
   private covered = 0;
+  private readonly keys = new Views();
+  private readonly values = new Views();
+  private readonly checked = new Views();
 
   constructor() {
     super(FIRST_BYTES);
@@ -35,7 +57,7 @@ export class RecordBuffer extends WireWriter {
   /** Ends the record with its checksum and returns it. */
   finish(): number {
     this.reserve(CHECKSUM_BYTES);
-    const checksum = crc32(this.memory.subarray(this.covered, this.length));
+    const checksum = crc32(this.checked.of(this.memory, this.covered, this.length));
     this.length = this.memory.writeUInt32BE(checksum, this.length);
     return checksum;
   }
@@ -43,14 +65,14 @@ export class RecordBuffer extends WireWriter {
   /** Ends a record that is only a key (a deletion) and returns its checksum, which is not stored. */
   finishKey(): number {
     this.startValue();
-    return crc32(this.memory.subarray(this.covered, this.length));
+    return crc32(this.checked.of(this.memory, this.covered, this.length));
   }
 
   get key(): Buffer {
-    return this.memory.subarray(0, this.valueStart);
+    return this.keys.of(this.memory, 0, this.valueStart);
   }
   get value(): Buffer {
-    return this.memory.subarray(this.valueStart, this.length);
+    return this.values.of(this.memory, this.valueStart, this.length);
   }
 
   uint32(value: number): void {

@@ -88,22 +88,33 @@ export class RangeAnswer {
 
 /** The four numbers of a header; each is left out when it is 0, as everywhere on the wire. */
 interface Header {
-  readonly clusterId: number;
-  readonly memberId: number;
+  /** Those of cluster and member, encoded. */
+  readonly ids: Buffer;
   readonly revision: number;
   readonly term: number;
   readonly length: number;
 }
 
-function headerOf({ clusterId, memberId, term }: Member, revision: Revision): Header {
-  const length = fieldSize(clusterId) + fieldSize(memberId) + fieldSize(revision) + fieldSize(term);
-  return { clusterId, memberId, revision, term, length };
-}
+/** They are the longest numbers of an answer, and the same in all. */
+let known: { readonly clusterId: number; readonly memberId: number; readonly ids: Buffer } | undefined;
 
-function writeHeader(writer: WireWriter, { clusterId, memberId, revision, term, length }: Header): void {
-  writer.section(HEADER, length);
+function idsOf(clusterId: number, memberId: number): Buffer {
+  if (known?.clusterId === clusterId && known.memberId === memberId) return known.ids;
+  const writer = new WireWriter(fieldSize(clusterId) + fieldSize(memberId));
   writer.numberField(ofHeader.clusterId, clusterId);
   writer.numberField(ofHeader.memberId, memberId);
+  known = { clusterId, memberId, ids: writer.written };
+  return known.ids;
+}
+
+function headerOf({ clusterId, memberId, term }: Member, revision: Revision): Header {
+  const ids = idsOf(clusterId, memberId);
+  return { ids, revision, term, length: ids.length + fieldSize(revision) + fieldSize(term) };
+}
+
+function writeHeader(writer: WireWriter, { ids, revision, term, length }: Header): void {
+  writer.section(HEADER, length);
+  writer.bytes(ids);
   writer.numberField(ofHeader.revision, revision);
   writer.numberField(ofHeader.term, term);
 }
