@@ -32,9 +32,9 @@ export class Authenticator {
   }
 
   /** Who has sent these very headers before, if nothing has changed since: gRPC makes one object of those that are sent with the same bytes. */
-  recall({ proven }: Origin, headers: object): Principal | undefined {
+  recall({ proven }: Origin, headers: object, nowMs: number): Principal | undefined {
     const holds = proven?.headers === headers && proven.revision === this.auth.revision;
-    return holds && proven.untilMs > Date.now() ? proven.principal : undefined;
+    return holds && proven.untilMs > nowMs ? proven.principal : undefined;
   }
 
   /**

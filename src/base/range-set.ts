@@ -1,9 +1,13 @@
+import { ABOVE_ALL_KEYS } from './ranges.js';
+
 /** from ≤ name < bound. */
 export type Interval = readonly [from: string, bound: string];
 
 /** A set of names, as sorted intervals that do not touch. */
 export class RangeSet {
   readonly intervals: readonly Interval[];
+  /** How many of them have an end. No name is compared with ABOVE_ALL_KEYS, which is slow as it has two bytes. */
+  private readonly bounded: number;
 
   constructor(intervals: readonly Interval[]) {
     const joined: [string, string][] = [];
@@ -14,10 +18,12 @@ export class RangeSet {
       else if (bound > last[1]) last[1] = bound;
     }
     this.intervals = joined;
+    this.bounded = joined.length - (joined.at(-1)?.[1] === ABOVE_ALL_KEYS ? 1 : 0);
   }
 
   has(name: string): boolean {
-    return this.covers(name, name);
+    const found = this.intervals[this.firstBeyond(name)];
+    return found !== undefined && found[0] <= name;
   }
 
   /** An interval without names counts as its beginning. */
@@ -49,7 +55,7 @@ export class RangeSet {
   /** Place of the first interval that ends after the name. */
   private firstBeyond(name: string): number {
     let low = 0;
-    let high = this.intervals.length;
+    let high = this.bounded;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if ((this.intervals[middle]?.[1] ?? '') > name) high = middle;

@@ -27,6 +27,9 @@ export abstract class Admission {
   principal = ANONYMOUS;
   readonly origin: Origin;
   private required: readonly Need[] | undefined;
+  /** The last check that has passed: most reads have the same rights after their barrier. */
+  private allowed: readonly Need[] | undefined;
+  private allowedBy: Rights | undefined;
   private loginFailure: QuorateError | undefined;
   /** The handler is on the stack, so that what is thrown is the answer. */
   private isStarting = false;
@@ -57,7 +60,7 @@ export abstract class Admission {
   /** What the caller may do now; everything while users are off. */
   get rights(): Rights {
     const { auth } = this;
-    return auth.enabled ? (auth.rightsOf(this.principal, Date.now()) ?? Rights.none) : Rights.all;
+    return auth.enabled ? (this.lookUpRights() ?? Rights.none) : Rights.all;
   }
 
   /** All that was required so far. */
@@ -81,7 +84,7 @@ export abstract class Admission {
   denialOf(needs: readonly Need[]): QuorateError | undefined {
     const { auth, principal } = this;
     if (!auth.enabled || needs.length === 0) return undefined;
-    const rights = auth.rightsOf(principal, Date.now());
+    const rights = this.lookUpRights();
     if (!rights) return this.loginFailure ?? asError(invalidToken);
     for (const each of needs) if (!rights.allows(each)) return asError(denied(auth, principal, each));
     return undefined;
@@ -137,8 +140,13 @@ export abstract class Admission {
   }
 
   protected check(needs = this.needs): void {
+    if (!this.auth.enabled) return;
+    const rights = this.lookUpRights();
+    if (needs === this.allowed && rights === this.allowedBy) return;
     const denial = this.denialOf(needs);
     if (denial) throw denial;
+    this.allowed = needs;
+    this.allowedBy = rights;
   }
 
   /** Before anything is answered: a handler that has said nothing of its needs is for administrators. */
@@ -152,7 +160,7 @@ export abstract class Admission {
     this.required ??= byCommand;
     const { machine } = this.calls.replica;
     if (!machine.auth.enabled || !this.isStarting) return;
-    const denial = machine.denialOf(command, this.principal, Date.now());
+    const denial = machine.denialOf(command, this.principal, this.wallMs);
     if (!denial || machine.remembers(requestId, this.principal)) return;
     if (this.audit) this.audit.refused = command;
     throw this.loginFailure ?? asError(denial);
@@ -178,10 +186,22 @@ export abstract class Admission {
     });
   }
 
+  private lookUpRights(): Rights | undefined {
+    return this.auth.rightsOf(this.principal, this.wallMs);
+  }
+
+  /** Only tokens end by the clock, which costs more to read than the rest of a check. */
+  private get wallMs(): number {
+    return this.holder?.token ? Date.now() : 0;
+  }
+
   private identify(): Principal | Promise<Principal> {
     const { authenticator, origin } = this;
     const { metadata } = this.caller;
-    return authenticator.recall(origin, metadata) ?? authenticator.identify(origin, metadata, this.credential);
+    return (
+      authenticator.recall(origin, metadata, this.calls.tickedAtMs) ??
+      authenticator.identify(origin, metadata, this.credential)
+    );
   }
 
   private start(handler: () => void, hasCaughtUp: boolean): void {

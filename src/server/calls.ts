@@ -23,7 +23,8 @@ export class Calls {
   readonly longWork = new LongWork();
   readonly anonymous = new AnonymousCallers();
   private timer: NodeJS.Timeout | undefined;
-  private tickedAtMs = Date.now();
+  /** The time, near enough for the end of sessions. */
+  tickedAtMs = Date.now();
 
   constructor(
     readonly replica: Replica,
