@@ -9,8 +9,8 @@ import { authService } from '../src/proto/auth.js';
 import { Cluster } from './cluster/cluster.js';
 import { quorateWith } from './cluster/quorate.js';
 import { estimate } from './compare/statistics.js';
-import { type CallFailed, call } from './driver/ask.js';
 import { openAll } from './driver/connection.js';
+import { prefixed } from './driver/frames.js';
 import { runOpenLoop } from './loads/open-loop.js';
 import { median } from './loads/samples.js';
 import { puts } from './rows/calls.js';
@@ -20,8 +20,9 @@ const worst = 1.2;
 
 const { values } = parseArgs({
   options: {
-    pairs: { type: 'string', default: '20' },
-    seconds: { type: 'string', default: '4' },
+    pairs: { type: 'string', default: '8' },
+    // Long enough for every member to collect its garbage: else a p99 tells whether that fell into the slice.
+    seconds: { type: 'string', default: '15' },
     rate: { type: 'string', default: '1000' },
     names: { type: 'string', default: '1' },
   },
@@ -43,13 +44,10 @@ async function p99WhileGuessing(cluster: Cluster): Promise<number> {
       const n = guesses.sent++;
       const connection = connections[n % connections.length];
       const guess = { user: `root${n % Number(values.names) || ''}`, password: `guess ${n}` };
-      if (connection)
-        statuses.push(
-          call(connection, authService.login, guess).then(
-            () => 0,
-            ({ status }: CallFailed) => status,
-          ),
-        );
+      const message = prefixed(authService.login.request.encode(guess));
+      statuses.push(
+        new Promise((onEnd) => connection?.call(authService.login.path, message, { onMessage() {}, onEnd })),
+      );
     }
   }, 1_000 / guessesPerSecond);
   const p99 = await p99Of(cluster).finally(() => clearInterval(timer));

@@ -43,7 +43,7 @@ export async function compareWith(
   const end = performance.now() + against.minutes * 60_000;
   const share = rows.length > 0 ? startShare : 1;
   const started = await runStarts([old, own], starts, directory, end - (1 - share) * against.minutes * 60_000);
-  await runRounds([old, own], rows, directory, end);
+  await runRounds([old, own], rows, directory, end, against.warmUps);
 
   const all = [...rows.map(({ comparison }) => comparison), ...started];
   console.log(`\n${comparisonTable(all)}`);
@@ -84,6 +84,7 @@ async function runRounds(
   rows: readonly Row[],
   directory: string,
   end: number,
+  warmUps: number | undefined,
 ): Promise<void> {
   const began = performance.now();
   let lost = 0;
@@ -92,7 +93,7 @@ async function runRounds(
     if (open.length === 0) return;
     console.error(`round ${round}`);
     try {
-      await playRound(kinds, open, round, directory, tell);
+      await playRound(kinds, open, round, directory, tell, warmUps);
       lost = 0;
     } catch (error) {
       console.error(`  lost: ${messageOf(error)}`);

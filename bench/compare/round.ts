@@ -92,6 +92,7 @@ export async function playRound(
   round: number,
   directory: string,
   tell: (comparison: Comparison) => void,
+  warmUps = 1,
 ): Promise<void> {
   const clusters: Cluster[] = [];
   try {
@@ -102,7 +103,7 @@ export async function playRound(
     await Promise.all(clusters.map(fill));
     const readyMs = performance.now() - began;
     for (const { load, comparison } of rows) {
-      await playRow(clusters, load, comparison, round, readyMs / rows.length).catch((error: unknown) => {
+      await playRow(clusters, load, comparison, round, readyMs / rows.length, warmUps).catch((error: unknown) => {
         comparison.failures.push(`round ${round}: ${error instanceof Error ? error.message : String(error)}`);
       });
       tell(comparison);
@@ -118,16 +119,15 @@ async function playRow(
   comparison: Comparison,
   round: number,
   leastMs: number,
+  warmUps: number,
 ): Promise<void> {
   const players: Player[] = [];
   try {
     for (const cluster of clusters) players.push(await Player.open(cluster, load));
     const [old, now] = players;
     if (!old || !now) throw new Error('a comparison has two sides');
-    for (const player of players) {
-      await player.play();
-      player.reset();
-    }
+    for (let slice = 0; slice < warmUps; slice++) for (const player of players) await player.play();
+    for (const player of players) player.reset();
     const ends = await Promise.all(players.map((player) => player.meter()));
     const began = performance.now();
     for (let times = 0; times === 0 || (times < mostTimes && performance.now() - began < leastMs); times++)
