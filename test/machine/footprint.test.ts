@@ -10,6 +10,10 @@ import { Driver } from './driver.js';
 import { compact, del, document, grant, leaseId, publish, put, revoke } from './words.js';
 
 setFlagsFromString('--expose-gc');
+// Code that has not run for some collections is dropped, which would be taken off the bytes of the state that is measured just then.
+setFlagsFromString('--no-flush-bytecode');
+// The optimizing compiler holds on to garbage for as long as its thread takes.
+setFlagsFromString('--no-opt');
 const collect: unknown = runInNewContext('gc');
 
 function heapBytes(): number {
