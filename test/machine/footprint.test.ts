@@ -23,7 +23,8 @@ function heapBytes(): number {
   return process.memoryUsage().heapUsed;
 }
 
-const count = 10_000;
+/** Enough that what else comes and goes on the heap, some hundred KB, decides nothing. */
+const count = 40_000;
 const spread = (i: number): string => String((i * 7_919) % 1_000_003).padStart(7, '0');
 const json = Buffer.from(JSON.stringify({ address: '10.0.0.1', port: 80, metadata: { text: 'x'.repeat(800) } }));
 const register = (i: number, service: string): Command => ({
