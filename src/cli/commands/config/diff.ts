@@ -1,10 +1,10 @@
 import { isUtf8 } from 'node:buffer';
 import { Argument, type Command } from 'commander';
+import { lineDiff, lines, unified } from '../../../base/line-diff.js';
 import type { ConfigDocument } from '../../../client/document.js';
 import type { QuorateClient } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { documentJson } from '../../document-shape.js';
-import { lineDiff, lines, unified } from '../../line-diff.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
 import { withClient } from '../../session.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { type DiffLine, lineDiff, lines, unified } from '../../src/base/line-diff.js';
 import { seededRandom } from '../../src/base/random.js';
-import { type DiffLine, lineDiff, lines, unified } from '../../src/cli/line-diff.js';
 
 const oldSide = (diff: readonly DiffLine[]) => diff.filter(({ kind }) => kind !== 'added').map(({ line }) => line);
 const newSide = (diff: readonly DiffLine[]) => diff.filter(({ kind }) => kind !== 'removed').map(({ line }) => line);
