@@ -5,6 +5,7 @@ import { parseSource, resolveImport, type SourceFile, sourceFiles } from './supp
 /** Which folders (or files) a folder may import. Nothing may import cli. */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   base: [],
+  api: [],
   proto: ['base'],
   connections: ['base'],
   raft: ['base'],
@@ -38,6 +39,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'replica',
   ],
   protocols: [
+    'api',
     'audit',
     'auth',
     'base',

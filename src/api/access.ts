@@ -1,0 +1,54 @@
+import * as z from 'zod';
+import { count, revision, time } from './common.js';
+
+const Names = z.array(z.string()).describe('Each is `namespace/name`, or a prefix and `*`.');
+
+export const Session = z
+  .object({
+    cluster: z.string(),
+    member: z.string(),
+    usersOn: z.boolean().describe('False: everybody may do everything.'),
+    user: z.string().optional(),
+    roles: z.array(z.string()),
+    may: z.object({
+      status: z.boolean().describe('False: nothing is shown without a login.'),
+      members: z.boolean(),
+      audit: z.boolean(),
+      admin: z.boolean(),
+      readKeys: z.boolean().describe('At least some.'),
+      readDocuments: Names,
+      writeDocuments: Names,
+      readServices: Names,
+      manageServices: Names,
+    }),
+  })
+  .meta({ id: 'Session' });
+export type Session = z.infer<typeof Session>;
+
+export const User = z
+  .object({ name: z.string(), roles: z.array(z.string()), hasPassword: z.boolean() })
+  .meta({ id: 'User' });
+export type User = z.infer<typeof User>;
+
+export const Role = z.object({ name: z.string(), grants: z.array(z.string()) }).meta({ id: 'Role' });
+export type Role = z.infer<typeof Role>;
+
+export const AuditEntry = z
+  .object({
+    atMs: time,
+    member: z.string(),
+    user: z.string(),
+    via: z.string(),
+    token: z.string(),
+    from: z.string(),
+    protocol: z.string(),
+    call: z.string(),
+    action: z.string(),
+    name: z.string(),
+    detail: z.string(),
+    outcome: z.string().describe('`ok`, `unknown`, or the reason of a failure.'),
+    revision,
+    count,
+  })
+  .meta({ id: 'AuditEntry', description: 'docs/audit.md explains the fields. Those that it lacks are empty.' });
+export type AuditEntry = z.infer<typeof AuditEntry>;
