@@ -84,6 +84,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'start-member.ts': ['base', 'settings', 'log', 'storage', 'member.ts'],
   snapshot: ['base', 'proto', 'model', 'raft', 'machine', 'settings', 'storage'],
   rescue: ['base', 'proto', 'model', 'raft', 'machine', 'storage', 'replica', 'snapshot'],
+  console: ['api', 'base'],
   client: ['base', 'proto'],
   cli: [
     'base',

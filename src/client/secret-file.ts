@@ -3,6 +3,7 @@
 import { closeSync, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { QuorateError } from '../base/errors.js';
 import { readPeopleText } from '../base/people-text.js';
+import { shellWord } from '../base/shell-word.js';
 import { isTokenSecret } from '../base/token-secret.js';
 import { messageOf } from './errors.js';
 
@@ -54,10 +55,6 @@ function beginningOf(descriptor: number): Buffer {
   for (let read = -1; read !== 0 && length < bytes.length; length += read)
     read = readSync(descriptor, bytes, length, bytes.length - length, null);
   return bytes.subarray(0, length);
-}
-
-function shellWord(file: string): string {
-  return /^[\w./-]+$/.test(file) ? file : `'${file.replaceAll("'", "'\\''")}'`;
 }
 
 function refusal(source: string, problem: string): QuorateError {

@@ -16,6 +16,7 @@ import { PageGuard } from '../server/http/page-guard.js';
 import { Listener } from '../server/listener.js';
 import { addReflection } from '../server/reflection.js';
 import { PortSecurity, type PortTls } from '../tls/port-security.js';
+import { serveConsole } from './console/console.js';
 import { type ConsulSettings, serveConsul } from './consul/consul.js';
 import { OwnPort } from './consul/own-port.js';
 import { serveAuth } from './etcd/auth.js';
@@ -130,6 +131,7 @@ export class ClientPort {
     serveUsers(table, this.calls.anonymous);
     serveEtcd(new LeaderRequired(new HandlerTable(this.server, this.calls, etcdDialect)), replica);
     serveEtcd(new LeaderRequired(new JsonGateway(this.http, this.calls, etcdDialect)), replica);
+    serveConsole(this.http, log);
     serveStatusPaths(this.http, this.calls, () => this.isServing());
     servePrometheus(this.http, this.calls);
     serveHttpReads(this.http, this.calls);

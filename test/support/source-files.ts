@@ -1,5 +1,5 @@
 /** Reads the sources as text, for tests about how they hang together. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 export interface Import {
@@ -20,10 +20,10 @@ export interface SourceFile {
 
 const root = path.resolve(import.meta.dirname, '../..');
 
-/** All .ts files under `folder` except generated ones. */
+/** All .ts and .tsx files under `folder` except generated ones. */
 export function sourceFiles(folder: string): SourceFile[] {
   return readdirSync(path.join(root, folder), { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.ts'))
+    .filter((entry) => entry.isFile() && /\.tsx?$/.test(entry.name))
     .map((entry) => path.relative(root, path.join(entry.parentPath, entry.name)).replaceAll(path.sep, '/'))
     .filter((file) => !file.startsWith('src/proto/gen/'))
     .sort()
@@ -39,7 +39,8 @@ export function parseSource(file: string, text: string): SourceFile {
 /** Where a relative import leads: 'src/raft/log.ts'; undefined for a package. */
 export function resolveImport(file: string, specifier: string): string | undefined {
   if (!specifier.startsWith('.')) return undefined;
-  return path.posix.join(path.posix.dirname(file), specifier).replace(/\.js$/, '.ts');
+  const target = path.posix.join(path.posix.dirname(file), specifier).replace(/\.js$/, '.ts');
+  return existsSync(path.join(root, `${target}x`)) ? `${target}x` : target;
 }
 
 function importsOf(code: string): Import[] {

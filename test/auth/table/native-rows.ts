@@ -3,6 +3,7 @@ import { auditService } from '../../../src/proto/audit.js';
 import { authService } from '../../../src/proto/auth.js';
 import { bulkService } from '../../../src/proto/bulk.js';
 import { clusterService, configService, registryService } from '../../../src/proto/quorate.js';
+import { consolePaths } from '../../../src/protocols/console/console.js';
 import { grpc, http, type Row } from './row.js';
 
 const value = Buffer.from('1');
@@ -96,6 +97,9 @@ export const nativeRows: readonly Row[] = [
     http(`${method} /sd/prometheus`, finds, { lists: true }),
   ]),
   http('GET /metrics', ['metrics']),
+  ...consolePaths.flatMap((path) =>
+    ['GET', 'HEAD'].map((method) => http(`${method} ${path}`, 'nothing', { url: path.replace(/\{.*/, 'index.html') })),
+  ),
   ...['/version', '/health', '/livez', '/readyz'].map((path) => http(`GET ${path}`, 'nothing')),
   ...[
     '/grpc.health.v1.Health/Check',

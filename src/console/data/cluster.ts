@@ -1,0 +1,41 @@
+import type { Cluster } from '../../api/cluster.js';
+import { api } from './api.js';
+import { held, now, onEvent, writes } from './live.js';
+import { Store } from './store.js';
+import { type Sample, sampleOf } from './traffic-sample.js';
+
+/** Ten minutes. */
+const keptSamples = 300;
+
+export const cluster = new Store<Cluster | undefined>(undefined);
+/** What this page saw, oldest first: a member keeps nothing for it. */
+export const traffic = new Store<readonly Sample[]>([]);
+
+/** @returns what ends it */
+export function followCluster(): () => void {
+  let latest: Cluster | undefined;
+  let samples: readonly Sample[] = [];
+  const show = () => {
+    if (held.value || !latest) return;
+    now.set(latest.atMs);
+    cluster.set(latest);
+    traffic.set(samples);
+  };
+  const heard = (next: Cluster) => {
+    const sample = latest && sampleOf(latest, next);
+    if (sample) samples = [...samples.slice(1 - keptSamples), sample];
+    latest = next;
+    show();
+  };
+  // Only to have it sooner: if this fails, the stream brings it.
+  const ask = () => void api('GET /cluster', {}).then(heard, () => {});
+  ask();
+  const ends = [
+    onEvent((event) => event.name === 'cluster' && heard(event.data)),
+    held.subscribe(show),
+    writes.subscribe(ask),
+  ];
+  return () => {
+    for (const end of ends) end();
+  };
+}

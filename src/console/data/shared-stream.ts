@@ -1,0 +1,93 @@
+import type { Events } from '../../api/events.js';
+import { type FromTab, renewMs, type StreamEvent, silenceMs, type ToTab } from './stream-messages.js';
+
+const eventNames: readonly (keyof Events)[] = ['reset', 'changes', 'heartbeat', 'cluster', 'subscribers', 'end'];
+const firstRetryMs = 250;
+const longestRetryMs = 4000;
+
+/** One stream of events for all tabs: without TLS a browser opens six connections to a member, and no more. */
+export class SharedStream {
+  /** With the time of their last word. */
+  private readonly tabs = new Map<MessagePort, number>();
+  private source: EventSource | undefined;
+  private revision: number | undefined;
+  /** For tabs that come later. */
+  private cluster: StreamEvent | undefined;
+  private failures = 0;
+  /** While the stream is open, for its silence; else for the next try. */
+  private timer: ReturnType<typeof setTimeout> | undefined;
+
+  serve(tab: MessagePort): void {
+    tab.onmessage = ({ data }: MessageEvent<FromTab>) => {
+      if (data.name === 'follow') this.follow(tab, data.after);
+      else if (data.name === 'leave') this.leave(tab);
+      else this.open(undefined);
+    };
+  }
+
+  private follow(tab: MessagePort, after: number | undefined): void {
+    const known = this.tabs.has(tab);
+    this.tabs.set(tab, Date.now());
+    if (known) return;
+    if (this.tabs.size === 1) this.open(after);
+    else if (!this.cluster || this.revision === undefined) this.open(undefined);
+    else {
+      tab.postMessage({ name: 'reset', data: { revision: this.revision } } satisfies ToTab);
+      tab.postMessage(this.cluster);
+    }
+  }
+
+  private leave(tab: MessagePort): void {
+    this.tabs.delete(tab);
+    if (this.tabs.size === 0) this.close();
+  }
+
+  private open(after: number | undefined): void {
+    this.close();
+    if (this.tabs.size === 0) return;
+    this.revision = after;
+    this.source = new EventSource(after === undefined ? '/api/v1/events' : `/api/v1/events?after=${after}`);
+    for (const name of eventNames)
+      this.source.addEventListener(name, ({ data }) => this.heard({ name, data: JSON.parse(data) }));
+    // Subscribers come and go without a revision, so a resumed stream does not tell of them.
+    if (after !== undefined) this.source.onopen = () => this.tell({ name: 'subscribers', data: {} });
+    this.source.onerror = () => this.broke();
+    this.expectWord();
+  }
+
+  private heard(event: StreamEvent): void {
+    if (event.name === 'cluster') this.cluster = event;
+    else if (event.name !== 'subscribers' && event.name !== 'end') {
+      this.revision = event.data.revision;
+      this.failures = 0;
+    }
+    this.expectWord();
+    this.tell(event);
+  }
+
+  private expectWord(): void {
+    clearTimeout(this.timer);
+    this.timer = setTimeout(() => this.broke(), silenceMs);
+  }
+
+  private broke(): void {
+    this.close();
+    const waitMs = Math.min(longestRetryMs, firstRetryMs * 2 ** this.failures++);
+    this.timer = setTimeout(() => this.open(this.revision), waitMs);
+    this.tell({ name: 'broken', retryAt: Date.now() + waitMs });
+  }
+
+  private tell(message: ToTab): void {
+    for (const [tab, heardAt] of this.tabs) {
+      if (Date.now() - heardAt > 4 * renewMs) this.leave(tab);
+      else tab.postMessage(message);
+    }
+  }
+
+  private close(): void {
+    clearTimeout(this.timer);
+    this.source?.close();
+    this.source = undefined;
+    this.cluster = undefined;
+  }
+}

@@ -1,0 +1,33 @@
+import { useLayoutEffect, useState } from 'preact/hooks';
+
+/** A value that components follow. */
+export class Store<T> {
+  private readonly listeners = new Set<(value: T) => void>();
+
+  constructor(private current: T) {}
+
+  get value(): T {
+    return this.current;
+  }
+
+  set(value: T): void {
+    if (value === this.current) return;
+    this.current = value;
+    for (const listener of [...this.listeners]) listener(value);
+  }
+
+  /** @returns what ends it */
+  subscribe(listener: (value: T) => void): () => void {
+    this.listeners.add(listener);
+    return () => void this.listeners.delete(listener);
+  }
+}
+
+export function useStore<T>(store: Store<T>): T {
+  const [, show] = useState(store.value);
+  useLayoutEffect(() => {
+    show(store.value);
+    return store.subscribe(show);
+  }, [store]);
+  return store.value;
+}

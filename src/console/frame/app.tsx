@@ -1,0 +1,87 @@
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { cluster, followCluster } from '../data/cluster.js';
+import { held, useNotLive } from '../data/live.js';
+import { followServices } from '../data/services.js';
+import { SessionContext, session, useSession } from '../data/session.js';
+import { useStore } from '../data/store.js';
+import { number } from '../text/words.js';
+import { Loading } from '../ui/loading.js';
+import { ReadFailure } from '../ui/notice.js';
+import { Bar } from './bar.js';
+import { KeyboardHelp, overlay } from './keyboard.js';
+import { usePlace } from './router.js';
+import { Strap } from './strap.js';
+import { View } from './view.js';
+
+export function App() {
+  const live = useStore(session.state);
+  if (!live.data)
+    return (
+      <main>
+        <h1 class="hidden">Quorate</h1>
+        {live.error ? <ReadFailure what="the cluster" of={live} /> : <Loading what="the console" />}
+      </main>
+    );
+  // By its key nothing that one user has read is left for the next.
+  return (
+    <SessionContext.Provider value={live.data}>
+      <Frame key={live.data.user} />
+    </SessionContext.Provider>
+  );
+}
+
+function Frame() {
+  const readsServices = useSession().may.readServices.length > 0;
+  useLayoutEffect(followCluster, []);
+  useLayoutEffect(() => followServices(readsServices), [readsServices]);
+  return (
+    <>
+      <a class="skip" href="#main">
+        Skip to the content
+      </a>
+      <Bar />
+      <Strap />
+      <Main />
+      <Foot />
+      <Overlay />
+    </>
+  );
+}
+
+function Main() {
+  const { path, segments, query } = usePlace();
+  const main = useRef<HTMLElement>(null);
+  const navigated = useRef(false);
+  useLayoutEffect(() => {
+    if (navigated.current) main.current?.focus({ preventScroll: true });
+    navigated.current = true;
+    // The new view is read now, and must not stand beside what is older.
+    held.set(false);
+  }, [path, query.get('view')]);
+  return (
+    <main id="main" ref={main} tabIndex={-1} class={useNotLive() ? 'stale' : undefined}>
+      <View key={segments[0]} />
+    </main>
+  );
+}
+
+function Foot() {
+  const known = useStore(cluster);
+  return (
+    <footer class="foot">
+      <span>Quorate {known?.members.find(({ name }) => name === known.servedBy)?.report?.version}</span>
+      {known && (
+        <span>
+          revision <span class="mono">{number(known.revision)}</span>
+        </span>
+      )}
+      <a href="/api/v1/openapi.json">The API behind this page</a>
+    </footer>
+  );
+}
+
+function Overlay() {
+  const open = useStore(overlay);
+  const close = () => overlay.set(undefined);
+  return open === 'keyboard' ? <KeyboardHelp onClose={close} /> : null;
+}

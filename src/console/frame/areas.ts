@@ -1,0 +1,18 @@
+import type { Session } from '../../api/access.js';
+
+type May = Session['may'];
+
+/** `key` follows `g`. */
+export const areas = [
+  { name: 'overview', text: 'Overview', path: '/', key: 'o', isFor: () => true },
+  { name: 'services', text: 'Services', path: '/services', key: 's', isFor: (may: May) => may.readServices.length > 0 },
+  {
+    name: 'config',
+    text: 'Configuration',
+    path: '/config',
+    key: 'c',
+    isFor: (may: May) => may.readDocuments.length > 0,
+  },
+  { name: 'keys', text: 'Keys', path: '/keys', key: 'k', isFor: (may: May) => may.readKeys },
+  { name: 'members', text: 'Members', path: '/members', key: 'm', isFor: () => true },
+] as const;

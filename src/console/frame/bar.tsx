@@ -1,0 +1,74 @@
+import { held, useNotLive } from '../data/live.js';
+import { useSession } from '../data/session.js';
+import { useStore } from '../data/store.js';
+import { Icon, Wordmark } from '../ui/icon.js';
+import { areas } from './areas.js';
+import { overlay } from './keyboard.js';
+import { Menu } from './menu.js';
+import { usePlace } from './router.js';
+
+export function Bar() {
+  const { cluster, may } = useSession();
+  const [current = 'overview'] = usePlace().segments;
+  return (
+    <header class="bar">
+      <a class="brand" href="/" aria-label="Quorate: overview">
+        <Wordmark />
+      </a>
+      <span class="cluster">
+        <span class="hidden">Cluster </span>
+        {cluster}
+      </span>
+      <nav class="areas" aria-label="Areas">
+        {areas
+          .filter(({ isFor }) => isFor(may))
+          .map(({ name, text, path }) => (
+            <a key={name} href={path} aria-current={name === current ? 'page' : undefined}>
+              <Icon name={name} />
+              {text}
+            </a>
+          ))}
+      </nav>
+      <div class="end">
+        <button
+          class="find"
+          type="button"
+          aria-label="Search"
+          aria-keyshortcuts="/"
+          onClick={() => overlay.set('search')}
+        >
+          <Icon name="search" />
+          <span>Search</span>
+          <kbd>/</kbd>
+        </button>
+        <LiveSwitch />
+        <Menu />
+      </div>
+    </header>
+  );
+}
+
+function LiveSwitch() {
+  const isHeld = useStore(held);
+  if (useNotLive())
+    return (
+      <span class="live off state">
+        <Icon name="out" />
+        <span>Not live</span>
+      </span>
+    );
+  const label = isHeld ? 'Held. Press to follow the cluster again' : 'Live. Press to hold the page still';
+  return (
+    <button
+      class="button bare live"
+      type="button"
+      aria-pressed={isHeld}
+      aria-label={label}
+      title={label}
+      onClick={() => held.set(!isHeld)}
+    >
+      <Icon name={isHeld ? 'out' : 'ok'} />
+      <span>{isHeld ? 'Held' : 'Live'}</span>
+    </button>
+  );
+}

@@ -1,0 +1,89 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { api } from '../data/api.js';
+import { sessionChanged, useSession } from '../data/session.js';
+import { useWrite } from '../data/use-write.js';
+import { list } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Icon } from '../ui/icon.js';
+import { overlay } from './keyboard.js';
+import { preference } from './preference.js';
+import { href, hrefWith } from './router.js';
+
+const themes = ['system', 'light', 'dark'];
+
+export function Menu() {
+  const { user, usersOn, roles, member, may } = useSession();
+  const menu = useRef<HTMLDetailsElement>(null);
+  const logout = useWrite();
+  const close = () => {
+    if (menu.current?.matches(':focus-within')) menu.current.querySelector('summary')?.focus();
+    menu.current?.removeAttribute('open');
+  };
+  useEffect(() => {
+    const listening = new AbortController();
+    const { signal } = listening;
+    const closeIfLeft = ({ target, type }: Event) => {
+      if (target instanceof Element && (!menu.current?.contains(target) || (type === 'click' && target.matches('a'))))
+        close();
+    };
+    addEventListener('click', closeIfLeft, { signal });
+    addEventListener('focusin', closeIfLeft, { signal });
+    addEventListener('keydown', ({ key }) => key === 'Escape' && close(), { signal });
+    return () => listening.abort();
+  }, []);
+  const showKeys = () => {
+    close();
+    overlay.set('keyboard');
+  };
+
+  return (
+    <details class="menu" ref={menu}>
+      <summary class="button bare icon" aria-label={user ? `Menu of ${user}` : 'Menu'}>
+        <Icon name="user" />
+      </summary>
+      <div>
+        <p>
+          {user ?? (usersOn ? 'Not logged in' : 'Users are off: everybody may do everything')}
+          {roles.length > 0 && ` · ${roles.length === 1 ? 'role' : 'roles'} ${list(roles)}`}
+          <br />
+          served by {member}, {location.host}
+        </p>
+        <Theme />
+        <Button kind="bare" onClick={showKeys}>
+          Keyboard
+        </Button>
+        {(may.admin || may.audit) && (
+          <a class="button bare" href="/access">
+            Users and audit
+          </a>
+        )}
+        {usersOn && !user && (
+          <a class="button bare" href={href(['login'], { next: hrefWith({}) })}>
+            Log in
+          </a>
+        )}
+        {user && (
+          <Button kind="bare" onClick={() => logout.run(() => api('DELETE /session', {}).then(sessionChanged))}>
+            Log out
+          </Button>
+        )}
+        {logout.error && <p role="alert">You are still logged in. {logout.error.message}</p>}
+      </div>
+    </details>
+  );
+}
+
+function Theme() {
+  const { dataset } = document.documentElement;
+  const [theme, setTheme] = useState(dataset.theme ?? 'system');
+  const turn = () => {
+    dataset.theme = themes[themes.indexOf(theme) + 1] ?? 'system';
+    preference.set('theme', dataset.theme);
+    setTheme(dataset.theme);
+  };
+  return (
+    <Button kind="bare" onClick={turn}>
+      Theme: {theme === 'system' ? 'as the system' : theme}
+    </Button>
+  );
+}

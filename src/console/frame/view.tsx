@@ -1,0 +1,24 @@
+import { useErrorBoundary } from 'preact/hooks';
+import { Button } from '../ui/button.js';
+import { Head } from '../ui/layout.js';
+import { usePlace } from './router.js';
+
+/** The view that the URL names. Members serve the page at these paths: protocols/console/console.ts. */
+export function View() {
+  const [area, ...rest] = usePlace().segments;
+  const [failure] = useErrorBoundary((error) => reportError(error));
+  if (failure)
+    return (
+      <Head
+        title="The console cannot show this view"
+        actions={<Button onClick={() => location.reload()}>Load the page again</Button>}
+      >
+        The member may have been upgraded since the page was loaded. <code>{String(failure)}</code>
+      </Head>
+    );
+  return (
+    <Head title="There is no such view">
+      Nothing is at /{[area, ...rest].join('/')}. <a href="/">Go to the overview</a>.
+    </Head>
+  );
+}

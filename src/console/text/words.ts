@@ -1,0 +1,27 @@
+export function number(value: number): string {
+  return String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',');
+}
+
+/** "1 instance", "2,000 instances"; `count(3, 'fails', 'fail')` for verbs. */
+export function count(value: number, one: string, many = `${one}s`): string {
+  return `${number(value)} ${value === 1 ? one : many}`;
+}
+
+/** "a, b and c"; beyond `most`, "a, b, c and 7 more". */
+export function list(words: readonly string[], most = 7): string {
+  const shown = words.length > most ? [...words.slice(0, most), `${number(words.length - most)} more`] : words;
+  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
+}
+
+export function size(bytes: number): string {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  const value = bytes / 1024 ** power;
+  return `${value < 10 ? Number(value.toFixed(1)) : number(value)} ${units[power]}`;
+}
+
+/** A member's message as a sentence. One that begins with a name such as n1 keeps its spelling. */
+export function sentence(text: string): string {
+  const begun = text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase());
+  return /[.?]$|^$/.test(begun) ? begun : `${begun}.`;
+}

@@ -1,0 +1,52 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { shellWord } from '../../base/shell-word.js';
+import { Icon } from './icon.js';
+
+const confirmMs = 1500;
+
+/** A command to copy. Each of `words` reaches the program as one argument, whatever is in it. */
+export function Command({ words }: { words: readonly string[] }) {
+  const code = useRef<HTMLElement>(null);
+  const [copied, setCopied] = useState(false);
+  useEffect(() => {
+    const timer = copied ? setTimeout(() => setCopied(false), confirmMs) : undefined;
+    return () => clearTimeout(timer);
+  }, [copied]);
+  return (
+    <div class="command">
+      <code ref={code}>
+        {words.map((word, at) => (
+          <>
+            {at > 0 && ' '}
+            <span>{shellWord(word)}</span>
+          </>
+        ))}
+      </code>
+      <button
+        class="button bare icon"
+        type="button"
+        aria-label={copied ? 'Copied' : 'Copy the command'}
+        onClick={() => code.current && void copy(code.current).then(setCopied)}
+      >
+        <Icon name={copied ? 'yes' : 'copy'} />
+      </button>
+    </div>
+  );
+}
+
+async function copy(element: HTMLElement): Promise<boolean> {
+  try {
+    await navigator.clipboard.writeText(element.textContent);
+    return true;
+  } catch {
+    // Without TLS there is no navigator.clipboard. If this fails too, the text is left selected.
+    getSelection()?.selectAllChildren(element);
+    return document.execCommand('copy');
+  }
+}
+
+/** A command of ours for the cluster that this page shows. */
+export function quorate(...words: string[]): string[] {
+  const isDefault = /^(127\.0\.0\.1|localhost):710[1-3]$/.test(location.host);
+  return ['quorate', ...words, ...(isDefault ? [] : ['--endpoints', location.host])];
+}

@@ -1,0 +1,76 @@
+/** Controls that keep their value in the query, under `name`. */
+import { setQuery, usePlace } from '../frame/router.js';
+import { number } from '../text/words.js';
+import type { Choice } from './layout.js';
+
+export function useParameter(name: string): string {
+  return usePlace().query.get(name) ?? '';
+}
+
+export function TextFilter({
+  name = 'q',
+  label,
+  placeholder = label,
+}: {
+  name?: string;
+  label: string;
+  placeholder?: string;
+}) {
+  return (
+    <input
+      type="search"
+      aria-label={label}
+      placeholder={placeholder}
+      autocomplete="off"
+      autocapitalize="none"
+      spellcheck={false}
+      value={useParameter(name)}
+      onInput={(event) => setQuery({ [name]: event.currentTarget.value })}
+    />
+  );
+}
+
+export function SelectFilter(props: { name: string; label: string; all: string; values: readonly string[] }) {
+  const chosen = useParameter(props.name);
+  // A link may name a value that is gone.
+  const values = chosen === '' || props.values.includes(chosen) ? props.values : [chosen, ...props.values];
+  return (
+    <select
+      aria-label={props.label}
+      value={chosen}
+      onChange={(event) => setQuery({ [props.name]: event.currentTarget.value })}
+    >
+      <option value="">{props.all}</option>
+      {values.map((value) => (
+        <option key={value} value={value}>
+          {value}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+export function Chips({ name, label, choices }: { name: string; label: string; choices: readonly Choice[] }) {
+  const chosen = useParameter(name);
+  return (
+    <fieldset class="chips" aria-label={label}>
+      {choices.map(({ value, text, count }) => (
+        <button
+          key={value}
+          class="button chip"
+          type="button"
+          aria-pressed={value === chosen}
+          onClick={() => setQuery({ [name]: value })}
+        >
+          {text} {count !== undefined && <b>{number(count)}</b>}
+        </button>
+      ))}
+    </fieldset>
+  );
+}
+
+/** Whether a text in lower case has every word of what was typed. */
+export function matcher(typed: string): (text: string) => boolean {
+  const words = typed.toLowerCase().split(/\s+/).filter(Boolean);
+  return (text) => words.every((word) => text.includes(word));
+}

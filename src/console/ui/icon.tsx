@@ -1,0 +1,100 @@
+const shapes = {
+  search: () => (
+    <>
+      <circle cx="7" cy="7" r="4.5" />
+      <path d="m10.5 10.5 3.5 3.5" />
+    </>
+  ),
+  overview: () => <path d="M2.5 4h11M2.5 8h7M2.5 12h9.5" />,
+  services: () => (
+    <>
+      <circle cx="4" cy="4" r="2" />
+      <circle cx="12" cy="4" r="2" />
+      <circle cx="8" cy="12" r="2" />
+      <path d="M5 5.8 7 10M11 5.8 9 10M6 4h4" />
+    </>
+  ),
+  config: () => <path d="M4 1.8h5.2L12.5 5v9.2H4zM9 2v3.2h3.2M6.3 8.5h4M6.3 11h2.7" />,
+  keys: () => (
+    <>
+      <circle cx="5" cy="10.8" r="2.9" />
+      <path d="m7.1 8.7 6-6M10.8 5l2.2 2.2" />
+    </>
+  ),
+  members: () => (
+    <>
+      <rect x="2.5" y="2.5" width="11" height="4.5" rx="1" />
+      <rect x="2.5" y="9" width="11" height="4.5" rx="1" />
+      <path d="M5 4.75h.01M5 11.25h.01" />
+    </>
+  ),
+  user: () => (
+    <>
+      <circle cx="8" cy="5.2" r="2.7" />
+      <path d="M2.8 13.8c.6-2.7 2.6-4 5.2-4s4.6 1.3 5.2 4" />
+    </>
+  ),
+  copy: () => (
+    <>
+      <rect x="5.5" y="5.5" width="8" height="8" rx="1.2" />
+      <path d="M10.5 5.5v-2a1 1 0 0 0-1-1h-6a1 1 0 0 0-1 1v6a1 1 0 0 0 1 1h2" />
+    </>
+  ),
+  yes: () => <path d="m3.2 8.4 3.1 3.1 6.5-7" />,
+  no: () => <path d="m4 4 8 8M12 4l-8 8" />,
+  turn: () => <path d="m6 3.5 4.5 4.5L6 12.5" />,
+  back: () => <path d="M5.5 3 2.5 6l3 3M2.8 6h6.7a3.6 3.6 0 0 1 0 7.2H6" />,
+  lease: () => (
+    <>
+      <circle cx="8" cy="8" r="5.7" />
+      <path d="M8 4.8V8l2.2 1.5" />
+    </>
+  ),
+  ok: () => <circle cx="8" cy="8" r="4.2" fill="currentColor" stroke="none" />,
+  bad: () => <path d="M8 .8 15.2 8 8 15.2.8 8z" fill="currentColor" stroke="none" />,
+  warn: () => <path d="M8 1.8 15 14H1z" fill="currentColor" stroke="none" />,
+  drain: () => (
+    <>
+      <circle cx="8" cy="8" r="5.6" stroke-width="2" />
+      <path d="M2.4 8a5.6 5.6 0 0 0 11.2 0z" fill="currentColor" stroke="none" />
+    </>
+  ),
+  out: () => (
+    <>
+      <circle cx="8" cy="8" r="5.6" stroke-width="2" />
+      <path d="M5 8h6" stroke-width="2" />
+    </>
+  ),
+  start: () => <circle cx="8" cy="8" r="5.6" stroke-width="2" stroke-dasharray="2.5 3.4" />,
+  q: () => (
+    <>
+      <path d="M8.85 12.07A5.4 5.4 0 1 1 12.07 8.85" stroke-width="2.6" stroke-linecap="butt" />
+      <circle cx="12.5" cy="12.5" r="2.1" fill="currentColor" stroke="none" />
+    </>
+  ),
+};
+
+export type IconName = keyof typeof shapes;
+
+/** Decoration: what it means stands beside it in words. */
+export function Icon(props: { name: IconName; class?: string }) {
+  return (
+    <svg class={props.class} viewBox="0 0 16 16" aria-hidden="true">
+      {shapes[props.name]()}
+    </svg>
+  );
+}
+
+export function Wordmark() {
+  return (
+    <svg viewBox="0 0 84 20" aria-hidden="true">
+      <path class="q" d="M11.1 15A6.4 6.4 0 1 1 14.9 11.2" stroke-width="2.6" stroke-linecap="butt" />
+      <circle class="dot" cx="15.4" cy="15.5" r="2.3" />
+      <path d="M23 7.6v3.9a3.4 3.4 0 0 0 6.8 0V7.6M29.8 7.6v7.3" />
+      <circle cx="37.6" cy="11.25" r="3.65" />
+      <path d="M45.6 7.6v7.3M45.6 11.2c0-2.3 1.4-3.6 3.7-3.6" />
+      <circle cx="55.2" cy="11.25" r="3.65" />
+      <path d="M58.9 7.6v7.3M64.3 4.4v8.3c0 1.5.8 2.2 2.6 2.2M62.3 7.6h4.6M70.6 11.25h7.3a3.65 3.65 0 1 0-1.1 2.6" />
+    </svg>
+  );
+}

@@ -1,0 +1,33 @@
+import type { ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+
+const patienceMs = 300;
+
+/** Nothing at first, as most answers come sooner than an eye; then grey bars that do not move. */
+export function Loading({ what, children }: { what: string; children?: ComponentChildren }) {
+  const [late, setLate] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setLate(true), patienceMs);
+    return () => clearTimeout(timer);
+  }, []);
+  if (!late) return <div aria-busy="true" />;
+  return (
+    <>
+      <p class="hidden" role="status">
+        Loading {what}
+      </p>
+      <div class="loading" aria-busy="true" inert>
+        {children ??
+          [280, 220, 250].map((width) => (
+            <p key={width}>
+              <WaitBar width={width} />
+            </p>
+          ))}
+      </div>
+    </>
+  );
+}
+
+export function WaitBar({ width }: { width: number }) {
+  return <span class="wait-bar" style={{ width: `${width}px` }} />;
+}

@@ -1,0 +1,9 @@
+/** `prod/checkout`, as on the command line, with the namespace paler. */
+export function Name({ namespace, name }: { namespace: string; name: string }) {
+  return (
+    <>
+      <span class="ns">{namespace}/</span>
+      {name}
+    </>
+  );
+}

@@ -1,0 +1,64 @@
+import type { ComponentChildren } from 'preact';
+import type { Subscriber, Subscribers } from '../../api/subscribers.js';
+import type { Live } from '../data/use-live.js';
+import { list, number } from '../text/words.js';
+import { Notice, ReadFailure } from './notice.js';
+import { Table } from './table.js';
+import type { Column } from './table-head.js';
+import { Time } from './time.js';
+
+interface Props {
+  readonly of: Live<Subscribers>;
+  /** What a subscriber works with. */
+  readonly has: (subscriber: Subscriber) => ComponentChildren;
+  readonly empty: ComponentChildren;
+}
+
+type Row = Subscriber & { readonly key: string };
+
+/** Who follows a service or a document. */
+export function SubscriberTable({ of, has, empty }: Props) {
+  const { data, error } = of;
+  if (error && !data) return <ReadFailure what="the subscribers" of={of} />;
+  const columns: Column<Row>[] = [
+    {
+      title: 'Program',
+      names: true,
+      cellClass: 'mono',
+      cell: ({ name }) => name || <span class="faint">no name</span>,
+    },
+    { title: 'Has', cell: has },
+    { title: 'Address', class: 'opt', cellClass: 'mono', cell: ({ address }) => address },
+    { title: 'Served by', class: 'opt', cell: ({ member }) => member },
+    { title: 'Since', class: 'num opt', cellClass: 'quiet', cell: ({ sinceMs }) => <Time at={sinceMs} as="span" /> },
+  ];
+  return (
+    <>
+      {data && data.silent.length > 0 && (
+        <Notice tone="warn">No answer from {list(data.silent)}: subscribers that are served there are missing.</Notice>
+      )}
+      <Table
+        label="Subscribers"
+        columns={columns}
+        rows={data && withKeys(data.subscribers)}
+        keyOf={({ key }) => key}
+        empty={empty}
+      />
+      {data && data.total > data.subscribers.length && (
+        <p class="hint">
+          {number(data.subscribers.length)} of {number(data.total)} are listed, those that lag first.
+        </p>
+      )}
+    </>
+  );
+}
+
+/** Watches without a name can be alike in everything. */
+function withKeys(subscribers: readonly Subscriber[]): Row[] {
+  const seen = new Map<string, number>();
+  return subscribers.map((subscriber) => {
+    const key = `${subscriber.name} ${subscriber.member} ${subscriber.address}`;
+    seen.set(key, (seen.get(key) ?? 0) + 1);
+    return { ...subscriber, key: `${key} ${seen.get(key)}` };
+  });
+}

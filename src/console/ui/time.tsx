@@ -1,0 +1,20 @@
+import { now } from '../data/live.js';
+import { useStore } from '../data/store.js';
+import { ago, clock, duration } from '../text/times.js';
+
+const forms = {
+  ago,
+  clock,
+  /** How long it has been so. */
+  span: (at: number, until: number) => duration(Math.max(1, Math.floor((until - at) / 1000)) * 1000),
+};
+
+/** @param props.at milliseconds since 1970 */
+export function Time({ at, as = 'ago' }: { at: number; as?: keyof typeof forms }) {
+  const exact = new Date(at);
+  return (
+    <time dateTime={exact.toISOString()} title={exact.toString()}>
+      {forms[as](at, useStore(now))}
+    </time>
+  );
+}

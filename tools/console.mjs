@@ -1,0 +1,63 @@
+/** Builds the console into dist/console: a page, and files that are named after their contents. All are compressed here, so that no member has to. */
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { build } from 'esbuild';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const source = 'src/console';
+const target = path.join(root, 'dist/console');
+
+/** The files that `entries` become, and the URL of each entry. */
+async function bundle(entries, options) {
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: root,
+    entryPoints: entries.map((entry) => `${source}/${entry}`),
+    outdir: target,
+    entryNames: '[name]-[hash]',
+    bundle: true,
+    minify: true,
+    charset: 'utf8',
+    target: 'es2022',
+    loader: { '.svg': 'copy' },
+    metafile: true,
+    logLevel: 'warning',
+    write: false,
+    ...options,
+  });
+  const urls = Object.entries(metafile.outputs).map(([file, { entryPoint, inputs }]) => [
+    path.posix.relative(source, entryPoint ?? Object.keys(inputs)[0] ?? file),
+    `/assets/${path.basename(file)}`,
+  ]);
+  return {
+    files: outputFiles.map((file) => [path.basename(file.path), file.contents]),
+    urls: Object.fromEntries(urls),
+  };
+}
+
+/** Each file in one step, and the page last: members serve from here meanwhile. */
+function write(files) {
+  mkdirSync(target, { recursive: true });
+  for (const [name, contents] of files) {
+    const own = path.join(target, `${name}.${process.pid}`);
+    writeFileSync(own, gzipSync(contents, { level: 9 }));
+    renameSync(own, path.join(target, `${name}.gz`));
+  }
+  for (const name of readdirSync(target))
+    if (name.endsWith('.gz') && !files.has(path.basename(name, '.gz')))
+      rmSync(path.join(target, name), { force: true });
+}
+
+const plain = await bundle(['before-paint.ts', 'stream-worker.ts', 'styles/console.css', 'favicon.svg']);
+const app = await bundle(['main.tsx'], {
+  format: 'esm',
+  splitting: true,
+  define: { STREAM_WORKER_URL: JSON.stringify(plain.urls['stream-worker.ts']) },
+});
+const urls = { ...plain.urls, ...app.urls };
+const page = readFileSync(path.join(root, source, 'index.html'), 'utf8').replace(
+  /"\.\/([^"]+)"/g,
+  (_, entry) => `"${urls[entry]}"`,
+);
+write(new Map([...plain.files, ...app.files, ['index.html', page]]));
