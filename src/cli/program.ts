@@ -1,55 +1,42 @@
 /** The whole command: its parts. */
-
-import { Command } from 'commander';
-import { auditCommands } from './commands/audit/index.js';
-import { authCommands } from './commands/auth/index.js';
-import { certificateCommands } from './commands/certs/index.js';
-import { clusterCommands } from './commands/cluster/index.js';
-import { completionCommand } from './commands/completion.js';
-import { configCommands } from './commands/config/index.js';
-import { dataCommands } from './commands/data/index.js';
-import { exportCommand } from './commands/export.js';
-import { importCommand } from './commands/import.js';
-import { inviteCommand } from './commands/invite.js';
-import { memberCommand } from './commands/member.js';
-import { runCommand } from './commands/run.js';
-import { serviceCommands } from './commands/service/index.js';
-import { snapshotCommands } from './commands/snapshot/index.js';
-import { statusCommand } from './commands/status.js';
-import { upCommand } from './commands/up.js';
-import { exitCodeHelp } from './exit-codes.js';
+import type { Command } from 'commander';
 import { rootCommand, runWith } from './root.js';
+import type { Subcommands } from './subcommands.js';
 import type { Terminal } from './terminal.js';
 
+const commands: Subcommands = {
+  up: async () => (await import('./commands/up.js')).upCommand,
+  member: async () => (await import('./commands/member.js')).memberCommand,
+  status: async () => (await import('./commands/status.js')).statusCommand,
+  config: async () => (await import('./commands/config/index.js')).configCommands,
+  service: async () => (await import('./commands/service/index.js')).serviceCommands,
+  run: async () => (await import('./commands/run.js')).runCommand,
+  cluster: async () => (await import('./commands/cluster/index.js')).clusterCommands,
+  auth: async () => (await import('./commands/auth/index.js')).authCommands,
+  user: async () => (await import('./commands/auth/user.js')).userCommands,
+  role: async () => (await import('./commands/auth/role.js')).roleCommands,
+  grant: async () => (await import('./commands/auth/grant.js')).grantCommand,
+  revoke: async () => (await import('./commands/auth/grant.js')).revokeCommand,
+  token: async () => (await import('./commands/auth/token.js')).tokenCommands,
+  'who-can': async () => (await import('./commands/auth/who-can.js')).whoCanCommand,
+  whoami: async () => (await import('./commands/auth/whoami.js')).whoamiCommand,
+  certs: async () => (await import('./commands/certs/index.js')).certificateCommands,
+  invite: async () => (await import('./commands/invite.js')).inviteCommand,
+  audit: async () => (await import('./commands/audit/index.js')).auditCommands,
+  snapshot: async () => (await import('./commands/snapshot/index.js')).snapshotCommands,
+  data: async () => (await import('./commands/data/index.js')).dataCommands,
+  import: async () => (await import('./commands/import.js')).importCommand,
+  export: async () => (await import('./commands/export.js')).exportCommand,
+  completion: async () => (await import('./commands/completion.js')).completionCommand,
+  'exit-codes': async () => (await import('./commands/exit-codes.js')).exitCodesCommand,
+};
+
 /** Runs one command line, given without node and the script. Returns the exit code. */
-export function run(arguments_: readonly string[], terminal: Terminal): Promise<number> {
-  return runWith(program(terminal), arguments_, terminal);
+export async function run(line: readonly string[], terminal: Terminal): Promise<number> {
+  return runWith(await program(terminal, line), line, terminal);
 }
 
-/** The tree of commands. */
-export function program(terminal: Terminal): Command {
-  return rootCommand(terminal, (root) => {
-    root.addCommand(upCommand(terminal));
-    root.addCommand(memberCommand());
-    root.addCommand(statusCommand(terminal));
-    root.addCommand(configCommands(terminal));
-    root.addCommand(serviceCommands(terminal));
-    root.addCommand(runCommand(terminal));
-    root.addCommand(clusterCommands(terminal));
-    for (const command of authCommands(terminal)) root.addCommand(command);
-    root.addCommand(certificateCommands(terminal));
-    root.addCommand(inviteCommand(terminal));
-    root.addCommand(auditCommands(terminal));
-    root.addCommand(snapshotCommands(terminal));
-    root.addCommand(dataCommands(terminal));
-    root.addCommand(importCommand(terminal));
-    root.addCommand(exportCommand(terminal));
-    root.addCommand(completionCommand(terminal, root));
-    root.addCommand(
-      new Command('exit-codes')
-        .description('print what the exit codes mean')
-        .addHelpText('after', () => `\n${exitCodeHelp()}`)
-        .action(() => terminal.write(`${exitCodeHelp()}\n`)),
-    );
-  });
+/** The tree of commands: as much as the line needs, or all of it. */
+export function program(terminal: Terminal, line: readonly string[] = []): Promise<Command> {
+  return rootCommand(terminal, commands, line[0] === 'completion' ? [] : line);
 }

@@ -1,8 +1,10 @@
 /** What all command lines have in common: options, help, and how a failure becomes one line and an exit code. */
+
 import { Command, CommanderError } from 'commander';
 import { packageVersion } from '../base/package.js';
 import { addCallOptions, findCredentials } from './call.js';
 import { CommandExit, errorLine, exitCodeHelp, exitCodeOf, ProgramExit } from './exit-codes.js';
+import { loadSubcommands, type Subcommands, withSubcommands } from './subcommands.js';
 import type { Terminal } from './terminal.js';
 
 /**
@@ -23,13 +25,15 @@ export async function runWith(root: Command, arguments_: readonly string[], term
   }
 }
 
-/** The command `quorate` with the commands that `add` gives it. */
-export function rootCommand(terminal: Terminal, add: (root: Command) => void): Command {
+/** The command `quorate` with those of its commands that the line needs. */
+export async function rootCommand(
+  terminal: Terminal,
+  commands: Subcommands,
+  line: readonly string[],
+): Promise<Command> {
   const root = addCallOptions(new Command('quorate'))
     .description('A strongly consistent store for service registration and dynamic configuration')
     .version(packageVersion())
-    // Before commands that pass options through are added.
-    .enablePositionalOptions()
     .hook('preAction', (_root, command) => findCredentials(command, terminal))
     .addHelpText(
       'after',
@@ -46,7 +50,7 @@ QUORATE_PASSWORD_FILE, or QUORATE_TOKEN or QUORATE_TOKEN_FILE, stand in for the 
 
 ${exitCodeHelp()}`,
     );
-  add(root);
+  await loadSubcommands(withSubcommands(root, commands), line, terminal);
   for (const command of tree(root)) {
     command
       .exitOverride()

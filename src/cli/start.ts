@@ -10,7 +10,6 @@ if (line[0] === 'member' || line[0] === 'up')
     () => {},
   );
 else listenForEnd();
-// The cluster waits for a member that starts: it loads nothing that only other commands need.
 const { processTerminal } = await import('./terminal.js');
-const { run } = line[0] === 'member' ? await import('./member-program.js') : await import('./program.js');
+const { run } = await import('./program.js');
 process.exitCode = await run(line, processTerminal());

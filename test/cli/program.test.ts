@@ -73,8 +73,8 @@ describe('usage errors', () => {
 });
 
 describe('help', () => {
-  it('has a description everywhere and an example for every command that does something', () => {
-    for (const each of every(program(new FakeTerminal()))) {
+  it('has a description everywhere and an example for every command that does something', async () => {
+    for (const each of every(await program(new FakeTerminal()))) {
       expect(each.description(), each.name()).not.toBe('');
       if (each.commands.length > 0 || each.name() === 'exit-codes') continue;
       let help = '';
@@ -99,10 +99,10 @@ describe('help', () => {
 });
 
 describe('shared options', () => {
-  function settingsOf(line: string[], environment: Record<string, string> = {}) {
+  async function settingsOf(line: string[], environment: Record<string, string> = {}) {
     const terminal = new FakeTerminal();
     Object.assign(terminal.environment, environment);
-    const root = program(terminal);
+    const root = await program(terminal, line);
     let seen: ReturnType<typeof callSettings> | undefined;
     const status = root.commands
       .find((each) => each.name() === 'config')
@@ -114,18 +114,18 @@ describe('shared options', () => {
     return seen;
   }
 
-  it('count before and after the command; the innermost wins', () => {
+  it('count before and after the command; the innermost wins', async () => {
     const line = ['--endpoints', 'a:1', '--timeout', '3s', 'config', '--json', 'get', 'a/b', '--endpoints', 'b:2,c:3'];
-    expect(settingsOf(line)).toMatchObject({ endpoints: ['b:2', 'c:3'], timeoutMs: 3_000, json: true });
+    expect(await settingsOf(line)).toMatchObject({ endpoints: ['b:2', 'c:3'], timeoutMs: 3_000, json: true });
   });
 
-  it('come from the environment, and endpoints in the end from ./cluster.yml', () => {
-    expect(settingsOf(['config', 'get', 'a/b'], { QUORATE_ENDPOINTS: 'e:1' })).toMatchObject({
+  it('come from the environment, and endpoints in the end from ./cluster.yml', async () => {
+    expect(await settingsOf(['config', 'get', 'a/b'], { QUORATE_ENDPOINTS: 'e:1' })).toMatchObject({
       endpoints: ['e:1'],
       timeoutMs: 10_000,
       json: false,
     });
-    expect(settingsOf(['config', 'get', 'a/b'])?.endpoints).toEqual([
+    expect((await settingsOf(['config', 'get', 'a/b']))?.endpoints).toEqual([
       '127.0.0.1:7101',
       '127.0.0.1:7102',
       '127.0.0.1:7103',

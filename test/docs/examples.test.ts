@@ -100,7 +100,7 @@ async function understand(line: readonly string[]): Promise<(number | string)[]>
     command.commands.forEach(idle);
   };
   const terminal = new FakeTerminal();
-  const quorate = program(terminal);
+  const quorate = await program(terminal, line);
   idle(quorate);
   return [await runWith(quorate, line, terminal), ...terminal.errors];
 }

@@ -1,7 +1,7 @@
 import { Argument, Command } from 'commander';
 import type { Terminal } from '../terminal.js';
 
-export function completionCommand(terminal: Terminal, root: Command): Command {
+export function completionCommand(terminal: Terminal): Command {
   return new Command('completion')
     .description('print a script that completes commands and options')
     .addArgument(new Argument('<shell>', 'name of the shell').choices(['bash']))
@@ -11,7 +11,7 @@ export function completionCommand(terminal: Terminal, root: Command): Command {
 Example:
   source <(quorate completion bash)`,
     )
-    .action(() => terminal.write(bashScript(root)));
+    .action((_shell: string, _options: object, self: Command) => terminal.write(bashScript(self.parent ?? self)));
 }
 
 /** A static script: for each command path, the words that may follow. */

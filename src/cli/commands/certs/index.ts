@@ -1,17 +1,14 @@
 import type { Command } from 'commander';
 import { localCommand } from '../../call.js';
-import type { Terminal } from '../../terminal.js';
-import { authorityCommand } from './authority.js';
-import { clientCommand, memberCertificateCommand } from './certify.js';
-import { rotateCommand } from './rotate.js';
-import { showCommand } from './show.js';
+import { withSubcommands } from '../../subcommands.js';
 
 /** `quorate certs …` */
-export function certificateCommands(terminal: Terminal): Command {
-  return localCommand('certs', 'make and look after certificates; no cluster is needed')
-    .addCommand(authorityCommand(terminal))
-    .addCommand(memberCertificateCommand(terminal))
-    .addCommand(clientCommand(terminal))
-    .addCommand(showCommand(terminal))
-    .addCommand(rotateCommand(terminal));
+export function certificateCommands(): Command {
+  return withSubcommands(localCommand('certs', 'make and look after certificates; no cluster is needed'), {
+    ca: async () => (await import('./authority.js')).authorityCommand,
+    member: async () => (await import('./certify.js')).memberCertificateCommand,
+    client: async () => (await import('./certify.js')).clientCommand,
+    show: async () => (await import('./show.js')).showCommand,
+    'rotate-ca': async () => (await import('./rotate.js')).rotateCommand,
+  });
 }

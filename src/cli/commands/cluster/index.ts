@@ -1,21 +1,17 @@
 import type { Command } from 'commander';
 import { callCommand } from '../../call.js';
-import type { Terminal } from '../../terminal.js';
-import { addCommand, promoteCommand, removeCommand, replaceCommand } from './change.js';
-import { compactCommand } from './compact.js';
-import { membersCommand } from './members.js';
-import { transferLeaderCommand } from './transfer-leader.js';
-import { upgradeCommand } from './upgrade.js';
+import { withSubcommands } from '../../subcommands.js';
 
 /** `quorate cluster …` */
-export function clusterCommands(terminal: Terminal): Command {
-  return callCommand('cluster', 'look after the cluster itself')
-    .addCommand(membersCommand(terminal))
-    .addCommand(addCommand(terminal))
-    .addCommand(promoteCommand(terminal))
-    .addCommand(removeCommand(terminal))
-    .addCommand(replaceCommand(terminal))
-    .addCommand(transferLeaderCommand(terminal))
-    .addCommand(upgradeCommand(terminal))
-    .addCommand(compactCommand(terminal));
+export function clusterCommands(): Command {
+  return withSubcommands(callCommand('cluster', 'look after the cluster itself'), {
+    members: async () => (await import('./members.js')).membersCommand,
+    add: async () => (await import('./change.js')).addCommand,
+    promote: async () => (await import('./change.js')).promoteCommand,
+    remove: async () => (await import('./change.js')).removeCommand,
+    replace: async () => (await import('./change.js')).replaceCommand,
+    'transfer-leader': async () => (await import('./transfer-leader.js')).transferLeaderCommand,
+    upgrade: async () => (await import('./upgrade.js')).upgradeCommand,
+    compact: async () => (await import('./compact.js')).compactCommand,
+  });
 }

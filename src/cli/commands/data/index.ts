@@ -1,14 +1,12 @@
 import type { Command } from 'commander';
 import { localCommand } from '../../call.js';
-import type { Terminal } from '../../terminal.js';
-import { acceptLossCommand } from './accept-loss.js';
-import { checkCommand } from './check.js';
-import { rescueCommand } from './rescue.js';
+import { withSubcommands } from '../../subcommands.js';
 
 /** `quorate data …` */
-export function dataCommands(terminal: Terminal): Command {
-  return localCommand('data', "look after a member's data directory; no cluster is needed")
-    .addCommand(checkCommand(terminal))
-    .addCommand(rescueCommand(terminal))
-    .addCommand(acceptLossCommand(terminal));
+export function dataCommands(): Command {
+  return withSubcommands(localCommand('data', "look after a member's data directory; no cluster is needed"), {
+    check: async () => (await import('./check.js')).checkCommand,
+    rescue: async () => (await import('./rescue.js')).rescueCommand,
+    'accept-loss': async () => (await import('./accept-loss.js')).acceptLossCommand,
+  });
 }

@@ -1,0 +1,10 @@
+import { Command } from 'commander';
+import { exitCodeHelp } from '../exit-codes.js';
+import type { Terminal } from '../terminal.js';
+
+export function exitCodesCommand(terminal: Terminal): Command {
+  return new Command('exit-codes')
+    .description('print what the exit codes mean')
+    .addHelpText('after', `\n${exitCodeHelp()}\n\nExample:\n  quorate exit-codes`)
+    .action(() => terminal.write(`${exitCodeHelp()}\n`));
+}

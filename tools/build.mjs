@@ -1,0 +1,82 @@
+/** Makes `dist`, or with names only those steps. A step runs when a file that it reads has changed, or one that it made is gone. */
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** In the order in which they run. `reads` and `makes` are files or folders; `state` is what a tool remembers of its last run. */
+const steps = {
+  types: { reads: ['proto'], makes: ['src/proto/gen'], run: generateTypes },
+  modules: {
+    reads: ['src', 'tsconfig.json', 'tsconfig.build.json'],
+    makes: ['dist/client', 'dist/cli/start.js'],
+    state: 'dist/.tsbuildinfo',
+    run: () => node('node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json'),
+  },
+  console: {
+    reads: ['src'],
+    makes: ['dist/console'],
+    run: () => node('tools/console.mjs'),
+  },
+  command: {
+    reads: ['src'],
+    makes: ['dist/cli/main.js', 'dist/bin'],
+    run: () => node('tools/bundle.mjs'),
+  },
+};
+
+const readByAll = ['package-lock.json', 'tools'];
+const records = 'dist/.built';
+
+function generateTypes() {
+  const generator = 'node_modules/@grpc/proto-loader/build/bin/proto-loader-gen-types.js';
+  const common = '--defaults --oneofs --includeComments --importFileExtension=.js -I proto -O src/proto/gen'.split(' ');
+  const protos = (...folders) =>
+    filesIn(folders)
+      .filter((file) => file.endsWith('.proto'))
+      .map((file) => path.relative('proto', file));
+  node(generator, '--longs=Number', ...common, ...protos('proto/quorate', 'proto/google'));
+  node(generator, '--keepCase', '--longs=String', ...common, ...protos('proto/etcd'));
+}
+
+function node(...line) {
+  const { status, error } = spawnSync(process.execPath, line, { stdio: 'inherit' });
+  if (error) throw error;
+  if (status !== 0) process.exit(status ?? 1);
+}
+
+function filesIn(places) {
+  return places.filter(existsSync).flatMap((place) => {
+    if (!statSync(place).isDirectory()) return [place];
+    return filesIn(readdirSync(place).map((name) => path.join(place, name))).sort();
+  });
+}
+
+/** Of contents, since Git changes the times of files that stay the same. */
+function digestOf(places) {
+  const hash = createHash('sha256').update(process.version);
+  for (const file of filesIn(places)) hash.update(`\0${file}\0`).update(readFileSync(file));
+  return hash.digest('hex');
+}
+
+function build(name, { reads, makes, state, run }) {
+  const record = path.join(records, name);
+  const [before, ...made] = existsSync(record) ? readFileSync(record, 'utf8').split('\n') : [];
+  const digest = digestOf([...readByAll, ...reads]);
+  const isWhole = made.every(existsSync);
+  if (isWhole && digest === before) return;
+  if (!isWhole && state) rmSync(state, { force: true });
+  // A step that fails half way must run again, even if its sources are put back.
+  rmSync(record, { force: true });
+  run();
+  mkdirSync(records, { recursive: true });
+  writeFileSync(record, [digest, ...filesIn(makes)].join('\n'));
+}
+
+process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+const named = process.argv.slice(2);
+for (const name of named.length > 0 ? named : Object.keys(steps)) {
+  if (!steps[name]) throw new Error(`there is no step ${name}, only ${Object.keys(steps).join(', ')}`);
+  build(name, steps[name]);
+}
