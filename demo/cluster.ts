@@ -21,14 +21,14 @@ export class Cluster {
   ) {}
 
   /** Resolves when the cluster has said that it is ready. */
-  static async start(): Promise<Cluster> {
+  static async start(clusterName: string): Promise<Cluster> {
     const directory = await mkdtemp(path.join(tmpdir(), 'quorate-demo-'));
     const ports = await freePorts(6);
     const members = ['n1', 'n2', 'n3'].map(
       (name, i) => `  - { name: ${name}, client: "127.0.0.1:${ports[i]}", peer: "127.0.0.1:${ports[i + 3]}" }\n`,
     );
     const settings = path.join(directory, 'cluster.yml');
-    await writeFile(settings, `cluster: demo\nmembers:\n${members.join('')}`);
+    await writeFile(settings, `cluster: ${clusterName}\nmembers:\n${members.join('')}`);
     const up = spawn(process.execPath, [command, 'up', '--settings', settings], { stdio: ['ignore', 'pipe', 'pipe'] });
     const endpoints = ports.slice(0, 3).map((port) => `127.0.0.1:${port}`);
     const cluster = new Cluster(directory, endpoints.join(','), up);

@@ -1,0 +1,125 @@
+/** A little shop: HTTP servers that register, follow their configuration and call each other by name, and customers who order. */
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import {
+  type ConnectOptions,
+  connect,
+  type Instance,
+  type InstanceData,
+  isUsable,
+  type QuorateClient,
+  type RegistryView,
+  ServicePicker,
+} from 'quorate';
+import { z } from 'zod';
+import { fetchFrom } from '../../examples/fetch.js';
+import { freePorts } from '../../test/support/ports.js';
+import { until } from '../../test/support/until.js';
+import { databaseSchema, databases, publishDocuments } from './documents.js';
+
+const namespace = 'prod';
+
+/** The zone of each instance, and the services that it calls for an order. */
+const services = {
+  web: { zones: ['a', 'b'], calls: ['checkout', 'images'] },
+  checkout: { zones: ['a', 'a', 'a', 'a', 'b', 'b'], calls: ['payments'] },
+  payments: { zones: ['a', 'b', 'b'], calls: [] },
+  images: { zones: ['a', 'b'], calls: [] },
+} as const;
+type Service = keyof typeof services;
+
+/** What sets the programs of one service apart. */
+interface Program {
+  readonly metadata?: Readonly<Record<string, string>>;
+  isReady?(): boolean;
+  answer?(): string;
+}
+
+export class Shop {
+  readonly quorate: QuorateClient;
+  readonly orders = { served: 0, failed: 0 };
+  private readonly servers: Server[] = [];
+  private readonly views = new Map<Service, RegistryView>();
+  private customers: NodeJS.Timeout | undefined;
+
+  constructor(endpoints: ConnectOptions['endpoints']) {
+    this.quorate = connect({ endpoints });
+  }
+
+  /** Resolves when all instances pass their checks. */
+  async open(): Promise<void> {
+    await publishDocuments(this.quorate);
+    await Promise.all((Object.keys(services) as Service[]).map((service) => this.startService(service)));
+    const picker = new ServicePicker(this.quorate.registry, { namespace });
+    const order = async () => this.orders[(await allAnswer(picker, ['web'])) ? 'served' : 'failed']++;
+    this.customers = setInterval(() => void order(), 250);
+  }
+
+  instances(service: Service): Instance[] {
+    return [...(this.views.get(service)?.current.values() ?? [])];
+  }
+
+  /** An instance that somebody has registered for a day, and at whose address nobody listens. */
+  async registerScrapped(service: Service, id: string): Promise<void> {
+    const instance = { ...(await instanceOf(service, id, 'a')), version: '1.9.0' };
+    await this.quorate.registry.grant(instance, { ttlMs: 86_400_000 });
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.customers);
+    await this.quorate.close();
+    for (const server of this.servers) server.close().closeAllConnections();
+  }
+
+  private async startService(service: Service): Promise<void> {
+    const { zones } = services[service];
+    this.views.set(service, this.quorate.registry.view(namespace, service, { subscriber: false }));
+    await Promise.all(zones.map((zone, i) => this.startInstance(service, `${service[0]}-${i + 1}`, zone)));
+    await until(`${service} is ready`, () => this.instances(service).filter(isUsable).length === zones.length);
+  }
+
+  private async startInstance(service: Service, id: string, zone: string): Promise<void> {
+    const { metadata, isReady = () => true, answer = () => id } = await this.programOf(service, zone);
+    const picker = new ServicePicker(this.quorate.registry, { namespace, zone });
+    const works = async (path?: string) =>
+      isReady() && (path === '/ready' || allAnswer(picker, services[service].calls));
+    const server = createServer(({ url }, response) => {
+      void works(url).then((isWell) => response.writeHead(isWell ? 200 : 503).end(answer()));
+    });
+    this.servers.push(server);
+    const instance = await instanceOf(service, id, zone);
+    await once(server.listen(instance.port, instance.address), 'listening');
+    await this.quorate.registry.register({ ...instance, metadata });
+  }
+
+  private async programOf(service: Service, zone: string): Promise<Program> {
+    const { config } = this.quorate;
+    if (service === 'web') {
+      const banner = config.bind(namespace, { key: 'web/banner.txt' }, z.string());
+      await banner.ready();
+      return { metadata: { config: 'prod/web/banner.txt' }, answer: () => banner.current };
+    }
+    if (service === 'checkout') {
+      const database = config.bind(namespace, { key: 'checkout/database.json' }, databaseSchema);
+      await database.ready();
+      const isReady = () => databases.some((host) => host === database.current.zones[zone]?.host);
+      return { metadata: { config: 'prod/checkout/database.json' }, isReady };
+    }
+    return {};
+  }
+}
+
+async function instanceOf(service: Service, id: string, zone: string): Promise<InstanceData> {
+  const [port = 0] = await freePorts(1);
+  const check = { kind: 'http', path: '/ready', intervalMs: 500, timeoutMs: 5_000, rise: 1, fall: 2 } as const;
+  return { namespace, service, id, zone, address: '127.0.0.1', port, version: '2.14.0', checks: [check] };
+}
+
+async function allAnswer(picker: ServicePicker, called: readonly Service[]): Promise<boolean> {
+  const answers = async (service: Service) => {
+    const response = await fetchFrom(picker, service, '/order');
+    await response.arrayBuffer();
+    return response.ok;
+  };
+  return (await Promise.all(called.map((service) => answers(service).catch(() => false)))).every(Boolean);
+}

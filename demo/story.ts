@@ -1,0 +1,13 @@
+/** What both demos do: tell what happens, and leave nothing behind. */
+const begin = performance.now();
+
+export function say(text: string): void {
+  console.log(`${((performance.now() - begin) / 1_000).toFixed(1).padStart(5)} s  ${text}`);
+}
+
+/** Carried out from last to first, however the demo ends. */
+export const cleanUps: (() => Promise<void>)[] = [];
+
+export async function cleanUp(): Promise<void> {
+  for (const undo of cleanUps.splice(0).reverse()) await undo().catch((error: Error) => console.error(error.message));
+}
