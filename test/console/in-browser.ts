@@ -1,0 +1,51 @@
+/** Tests of the console in a real browser. */
+import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
+import { axeFindings, launchBrowser, missingBrowser, Visitor } from './browser.js';
+
+/** Somebody new, without cookies, whose pages may call these hosts; gone at the end of the test. */
+export type Visit = (hosts: readonly string[], options?: BrowserContextOptions) => Promise<Visitor>;
+
+/** As describe(), with one browser for all its tests. A test fails if one of its visitors has noted a fault. */
+export function describeInBrowser(name: string, tests: (visit: Visit) => void): void {
+  if (missingBrowser !== undefined) console.warn(missingBrowser);
+  describe.skipIf(missingBrowser !== undefined)(name, () => {
+    let browser: Promise<Browser>;
+    const visitors: Visitor[] = [];
+    beforeAll(() => {
+      // Not waited for: the cluster starts meanwhile.
+      browser = launchBrowser();
+    });
+    afterAll(async () => (await browser).close());
+    afterEach(async ({ task }) => {
+      const gone = visitors.splice(0);
+      if (task.result?.state === 'fail') await Promise.all(gone.flatMap(({ context }) => context.pages()).map(print));
+      await Promise.all(gone.map(({ context }) => context.close()));
+      expect(gone.flatMap(({ faults }) => faults)).toEqual([]);
+    });
+    tests(async (hosts, options) => {
+      const visitor = await Visitor.of(await browser, hosts, options);
+      visitors.push(visitor);
+      return visitor;
+    });
+  });
+}
+
+/** Waits until this text is to be seen. */
+export function sees(within: Page | Locator, text: string | RegExp): Promise<void> {
+  return within.getByText(text).filter({ visible: true }).first().waitFor();
+}
+
+/** Presses the button of this name, once it can be pressed. */
+export function press(within: Page | Locator, name: string | RegExp): Promise<void> {
+  return within.getByRole('button', { name, exact: true }).click();
+}
+
+export async function expectAccessible(page: Page): Promise<void> {
+  expect(await axeFindings(page), page.url()).toEqual([]);
+}
+
+async function print(page: Page): Promise<void> {
+  const text = await page.innerText('body', { timeout: 5_000 }).catch(String);
+  console.error(`${page.url()} shows:\n${text.slice(0, 2_000)}`);
+}
