@@ -10,6 +10,7 @@ import { ExitCode, FatalError } from './base/errors.js';
 import type { ClusterId, MemberId } from './base/ids.js';
 import type { Log } from './base/log.js';
 import { packageVersion } from './base/package.js';
+import { notifyReady } from './base/service-manager.js';
 import { tuneCollector } from './collector.js';
 import type { Connections } from './connections/connections.js';
 import { shareFiles } from './connections/files.js';
@@ -29,6 +30,7 @@ import { ResetListener } from './server/reset-listener.js';
 import { auditDirectoryOf } from './settings/audit-directory.js';
 import { holdingOf } from './settings/holding.js';
 import type { Newcomer } from './settings/join.js';
+import { boundAddress } from './settings/listening.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
 import type { Verified } from './storage/files/open-files.js';
 import { LevelStore } from './storage/leveldb.js';
@@ -127,6 +129,7 @@ export class Member {
         id: identity.memberId,
         name: self.name,
         peerAddress: self.peerAddress,
+        boundAddress: boundAddress(self.peerAddress, settings),
         clientAddress: self.clientAddress,
       },
       peers: members
@@ -165,14 +168,14 @@ export class Member {
     tuneCollector();
     const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
     const api = new ClientPort({
-      address: self.clientAddress,
+      address: boundAddress(self.clientAddress, settings),
       replica,
       version: packageVersion(),
       log,
       connections,
       hosts: settings.http.hosts,
       tls: tls?.clientPort,
-      probes: self.probesAddress,
+      probes: self.probesAddress && boundAddress(self.probesAddress, settings),
       consul: settings.consul,
       audit,
       onFatal: this.fail,
@@ -202,6 +205,8 @@ export class Member {
       await reset.start();
       answerParent(replica);
       log.info({ client: self.clientAddress, peer: self.peerAddress, pid: process.pid }, 'member is up');
+      // Not only once there is a leader: after a power cut the first machine would time out waiting for the second.
+      void notifyReady(`member ${self.name} at ${self.clientAddress}`, log);
       const signal = await Promise.race([this.stop, this.removal, this.failure]);
       const removed = signal === 'removed';
       if (removed) this.sayRemoved();

@@ -5,6 +5,7 @@ import type { Log } from './base/log.js';
 import { createLog, type ProcessLog } from './log/log.js';
 import type { Joining, Member } from './member.js';
 import { joinSettings } from './settings/join.js';
+import { listeningOn } from './settings/listening.js';
 import { loadSettings, type Settings } from './settings/settings.js';
 import { VerifiedFiles } from './storage/files/open-files.js';
 
@@ -20,6 +21,8 @@ export type MemberStart =
 export type RunOptions = MemberStart & {
   /** Bytes of data that it takes, whatever the settings say. */
   readonly quotaBytes?: number | undefined;
+  /** See Settings. */
+  readonly listenHost?: string | undefined;
 };
 
 /**
@@ -33,7 +36,7 @@ export async function runMember(options: RunOptions): Promise<ExitCode> {
   try {
     const joining = 'newcomer' in options ? options : undefined;
     const found = 'newcomer' in options ? joinSettings(options.newcomer) : loadSettings(options.settingsPath);
-    const settings = { ...found, quotaBytes: options.quotaBytes ?? found.quotaBytes };
+    const settings = { ...listeningOn(options.listenHost, found), quotaBytes: options.quotaBytes ?? found.quotaBytes };
     const wanted = 'newcomer' in options ? options.newcomer.name : options.name;
     const self = settings.members.find(({ name }) => name === wanted);
     if (!self) throw unknownMember(wanted, settings);

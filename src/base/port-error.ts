@@ -5,9 +5,11 @@ import { ExitCode, FatalError } from './errors.js';
  * @param name of the address in the settings: client, peer or dns
  */
 export function portError(name: string, address: string, cause: NodeJS.ErrnoException): FatalError {
+  const isElsewhere = cause.code === 'EADDRNOTAVAIL' && name !== 'dns';
+  const behindNat = isElsewhere ? ', or add --listen 0.0.0.0 if that address is forwarded to this machine' : '';
   const why =
     cause.code === 'EADDRINUSE'
       ? `another process listens there: stop it or change the ${name} address in the settings`
-      : `${cause.message}: change the ${name} address in the settings`;
+      : `${cause.message}: change the ${name} address in the settings${behindNat}`;
   return new FatalError(`cannot listen on the ${name} address ${address}: ${why}`, ExitCode.PORT, { cause });
 }

@@ -24,9 +24,11 @@ export interface Newcomer {
 /** @throws FatalError SETTINGS */
 export function joinSettings(newcomer: Newcomer): Settings {
   const { name, client, peer, dns, probes, settingsPath, joinFile } = newcomer;
-  const base = settingsPath === undefined ? undefined : loadSettings(settingsPath);
-  const insecure = newcomer.insecure || (base?.insecure ?? false);
   const invitation = joinFile === undefined ? undefined : invitationIn(joinFile);
+  // Settings need not repeat what a join file says.
+  const assumed = invitation && { cluster: invitation.cluster, members: [{ name, client, peer }], tls: {} };
+  const base = settingsPath === undefined ? undefined : loadSettings(settingsPath, assumed);
+  const insecure = newcomer.insecure || (base?.insecure ?? false);
   const own = parseSettings(
     JSON.stringify({
       cluster: invitation?.cluster ?? base?.clusterName ?? 'joined',
@@ -48,5 +50,6 @@ export function joinSettings(newcomer: Newcomer): Settings {
     dataDirectory: newcomer.data === undefined ? path.join(base.directory, name) : member.dataDirectory,
   }));
   const { clusterName, clusterId } = own;
-  return { ...base, clusterName, clusterId, members, tls, notes: newcomer.data === undefined ? base.notes : own.notes };
+  const { notes } = newcomer.data === undefined ? base : own;
+  return { ...base, clusterName, clusterId, members, insecure, tls, notes };
 }

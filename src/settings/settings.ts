@@ -37,6 +37,8 @@ export interface Settings {
   /** Absolute path of the directory that holds the data directories. */
   readonly directory: string;
   readonly members: readonly MemberSettings[];
+  /** IP address on which the ports for clients, members and probes are bound; undefined: on the hosts of their addresses. */
+  readonly listenHost?: string;
   /** The operator accepts addresses that other machines can reach although nothing is encrypted. */
   readonly insecure: boolean;
   /** Undefined: nothing is encrypted. */
@@ -86,11 +88,12 @@ export interface Settings {
 
 /**
  * Reads and checks a settings file.
+ * @param assumed fields that the file may leave out
  * @throws FatalError SETTINGS: one sentence with file, line, column and field
  */
-export function loadSettings(file: string): Settings {
+export function loadSettings(file: string, assumed?: object): Settings {
   const { text, problem } = readPeopleText(readBytes(file));
-  return parseSettings(text, file, problem);
+  return parseSettings(text, file, problem, assumed);
 }
 
 /**
@@ -99,7 +102,7 @@ export function loadSettings(file: string): Settings {
  * @param problem what kept some of it from being read, as readPeopleText() says it
  * @throws FatalError SETTINGS
  */
-export function parseSettings(text: string, file: string, problem?: string): Settings {
+export function parseSettings(text: string, file: string, problem?: string, assumed?: object): Settings {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
   if (problem !== undefined) refuseGarbled(document, lines, file, problem);
@@ -108,7 +111,9 @@ export function parseSettings(text: string, file: string, problem?: string): Set
     const { line, column } = at(lines, broken.pos[0]);
     throw refused(`${file}:${line}:${column}: not valid YAML: ${broken.message}`);
   }
-  const parsed = settingsSchema.safeParse(contentsOf(document, lines, file), {
+  const contents = contentsOf(document, lines, file);
+  const isSection = typeof contents === 'object' && !Array.isArray(contents);
+  const parsed = settingsSchema.safeParse(isSection ? { ...assumed, ...contents } : contents, {
     error: (issue) => (issue.input === undefined ? 'is missing' : undefined),
   });
   if (!parsed.success) throw refused(firstComplaint(parsed.error, document, lines, file));

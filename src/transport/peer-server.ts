@@ -36,6 +36,8 @@ export interface Self {
   readonly id: MemberId;
   readonly name: string;
   readonly peerAddress: string;
+  /** Where it listens, if not at `peerAddress`. */
+  readonly boundAddress?: string;
   /** Where programs should have gone that come to the port for members. */
   readonly clientAddress?: string;
 }
@@ -117,8 +119,8 @@ export class PeerServer {
 
   /** @throws FatalError PORT */
   async start(): Promise<void> {
-    const { peerAddress } = this.options.self;
-    await this.port.listen(present(parseAddress(peerAddress), `${peerAddress} is a peer address`));
+    const { peerAddress, boundAddress = peerAddress } = this.options.self;
+    await this.port.listen(present(parseAddress(boundAddress), `${boundAddress} is a peer address`));
   }
 
   /** Closes the port and every stream at once. */

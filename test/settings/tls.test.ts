@@ -82,3 +82,18 @@ test('a join file has all that a member needs', async () => {
   await writeFile(file, 'cluster: shop\n');
   expect(() => joinSettings(newcomer)).toThrow(/n2\.join is not a join file: make one with "quorate invite"/);
 });
+
+test('settings beside a join file need not name the cluster and its members', async () => {
+  const own = { name: 'n2', client: '10.0.0.2:7101', peer: '10.0.0.2:7201' };
+  const [joinFile, settingsPath] = [path.join(directory, 'own.join'), path.join(directory, 'own.yml')];
+  const texts = await memberTexts(await authority('shop'), 'n2');
+  await writeFile(joinFile, joinFileText({ cluster: 'shop', members: [], ...own, ...texts }));
+  const settingsOf = async (text: string) => {
+    await writeFile(settingsPath, text);
+    return joinSettings({ ...own, data: undefined, insecure: false, settingsPath, joinFile });
+  };
+  expect(await settingsOf('# nothing')).toMatchObject({ clusterName: 'shop', tls: { members: 'require' } });
+  expect((await settingsOf('raft: { election: 3s }')).raft.electionMs).toBe(3_000);
+  await expect(settingsOf('raft: { election: 3 }')).rejects.toThrow(/own\.yml:1:\d+: raft\.election must be/);
+  await expect(settingsOf('[]')).rejects.toThrow('must be a section');
+});

@@ -1,4 +1,5 @@
-import { Command, Option } from 'commander';
+import { isIP } from 'node:net';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { formatAddress } from '../../base/address.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Credentials, TlsOptions } from '../../client/index.js';
@@ -16,6 +17,7 @@ interface Options {
   readonly peer: ReturnType<typeof address> | undefined;
   readonly dns: ReturnType<typeof address> | undefined;
   readonly probes: ReturnType<typeof address> | undefined;
+  readonly listen: string | undefined;
   readonly data: string | undefined;
   readonly insecure: boolean | undefined;
   readonly quota: number | undefined;
@@ -34,6 +36,7 @@ export function memberCommand(): Command {
     .option('--peer <address>', 'with --join: host:port where the other members connect', address)
     .option('--dns <address>', 'with --join: host:port where it answers DNS queries (default: nowhere)', address)
     .option('--probes <address>', 'likewise: host:port for probes, without TLS (default: nowhere)', address)
+    .option('--listen <ip>', 'bind the ports, except that for DNS, here and not at their addresses: 0.0.0.0 or ::', ip)
     .option('--data <directory>', 'with --join or --join-file: where its data directory is made (default: data)')
     .option('--insecure', 'with --join: the network is trusted, addresses may be ones that other machines can reach')
     .addOption(
@@ -49,6 +52,7 @@ SIGTERM and SIGINT stop it, and so does the end of its terminal, unless it was s
 A member that joins is added to the cluster as a learner, unless "quorate cluster add" or an etcd client (by its peer address) has
 done that, and becomes a voter once it has caught up. Start it with the same options ever after. Of a settings file it takes the
 timers, the retention, dns and the log. The token is read only until it has joined; QUORATE_TOKEN_FILE or QUORATE_TOKEN do as well.
+With --settings, --client and --peer, a member that the settings do not list joins those that they do: one command line fits all.
 
 Examples:
   quorate member --name n1 --settings cluster.yml
@@ -66,6 +70,7 @@ Examples:
       const exitCode = await runMember({
         ...(await startOf(options, name ?? '', join, joinFile, givenCredentials(command))),
         quotaBytes,
+        listenHost: options.listen,
       });
       // A member that failed may have left ports and timers behind, which would keep the process.
       process.exit(exitCode);
@@ -83,7 +88,21 @@ async function startOf(
     const { invited } = await import('../invited.js');
     return invited(joinFile, options, credentials);
   }
-  return join ? joining(options, name, join, credentials) : { name, settingsPath: options.settings ?? 'cluster.yml' };
+  const through = join ?? foundersToJoin(options, name);
+  if (through) return joining(options, name, through, credentials);
+  return { name, settingsPath: options.settings ?? 'cluster.yml' };
+}
+
+/** Client addresses of the members of the settings, for one that is not among them and has addresses of its own. */
+function foundersToJoin({ settings, client, peer }: Options, name: string): readonly string[] | undefined {
+  if (settings === undefined || !client || !peer) return undefined;
+  const { members } = loadSettings(settings);
+  return members.some((member) => member.name === name) ? undefined : members.map((member) => member.clientAddress);
+}
+
+function ip(text: string): string {
+  if (isIP(text) === 0) throw new InvalidArgumentError('Give an IP address without a port, such as 0.0.0.0 or ::.');
+  return text;
 }
 
 function joining(
