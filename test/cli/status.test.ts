@@ -25,6 +25,7 @@ function member(name: string, leader: string, term = 3): MemberView {
     memoryBytes: 100 * 1024 * 1024,
     diskBytes: 2_048,
     serverVersion: '0.1.0',
+    startedAtMs: 0,
     stateHash: '',
     stateHashIndex: 0,
     clusterClockMs: 0,

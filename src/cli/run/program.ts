@@ -71,7 +71,7 @@ export class Program {
   }
 }
 
-function cannotStart(file: string, error: NodeJS.ErrnoException): CommandError {
+export function cannotStart(file: string, error: NodeJS.ErrnoException): CommandError {
   if (error.code === 'ENOENT') return new CommandError(`there is no program ${file}`, notFound);
   if (error.code === 'EACCES') return new CommandError(`${file} may not be run`, notExecutable);
   return new CommandError(`${file} cannot be run: ${error.message}`);

@@ -67,6 +67,7 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
     memoryBytes: process.memoryUsage.rss(),
     diskBytes,
     serverVersion: version,
+    startedAtMs: Math.round(performance.timeOrigin),
     stateHash: hash,
     stateHashIndex: index,
     clusterClockMs: status.clusterClock,

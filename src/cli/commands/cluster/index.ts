@@ -11,6 +11,8 @@ export function clusterCommands(): Command {
     remove: async () => (await import('./change.js')).removeCommand,
     replace: async () => (await import('./change.js')).replaceCommand,
     'transfer-leader': async () => (await import('./transfer-leader.js')).transferLeaderCommand,
+    restart: async () => (await import('./restart.js')).restartCommand,
+    wait: async () => (await import('./wait.js')).waitCommand,
     upgrade: async () => (await import('./upgrade.js')).upgradeCommand,
     compact: async () => (await import('./compact.js')).compactCommand,
   });

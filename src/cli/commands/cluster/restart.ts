@@ -1,0 +1,77 @@
+import type { Command } from 'commander';
+import type { ClusterMember } from '../../../client/index.js';
+import { callCommand, callSettings } from '../../call.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import { duration, list } from '../../parse.js';
+import { type Observer, withObserver } from '../../rolling/observer.js';
+import { inRestartOrder, RollingRestart } from '../../rolling/restart.js';
+import { checkLines, lineFor, runLine } from '../../rolling/restart-program.js';
+import { type Session, withClient } from '../../session.js';
+import type { Terminal } from '../../terminal.js';
+
+interface Options {
+  readonly only?: readonly string[];
+  readonly wait?: number;
+  readonly settle?: number;
+  readonly dryRun?: boolean;
+}
+
+export function restartCommand(terminal: Terminal): Command {
+  return callCommand('restart', 'restart or update the members one at a time, while the cluster goes on')
+    .argument('<program...>', 'after --: what restarts one member; {name} and {host} stand for its name and host')
+    .option('--only <names>', 'restart only these members', list)
+    .option('--wait <duration>', 'how long a member may take to come back, and to catch up (default: 5m)', duration)
+    .option('--settle <duration>', 'how long all must be healthy before the next one (default: 2s)', duration)
+    .option('--dry-run', 'check the cluster and print what would be run')
+    .addHelpText(
+      'after',
+      `
+Learners go first, the leader last, after it has handed over. A member is restarted only while all are healthy; the first
+failure ends the command. The program runs on this machine, without a shell.
+
+Examples:
+  quorate cluster restart --dry-run -- systemctl restart quorate@{name}
+  quorate cluster restart -- ssh {host} sudo systemctl restart quorate
+  quorate cluster restart --only n2,n3 -- ./update.sh {host}`,
+    )
+    .action((program: string[], options: Options, command: Command) =>
+      withClient(command, terminal, async (session) => {
+        const settings = callSettings(command, terminal);
+        const { members } = await session.client.cluster.members();
+        const chosen = chosenOf(members, options.only);
+        checkLines(program, chosen);
+        const needed = members.filter((member) => !member.learner || chosen.includes(member));
+        await withObserver(settings, needed, async (observer) => {
+          const { leader } = await observer.healthy(performance.now() + settings.timeoutMs);
+          if (members.filter(({ learner }) => !learner).length < 3)
+            terminal.complain('warning: with fewer than three voters, calls wait while one of them restarts');
+          const order = inRestartOrder(chosen, leader?.memberId);
+          if (options.dryRun) return showPlan(session, program, order);
+          // Changes nothing, but a caller who may not move the leader hears that now, and not at the last member.
+          await observer.cluster.transferLeadership(leader?.name);
+          const restarted = await rollingRestart(observer, program, options, terminal).run(order);
+          session.answer({ restarted }, () => `restarted ${restarted.map(({ name }) => name).join(', ')}`);
+        });
+      }),
+    );
+}
+
+function rollingRestart(observer: Observer, program: readonly string[], options: Options, terminal: Terminal) {
+  return new RollingRestart(observer, {
+    waitMs: options.wait ?? 300_000,
+    settleMs: options.settle ?? 2_000,
+    restart: (member) => runLine(lineFor(program, member)),
+    say: (line) => terminal.complain(line),
+  });
+}
+
+function chosenOf(members: readonly ClusterMember[], only: readonly string[] | undefined): ClusterMember[] {
+  const unknown = only?.find((name) => !members.some((member) => member.name === name));
+  if (unknown !== undefined) throw new CommandError(`the cluster has no member '${unknown}'`, CommandExit.NOT_FOUND);
+  return members.filter(({ name }) => name !== '' && (only?.includes(name) ?? true));
+}
+
+function showPlan({ answer }: Session, program: readonly string[], order: readonly ClusterMember[]): void {
+  const plan = order.map((member) => ({ name: member.name, program: lineFor(program, member) }));
+  answer({ plan }, () => plan.map((step) => `${step.name}: ${step.program.join(' ')}`).join('\n'));
+}

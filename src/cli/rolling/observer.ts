@@ -1,0 +1,69 @@
+/** Looks at the members of a cluster again and again, each over a connection of its own. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { isDenial } from '../../base/errors.js';
+import { reasonOf } from '../../client/errors.js';
+import type { ClusterMember, MemberStatus, QuorateClient } from '../../client/index.js';
+import type { Servers } from '../call.js';
+import { CommandError, CommandExit } from '../exit-codes.js';
+import { withConnection } from '../member-views.js';
+import { type Health, healthOf } from './health.js';
+
+export const pollMs = 100;
+/** A member that lives answers at once. */
+const answerMs = 2_000;
+
+export class Observer {
+  constructor(
+    readonly cluster: Pick<QuorateClient['cluster'], 'status' | 'transferLeadership'>,
+    readonly members: readonly ClusterMember[],
+  ) {}
+
+  /** Undefined: it does not answer. @throws QuorateError when it denies access */
+  async statusOf({ id, clientAddress }: ClusterMember): Promise<MemberStatus | undefined> {
+    try {
+      const status = await this.cluster.status({ endpoint: clientAddress, timeoutMs: answerMs });
+      return status.memberId === id ? status : undefined;
+    } catch (error) {
+      const reason = reasonOf(error);
+      if (reason === undefined || isDenial(reason)) throw error;
+      return undefined;
+    }
+  }
+
+  /**
+   * Waits until the cluster has been healthy for `settleMs` without a break.
+   * @throws CommandError when it is not healthy at the deadline, which is in performance.now() milliseconds
+   */
+  async healthy(deadline: number, settleMs = 0): Promise<Health> {
+    let health: Health | undefined;
+    let since: number | undefined;
+    for (; ; await pause(pollMs)) {
+      health = await this.look(health);
+      const now = performance.now();
+      since = health.problems.length === 0 ? (since ?? now) : undefined;
+      if (since !== undefined && now - since >= settleMs) return health;
+      if (since === undefined && now >= deadline)
+        throw new CommandError(`the cluster is not healthy: ${health.problems.join(', ')}`, CommandExit.UNAVAILABLE);
+    }
+  }
+
+  private async look(earlier: Health | undefined): Promise<Health> {
+    const views = this.members.map(async (member) => ({
+      name: member.name,
+      address: member.clientAddress,
+      status: await this.statusOf(member),
+    }));
+    return healthOf(await Promise.all(views), earlier);
+  }
+}
+
+/** Members that were never started are left out. */
+export function withObserver<T>(
+  servers: Servers,
+  members: readonly ClusterMember[],
+  work: (observer: Observer) => Promise<T>,
+): Promise<T> {
+  const started = members.filter(({ name }) => name !== '');
+  const endpoints = started.map(({ clientAddress }) => clientAddress);
+  return withConnection({ ...servers, endpoints }, ({ cluster }) => work(new Observer(cluster, started)));
+}

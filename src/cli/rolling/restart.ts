@@ -1,0 +1,106 @@
+/** Restarts members one at a time, and only while all the others are healthy. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { present } from '../../base/assert.js';
+import { messageOf, reasonOf } from '../../client/errors.js';
+import type { ClusterMember, MemberStatus } from '../../client/index.js';
+import { CommandError, CommandExit, exitCodeOf } from '../exit-codes.js';
+import { type Observer, pollMs } from './observer.js';
+
+export interface RollingOptions {
+  /** For each member to come back and catch up. */
+  readonly waitMs: number;
+  /** How long it must then stay healthy: clients connect to it again meanwhile, and one that fails right after its start is noticed. */
+  readonly settleMs: number;
+  /** May return before the member has stopped. */
+  restart(member: ClusterMember): Promise<void>;
+  say(line: string): void;
+}
+
+export interface Restarted {
+  readonly name: string;
+  readonly versionBefore: string;
+  readonly version: string;
+}
+
+/** Learners first, whom no majority needs; the leader last, so that leadership moves once. */
+export function inRestartOrder(members: readonly ClusterMember[], leaderId: number | undefined): ClusterMember[] {
+  const rank = ({ id, learner }: ClusterMember): number => Number(!learner) + Number(id === leaderId);
+  return [...members].sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
+}
+
+export class RollingRestart {
+  private readonly done: Restarted[] = [];
+
+  constructor(
+    private readonly observer: Observer,
+    private readonly options: RollingOptions,
+  ) {}
+
+  /** @throws CommandError at the first member that fails, with those that are left */
+  async run(members: readonly ClusterMember[]): Promise<readonly Restarted[]> {
+    try {
+      for (const member of members) this.done.push(await this.step(member));
+      return this.done;
+    } catch (error) {
+      const left = members.slice(this.done.length).map(({ name }) => name);
+      throw new CommandError(
+        `stopped at ${left[0]}: ${messageOf(error)}; put that right, then go on with --only ${left.join(',')}`,
+        exitCodeOf(error),
+      );
+    }
+  }
+
+  private async step(member: ClusterMember): Promise<Restarted> {
+    const { say, settleMs } = this.options;
+    const { name } = member;
+    const before = await this.relieve(member);
+    say(`${name}: restarting`);
+    const { serverVersion: version } = await this.restart(member, before);
+    await this.observer.healthy(this.deadline(), settleMs);
+    const versionBefore = before.serverVersion;
+    say(`${name}: healthy, version ${version}${version === versionBefore ? '' : ` (was ${versionBefore})`}`);
+    return { name, versionBefore, version };
+  }
+
+  /** Waits until the cluster is healthy and another member leads it. */
+  private async relieve(member: ClusterMember): Promise<MemberStatus> {
+    const { observer } = this;
+    const deadline = this.deadline();
+    const voters = observer.members.filter((other) => other !== member && !other.learner);
+    const successor = voters.find(({ name }) => this.done.some((each) => each.name === name)) ?? voters[0];
+    for (;;) {
+      const { views } = await observer.healthy(deadline);
+      const status = present(views.find((view) => view.status?.memberId === member.id)?.status, 'it is healthy');
+      if (status.role !== 'LEADER' || !successor) return status;
+      this.options.say(`${member.name}: handing leadership to ${successor.name}`);
+      await observer.cluster.transferLeadership(successor.name).catch((error: unknown) => {
+        if (reasonOf(error) !== 'TRANSFER_FAILED' || performance.now() >= deadline) throw error;
+      });
+    }
+  }
+
+  /** Returns what the new process says. The old one may answer for a while yet: to go on then would take two members down at once. */
+  private async restart(member: ClusterMember, before: MemberStatus): Promise<MemberStatus> {
+    let deadline: number | undefined;
+    const ran = this.options.restart(member).finally(() => {
+      deadline = this.deadline();
+    });
+    ran.catch(() => {});
+    for (let wasAway = false; ; await pause(pollMs)) {
+      const status = await this.observer.statusOf(member);
+      wasAway ||= !status;
+      if (deadline === undefined) continue;
+      await ran;
+      // Version 0.1.0 does not say when it started.
+      if (status && (status.startedAtMs !== before.startedAtMs || (wasAway && status.startedAtMs === 0))) return status;
+      if (performance.now() < deadline) continue;
+      throw status
+        ? new CommandError('the program succeeded, but the member is still the same process')
+        : new CommandError('it has not come back (see its log)', CommandExit.UNAVAILABLE);
+    }
+  }
+
+  private deadline(): number {
+    return performance.now() + this.options.waitMs;
+  }
+}

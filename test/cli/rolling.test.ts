@@ -1,0 +1,108 @@
+/** The order and the brakes of a rolling restart, on members that are played. `npm run bench:rolling` has real ones. */
+import { describe, expect, it } from 'vitest';
+import { present } from '../../src/base/assert.js';
+import { QuorateError } from '../../src/base/errors.js';
+import { Observer } from '../../src/cli/rolling/observer.js';
+import { inRestartOrder, RollingRestart } from '../../src/cli/rolling/restart.js';
+import { checkLines, lineFor, runLine } from '../../src/cli/rolling/restart-program.js';
+import type { ClusterMember, MemberStatus } from '../../src/client/index.js';
+import { StatusResponse } from '../../src/proto/quorate.js';
+
+const memberOf = (id: number) => ({ id, name: `n${id}`, clientAddress: `h${id}:1`, peerAddress: '', learner: id > 3 });
+const members = [1, 2, 3, 4].map(memberOf);
+const blank = { ...StatusResponse.decode(Buffer.alloc(0)), clusterId: 1, term: 1, revision: 1 };
+
+/** What a member answers, look by look; the last stays. */
+type Answers = (Partial<MemberStatus> | 'away')[];
+
+class Played {
+  readonly steps: string[] = [];
+  readonly answers = new Map<string, Answers>();
+  private leaderId = 1;
+
+  constructor(private readonly startedAtMs = 1) {}
+
+  async status({ endpoint }: { readonly endpoint?: string } = {}): Promise<MemberStatus> {
+    const { id: memberId, name } = memberOf(Number(endpoint?.[1]));
+    const answers = this.answers.get(name) ?? [];
+    const answer = answers.length > 1 ? answers.shift() : answers[0];
+    if (answer === 'away') throw new QuorateError('UNREACHABLE', 'away');
+    const { leaderId, startedAtMs } = this;
+    const role = memberId === leaderId ? 'LEADER' : 'FOLLOWER';
+    return { ...blank, memberId, name, role, leaderId, startedAtMs, commitIndex: 9, appliedIndex: 9, ...answer };
+  }
+
+  async transferLeadership(leaderName = '') {
+    this.steps.push(`${leaderName} leads`);
+    this.leaderId = present(
+      members.find(({ name }) => name === leaderName),
+      'it is a member',
+    ).id;
+    return { leaderId: this.leaderId, leaderName };
+  }
+
+  roll(after: Answers | Error, waitMs = 0, chosen = members) {
+    const restart = async ({ name }: ClusterMember) => {
+      if (after instanceof Error) throw after;
+      expect([...this.answers.values()].filter((left) => left.length > 1)).toEqual([]);
+      this.steps.push(name);
+      this.answers.set(name, [...after]);
+    };
+    const rolling = new RollingRestart(new Observer(this, members), { waitMs, settleMs: 0, restart, say() {} });
+    return rolling.run(inRestartOrder(chosen, this.leaderId));
+  }
+}
+
+describe('a rolling restart', () => {
+  const restarted = { startedAtMs: 2 };
+
+  it('takes learners first, and the leader when it has handed over to one that is done', async () => {
+    const cluster = new Played();
+    await cluster.roll([restarted]);
+    expect(cluster.steps).toEqual(['n4', 'n2', 'n3', 'n2 leads', 'n1']);
+  });
+
+  it.each([1, 0])('waits for a member that stops only after the program has ended (started at %i)', async (at) => {
+    const cluster = new Played(at);
+    await cluster.roll([{}, 'away', { startedAtMs: 2 * at }], 60_000, members.slice(1, 3));
+    expect(cluster.steps).toEqual(['n2', 'n3']);
+  });
+
+  it.each<[string, Answers | Error]>([
+    ['the member is still the same process', [{}]],
+    ['it has not come back', ['away']],
+    ['n4 does not answer', [restarted, 'away']],
+    ['n4 is catching up', [{ ...restarted, appliedIndex: 8 }]],
+    ['n4 is recovering', [{ ...restarted, recovering: true }]],
+    ['n4 does not follow n1', [{ ...restarted, leaderId: 0 }]],
+    ['ssh ended with 255', new Error('ssh ended with 255')],
+  ])('stops, and says how to go on: %s', async (why, after) => {
+    const cluster = new Played();
+    await expect(cluster.roll(after)).rejects.toThrow(new RegExp(`^stopped at n4: .*${why}.* --only n4,n2,n3,n1$`));
+    expect(cluster.steps).not.toContain('n2');
+  });
+
+  it('restarts nobody while another member is down', async () => {
+    const cluster = new Played();
+    cluster.answers.set('n3', ['away']);
+    await expect(cluster.roll([restarted])).rejects.toMatchObject({ exitCode: 5 });
+    expect(cluster.steps).toEqual([]);
+  });
+});
+
+describe('its program', () => {
+  it('is told which member is meant', () => {
+    const member = { ...memberOf(1), clientAddress: '[::1]:7101' };
+    expect(lineFor(['ssh', '{host}', 'restart q@{name}'], member)).toEqual(['ssh', '::1', 'restart q@n1']);
+    expect(() => checkLines(['systemctl', 'restart', 'quorate'], members)).toThrow('with {name} or {host}');
+  });
+
+  it.each(['-v', 'a b', 'a;b'])('is not given the name %s', (name) => {
+    expect(() => lineFor(['{name}'], { ...memberOf(1), name })).toThrow('is not safe');
+  });
+
+  it('fails by its exit code, or by not being there', async () => {
+    await expect(runLine(['sh', '-c', 'exit 3'])).rejects.toThrow('sh ended with 3');
+    await expect(runLine(['./none'])).rejects.toThrow('there is no program ./none');
+  });
+});
