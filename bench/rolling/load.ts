@@ -1,0 +1,143 @@
+/**
+ * What a cluster must keep serving while operators work on it: calls at a fixed rate, half puts and half linearizable gets; a watch of all that is put; a
+ * registration, and a watch of that. The clients have their default settings.
+ */
+import { randomUUID } from 'node:crypto';
+import { type ConnectOptions, connect, type QuorateClient } from '../../src/client/index.js';
+import { until } from '../../test/support/until.js';
+
+export interface LoadReport {
+  readonly calls: number;
+  readonly seconds: number;
+  /** A sentence for each call that failed, or answered with something old. */
+  readonly failures: readonly string[];
+  /** A sentence for each change that the watch skipped or repeated, and for each time that the instance was gone. */
+  readonly missed: readonly string[];
+  /** The longest time in which no put was acknowledged. */
+  readonly longestPauseMs: number;
+  /** From when it was due. */
+  readonly slowestCallMs: number;
+}
+
+const documents = 100;
+
+export class SteadyLoad {
+  private readonly namespace = `load-${randomUUID()}`;
+  private readonly failures: string[] = [];
+  private readonly missed: string[] = [];
+  /** By document: puts that were acknowledged, and the version that the watch has seen. */
+  private readonly written = new Map<string, number>();
+  private readonly seen = new Map<string, number>();
+  private readonly underWay = new Set<Promise<unknown>>();
+  private readonly ending = new AbortController();
+  private watches = 0;
+  private timer: NodeJS.Timeout | undefined;
+  private calls = 0;
+  private begunAt = 0;
+  private lastPutAt = 0;
+  private longestPauseMs = 0;
+  private slowestCallMs = 0;
+
+  private constructor(
+    private readonly provider: QuorateClient,
+    private readonly consumer: QuorateClient,
+  ) {}
+
+  static async start(cluster: ConnectOptions, callsPerSecond = 500): Promise<SteadyLoad> {
+    const load = new SteadyLoad(connect(cluster), connect(cluster));
+    try {
+      await load.subscribe();
+    } catch (error) {
+      await load.close();
+      throw error;
+    }
+    load.callEvery(1_000 / callsPerSecond);
+    return load;
+  }
+
+  async end(): Promise<LoadReport> {
+    clearInterval(this.timer);
+    const seconds = (performance.now() - this.begunAt) / 1_000;
+    await Promise.all(this.underWay);
+    this.notePause();
+    const unequal = () => [...this.written].filter(([name, puts]) => this.seen.get(name) !== puts);
+    await until('the watch has seen every put', () => unequal().length === 0, 15_000).catch(() => {});
+    for (const [name, puts] of unequal())
+      this.missed.push(`${name}: ${puts} puts were acknowledged, the watch saw ${this.seen.get(name) ?? 0}`);
+    await this.close();
+    const { calls, failures, missed, longestPauseMs, slowestCallMs } = this;
+    return { calls, seconds, failures, missed, longestPauseMs, slowestCallMs };
+  }
+
+  private async close(): Promise<void> {
+    this.ending.abort();
+    await Promise.all([this.consumer.close(), this.provider.close()]);
+  }
+
+  private async subscribe(): Promise<void> {
+    const { namespace } = this;
+    await this.provider.registry.register({ namespace, service: 'web', id: 'web-1', address: '127.0.0.1', port: 9 });
+    for (const watch of [this.watchDocuments(), this.watchInstance()])
+      watch.catch((error: unknown) => this.missed.push(`a watch ended: ${error}`));
+    await until('both watches have begun', () => this.watches === 2);
+  }
+
+  private async watchDocuments(): Promise<void> {
+    for await (const event of this.consumer.config.watch({ namespace: this.namespace, signal: this.ending.signal })) {
+      if (event.kind === 'progress') continue;
+      if (event.kind === 'snapshot') this.watches++;
+      for (const { name, version } of event.items) {
+        const before = this.seen.get(name) ?? 0;
+        if (version !== before + 1) this.missed.push(`${name}: the watch saw version ${version} after ${before}`);
+        this.seen.set(name, version);
+      }
+    }
+  }
+
+  private async watchInstance(): Promise<void> {
+    const selection = { namespace: this.namespace, services: ['web'], signal: this.ending.signal };
+    for await (const event of this.consumer.registry.watch(selection)) {
+      if (event.kind === 'snapshot' && event.items.length === 1 && !event.resync) this.watches++;
+      else this.missed.push(`the instance did not stay as it was: ${JSON.stringify(event)}`);
+    }
+  }
+
+  /** An open loop: calls are made when they are due, however many still wait. */
+  private callEvery(intervalMs: number): void {
+    this.begunAt = performance.now();
+    this.lastPutAt = this.begunAt;
+    const dueAt = () => this.begunAt + this.calls * intervalMs;
+    this.timer = setInterval(() => {
+      for (const now = performance.now(); dueAt() <= now; this.calls++) this.call(this.calls, dueAt());
+    }, intervalMs);
+  }
+
+  private call(number: number, dueAt: number): void {
+    const name = `${this.namespace}/d${(number >> 1) % documents}`;
+    const call = (number % 2 === 0 ? this.put(name) : this.get(name))
+      .catch((error: unknown) => this.failures.push(`${name}: ${error}`))
+      .finally(() => {
+        this.slowestCallMs = Math.max(this.slowestCallMs, performance.now() - dueAt);
+        this.underWay.delete(call);
+      });
+    this.underWay.add(call);
+  }
+
+  private async put(name: string): Promise<void> {
+    await this.provider.config.put(name, String(this.calls));
+    this.written.set(name, (this.written.get(name) ?? 0) + 1);
+    this.notePause();
+  }
+
+  private async get(name: string): Promise<void> {
+    const least = this.written.get(name) ?? 0;
+    const version = (await this.consumer.config.get(name))?.version ?? 0;
+    if (version < least) throw new Error(`version ${version} was read after ${least} was acknowledged`);
+  }
+
+  private notePause(): void {
+    const now = performance.now();
+    this.longestPauseMs = Math.max(this.longestPauseMs, now - this.lastPutAt);
+    this.lastPutAt = now;
+  }
+}

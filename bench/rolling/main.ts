@@ -1,0 +1,102 @@
+/**
+ * `quorate cluster restart` under load: from the released version to this one, back, forth again with the level raised, and a plain restart. Fails when a call
+ * fails or a watch misses something.
+ *
+ *   npm run bench:rolling -- [--rate 500]
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { KNOWN_LEVEL } from '../../src/base/levels.js';
+import { packageVersion } from '../../src/base/package.js';
+import type { Restarted } from '../../src/cli/rolling/restart.js';
+import { MixedCluster } from '../../test/compat/mixed-cluster.js';
+import { killAll, run } from '../../test/compat/processes.js';
+import { installVersions, type Version } from '../../test/compat/versions.js';
+import { freePorts } from '../../test/support/ports.js';
+import { SteadyLoad } from './load.js';
+
+const { values } = parseArgs({ options: { rate: { type: 'string', default: '500' } } });
+const work = mkdtempSync(path.join(tmpdir(), 'quorate-rolling-'));
+const versions = await installVersions(work);
+const ports = await freePorts(6);
+const members = ['n1', 'n2', 'n3'].map((name, i) => ({
+  name,
+  client: `127.0.0.1:${ports[i]}`,
+  peer: `127.0.0.1:${ports[3 + i]}`,
+}));
+const cluster = new MixedCluster(versions, path.join(work, 'rolling'), members);
+/** What a member runs after its next start. Undefined: the run is over. */
+let installed: Version | undefined = 'old';
+
+for (const signal of ['SIGINT', 'SIGTERM'] as const)
+  process.once(signal, () => void end().then(() => process.exit(130)));
+try {
+  for (const { name } of members) supervise(name);
+  await quorate('cluster', 'wait', '--timeout', '1m');
+  await underLoad('nothing, for comparison', () => pause(5_000));
+  await underLoad('upgrade from 0.1.0', () => rollTo('new'));
+  await underLoad('back to 0.1.0', () => rollTo('old'));
+  await underLoad('upgrade, and raise the level', async () => {
+    await rollTo('new');
+    assert.deepEqual(JSON.parse(await quorate('cluster', 'upgrade')), { level: KNOWN_LEVEL });
+  });
+  await underLoad('restart', () => rollTo('new'));
+  await cluster.expectSameState();
+  console.log('all members hold the same state');
+} finally {
+  await end();
+}
+
+/** As a service manager does: a member that has stopped in order is started again. */
+function supervise(name: string): void {
+  if (installed === undefined) return;
+  const child = cluster.start(name, installed);
+  writeFileSync(path.join(work, `${name}.pid`), String(child.pid));
+  child.once('exit', (code) => {
+    if (code === 0) supervise(name);
+    else if (installed) console.log(`${name} ended with ${code}: ${cluster.lastWords(name)}`);
+  });
+}
+
+async function rollTo(version: Version): Promise<void> {
+  installed = version;
+  const answer = await quorate('cluster', 'restart', '--wait', '1m', '--', 'sh', '-c', 'kill $(cat {name}.pid)');
+  const { restarted }: { restarted: Restarted[] } = JSON.parse(answer);
+  assert.deepEqual(
+    restarted.map((member) => member.version),
+    members.map(() => (version === 'old' ? '0.1.0' : packageVersion())),
+  );
+}
+
+async function quorate(...line: string[]): Promise<string> {
+  const command = [...versions.new.command, '--endpoints', cluster.endpoints, '--json', ...line];
+  const { code, output, errors } = await run(command, { cwd: work });
+  assert.equal(code, 0, errors);
+  return output;
+}
+
+async function underLoad(what: string, action: () => Promise<void>): Promise<void> {
+  const load = await SteadyLoad.start({ endpoints: cluster.endpoints }, Number(values.rate));
+  try {
+    await action();
+  } finally {
+    const { calls, seconds, failures, missed, longestPauseMs, slowestCallMs } = await load.end();
+    console.log(
+      `${what.padEnd(30)}${calls} calls in ${seconds.toFixed(1)} s, ${failures.length} failed, ${missed.length} missed; ` +
+        `longest pause ${Math.round(longestPauseMs)} ms, slowest call ${Math.round(slowestCallMs)} ms`,
+    );
+    for (const sentence of [...failures.slice(0, 5), ...missed.slice(0, 5)]) console.log(`  ${sentence}`);
+    if (failures.length + missed.length > 0) process.exitCode = 1;
+  }
+}
+
+async function end(): Promise<void> {
+  installed = undefined;
+  await cluster.down();
+  await killAll();
+  rmSync(work, { recursive: true, force: true });
+}
