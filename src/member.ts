@@ -156,6 +156,7 @@ export class Member {
       retentionMs: settings.retention.compactionMs,
       keepLogBytes: settings.retention.logBytes,
       ...holding,
+      comparesClocks: true,
       bounds: boundsFor(heapBytes),
       random: Math.random,
       scheduler: { now: () => performance.now(), wall: Date.now, defer: setImmediate, afterAnswers: process.nextTick },

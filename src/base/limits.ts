@@ -102,6 +102,11 @@ export const limits = {
   /** They also compare what is on their disks: so many bytes with each question, from the first record to the last, and then pause so long. */
   compareBytes: 1 * MiB,
   comparePauseMs: 600_000,
+  /** Members compare their wall clocks so often, and raise an alarm when they are further apart than this. */
+  clockCheckMs: 10_000,
+  clockSkewMs: 60_000,
+  /** Before a join file founds a cluster, its member listens so long for members of an existing one. They call every two seconds at least. */
+  foundingMs: 2_500,
   /** Commands of this member's callers that wait to be handed to the leader: in all, and of one connection. */
   pendingCommands: 20_000,
   pendingBytes: 64 * MiB,

@@ -13,8 +13,8 @@ export interface KeyPair {
 }
 
 const day = 86_400_000;
-/** Clocks of other machines may be behind. */
-const earlierMs = 3_600_000;
+/** Clocks of other machines may be behind, by a whole time zone if they are set to local time. */
+const earlierMs = 86_400_000;
 const authorityDays = 3_650;
 /** What all clients take: Apple's refuse more, https://support.apple.com/en-us/103769 */
 export const longestDays = 825;

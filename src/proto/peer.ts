@@ -26,6 +26,7 @@ import type * as TimeoutNowType from './gen/quorate/internal/TimeoutNow.js';
 import type * as TransferRequestType from './gen/quorate/internal/TransferRequest.js';
 import type * as VoteReplyType from './gen/quorate/internal/VoteReply.js';
 import type * as VoteRequestType from './gen/quorate/internal/VoteRequest.js';
+import type * as WallClockType from './gen/quorate/internal/WallClock.js';
 
 export const Envelope = message<EnvelopeType.Envelope, EnvelopeType.Envelope__Output>('quorate.internal.Envelope');
 export type Envelope = EnvelopeType.Envelope__Output;
@@ -129,6 +130,9 @@ export const SubscribersState = message<
 >('quorate.internal.SubscribersState');
 export type SubscribersState = SubscribersStateType.SubscribersState__Output;
 export type SubscribersStateIn = SubscribersStateType.SubscribersState;
+export const WallClock = message<WallClockType.WallClock, WallClockType.WallClock__Output>(
+  'quorate.internal.WallClock',
+);
 export const ContentsQuery = message<ContentsQueryType.ContentsQuery, ContentsQueryType.ContentsQuery__Output>(
   'quorate.internal.ContentsQuery',
 );

@@ -2,8 +2,9 @@
 import type { MemberId } from '../base/ids.js';
 import type { Log } from '../base/log.js';
 
-/** `corrupt`: the member holds something else than others. `nospace`: the data take all the memory that the member has for them. */
-export type AlarmKind = 'corrupt' | 'nospace';
+/** Each has its entry in the runbook of docs/operations.md. */
+export const alarmKinds = ['corrupt', 'nospace', 'clock', 'snapshot'] as const;
+export type AlarmKind = (typeof alarmKinds)[number];
 
 export interface Alarm {
   readonly kind: AlarmKind;
@@ -32,9 +33,10 @@ export class Alarms {
     const before = this.present.filter((alarm) => alarm.kind === kind);
     this.present = [...this.present.filter((alarm) => alarm.kind !== kind), ...alarms];
     const messages = new Set(alarms.map(({ message }) => message));
+    const runbook = `docs/operations.md#alarm-${kind}`;
     for (const message of messages)
       if (!before.some((alarm) => alarm.message === message))
-        this.log.warn({ alarm: kind, members: this.names(alarms, message) }, message);
+        this.log.warn({ alarm: kind, members: this.names(alarms, message), runbook }, message);
     const over = before.filter(({ member }) => !alarms.some((alarm) => alarm.member === member));
     if (over.length > 0) this.log.warn({ alarm: kind, members: this.names(over) }, 'the alarm is over');
   }

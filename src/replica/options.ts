@@ -43,6 +43,8 @@ export interface ReplicaOptions {
   readonly quotaBytes?: number | undefined;
   /** And those that it has memory for. */
   readonly mostBytes?: number | undefined;
+  /** Raises the alarm `clock` (wall-clocks.ts). */
+  readonly comparesClocks?: boolean;
   readonly random: Random;
   readonly scheduler: Scheduler;
   /** Only tests set them: smaller bounds, and what other versions know and do (base/levels.ts). */

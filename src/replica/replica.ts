@@ -14,10 +14,12 @@ import type { ReplicaOptions } from './options.js';
 import { createRaft } from './raft-setup.js';
 import { ServingReplica, stopping } from './serving.js';
 import { SlowDisk } from './slow-disk.js';
+import { WallClocks } from './wall-clocks.js';
 
 export class MemberReplica extends ServingReplica {
   private readonly forwarding: Forwarding;
   private readonly slowDisk: SlowDisk;
+  private readonly clocks: WallClocks | undefined;
 
   /** Loads the machine from the store. Call start() afterwards. */
   static async open(options: ReplicaOptions): Promise<MemberReplica> {
@@ -29,6 +31,7 @@ export class MemberReplica extends ServingReplica {
     super(options, machine);
     this.forwarding = new Forwarding(options, this.proposals, this.leadership, this.persister);
     this.slowDisk = new SlowDisk(options, this.persister, this.leadership);
+    if (options.comparesClocks) this.clocks = new WallClocks(this.memberId, options, this.peers, this.warnings);
   }
 
   /** Begins to talk to the other members. member.ts calls tick() every tickMs from now on. */
@@ -86,6 +89,7 @@ export class MemberReplica extends ServingReplica {
     if (this.proposals.isOverdue(now, this.electionMs)) this.proposals.sendAgain();
     if (this.persister.busy) this.slowDisk.onTick(this.raft, this.raftStatus, this.machine, now);
     if (this.raftStatus.role === 'leader') this.leaderTick(now);
+    this.clocks?.tick(now);
     this.quota.update(this.members, this.machine);
     this.compactOld(now);
     this.trim();
@@ -115,6 +119,7 @@ export class MemberReplica extends ServingReplica {
     if (message.kind === 'subscribers') this.drains.onMessage(message);
     else if (message.kind === 'contents') this.contents.onMessage(message);
     else if (message.kind === 'change') this.peers.onMessage(this.raft, this.machine, message, this.now());
+    else if (message.kind === 'clock') this.clocks?.onMessage(message);
     else if (message.kind !== 'forward') {
       if (this.raftStatus.recovering) this.recovery.onMessage(message);
       this.raft.step(message);
@@ -134,6 +139,7 @@ export class MemberReplica extends ServingReplica {
     this.recovery.onConnected(peer, standing);
     this.quota.onConnected(peer, standing.quota);
     this.quota.update(this.members, this.machine);
+    this.clocks?.onConnected(this.now());
     this.raft.peerConnected(peer);
     this.drains.onConnected(peer);
     this.contents.onConnected(peer);

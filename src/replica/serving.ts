@@ -72,7 +72,7 @@ export abstract class ServingReplica implements Replica {
   protected readonly reads: Reads;
   protected readonly transfers: Transfers;
   protected readonly peers: Peers;
-  protected readonly warnings: Alarms;
+  readonly warnings: Alarms;
   protected readonly quota: Quota;
   protected readonly contents: Contents;
   protected readonly retention: Retention | undefined;

@@ -31,10 +31,12 @@ const Kind = {
   change: 14,
   subscribers: 15,
   contents: 16,
+  clock: 17,
 } as const satisfies Record<PeerMessage['kind'], number>;
 
 /** Those of one shape: a token, whether it is the answer, and data. */
 const questionKinds: Readonly<Record<number, QuestionMessage['kind']>> = {
+  [Kind.clock]: 'clock',
   [Kind.change]: 'change',
   [Kind.subscribers]: 'subscribers',
   [Kind.contents]: 'contents',
@@ -203,6 +205,7 @@ function numbersOf(m: PeerMessage): Numbers {
       return numbers.set(m.term, m.target, 0, 0, 0);
     case 'forward':
       return numbers.set(m.from, m.incarnation, m.firstSequence, 0, 0);
+    case 'clock':
     case 'change':
     case 'subscribers':
     case 'contents':

@@ -31,6 +31,10 @@ export interface SubscribersMessage {
   readonly answer: boolean;
   readonly data: Uint8Array;
 }
+/** The question what time it is, or its answer. */
+export interface ClockMessage extends Omit<ChangeMessage, 'kind'> {
+  readonly kind: 'clock';
+}
 /** The leader's question what a member holds, or its answer. */
 export interface ContentsMessage {
   readonly kind: 'contents';
@@ -42,7 +46,7 @@ export interface ContentsMessage {
   readonly data: Uint8Array;
 }
 /** Members ask each other something that Raft knows nothing of. */
-export type QuestionMessage = ChangeMessage | SubscribersMessage | ContentsMessage;
+export type QuestionMessage = ChangeMessage | ClockMessage | SubscribersMessage | ContentsMessage;
 export type PeerMessage = RaftMessage | ForwardMessage | QuestionMessage;
 
 /** What a member says of itself when a stream to or from it opens. */

@@ -45,19 +45,23 @@ export function serveMaintenance(table: Handlers): void {
   table.unary(maintenanceService.downgrade, onDowngrade);
 }
 
-/** What each kind is called here. */
-const alarmNames = { corrupt: 'CORRUPT', nospace: 'NOSPACE' } as const satisfies Record<
-  AlarmKind,
-  keyof typeof AlarmType
->;
+const alarmNames: Partial<Record<AlarmKind, keyof typeof AlarmType>> = { corrupt: 'CORRUPT', nospace: 'NOSPACE' };
+
+/** Those that etcd has, too, under its names. */
+function alarmsOf({ alarms }: Member) {
+  return alarms.flatMap(({ kind, member }) => {
+    const name = alarmNames[kind];
+    return name === undefined ? [] : { name, member };
+  });
+}
 
 /** An alarm ends when its cause does, so none is taken back by hand: the answer names those that were, like etcd's without even a header. */
 function onAlarm({ action, alarm: wanted }: AlarmRequest, call: UnaryCall<AlarmResponseIn>): void {
   call.require(action === AlarmAction.GET ? need.status : need.members);
   if (action === AlarmAction.ACTIVATE)
     throw otherEtcdError(Code.UNIMPLEMENTED, 'etcdserver: alarms cannot be raised by hand');
-  const listed = action === AlarmAction.GET ? call.replica.alarms : [];
-  const alarms = listed.map(({ kind, member }) => ({ memberID: member, alarm: AlarmType[alarmNames[kind]] }));
+  const listed = action === AlarmAction.GET ? alarmsOf(call.replica) : [];
+  const alarms = listed.map(({ name, member }) => ({ memberID: member, alarm: AlarmType[name] }));
   call.reply({ alarms: alarms.filter(({ alarm }) => wanted === AlarmType.NONE || alarm === wanted) });
 }
 
@@ -81,7 +85,7 @@ async function statusOf(replica: Member, revision: () => Revision): Promise<Stat
     errors: [
       ...(leader === undefined ? ['etcdserver: no leader'] : []),
       // As etcd's protobuf library prints an alarm, with the space at its end.
-      ...replica.alarms.map(({ kind, member }) => `memberID:${member} alarm:${alarmNames[kind]} `),
+      ...alarmsOf(replica).map(({ name, member }) => `memberID:${member} alarm:${name} `),
     ],
     isLearner: replica.members.find(({ id }) => id === replica.memberId)?.learner ?? false,
   };
