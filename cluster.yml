@@ -46,6 +46,9 @@ retention:
   # the whole state instead. Default: 64MiB
   log: 64MiB
 
+# With `snapshots: { directory: /var/backups/quorate, every: 1h, keep: 24 }` each member saves snapshots in a directory of its name there, verifies them and
+# keeps the newest (docs/operations.md). Default: none
+
 http:
   # Names under which members are reached over HTTP/1.1, beside their addresses and localhost: one that listens on a loopback address answers to no others.
   # Web pages of these hosts may call the members, all others get 403. Example: [quorate.example.com]. Default: none

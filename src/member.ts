@@ -168,6 +168,7 @@ export class Member {
     });
     tuneCollector();
     const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
+    const snapshots = await this.snapshotSchedule(replica);
     const api = new ClientPort({
       address: boundAddress(self.clientAddress, settings),
       replica,
@@ -179,6 +180,7 @@ export class Member {
       probes: self.probesAddress && boundAddress(self.probesAddress, settings),
       consul: settings.consul,
       audit,
+      snapshots: snapshots?.report,
       onFatal: this.fail,
     });
     const reset = new ResetListener(self.dataDirectory, api.calls, log);
@@ -204,6 +206,7 @@ export class Member {
       await dns?.start();
       consulDns?.start();
       await reset.start();
+      snapshots?.start();
       answerParent(replica);
       log.info({ client: self.clientAddress, peer: self.peerAddress, pid: process.pid }, 'member is up');
       // Not only once there is a leader: after a power cut the first machine would time out waiting for the second.
@@ -228,6 +231,7 @@ export class Member {
         await api.stop(stopGraceMs);
         await audit.stop();
         await replica.stop();
+        await snapshots?.stop();
         await transport.stop();
         await store.close();
       };
@@ -241,6 +245,12 @@ export class Member {
     }
     log.info({}, 'stopped');
     return ExitCode.OK;
+  }
+
+  private async snapshotSchedule(replica: MemberReplica) {
+    if (!this.settings.snapshots) return undefined;
+    const { SnapshotSchedule } = await import('./snapshot/schedule.js');
+    return new SnapshotSchedule(this.settings.snapshots, replica, replica.warnings, this.log);
   }
 
   /** That of the member, and the one that it shares with others of its machine. */

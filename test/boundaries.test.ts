@@ -63,6 +63,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'member.ts': [
     'audit',
     'collector.ts',
+    'snapshot',
     'server',
     'base',
     'connections',
@@ -82,7 +83,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'log',
   ],
   'start-member.ts': ['base', 'settings', 'log', 'storage', 'member.ts'],
-  snapshot: ['base', 'proto', 'model', 'raft', 'machine', 'settings', 'storage'],
+  snapshot: ['base', 'proto', 'model', 'raft', 'machine', 'settings', 'storage', 'replica'],
   rescue: ['base', 'proto', 'model', 'raft', 'machine', 'storage', 'replica', 'snapshot'],
   console: ['api', 'base'],
   client: ['base', 'proto'],

@@ -11,7 +11,7 @@ import { Calls, differsError, stoppingError } from '../server/calls.js';
 import { type Handlers, HandlerTable } from '../server/handlers.js';
 import { HealthService } from '../server/health-service.js';
 import { HttpSide } from '../server/http/http-side.js';
-import { serveMetrics } from '../server/http/metrics.js';
+import { type SnapshotReport, serveMetrics } from '../server/http/metrics.js';
 import { PageGuard } from '../server/http/page-guard.js';
 import { Listener } from '../server/listener.js';
 import { addReflection } from '../server/reflection.js';
@@ -64,6 +64,8 @@ export interface ClientPortOptions {
   readonly probes?: string | undefined;
   /** By default nothing is recorded. */
   readonly audit?: Audit;
+  /** Undefined: none are scheduled. */
+  readonly snapshots?: SnapshotReport | undefined;
   /** Only tests set it. */
   readonly hasher?: PasswordHasher;
   /** The environment failed under a call, such as a damaged record that a read met. By default thrown as an uncaught exception. */
@@ -136,7 +138,7 @@ export class ClientPort {
     servePrometheus(this.http, this.calls);
     serveHttpReads(this.http, this.calls);
     const metrics = (side: HttpSide) =>
-      serveMetrics(side, this.calls, () => this.listener.connections, connections, tls?.credentials);
+      serveMetrics(side, this.calls, () => this.listener.connections, connections, tls?.credentials, options.snapshots);
     metrics(this.http);
     if (options.probes !== undefined) {
       const probes = { address: options.probes, hosts, connections, serveMetrics: metrics };

@@ -201,6 +201,12 @@ const audit = section({
     .default(10),
 });
 
+const snapshots = section({
+  directory: file('a directory'),
+  every: duration('1s', '7d').default(3_600_000),
+  keep: z.int({ error: 'must be a whole number' }).min(1, 'must be at least 1').default(24),
+});
+
 const log = section({
   level: choice(['debug', 'info', 'warn', 'error']).default('info'),
   format: choice(['auto', 'json', 'pretty']).default('auto'),
@@ -226,6 +232,7 @@ export const settingsSchema = section({
   consul: consul.prefault({}),
   log: log.prefault({}),
   audit: audit.prefault({}),
+  snapshots: snapshots.optional(),
 }).superRefine((settings, context) => {
   checkNames(settings.members, context);
   checkAddresses(settings.members, settings.insecure || settings.tls !== undefined, context);

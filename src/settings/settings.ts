@@ -29,6 +29,13 @@ export interface MemberSettings {
   readonly dataDirectory: string;
 }
 
+export interface SnapshotSettings {
+  /** Absolute path of the directory that holds one for each member. */
+  readonly directory: string;
+  readonly everyMs: number;
+  readonly keep: number;
+}
+
 export interface Settings {
   /** Absolute path of the file. */
   readonly file: string;
@@ -81,6 +88,8 @@ export interface Settings {
     readonly directory: string | undefined;
     readonly fileBytes: number;
   };
+  /** Undefined: none are scheduled. */
+  readonly snapshots: SnapshotSettings | undefined;
   readonly log: SettingsFile['log'];
   /** What a member should say about them when it starts. */
   readonly notes: readonly string[];
@@ -117,7 +126,9 @@ export function parseSettings(text: string, file: string, problem?: string, assu
     error: (issue) => (issue.input === undefined ? 'is missing' : undefined),
   });
   if (!parsed.success) throw refused(firstComplaint(parsed.error, document, lines, file));
-  const { data, audit } = parsed.data;
+  const { data, audit, snapshots } = parsed.data;
+  if (snapshots)
+    snapshots.directory = pathAt(['snapshots', 'directory'], snapshots.directory, document, lines, file).path;
   audit.directory &&= pathAt(['audit', 'directory'], audit.directory, document, lines, file).path;
   return resolved(parsed.data, path.resolve(file), pathAt(['data'], data, document, lines, file));
 }
@@ -211,7 +222,7 @@ function resolvedTls(
 }
 
 function resolved(settings: SettingsFile, file: string, { path: data, note }: PeoplePath): Settings {
-  const { consul } = settings;
+  const { consul, snapshots } = settings;
   const { size, directory, ...audit } = settings.audit;
   return {
     file,
@@ -243,6 +254,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
       dnsAddress: consul.dns && formatAddress(consul.dns),
     },
     audit: { ...audit, directory, fileBytes: size },
+    snapshots: snapshots && { directory: snapshots.directory, everyMs: snapshots.every, keep: snapshots.keep },
     log: settings.log,
     notes: note === undefined ? [] : [`the data directory ${note}`],
   };

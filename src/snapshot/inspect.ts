@@ -1,7 +1,8 @@
 /** What is in a snapshot. */
-import { present } from '../base/assert.js';
+
 import type { Key } from '../base/ids.js';
 import { memoryOf } from '../machine/footprint.js';
+import type { KeyVersion } from '../model/key-version.js';
 import { REGISTRY_ROOT } from '../model/registry-keys.js';
 import { DecodeError } from '../proto/decode-error.js';
 import { decodeImageRecord, decodeMachineState, type MachineState } from '../storage/records.js';
@@ -27,15 +28,33 @@ export interface SnapshotSummary {
   readonly sha256: string;
 }
 
+type Verified = Omit<SnapshotSummary, 'keys' | 'memoryBytes'>;
+type OnVersion = (version: Pick<KeyVersion, 'key' | 'deleted'>) => void;
+
+/** Verifies a file and counts its keys, which takes memory for each. @throws FatalError */
+export async function inspectSnapshot(path: string): Promise<SnapshotSummary> {
+  const live = new Set<Key>();
+  // They come in the order of revisions.
+  const onVersion: OnVersion = ({ key, deleted }) => (deleted ? live.delete(key) : live.add(key));
+  const verified = await verifySnapshot(path, { onVersion });
+  return { ...verified, keys: live.size, memoryBytes: memoryFor(live, verified) };
+}
+
 /**
- * Reads a whole file, verifies its hash and decodes each of its records.
+ * Reads a whole file, verifies its hash and decodes each of its records, in constant memory.
  * @throws FatalError
  */
-export async function inspectSnapshot(path: string): Promise<SnapshotSummary> {
-  const file = await SnapshotFile.verified(path);
-  const count = new Count();
+export async function verifySnapshot(
+  path: string,
+  { onVersion, signal }: { readonly onVersion?: OnVersion; readonly signal?: AbortSignal },
+): Promise<Verified> {
+  const file = await SnapshotFile.verified(path, signal);
+  const count = new Count(onVersion);
   try {
-    for await (const records of imageRecords(file.image())) for (const record of records) count.add(record);
+    for await (const records of imageRecords(file.image())) {
+      signal?.throwIfAborted();
+      for (const record of records) count.add(record);
+    }
     const { bytes, metadata, sha256 } = file;
     return { metadata, ...count.result, bytes, sha256 };
   } catch (error) {
@@ -52,9 +71,10 @@ const generation = Buffer.alloc(GENERATION_BYTES);
 
 class Count {
   private state: MachineState | undefined;
-  private readonly live = new Set<Key>();
   private versions = 0;
   private leases = 0;
+
+  constructor(private readonly onVersion: OnVersion | undefined) {}
 
   add({ key, value }: RawRecord): void {
     if (key.length === 1 && key[0] === Kind.state) {
@@ -65,29 +85,24 @@ class Count {
     if (record.kind === 'lease') this.leases++;
     if (record.kind !== 'version') return;
     this.versions++;
-    // They come in the order of revisions.
-    if (record.version.deleted) this.live.delete(record.version.key);
-    else this.live.add(record.version.key);
+    this.onVersion?.(record.version);
   }
 
-  private get memoryBytes(): number {
-    let characters = 0;
-    let instances = 0;
-    for (const key of this.live) {
-      characters += key.length;
-      if (key.startsWith(REGISTRY_ROOT)) instances++;
-    }
-    const { size: keys } = this.live;
-    const { versions, leases } = this;
-    return memoryOf({ keys, live: keys, characters, older: versions - keys, leases, leased: instances, instances });
+  get result(): Pick<SnapshotSummary, 'state' | 'versions' | 'leases'> {
+    const { state, versions, leases } = this;
+    if (!state) throw new DecodeError('it does not say where the state stands');
+    if (state.versions !== versions) throw new DecodeError(`it has ${versions} versions, not ${state.versions}`);
+    return { state, versions, leases };
   }
+}
 
-  get result(): Pick<SnapshotSummary, 'state' | 'keys' | 'versions' | 'leases' | 'memoryBytes'> {
-    if (!this.state) throw new DecodeError('it does not say where the state stands');
-    const state = present(this.state, 'the state was found');
-    if (state.versions !== this.versions)
-      throw new DecodeError(`it has ${this.versions} versions, not ${state.versions}`);
-    const { versions, leases } = this;
-    return { state, keys: this.live.size, versions, leases, memoryBytes: this.memoryBytes };
+function memoryFor(live: ReadonlySet<Key>, { versions, leases }: Verified): number {
+  let characters = 0;
+  let instances = 0;
+  for (const key of live) {
+    characters += key.length;
+    if (key.startsWith(REGISTRY_ROOT)) instances++;
   }
+  const { size: keys } = live;
+  return memoryOf({ keys, live: keys, characters, older: versions - keys, leases, leased: instances, instances });
 }

@@ -90,11 +90,17 @@ async function refuseFilled(directory: string): Promise<void> {
 /** Ids come from names: under the name of the old cluster its members and clients would take this one for it. */
 function refuseSameCluster(file: string, { metadata, state }: SnapshotSummary, settings: Settings): void {
   const { clusterName, clusterId } = settings;
-  const first = state.membership.records ?? [];
-  const same = metadata?.clusterId === clusterId || first.some(({ id, name }) => id === memberIdOf(clusterName, name));
+  const { records = [], removed = [] } = state.membership;
+  const same =
+    metadata?.clusterId === clusterId ||
+    records.some(({ id, name }) => id === memberIdOf(clusterName, name)) ||
+    settings.members.some(({ id }) => removed.includes(id));
   if (!same) return;
+  const certificates = settings.tls
+    ? '; certificates and join files name the cluster, so make them anew after "quorate certs ca --cluster NAME"'
+    : '';
   throw new FatalError(
-    `snapshot ${file} is of the cluster "${clusterName}", and ${settings.file} gives the new one the same name: change "cluster:" there to a new name, so that nobody takes one for the other`,
+    `snapshot ${file} is of the cluster "${clusterName}", and ${settings.file} gives the new one the same name: change "cluster:" there to a new name, so that nobody takes one for the other${certificates}`,
     ExitCode.SETTINGS,
   );
 }

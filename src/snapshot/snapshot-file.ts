@@ -33,10 +33,13 @@ export class SnapshotFile {
    * Opens a file and verifies its hash, which reads all of it.
    * @throws FatalError when it cannot be read, is damaged, cut off, or no snapshot of ours
    */
-  static async verified(path: string): Promise<SnapshotFile> {
+  static async verified(path: string, signal?: AbortSignal): Promise<SnapshotFile> {
     const file = await SnapshotFile.open(path);
     const hash = createHash('sha256');
-    for await (const chunk of file.read(file.bytes - HASH_BYTES)) hash.update(chunk);
+    for await (const chunk of file.read(file.bytes - HASH_BYTES)) {
+      signal?.throwIfAborted();
+      hash.update(chunk);
+    }
     const found = hash.digest('hex');
     if (found === file.sha256) return file;
     throw unusable(path, `is damaged: the SHA-256 of its content is ${found}, its end says ${file.sha256}`);

@@ -13,7 +13,8 @@ export async function withStore<T>(
     failed = reject;
   });
   failure.catch(() => {});
-  const store = new LevelStore(directory, { onFatal: failed });
+  // No member has run here. Should one of this identity have run elsewhere, the directory counts as older than that run (transport/runs.ts).
+  const store = new LevelStore(directory, { onFatal: failed, now: () => 0 });
   const worked = store.open(identity).then(() => work(store));
   try {
     return await Promise.race([worked, failure]);

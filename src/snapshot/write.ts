@@ -12,11 +12,21 @@ import { fileFailure, unusable } from './snapshot-error.js';
  * @param chunks of the image; return its SHA-256 in lower-case hex, or throw
  * @throws FatalError when the file cannot be written or the image is not the one that was sent; whatever `chunks` throws
  */
-export async function writeSnapshot(
+export function writeSnapshot(
   file: string,
   chunks: AsyncGenerator<Uint8Array, string>,
   metadata: SnapshotMetadata,
 ): Promise<SnapshotSummary> {
+  return writeVerified(file, chunks, metadata, inspectSnapshot);
+}
+
+/** The same, where `verify` reads it again. */
+export async function writeVerified<Summary>(
+  file: string,
+  chunks: AsyncGenerator<Uint8Array, string>,
+  metadata: SnapshotMetadata,
+  verify: (written: string) => Promise<Summary>,
+): Promise<Summary> {
   const partial = path.join(path.dirname(file), `.${path.basename(file)}.partial-${process.pid}`);
   // It holds every secret that the cluster holds.
   const handle = await open(partial, 'wx', 0o600).catch((error: unknown) => {
@@ -25,7 +35,7 @@ export async function writeSnapshot(
   try {
     await fill(handle, file, chunks, metadata);
     await handle.close();
-    const summary = await inspectSnapshot(partial);
+    const summary = await verify(partial);
     await rename(partial, file).catch((error: unknown) => {
       throw fileFailure(file, 'write', error);
     });
@@ -34,6 +44,7 @@ export async function writeSnapshot(
   } catch (error) {
     await handle.close().catch(() => undefined);
     await rm(partial, { force: true });
+    await chunks.return('');
     throw error;
   }
 }

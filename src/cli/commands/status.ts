@@ -99,14 +99,15 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
   return table(header, rows);
 }
 
-/** What the leader says, who hears of everything first; without it, what anybody says. */
+/** What the leader says, who hears of everything first; without it, what anybody says. Of its snapshots only each member itself knows. */
 export function alarmsOf(members: readonly MemberView[]): AlarmView[] {
   const statuses = members.flatMap(({ status }) => status ?? []);
   const leader = statuses.find(({ role }) => role === 'LEADER');
   const alarms = new Map<string, AlarmView>();
-  for (const { alarms: told } of leader ? [leader] : statuses)
-    for (const { kind, member, sinceMs, message } of told)
-      alarms.set(`${kind} ${member}`, { kind, member, since: new Date(sinceMs).toISOString(), message });
+  for (const status of statuses)
+    for (const { kind, member, sinceMs, message } of status.alarms)
+      if (!leader || status === leader || kind === 'snapshot')
+        alarms.set(`${kind} ${member}`, { kind, member, since: new Date(sinceMs).toISOString(), message });
   return [...alarms.values()];
 }
 

@@ -13,6 +13,9 @@ import type { HttpSide } from './http-side.js';
 import { MetricsPage, metricsContentType, seconds } from './metrics-page.js';
 import { textFailure } from './text-failure.js';
 
+/** Of scheduled snapshots: how many since the start, and the newest in the folder. */
+export type SnapshotReport = Readonly<Record<'saved' | 'failed' | 'lastAtMs' | 'lastBytes', number>>;
+
 /** @param connections how many there are to the client port */
 export function serveMetrics(
   side: HttpSide,
@@ -20,11 +23,12 @@ export function serveMetrics(
   connections: () => number,
   all: Connections,
   credentials?: Credentials,
+  snapshots?: SnapshotReport,
 ): void {
   const onScrape = (call: HttpCall): void => {
     call.require(need.metrics);
     call.after(calls.replica.diskBytes(), (diskBytes) => {
-      const body = pageOf(calls, diskBytes, connections(), all, credentials);
+      const body = pageOf(calls, diskBytes, connections(), all, credentials, snapshots);
       call.reply({ status: 200, headers: { 'content-type': metricsContentType }, body });
     });
   };
@@ -37,6 +41,7 @@ function pageOf(
   connections: number,
   all: Connections,
   credentials: Credentials | undefined,
+  snapshots: SnapshotReport | undefined,
 ): string {
   const page = new MetricsPage();
   addProcess(page);
@@ -44,6 +49,7 @@ function pageOf(
   page.gauge('quorate_connections', 'Connections to the client port.', connections);
   addConnections(page, all);
   if (credentials) addCertificates(page, credentials);
+  if (snapshots) addSnapshots(page, snapshots);
   addRaft(page, calls);
   addAudit(page, calls);
   addLoad(page, calls.replica.load());
@@ -97,6 +103,13 @@ function addConnections(page: MetricsPage, { room, size, closed }: Connections):
 function addCertificates(page: MetricsPage, { ends }: Credentials): void {
   const times = Object.entries(ends).map(([certificate, end]) => [{ certificate }, seconds(end)] as const);
   page.gauges('quorate_certificate_expiry_timestamp_seconds', 'When a certificate expires, since 1970.', times);
+}
+
+function addSnapshots(page: MetricsPage, { saved, failed, lastAtMs, lastBytes }: SnapshotReport): void {
+  const outcomes = Object.entries({ saved, failed }).map(([outcome, count]) => [{ outcome }, count] as const);
+  page.counter('quorate_snapshots_total', 'Scheduled snapshots, by outcome.', outcomes);
+  page.gauge('quorate_snapshot_timestamp_seconds', 'When the newest one was saved, since 1970.', seconds(lastAtMs));
+  page.gauge('quorate_snapshot_bytes', 'Size of the newest one.', lastBytes);
 }
 
 function addAudit(page: MetricsPage, { audit: { lines } }: Calls): void {

@@ -1,12 +1,16 @@
 import type { Command } from 'commander';
 import { heapOfEach, mostDataOf } from '../../../base/memory.js';
-import { loadSettings } from '../../../settings/settings.js';
+import { joinSettings } from '../../../settings/join.js';
+import { invitationIn } from '../../../settings/join-file.js';
+import { loadSettings, type Settings } from '../../../settings/settings.js';
 import { answer, callCommand, wantsJson } from '../../call.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
 
 interface RestoreCommandOptions {
   readonly settings: string;
+  readonly joinFile?: string;
   readonly name?: string;
   readonly data?: string;
 }
@@ -15,6 +19,7 @@ export function restoreCommand(terminal: Terminal): Command {
   return callCommand('restore', 'make the data directories of a new cluster from a snapshot')
     .argument('<file>', 'the snapshot', filePath)
     .option('--settings <file>', 'settings of the new cluster', filePath, 'cluster.yml')
+    .option('--join-file <file>', 'instead of settings: the file of "quorate invite" that founds it', filePath)
     .option('--name <name>', 'make only the directory of this member (default: of all)')
     .option('--data <directory>', 'where the directories are made (default: as the settings say)', filePath)
     .addHelpText(
@@ -23,16 +28,16 @@ export function restoreCommand(terminal: Terminal): Command {
 The new cluster needs a name of its own ("cluster:" in its settings), so that no member or client takes it for the old one; its
 members are those of its settings. Keys, history, revisions and documents go on where they were; leases have the time left that they
 had. Directories that are there must be empty. Make the directories of all members from the same file, on one machine or with --name
-on each, before the first one starts.
+on each, before the first one starts. With --join-file only the first member is restored, and the others join it.
 
 Examples:
   quorate snapshot restore backup.snapshot --settings cluster.yml
   quorate snapshot restore backup.snapshot --settings cluster.yml --name n1
   quorate up`,
     )
-    .action(async (file: string, { settings, name, data }: RestoreCommandOptions, command: Command) => {
+    .action(async (file: string, { settings, joinFile, name, data }: RestoreCommandOptions, command: Command) => {
       const { restoreSnapshot } = await import('../../../snapshot/restore.js');
-      const loaded = loadSettings(settings);
+      const loaded = joinFile === undefined ? loadSettings(settings) : foundedBy(joinFile);
       const { summary, directories } = await restoreSnapshot({
         file,
         settings: loaded,
@@ -51,4 +56,15 @@ Examples:
         ].join('\n'),
       );
     });
+}
+
+function foundedBy(joinFile: string): Settings {
+  const { name, client, peer, members } = invitationIn(joinFile);
+  if (members.length > 0)
+    throw new CommandError(
+      `${joinFile} joins a cluster, and gets its data from there: restore with the file of the member that was invited first`,
+      CommandExit.USAGE,
+    );
+  const newcomer = { name, client, peer, joinFile, data: undefined, insecure: false, settingsPath: undefined };
+  return { ...joinSettings(newcomer), file: joinFile };
 }
