@@ -89,6 +89,8 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   /** Items of a snapshot whose last part has not come yet. */
   private parts: Item[] | undefined;
   private partsRevision = 0;
+  /** Of which the revision is. */
+  private clusterId: number | undefined;
   private paused = false;
   private heardAt = 0;
   private openedAt = 0;
@@ -207,11 +209,22 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.heardAt = performance.now();
     this.login.reset();
     this.connection.ring.hear(response);
+    if (this.isOtherCluster(response.header?.clusterId)) {
+      this.askForSnapshot();
+      return;
+    }
     const revision = response.header?.revision ?? 0;
     const { changes, snapshot, progress, checksum } = response;
     if (changes) this.onChanges(revision, changes, checksum);
     else if (snapshot) this.onSnapshot(revision, snapshot, checksum);
     else if (progress) this.onProgress(revision, progress.leaderContactAgeMs, checksum);
+  }
+
+  /** One that was restored from a snapshot gives the revisions after that to other changes. */
+  private isOtherCluster(clusterId: number | undefined): boolean {
+    const known = this.clusterId ?? clusterId;
+    this.clusterId = clusterId ?? known;
+    return this.clusterId !== known;
   }
 
   private onSnapshot(revision: number, snapshot: NonNullable<Res['snapshot']>, checksum: number | undefined): void {
@@ -255,6 +268,10 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
 
   private beginAnew(revision: number): void {
     this.onDrift(revision, 'a watch differs from the store: it begins anew');
+    this.askForSnapshot();
+  }
+
+  private askForSnapshot(): void {
     this.revision = undefined;
     this.drop();
     this.open();
