@@ -36,6 +36,7 @@ import type { Verified } from './storage/files/open-files.js';
 import { LevelStore } from './storage/leveldb.js';
 import { leftBehind, unrecoverable } from './storage/lost-data.js';
 import { openStore } from './storage/member-store.js';
+import { lastRunOf, markOutdated, refuseOutdated } from './storage/outdated.js';
 import type { Identity, StoredState } from './storage/store.js';
 import { openMemberTls } from './tls/member-tls.js';
 import { GrpcTransport } from './transport/grpc.js';
@@ -118,6 +119,7 @@ export class Member {
     const { heap_size_limit: heapBytes } = getHeapStatistics();
     const holding = holdingOf(settings.quotaBytes, heapBytes);
     const tls = settings.tls && openMemberTls(settings.tls, settings.clusterName, self.name, log);
+    refuseOutdated(self.dataDirectory);
     const start = await (this.joining ? this.join(this.joining) : this.openOwn());
     if (!start) return this.sayRemoved();
     const { identity, bootstraps, members, store, stored } = start;
@@ -138,6 +140,9 @@ export class Member {
       clusterId: identity.clusterId,
       incarnation: stored.incarnation,
       standing: () => replica.standing,
+      lastRun: lastRunOf(stored),
+      onOutdated: (witness) => this.fail(markOutdated(self.dataDirectory, witness)),
+      onDuplicate: (sentence) => this.fail(new FatalError(sentence, ExitCode.SETTINGS)),
       log,
       connections,
       tls: tls?.peers,
@@ -200,6 +205,8 @@ export class Member {
     }, tickMs);
     const filesChecks = setInterval(() => {
       store.check().then((repaired) => repaired && log.warn({}, repaired), this.fail);
+      const latest = replica.machine.originState(identity.memberId)?.incarnation ?? 0;
+      if (latest > stored.incarnation) this.fail(superseded(self, latest));
     }, filesCheckMs);
     try {
       await api.start();
@@ -366,4 +373,10 @@ export class Member {
 function stuck({ dataDirectory }: MemberSettings): FatalError {
   const sentence = `the disk of data directory ${dataDirectory} does not finish its writes: stopping without them; what was acknowledged is on a quorum`;
   return new FatalError(sentence, ExitCode.DISK);
+}
+
+/** The cluster drops the writes of all but a member's latest incarnation, and a new data directory has only the clock to make one from. */
+function superseded({ name }: MemberSettings, incarnation: number): FatalError {
+  const sentence = `the cluster knows a run of ${name} from ${new Date(incarnation).toISOString()}, later than this start, and takes no writes from this one: set the clock of this machine and start it again; if the clock is right, start it after that time, or use "quorate cluster replace"`;
+  return new FatalError(sentence, ExitCode.SETTINGS);
 }

@@ -34,6 +34,7 @@ export interface Found {
   readonly generation: number;
   readonly boots: number;
   readonly incarnation: number;
+  readonly previousIncarnation?: number;
   /** Undefined: never written. */
   readonly hardState: HardState | undefined;
   readonly start: SnapshotMeta;
@@ -108,7 +109,8 @@ export async function openDirectory(
   if (loss && hardState) putSingle(batch, keys.hardState, encodeHardState(hardState));
   await writer.write(batch, true);
   const missing = lost === '' ? undefined : { what: lost };
-  return { owner, generation, boots, incarnation, hardState, start, machine, loss: missing, ...log };
+  const starts = { boots, incarnation, previousIncarnation: earlier.incarnation };
+  return { owner, generation, ...starts, hardState, start, machine, loss: missing, ...log };
 }
 
 /** One synced batch, so that a directory is either empty or whole. */

@@ -302,7 +302,8 @@ export class RecordStore implements Store {
     this.encoder.reset(generation, machine);
     const fresh = hardState === undefined && lastIndex === 0 && machine === undefined;
     const log = { start, lastIndex, lastTerm, tail, laterMemberships };
-    return { fresh, hardState: hardState ?? NEVER_VOTED, ...log, machine, boots, incarnation, loss: found.loss };
+    const starts = { boots, incarnation, previousIncarnation: found.previousIncarnation };
+    return { fresh, hardState: hardState ?? NEVER_VOTED, ...log, machine, ...starts, loss: found.loss };
   }
 
   private async clearGeneration(generation: number): Promise<void> {

@@ -60,6 +60,8 @@ export interface StoredState {
   readonly loss?: Loss | undefined;
   /** Larger at every start of the member, also after its directory was lost: wall clock milliseconds, or one more than before if those are not larger. */
   readonly incarnation: number;
+  /** Of the start before this one, if there was one. */
+  readonly previousIncarnation?: number | undefined;
 }
 
 export interface StoreOptions {

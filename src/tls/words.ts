@@ -49,7 +49,7 @@ export function untrusted(certificate: X509Certificate | undefined, reason: stri
     case 'INVALID_PURPOSE':
       return `${whose} that is not made for this side of a connection: members need one for servers and clients (extended key usage)`;
     default:
-      return `${whose} that no CA has signed which this member trusts (${reason})`;
+      return `${whose} that no CA has signed which this member trusts (${reason}): if both are to be in one cluster, make their certificates with the same CA ("quorate certs show" tells whose they are)`;
   }
 }
 

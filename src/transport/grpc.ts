@@ -8,8 +8,9 @@ import { Connections } from '../connections/connections.js';
 import type { SnapshotMeta } from '../raft/types.js';
 import type { PeerTls } from '../tls/member-tls.js';
 import { type Handshake, handshakeMetadata } from './handshake.js';
-import { PeerLink } from './peer-link.js';
+import { type LinkEvents, PeerLink } from './peer-link.js';
 import { PeerServer, type Self } from './peer-server.js';
+import { isOutdated, type Run } from './runs.js';
 import { isStreamError, streamSnapshot } from './snapshot-stream.js';
 import type { PeerAddress, PeerMessage, Standing, Transport, TransportHandlers } from './transport.js';
 
@@ -22,6 +23,12 @@ export interface GrpcTransportOptions {
   readonly incarnation: number;
   /** Asked at every handshake. */
   readonly standing: () => Standing;
+  /** Where this member's previous run ended, by its data directory; undefined: it claims nothing. */
+  readonly lastRun?: Run | undefined;
+  /** A peer has seen more of it than that. Nothing is sent any more, and the member should stop. */
+  readonly onOutdated?: (witness: string) => void;
+  /** Another process is this member, and was there first: this one should stop. */
+  readonly onDuplicate?: (sentence: string) => void;
   readonly log: Log;
   /** Of the whole process; by default as many as come. */
   readonly connections?: Connections;
@@ -33,6 +40,7 @@ export class GrpcTransport implements Transport {
   private readonly links = new Map<MemberId, PeerLink>();
   private readonly stopping = new AbortController();
   private server: PeerServer | undefined;
+  private wasAccepted = false;
   private listening = false;
   private handlers: TransportHandlers | undefined;
   private readonly peerNames = new Map<MemberId, string>();
@@ -94,9 +102,30 @@ export class GrpcTransport implements Transport {
     this.peerNames.set(peer.id, peer.name);
     assert(handlers, 'the transport is started');
     const { log } = this.options;
-    const link = new PeerLink(peer, () => this.handshakeWith(peer.id), handlers, Math.random, log, this.ownTls);
+    const events = this.eventsOf(peer, handlers);
+    const link = new PeerLink(peer, () => this.handshakeWith(peer.id), events, Math.random, log, this.ownTls);
     this.links.set(peer.id, link);
     if (this.listening) link.connect();
+  }
+
+  private eventsOf({ name }: PeerAddress, handlers: TransportHandlers): LinkEvents {
+    const { lastRun, onOutdated, onDuplicate } = this.options;
+    return {
+      onConnected: (peer, standing) => handlers.onConnected(peer, standing),
+      onDisconnected: (peer, refused) => handlers.onDisconnected(peer, refused),
+      onRemoved: () => handlers.onRemoved?.(),
+      onFirstAccepted: (seen) => {
+        this.wasAccepted = true;
+        if (!lastRun || !seen || !isOutdated(lastRun, seen)) return true;
+        void this.stop();
+        onOutdated?.(name);
+        return false;
+      },
+      onDuplicate: (sentence) => {
+        // Else this may be the first, and the second was only quicker at a peer that has just started.
+        if (!this.wasAccepted) onDuplicate?.(sentence);
+      },
+    };
   }
 
   private forget(id: MemberId): void {

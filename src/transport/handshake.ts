@@ -2,6 +2,7 @@
 import type { ClusterId, MemberId } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import type { Metadata } from '../grpc/call.js';
+import type { Run } from './runs.js';
 import type { Standing } from './transport.js';
 
 export interface Handshake extends Standing {
@@ -60,6 +61,8 @@ const KNOWS = 'quorate-level';
 const FORMAT = 'quorate-format';
 const QUOTA = 'quorate-quota';
 const REMOVED = 'quorate-removed';
+const DUPLICATE = 'quorate-duplicate';
+const LAST_RUN = 'quorate-last-run';
 
 /** Metadata to send, by name. */
 export type SentMetadata = Readonly<Record<string, string>>;
@@ -117,6 +120,23 @@ export function saysRemoved(metadata: Metadata): boolean {
   return metadata.get(REMOVED)[0] === '1';
 }
 
+/** Goes with the refusal of a member that is connected from elsewhere already. */
+export const duplicateMetadata = { [DUPLICATE]: Buffer.from('1') };
+
+export function saysDuplicate(metadata: Metadata): boolean {
+  return metadata.get(DUPLICATE)[0] === '1';
+}
+
+/** Goes with the acceptance: what the addressee has seen of the caller before its present run. */
+export function lastRunMetadata(run: Run | undefined): SentMetadata {
+  return run ? { [LAST_RUN]: `${run.incarnation},${run.term},${run.index}` } : {};
+}
+
+export function parseLastRun(metadata: Metadata): Run | undefined {
+  const found = /^(\d{1,16}),(\d{1,16}),(\d{1,16})$/.exec(String(metadata.get(LAST_RUN)[0]));
+  return found ? { incarnation: Number(found[1]), term: Number(found[2]), index: Number(found[3]) } : undefined;
+}
+
 export const forMembers = 'this port is for the members of a Quorate cluster';
 
 /** Checks a stream that wants to come in. */
@@ -124,7 +144,7 @@ export function refusalOf(offered: Handshake | undefined, own: Addressee): Refus
   if (!offered) return { cause: 'handshake', sentence: forMembers };
   const { clusterId, from, to, level, knows } = offered;
   if (clusterId !== own.clusterId) {
-    const sentence = `this member belongs to cluster ${hex(own.clusterId)}, the caller to cluster ${hex(clusterId)}`;
+    const sentence = `this member belongs to cluster ${hex(own.clusterId)}, the caller to cluster ${hex(clusterId)}: if one was restored from the other, stop the members of the old one; otherwise compare "cluster" and the peer addresses in their settings`;
     return { cause: 'cluster', sentence };
   }
   if (to !== own.id) {

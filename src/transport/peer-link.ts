@@ -11,9 +11,18 @@ import { peer as service } from '../proto/peer.js';
 import type { PeerTls } from '../tls/member-tls.js';
 import { sessionOptions } from './channel.js';
 import { dial } from './dial.js';
-import { type Handshake, handshakeMetadata, parseStanding, saysRemoved, tooOld } from './handshake.js';
+import {
+  type Handshake,
+  handshakeMetadata,
+  parseLastRun,
+  parseStanding,
+  saysDuplicate,
+  saysRemoved,
+  tooOld,
+} from './handshake.js';
 import { Outbox } from './outbox.js';
 import { encrypt } from './peer-tls.js';
+import type { Run } from './runs.js';
 import type { PeerAddress, PeerMessage, Standing } from './transport.js';
 
 const DIAL_TIMEOUT_MS = 1_000;
@@ -30,6 +39,10 @@ export interface LinkEvents {
   /** Once when the stream broke, and once more with `refused` if its process turns out to be gone only later. */
   onDisconnected(peer: MemberId, refused: boolean): void;
   onRemoved?(): void;
+  /** The peer accepts us for the first time, and has seen this run of ours before. Returns whether we may speak. */
+  onFirstAccepted(seen: Run | undefined): boolean;
+  /** The peer is connected to another process that is this member. */
+  onDuplicate(sentence: string): void;
 }
 
 /**
@@ -169,7 +182,7 @@ export class PeerLink {
       socket,
       { ...sessionOptions(this.log), path, authority: this.at, metadata },
       {
-        onAccepted: (answer) => this.onAccepted(call, parseStanding(answer)),
+        onAccepted: (answer) => this.onAccepted(call, parseStanding(answer), parseLastRun(answer)),
         onSent: () => this.outbox?.flush(),
         onEnded: (end) => this.onEnded(end),
       },
@@ -178,8 +191,9 @@ export class PeerLink {
     this.handshakeTimer = setTimeout(() => this.onEnded(undefined), HANDSHAKE_TIMEOUT_MS);
   }
 
-  private onAccepted(call: ClientStream, standing: Standing): void {
+  private onAccepted(call: ClientStream, standing: Standing, seen: Run | undefined): void {
     clearTimeout(this.handshakeTimer);
+    if (!this.peerStanding && !this.events.onFirstAccepted(seen)) return;
     const { level } = this.handshake();
     if (standing.knows < level) {
       this.leaveOlder(standing.knows, level);
@@ -208,6 +222,7 @@ export class PeerLink {
       this.delayMs = FIRST_DELAY_AFTER_LOSS_MS;
     }
     if (end && saysRemoved(end.metadata)) this.events.onRemoved?.();
+    if (end && saysDuplicate(end.metadata)) this.events.onDuplicate(end.details);
     const isOtherPort = end?.code === UNIMPLEMENTED;
     const unwanted = end !== undefined && (isOtherPort || refusals.has(end.code));
     if (unwanted) {

@@ -16,8 +16,10 @@ import type { PeerTls } from '../tls/member-tls.js';
 import { PortSecurity } from '../tls/port-security.js';
 import { sessionOptions } from './channel.js';
 import {
+  duplicateMetadata,
   forMembers,
   type Handshake,
+  lastRunMetadata,
   parseHandshake,
   refusalOf,
   removedMetadata,
@@ -28,6 +30,7 @@ import { IncomingRecords } from './incoming-records.js';
 import { decodeEnvelope } from './messages.js';
 import { PeerPort } from './peer-port.js';
 import { peerPortTls } from './peer-tls.js';
+import { PeerRuns } from './runs.js';
 import { incomingSnapshot } from './snapshot-stream.js';
 import type { PeerMessage, Standing, TransportHandlers } from './transport.js';
 
@@ -62,9 +65,7 @@ export interface PeerServerOptions {
   readonly isGuest: (peer: MemberId) => boolean;
 }
 
-interface Incoming {
-  readonly incarnation: number;
-  readonly knows: number;
+interface Incoming extends Handshake {
   close(why: string): void;
 }
 
@@ -84,6 +85,7 @@ export class PeerServer {
   private readonly certified = new WeakMap<object, readonly string[]>();
   /** The one open Exchange stream of each peer. */
   private readonly incoming = new Map<MemberId, Incoming>();
+  private readonly runs = new PeerRuns();
   private stopped = false;
 
   constructor(
@@ -152,8 +154,14 @@ export class PeerServer {
   private onExchange(call: StreamCall): Requests {
     const handshake = this.accept(call);
     if (!handshake) return deaf;
-    const { from, incarnation, knows } = handshake;
+    const { from, incarnation, address } = handshake;
     const older = this.incoming.get(from);
+    if (older && older.incarnation !== incarnation && older.address !== address) {
+      const peer = this.nameOf(from);
+      const sentence = `${peer} is running at ${older.address}, and a second ${peer} was started at ${address}: give that one a name of its own and an empty data directory, and let it join. To move ${peer}, stop it first`;
+      this.refuse(call, 'duplicate', { peer }, sentence, duplicateMetadata);
+      return deaf;
+    }
     if (older && older.incarnation > incarnation) {
       const sentence = 'a newer run of this member is connected already';
       this.refuse(call, 'incarnation', { peer: this.nameOf(from) }, sentence);
@@ -161,13 +169,14 @@ export class PeerServer {
     }
     older?.close('a newer stream of this member has come');
     const close = (why: string) => call.end({ code: ABORTED, details: why });
-    const stream: Incoming = { incarnation, knows, close };
+    const stream: Incoming = { ...handshake, close };
     this.incoming.set(from, stream);
     const onOver = (): void => {
       if (this.incoming.get(from) === stream) this.incoming.delete(from);
     };
     call.onOver({ onOver });
-    call.accept(standingMetadata(this.options.standing()));
+    const lastRun = lastRunMetadata(this.runs.before(from, incarnation));
+    call.accept({ ...standingMetadata(this.options.standing()), ...lastRun });
     this.options.onCaller(handshake);
     return {
       onMessage: (bytes) => this.onEnvelope(bytes, from, stream),
@@ -178,6 +187,7 @@ export class PeerServer {
   private onEnvelope(bytes: Buffer, from: MemberId, stream: Incoming): void {
     if (this.stopped) return;
     for (const message of this.decoded(kept(bytes), from, stream)) {
+      this.runs.onMessage(message, stream);
       // Whom a member may ask to write knows it: it leads, and has the entry by which it was added.
       const wants = message.kind === 'forward' || message.kind === 'change';
       if (!wants || !this.options.isGuest(from)) this.handlers.onMessage(message);
@@ -243,9 +253,15 @@ export class PeerServer {
     return undefined;
   }
 
-  private refuse(call: StreamCall, cause: string, fields: Record<string, unknown>, sentence: string): void {
+  private refuse(
+    call: StreamCall,
+    cause: string,
+    fields: Record<string, unknown>,
+    sentence: string,
+    metadata = {},
+  ): void {
     this.complaints.tell(cause, fields, `refused a peer connection: ${sentence}`);
-    call.end({ code: FAILED_PRECONDITION, details: sentence });
+    call.end({ code: FAILED_PRECONDITION, details: sentence, metadata });
   }
 
   private nameOf(id: MemberId): string {

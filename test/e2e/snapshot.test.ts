@@ -8,6 +8,7 @@ import { ExitCode } from '../../src/base/errors.js';
 import { missingEtcd } from '../etcd/etcd-cluster.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
+import { lastWords, runToEnd } from '../support/member-run.js';
 
 const execute = promisify(execFile);
 const missing = missingEtcd();
@@ -125,8 +126,13 @@ describe('snapshots', { timeout: 120_000 }, () => {
     expect(published).toMatchObject({ version: 3 });
     expect(published.revision).toBe(revision + 1);
     // It lives on as any cluster does.
-    await fresh.kill(await fresh.leader());
+    const first = await fresh.leader();
+    await fresh.kill(first);
     await fresh.leader();
     expect((await client.config.put('prod/x', 'y')).version).toBe(1);
+    // A member that is restored once more does not get into the cluster that has gone on.
+    await fresh.removeData(first);
+    await quorate(fresh, ...restore, '--name', first);
+    expect(lastWords(await runToEnd(fresh.settingsPath, first), ExitCode.DATA)).toContain('is an old copy');
   });
 });

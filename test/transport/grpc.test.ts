@@ -81,8 +81,10 @@ describe('GrpcTransport', () => {
       const a = await start(create(A, { log: ours }));
       const b = await start(create(B, { log: theirs, clusterId: 78 as ClusterId }));
       await until('both have complained', () => ours.lines.length >= 2 && theirs.lines.length >= 2);
+      const advice =
+        ': if one was restored from the other, stop the members of the old one; otherwise compare "cluster" and the peer addresses in their settings';
       const refusing = (own: string, other: string) =>
-        `refused a peer connection: this member belongs to cluster ${own}, the caller to cluster ${other}`;
+        `refused a peer connection: this member belongs to cluster ${own}, the caller to cluster ${other}${advice}`;
       expect(ours.lines).toContain(refusing('4d', '4e'));
       expect(theirs.lines).toContain(refusing('4e', '4d'));
       expect(ours.lines.some((line) => /^b at .* refuses us: this member belongs to cluster 4e/.test(line))).toBe(true);
