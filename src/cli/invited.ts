@@ -13,15 +13,17 @@ export interface InvitedOptions {
   readonly settings: string | undefined;
   readonly dns: Address | undefined;
   readonly probes: Address | undefined;
+  readonly listen?: string | undefined;
+  readonly stayLearner?: boolean | undefined;
 }
 
 /** @throws FatalError SETTINGS for what is no join file */
 export function invited(
   file: string,
-  { data, settings, dns, probes }: InvitedOptions,
+  { data, settings, dns, probes, listen, stayLearner }: InvitedOptions,
   credentials: Credentials = {},
 ): Joining {
-  const invitation = invitationIn(file);
+  const invitation = { stayLearner, ...invitationIn(file) };
   const { name, client, peer, members } = invitation;
   const founds = members.length === 0;
   return {
@@ -31,33 +33,39 @@ export function invited(
       probes: probes && formatAddress(probes),
     },
     founds,
-    ask: (known) => (founds ? found(invitation, file, known) : join(invitation, credentials, known)),
+    ask: (known) => (founds ? found(invitation, file, known, listen) : join(invitation, credentials, known)),
   };
 }
 
 async function join(
-  { name, client, peer, members, ...tls }: JoinFile,
+  { name, client, peer, members, stayLearner, ...tls }: JoinFile,
   credentials: Credentials,
   known: number | undefined,
 ) {
   const { askToJoin } = await import('./join.js');
   return askToJoin(
     { ...credentials, endpoints: members, tls },
-    { name, clientAddress: client, peerAddress: peer },
+    { name, clientAddress: client, peerAddress: peer, stayLearner },
     known,
   );
 }
 
 async function found(
-  { cluster, name, client, peer, foundsUntil }: JoinFile,
+  invitation: JoinFile,
   file: string,
   known: number | undefined,
+  listen: string | undefined,
 ): Promise<Welcome> {
+  const { cluster, name, client, peer, foundsUntil } = invitation;
   if (known === undefined && Date.now() > Date.parse(foundsUntil ?? ''))
     throw new FatalError(
       `${file} was made to found a cluster until ${foundsUntil}, and ${name} has no data: if the cluster exists, replace ${name} there ("quorate cluster replace"); if not, make a new file with "quorate invite --found"`,
       ExitCode.SETTINGS,
     );
+  if (known === undefined) {
+    const { refuseSecondFounding } = await import('./founding.js');
+    await refuseSecondFounding(invitation, file, listen);
+  }
   const id = memberIdOf(cluster, name);
   return {
     clusterId: clusterIdOf(cluster),

@@ -9,6 +9,7 @@ export interface MemberView {
   readonly address: string;
   readonly name: string | undefined;
   readonly status: MemberStatus | undefined;
+  readonly learner?: boolean;
   /** Why it did not answer, if it was asked. */
   readonly failure?: string;
   /** It lives, but does not tell this caller. */
@@ -28,11 +29,12 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
   const further = started.map(({ clientAddress }) => clientAddress).filter((address) => !endpoints.includes(address));
   const others = await ask({ ...servers, endpoints: further }, timeoutMs, hash);
   const views = new Map([...asked, ...others].map((view) => [view.address, view]));
-  const named = started.map(({ name, clientAddress: address }) => ({
+  const named = started.map(({ name, learner, clientAddress: address }) => ({
     status: undefined,
     ...views.get(address),
     address,
     name,
+    learner,
   }));
   // An endpoint may be another name of a member's address, or of no member at all.
   const seen = new Set(named.flatMap(({ status }) => status?.memberId ?? []));
@@ -83,15 +85,15 @@ export async function withConnection<T>(servers: Servers, work: (client: Quorate
   }
 }
 
-/** The leader that more than half of the members that were ever started name, in one and the same term. */
+/** The leader that more than half of the voters name, in one and the same term. */
 export function leaderOf(members: readonly MemberView[]): string | undefined {
-  const started = members.filter(({ address }) => address !== '').length;
+  const voters = members.filter(({ address, learner }) => address !== '' && !learner);
   const votes = new Map<string, number>();
-  for (const { status } of members) {
+  for (const { status } of voters) {
     if (!status?.leaderId) continue;
     const vote = `${status.term}/${status.leaderId}`;
     const count = (votes.get(vote) ?? 0) + 1;
-    if (count > started / 2) return status.leaderName;
+    if (count > voters.length / 2) return status.leaderName;
     votes.set(vote, count);
   }
   return undefined;

@@ -18,6 +18,8 @@ const schema = z.object({
   members: z.array(text),
   /** Until when it may found it: a member that has lost its data must not found another one. */
   foundsUntil: z.iso.datetime().optional(),
+  /** It is not made a voter. */
+  stayLearner: z.boolean().optional(),
   cert: text,
   key: text,
   ca: text,

@@ -18,6 +18,7 @@ const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const inParts = fileURLToPath(new URL('../../dist/cli/start.js', import.meta.url));
 const detours = new URL('detours.mjs', import.meta.url).href;
 const otherLimits = new URL('limits.mjs', import.meta.url).href;
+const wallClock = new URL('wall-clock.mjs', import.meta.url).href;
 const slowSyncs = new URL('slow-syncs.mjs', import.meta.url).href;
 
 export interface TestMember {
@@ -169,7 +170,7 @@ export class TestCluster {
   }
 
   /** How its clients connect. */
-  private get tls(): TlsOptions | undefined {
+  get tls(): TlsOptions | undefined {
     return this.certificates && { ca: this.certificates.trusted };
   }
 
@@ -196,18 +197,22 @@ export class TestCluster {
   }
 
   /** Starts the process of a member. */
-  boot(name: string): void {
+  boot(
+    name: string,
+    { clockAheadMs = 0, flags = [] }: { clockAheadMs?: number; flags?: readonly string[] } = {},
+  ): void {
     const { client, peer } = this.member(name);
     const joining = this.joins(name) ? ['--join', this.endpoints.join(','), '--client', client, '--peer', peer] : [];
     const args = [this.limits ? inParts : main, 'member', '--name', name, '--settings', this.settingsPath, ...joining];
     const file = this.detours?.(this.directory, name);
     const detour = file === undefined ? {} : { QUORATE_DETOURS: file };
     const imports = file === undefined ? [] : ['--import', detours];
+    if (clockAheadMs !== 0) imports.push('--import', `${wallClock}?${clockAheadMs}`);
     if (this.limits) imports.push('--import', otherLimits);
     if (this.slowSyncs) imports.push('--import', slowSyncs);
     const syncs = this.slowSyncs ? { QUORATE_SYNC_MS: this.syncMsPath } : {};
     const bounds = this.limits ? { QUORATE_LIMITS: JSON.stringify(this.limits) } : {};
-    const line = [process.execPath, ...imports, ...args];
+    const line = [process.execPath, ...imports, ...args, ...flags];
     const limit = this.openFiles === undefined ? '' : `ulimit -n ${this.openFiles}; `;
     const child = spawn('sh', ['-c', `${limit}exec "$@"`, 'sh', ...line], {
       stdio: ['ignore', 'pipe', 'pipe'],

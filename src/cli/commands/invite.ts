@@ -13,6 +13,7 @@ interface Options extends LastingOptions {
   readonly peerPort: number;
   readonly members: readonly string[] | undefined;
   readonly found: boolean | undefined;
+  readonly stayLearner: boolean | undefined;
   readonly out: string | undefined;
 }
 
@@ -27,6 +28,7 @@ export function inviteCommand(terminal: Terminal): Command {
     .option('--peer-port <port>', 'where the other members connect', port, 7201)
     .option('--members <endpoints>', 'members that let it in (default: those that were invited before)', endpoints)
     .option('--found', 'it founds the cluster, though others were invited: none of them has started')
+    .option('--stay-learner', 'it follows and serves reads, but never votes: for another site')
     .option('--out <file>', 'the file (default: NAME.join)', filePath)
     .addHelpText(
       'after',
@@ -47,6 +49,8 @@ Examples:
       const client = formatAddress({ host: address, port: options.clientPort });
       const others = folder.invited.filter((member) => member.name !== name).map((member) => member.client);
       const members = options.found ? [] : (options.members ?? others);
+      if (options.stayLearner && members.length === 0)
+        command.error('error: a learner cannot found the cluster: invite a voter first, or name one with --members');
       const file = options.out ?? `${name}.join`;
       const isRenewed = existsSync(file);
       const { cert, key } = await certifyMember(authority, authority.cluster, name, [address], options.days);
@@ -57,6 +61,7 @@ Examples:
         peer: formatAddress({ host: address, port: options.peerPort }),
         members: members.map((member) => member.replace(/^https:\/\//, '')),
         ...(members.length === 0 && { foundsUntil: new Date(Date.now() + foundsWithinMs).toISOString() }),
+        ...(options.stayLearner && { stayLearner: true }),
         ...{ cert, key, ca: folder.trusted },
       };
       await replaceFile(file, joinFileText(content));

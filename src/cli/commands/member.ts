@@ -20,6 +20,7 @@ interface Options {
   readonly listen: string | undefined;
   readonly data: string | undefined;
   readonly insecure: boolean | undefined;
+  readonly stayLearner: boolean | undefined;
   readonly quota: number | undefined;
 }
 
@@ -39,6 +40,7 @@ export function memberCommand(): Command {
     .option('--listen <ip>', 'bind the ports, except that for DNS, here and not at their addresses: 0.0.0.0 or ::', ip)
     .option('--data <directory>', 'with --join or --join-file: where its data directory is made (default: data)')
     .option('--insecure', 'with --join: the network is trusted, addresses may be ones that other machines can reach')
+    .option('--stay-learner', 'when it joins: follow and serve reads, but never vote')
     .addOption(
       new Option('--quota <size>', 'memory that the data may take, such as 512MiB (default: as the settings say)')
         .env('QUORATE_QUOTA')
@@ -106,7 +108,7 @@ function ip(text: string): string {
 }
 
 function joining(
-  { settings, client, peer, dns, probes, data, insecure }: Options,
+  { settings, client, peer, dns, probes, data, insecure, stayLearner }: Options,
   name: string,
   join: readonly string[],
   credentials: Credentials,
@@ -130,7 +132,7 @@ function joining(
       const { askToJoin } = await import('../join.js');
       return askToJoin(
         { ...credentials, endpoints: join, tls: tlsOf(settings, name) },
-        { name, clientAddress, peerAddress },
+        { name, clientAddress, peerAddress, stayLearner },
         known,
       );
     },

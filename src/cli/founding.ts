@@ -1,0 +1,42 @@
+/** The first member's join file names nobody to ask. Used again on an empty disk it would found a second cluster with the identity of the first. */
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
+import { createServer } from 'node:tls';
+import { parseAddress } from '../base/address.js';
+import { present } from '../base/assert.js';
+import { ExitCode, FatalError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
+import { portError } from '../base/port-error.js';
+import type { JoinFile } from '../settings/join-file.js';
+import { refuseRunning } from './join.js';
+
+/** @throws FatalError when the cluster exists, or the peer address cannot be bound */
+export async function refuseSecondFounding(invitation: JoinFile, file: string, listen?: string): Promise<void> {
+  const { name, client, peer, cert, key, ca } = invitation;
+  await refuseRunning({ tls: { cert, key, ca } }, { name, clientAddress: client });
+  if (!(await isCalled(invitation, listen))) return;
+  throw new FatalError(
+    `${file} has founded its cluster already: other members call ${name}, whose data directory is empty. Put the directory back; if it is lost, run "quorate cluster replace ${name} ${name} --client ${client} --peer ${peer}" and start ${name} with a new file from "quorate invite"`,
+    ExitCode.DATA,
+  );
+}
+
+/** Listens for members that miss this one: they call its peer address again and again. */
+async function isCalled({ peer, cert, key, ca }: JoinFile, listen: string | undefined): Promise<boolean> {
+  const server = createServer({ cert, key, ca, requestCert: true, rejectUnauthorized: true });
+  const sockets: Socket[] = [];
+  server.on('connection', (socket: Socket) => sockets.push(socket));
+  server.on('secureConnection', (socket) => socket.on('error', () => {}));
+  const { host, port } = present(parseAddress(peer), 'the settings are checked');
+  server.listen(port, listen ?? host);
+  await once(server, 'listening').catch((error: NodeJS.ErrnoException) => {
+    throw portError('peer', peer, error);
+  });
+  try {
+    return await Promise.race([once(server, 'secureConnection').then(() => true), pause(limits.foundingMs, false)]);
+  } finally {
+    for (const socket of sockets) socket.destroy();
+    await once(server.close(), 'close');
+  }
+}

@@ -1,0 +1,146 @@
+/** What operators get wrong. Each step gets a sentence that says what to do, while callers go on and notice nothing. */
+import { cp, readFile, rename, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { SteadyLoad } from '../../bench/rolling/load.js';
+import { ExitCode } from '../../src/base/errors.js';
+import { CertificateFolder } from '../../src/certs/folder.js';
+import { TestCluster } from '../support/cluster.js';
+import { quorate, start } from '../support/command.js';
+import { expectEqualStates } from '../support/equal-states.js';
+import { lastWords } from '../support/member-run.js';
+import { freePorts } from '../support/ports.js';
+import { until } from '../support/until.js';
+
+const hour = 3_600_000;
+let cluster: TestCluster;
+let load: SteadyLoad;
+let leader: string;
+let follower: string;
+let term: number;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ tls: true, timers: 'patient' });
+  leader = await cluster.leader();
+  [follower = ''] = cluster.others(leader);
+  ({ term } = await cluster.pinned(leader).cluster.status());
+});
+afterAll(() => cluster.stop());
+
+beforeEach(async () => {
+  load = await SteadyLoad.start({ endpoints: cluster.endpoints, tls: cluster.tls }, 50);
+});
+
+/** Nobody was harmed: no call failed, no change was missed, nobody was elected, added or removed, and all hold the same. */
+afterEach(async () => {
+  expect(await load.end()).toMatchObject({ failures: [], missed: [] });
+  if (!cluster.runs(follower)) cluster.boot(follower);
+  expect(await quorate(cluster, 'cluster', 'wait', '--timeout', '1m', '--cacert', 'certs/ca.crt')).toMatchObject({
+    output: `healthy: n1, n2, n3; ${leader} leads\n`,
+  });
+  await cluster.pinned(follower).config.put('through/it', 'works');
+  expect(await cluster.pinned(leader).cluster.status()).toMatchObject({ term });
+  await expectEqualStates(cluster);
+});
+
+function member(...line: string[]) {
+  const running = start(cluster, 'member', ...line);
+  onTestFinished(() => running.signal('SIGKILL'));
+  return running;
+}
+
+async function refusal(expected: ExitCode, ...line: string[]): Promise<string> {
+  const { code, output, errors } = await member(...line).ended();
+  return lastWords({ exitCode: code, output: output + errors }, expected);
+}
+
+async function otherSettings(change: (text: string) => string): Promise<string> {
+  const file = path.join(cluster.directory, 'other.yml');
+  await writeFile(file, change(await readFile(cluster.settingsPath, 'utf8')));
+  return file;
+}
+
+async function invite(name: string, ...more: string[]): Promise<string> {
+  const [client = '', peer = ''] = [cluster.member(name).client, cluster.member(name).peer].map(
+    (at) => at.split(':')[1],
+  );
+  const ports = ['--client-port', client, '--peer-port', peer];
+  expect(await quorate(cluster, 'invite', name, '127.0.0.1', ...ports, ...more)).toMatchObject({ code: 0 });
+  return `${name}.join`;
+}
+
+describe('a wrong step', { timeout: 120_000 }, () => {
+  it('two members of one name: the second stops, also where the first leads', async () => {
+    const { client, peer } = cluster.member(leader);
+    const [ownClient = '', ownPeer = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+    const settings = await otherSettings((text) =>
+      text.replace(client, ownClient).replace(peer, ownPeer).replace('data: data', 'data: second'),
+    );
+    expect(await refusal(ExitCode.SETTINGS, '--name', leader, '--settings', settings)).toContain(
+      `${leader} is running at ${peer}, and a second ${leader} was started at ${ownPeer}: give that one a name of its own`,
+    );
+  });
+
+  it('a join file used twice: neither a second member nor a second cluster comes of it', async () => {
+    const joins = await invite(follower, '--members', cluster.member(leader).client);
+    expect(await refusal(ExitCode.SETTINGS, '--join-file', joins, '--data', 'again')).toMatch(
+      /is running at \S+ already, and a name or join file is for one member: give this one its own/,
+    );
+    const founds = await invite(follower, '--found');
+    await cluster.kill(follower);
+    expect(await refusal(ExitCode.DATA, '--join-file', founds, '--data', 'again')).toMatch(
+      /has founded its cluster already: .* Put the directory back; if it is lost, run "quorate cluster replace/,
+    );
+  });
+
+  it('certificates of another cluster: the member stays outside', async () => {
+    const other = new CertificateFolder(path.join(cluster.directory, 'other'));
+    await other.found('test');
+    await other.addMember(follower);
+    const tls = { cert: `other/${follower}.crt`, key: `other/${follower}.key`, ca: 'other/ca.crt' };
+    const settings = await otherSettings((text) => text.replace('tls: {}', `tls: ${JSON.stringify(tls)}`));
+    await cluster.kill(follower);
+    const stranger = member('--name', follower, '--settings', settings);
+    await until('both sides say what to do', () =>
+      [stranger.output + stranger.errors, cluster.output(leader)].every((said) =>
+        /no CA has signed which this member trusts .* make their certificates with the same CA/.test(said),
+      ),
+    );
+    stranger.signal('SIGTERM');
+    const { output, errors } = await stranger.ended();
+    expect(output + errors).not.toContain('leader elected');
+  });
+
+  it('a member started from an old backup: refused, also the second time, until its directory is put right', async () => {
+    const directory = cluster.dataDirectory(follower);
+    await cluster.kill(follower);
+    await cp(directory, `${directory}.backup`, { recursive: true });
+    cluster.boot(follower);
+    await cluster.pinned(follower).config.put('after/backup', 'kept', { timeoutMs: 60_000 });
+    await cluster.kill(follower);
+    await rename(directory, `${directory}.current`);
+    await rename(`${directory}.backup`, directory);
+    for (let attempt = 0; attempt < 2; attempt++)
+      expect(await refusal(ExitCode.DATA, '--name', follower)).toMatch(
+        /is an old copy: .* Put the current directory back, or move this one away/,
+      );
+    await cluster.removeData(follower);
+    await rename(`${directory}.current`, directory);
+  });
+
+  it('clocks an hour apart: an alarm names the member, and no lease ends when it leads', async () => {
+    await cluster.kill(follower);
+    cluster.boot(follower, { clockAheadMs: hour });
+    const { cluster: admin } = cluster.pinned(leader);
+    const alarm = await until('there is an alarm', async () => (await admin.status()).alarms[0]);
+    expect(alarm).toMatchObject({ kind: 'clock', member: follower });
+    expect(alarm.message).toMatch(/^the clock of n\d is 60 min ahead of that of n\d: synchronize it/);
+    await admin.transferLeadership(follower);
+    await cluster.pinned(follower).config.put('an/hour', 'later');
+    await admin.transferLeadership(leader);
+    term += 2;
+    await cluster.kill(follower);
+    cluster.boot(follower);
+    await until('the alarm is over', async () => (await admin.status()).alarms.length === 0);
+  });
+});
