@@ -1,0 +1,32 @@
+/** The runbook and the log lead to each other. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import type { MemberId } from '../../src/base/ids.js';
+import { silentLog } from '../../src/base/log.js';
+import { Alarms, alarmKinds } from '../../src/replica/alarms.js';
+import { sourceFiles } from '../support/source-files.js';
+
+const read = (file: string) => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8');
+const [, runbook = ''] = /^## Runbook\n(.*?)^## /ms.exec(read('docs/operations.md')) ?? [];
+const entries = new Map(
+  [...runbook.matchAll(/^### Alarm `(\w+)`\n(.*?)(?=^#)/gms)].map(([, kind, text]) => [kind, text]),
+);
+
+it('has an entry for each alarm, and for no other', () => {
+  expect([...entries.keys()].sort()).toEqual([...alarmKinds].sort());
+  for (const text of entries.values()) expect(text).toMatch(/\*\*Symptom.+\*\*Cause.+\*\*What to do/s);
+});
+
+it.each(alarmKinds)('is named by the log line of %s', (kind) => {
+  const lines: object[] = [];
+  const alarms = new Alarms({ ...silentLog, warn: (fields) => lines.push(fields) }, () => 'n1');
+  alarms.set(kind, [{ kind, member: 1 as MemberId, since: 0, message: 'something' }]);
+  expect(lines).toEqual([{ alarm: kind, members: ['n1'], runbook: `docs/operations.md#alarm-${kind}` }]);
+});
+
+it('quotes only what members really say', () => {
+  const sources = sourceFiles('src').map(({ path }) => read(path));
+  const quotes = [...runbook.matchAll(/^\| "(.+?)"/gm)].flatMap(([, quote = '']) => quote.split(' … '));
+  expect(quotes.length).toBeGreaterThan(10);
+  expect(quotes.filter((quote) => !sources.some((source) => source.includes(quote)))).toEqual([]);
+});
