@@ -1,9 +1,12 @@
+import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { cluster, followCluster } from '../data/cluster.js';
 import { held, useNotLive } from '../data/live.js';
 import { followServices } from '../data/services.js';
 import { SessionContext, session, useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
+import { Login } from '../login/login.js';
+import { Search } from '../search/search.js';
 import { number } from '../text/words.js';
 import { Loading } from '../ui/loading.js';
 import { ReadFailure } from '../ui/notice.js';
@@ -25,9 +28,16 @@ export function App() {
   // By its key nothing that one user has read is left for the next.
   return (
     <SessionContext.Provider value={live.data}>
-      <Frame key={live.data.user} />
+      <Gate>
+        <Frame key={live.data.user} />
+      </Gate>
     </SessionContext.Provider>
   );
+}
+
+function Gate({ children }: { children: VNode }) {
+  const [area] = usePlace().segments;
+  return useSession().may.status && area !== 'login' ? children : <Login />;
 }
 
 function Frame() {
@@ -83,5 +93,6 @@ function Foot() {
 function Overlay() {
   const open = useStore(overlay);
   const close = () => overlay.set(undefined);
+  if (open === 'search') return <Search onClose={close} />;
   return open === 'keyboard' ? <KeyboardHelp onClose={close} /> : null;
 }

@@ -5,9 +5,9 @@ import { useWrite } from '../data/use-write.js';
 import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Icon } from '../ui/icon.js';
+import { LoginLink } from '../ui/login-link.js';
 import { overlay } from './keyboard.js';
 import { preference } from './preference.js';
-import { href, hrefWith } from './router.js';
 
 const themes = ['system', 'light', 'dark'];
 
@@ -57,11 +57,7 @@ export function Menu() {
             Users and audit
           </a>
         )}
-        {usersOn && !user && (
-          <a class="button bare" href={href(['login'], { next: hrefWith({}) })}>
-            Log in
-          </a>
-        )}
+        <LoginLink kind="bare" />
         {user && (
           <Button kind="bare" onClick={() => logout.run(() => api('DELETE /session', {}).then(sessionChanged))}>
             Log out

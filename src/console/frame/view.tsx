@@ -1,4 +1,7 @@
 import { useErrorBoundary } from 'preact/hooks';
+import { Access } from '../access/access.js';
+import { Configuration } from '../documents/configuration.js';
+import { Keys } from '../keys/keys.js';
 import { Button } from '../ui/button.js';
 import { Head } from '../ui/layout.js';
 import { usePlace } from './router.js';
@@ -16,6 +19,9 @@ export function View() {
         The member may have been upgraded since the page was loaded. <code>{String(failure)}</code>
       </Head>
     );
+  if (area === 'config') return <Configuration path={rest} />;
+  if (area === 'keys') return <Keys />;
+  if (area === 'access') return <Access />;
   return (
     <Head title="There is no such view">
       Nothing is at /{[area, ...rest].join('/')}. <a href="/">Go to the overview</a>.

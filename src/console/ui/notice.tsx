@@ -4,6 +4,7 @@ import type { Write } from '../data/use-write.js';
 import { sentence } from '../text/words.js';
 import { Button } from './button.js';
 import { Icon } from './icon.js';
+import { LoginLink } from './login-link.js';
 
 interface Props {
   readonly tone?: 'calm' | 'warn' | 'bad';
@@ -43,7 +44,7 @@ export function ReadFailure({ what, of }: { what: string; of: { error: ApiError 
       tone={denied ? 'calm' : 'bad'}
       title={denied ? `You may not see ${what}` : `Cannot read ${what}`}
       reason={error.reason}
-      actions={error.mayPass && <Button onClick={of.reload}>Ask again</Button>}
+      actions={error.status === 401 ? <LoginLink /> : error.mayPass && <Button onClick={of.reload}>Ask again</Button>}
     >
       {sentence(error.message)}
     </Notice>

@@ -6,6 +6,7 @@ import { Notice, ReadFailure } from './notice.js';
 import { Table } from './table.js';
 import type { Column } from './table-head.js';
 import { Time } from './time.js';
+import { withKeys } from './with-keys.js';
 
 interface Props {
   readonly of: Live<Subscribers>;
@@ -40,7 +41,7 @@ export function SubscriberTable({ of, has, empty }: Props) {
       <Table
         label="Subscribers"
         columns={columns}
-        rows={data && withKeys(data.subscribers)}
+        rows={data && withKeys(data.subscribers, ({ name, member, address }) => `${name} ${member} ${address}`)}
         keyOf={({ key }) => key}
         empty={empty}
       />
@@ -51,14 +52,4 @@ export function SubscriberTable({ of, has, empty }: Props) {
       )}
     </>
   );
-}
-
-/** Watches without a name can be alike in everything. */
-function withKeys(subscribers: readonly Subscriber[]): Row[] {
-  const seen = new Map<string, number>();
-  return subscribers.map((subscriber) => {
-    const key = `${subscriber.name} ${subscriber.member} ${subscriber.address}`;
-    seen.set(key, (seen.get(key) ?? 0) + 1);
-    return { ...subscriber, key: `${key} ${seen.get(key)}` };
-  });
 }

@@ -16,6 +16,8 @@ interface Props<Row> {
   readonly keyOf: (row: Row) => string;
   /** Changes with the filter; see Steady. */
   readonly asked?: string;
+  /** How many are read: the rows of a further page were asked for, and do not wait. */
+  readonly pages?: number | undefined;
   readonly order?: Order;
   /** In place of a table without rows. */
   readonly empty?: ComponentChildren;
@@ -36,7 +38,7 @@ export function Table<Row>(props: Props<Row>) {
   if (!rows) return <Placeholder {...props} />;
   const asked = `${props.asked} ${order?.by} ${order?.turn}`;
   return (
-    <Steady rows={rows} keyOf={props.keyOf} asked={asked}>
+    <Steady rows={rows} keyOf={props.keyOf} asked={`${asked} ${props.pages}`}>
       {(shown, classOf) =>
         shown.length === 0 && props.empty ? (
           props.empty

@@ -1,0 +1,35 @@
+import type { AuditEntry } from '../../api/access.js';
+import { number } from '../text/words.js';
+
+const told: Readonly<Partial<Record<string, (entry: AuditEntry) => string>>> = {
+  'config put': ({ name, detail }) => `published ${withDetail(name, detail)}`,
+  'config delete': ({ name }) => `deleted ${name}`,
+  'config rollback': ({ name, detail }) => `rolled back ${withDetail(name, detail)}`,
+  'key put': ({ name }) => `wrote key ${name}`,
+  'key delete': ({ name }) => `deleted key ${name}`,
+  'service register': ({ name, detail }) => `registered ${withDetail(name, detail)}`,
+  'service deregister': ({ name, detail }) => `deregistered ${withDetail(name, detail)}`,
+  'service status': ({ name, detail }) => `set a status in ${withDetail(name, detail)}`,
+  'service settings': ({ name }) => `changed the settings of ${name}`,
+  'user add': ({ name }) => `added user ${name}`,
+  'user delete': ({ name }) => `deleted user ${name}`,
+  'user password': ({ name }) => `set the password of ${name}`,
+  'user grant': ({ name, detail }) => `gave role ${detail} to ${name}`,
+  'user revoke': ({ name, detail }) => `took role ${detail} from ${name}`,
+  'auth enable': () => 'turned users on',
+  'auth disable': () => 'turned users off',
+  login: () => 'logged in',
+};
+
+/** What was done. What is rare, or was only tried, keeps the words of `quorate audit`. */
+export function auditWords(entry: AuditEntry): string {
+  const { action, name, detail, outcome, count } = entry;
+  const asked = withDetail(`${action} ${name}`.trim(), detail);
+  if (outcome === 'ok') return told[action]?.(entry) ?? asked;
+  if (outcome === 'unknown') return `outcome unknown: ${asked}`;
+  return `refused${count > 1 ? ` ${number(count)} times` : ''}: ${asked}`;
+}
+
+function withDetail(text: string, detail: string): string {
+  return detail === '' ? text : `${text}, ${detail}`;
+}

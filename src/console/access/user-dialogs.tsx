@@ -1,0 +1,130 @@
+import { useState } from 'preact/hooks';
+import type { Role, User } from '../../api/access.js';
+import { api } from '../data/api.js';
+import { useWrite } from '../data/use-write.js';
+import { list } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Dialog } from '../ui/dialog.js';
+import { WriteFailure } from '../ui/notice.js';
+import { TextField } from '../ui/text-field.js';
+
+interface Props {
+  readonly roles: readonly Role[];
+  readonly onClose: () => void;
+}
+
+export function NewUserDialog({ roles, onClose }: Props) {
+  const [name, setName] = useState('');
+  const [password, setPassword] = useState('');
+  const [chosen, setChosen] = useState<string[]>([]);
+  const write = useWrite();
+  const fields = { user: name.trim(), password: password || undefined, roles: chosen };
+  const add = () => write.run((requestId) => api('POST /users', { ...fields, requestId }).then(onClose));
+  const turn = (role: string, on: boolean) =>
+    setChosen(on ? [...chosen, role] : chosen.filter((each) => each !== role));
+  const actions = (
+    <>
+      <Button onClick={onClose}>Cancel</Button>
+      <Button kind="main" submit writes busy={write.busy && 'Adding…'}>
+        Add the user
+      </Button>
+    </>
+  );
+  return (
+    <Dialog title="New user" onClose={onClose} onSubmit={add} actions={actions}>
+      <TextField label="Name" required value={name} onChange={setName} />
+      <TextField
+        label="Password"
+        autocomplete="new-password"
+        hint="Without one, the user needs a token or a certificate."
+        value={password}
+        onChange={setPassword}
+      />
+      <fieldset class="roles field">
+        <legend class="label">Roles</legend>
+        {roles.map((role) => (
+          <label key={role.name}>
+            <input type="checkbox" onChange={(event) => turn(role.name, event.currentTarget.checked)} />
+            <RoleText of={role} />
+          </label>
+        ))}
+      </fieldset>
+      <WriteFailure whether="the user was added" of={write} />
+    </Dialog>
+  );
+}
+
+/** Each of its buttons is one write, so that none can be half done. */
+export function UserDialog({ user: { name: user, roles: own }, roles, onClose }: Props & { user: User }) {
+  const [password, setPassword] = useState('');
+  const [deleting, setDeleting] = useState(false);
+  const write = useWrite();
+  if (deleting) return <DeleteUser user={user} onClose={onClose} />;
+  const turn = (role: string) =>
+    write.run((requestId) =>
+      api(`${own.includes(role) ? 'DELETE' : 'PUT'} /users/{user}/roles/{role}`, { user, role, requestId }),
+    );
+  const submit = () =>
+    write.run((requestId) => api('PUT /users/{user}/password', { user, password, requestId }).then(onClose));
+  const actions = (
+    <>
+      <Button kind="harm" writes onClick={() => setDeleting(true)}>
+        Delete
+      </Button>
+      <Button onClick={onClose}>Close</Button>
+      <Button kind="main" submit writes disabled={!password && 'Type a new password'} busy={write.busy && 'Writing…'}>
+        Set the password
+      </Button>
+    </>
+  );
+  return (
+    <Dialog title={`User ${user}`} onClose={onClose} onSubmit={submit} actions={actions}>
+      <TextField
+        label="New password"
+        autocomplete="new-password"
+        hint={`It ends all sessions of ${user}.`}
+        value={password}
+        onChange={setPassword}
+      />
+      <fieldset class="roles field">
+        <legend class="label">Roles: {list(own) || 'none'}</legend>
+        {roles.map((role) => (
+          <div key={role.name}>
+            <RoleText of={role} />
+            <Button writes onClick={() => turn(role.name)}>
+              {own.includes(role.name) ? 'Take away' : 'Give'} <span class="hidden">{role.name}</span>
+            </Button>
+          </div>
+        ))}
+      </fieldset>
+      <WriteFailure whether="the user was changed" of={write} />
+    </Dialog>
+  );
+}
+
+function DeleteUser({ user, onClose }: { user: string; onClose: () => void }) {
+  const write = useWrite();
+  const remove = () => write.run((requestId) => api('DELETE /users/{user}', { user, requestId }).then(onClose));
+  const actions = (
+    <>
+      <Button onClick={onClose}>Cancel</Button>
+      <Button kind="harm" submit writes busy={write.busy && 'Deleting…'}>
+        Delete the user
+      </Button>
+    </>
+  );
+  return (
+    <Dialog title={`Delete ${user}?`} onClose={onClose} onSubmit={remove} actions={actions}>
+      <p>All sessions and tokens of {user} end at once, also those that programs use. This cannot be undone.</p>
+      <WriteFailure whether="the user was deleted" of={write} />
+    </Dialog>
+  );
+}
+
+function RoleText({ of }: { of: Role }) {
+  return (
+    <span class="breaks">
+      {of.name} <span class="faint small">{list(of.grants, 3)}</span>
+    </span>
+  );
+}

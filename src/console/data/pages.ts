@@ -1,0 +1,42 @@
+/** Lists that come page by page. */
+import { useMemo } from 'preact/hooks';
+import type { StreamEvent } from './stream-messages.js';
+import { type Live, useLive } from './use-live.js';
+
+interface Paged {
+  readonly nextPageToken?: string | undefined;
+}
+type ReadPage<Page> = (pageToken: string | undefined) => Promise<Page>;
+
+/** Goes on after `known` until there are `most` pages, or no more. */
+export async function readPages<Page extends Paged>(
+  read: ReadPage<Page>,
+  most = Number.POSITIVE_INFINITY,
+  known: readonly Page[] = [],
+): Promise<Page[]> {
+  const pages = known.length > 0 ? [...known] : [await read(undefined)];
+  while (pages.length < most && pages.at(-1)?.nextPageToken) pages.push(await read(pages.at(-1)?.nextPageToken));
+  return pages;
+}
+
+/** As useLive(), of as many pages as were asked for. `more` asks for the next one, if there is one. */
+export function usePages<Page extends Paged>(
+  read: ReadPage<Page>,
+  inputs: readonly unknown[],
+  outdates: (event: StreamEvent, pages: readonly Page[]) => boolean,
+): Live<readonly Page[]> & { more: (() => void) | undefined } {
+  const wish = useMemo((): { pages: number; after?: readonly Page[] } => ({ pages: 1 }), inputs);
+  const load = () => {
+    const { pages, after } = wish;
+    wish.after = undefined;
+    return readPages(read, pages, after);
+  };
+  const live: Live<Page[]> = useLive(load, [wish], (event) => outdates(event, live.data ?? []));
+  const pages = live.data ?? [];
+  const more = () => {
+    wish.pages = pages.length + 1;
+    wish.after = pages;
+    live.reload();
+  };
+  return { ...live, more: pages.at(-1)?.nextPageToken ? more : undefined };
+}

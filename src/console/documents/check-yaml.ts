@@ -1,0 +1,38 @@
+import { type Document, isScalar, parseAllDocuments, visit, type YAMLMap } from 'yaml';
+import type { Mistake } from './syntax.js';
+
+export function checkYaml(text: string): Mistake | undefined {
+  try {
+    // The parser's own search for repeated keys takes the square of their number.
+    return parseAllDocuments(text, { prettyErrors: false, uniqueKeys: false }).flatMap(mistakesOf)[0];
+  } catch {
+    return { offset: 0, message: 'it is nested too deeply' };
+  }
+}
+
+function mistakesOf(document: Document): Mistake[] {
+  const mistakes = document.errors.map(({ pos: [offset], message }) => ({ offset, message }));
+  const anchors = new Set<string | undefined>();
+  visit(document, {
+    Value: (_key, { anchor }) => void anchors.add(anchor),
+    Map(_key, map) {
+      anchors.add(map.anchor);
+      const repeated = repeatedKey(map);
+      if (repeated) mistakes.push(repeated);
+    },
+    Alias(_key, { source, range }) {
+      if (!anchors.has(source)) mistakes.push({ offset: range?.[0] ?? 0, message: `there is no anchor &${source}` });
+    },
+  });
+  return mistakes;
+}
+
+function repeatedKey({ items }: YAMLMap): Mistake | undefined {
+  const seen = new Set<unknown>();
+  for (const { key } of items) {
+    if (!isScalar(key) || key.value === '<<') continue;
+    if (seen.has(key.value)) return { offset: key.range?.[0] ?? 0, message: `the key ${key.source} is there twice` };
+    seen.add(key.value);
+  }
+  return undefined;
+}

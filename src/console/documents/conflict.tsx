@@ -1,0 +1,78 @@
+import { useMemo } from 'preact/hooks';
+import { hrefWith, navigate } from '../frame/router.js';
+import { Button } from '../ui/button.js';
+import { Section } from '../ui/layout.js';
+import { Notice } from '../ui/notice.js';
+import { noContent, withText } from './content.js';
+import { type Change, Diff, useChange } from './diff.js';
+import { type Draft, dropDraft, keepDraft } from './drafts.js';
+import { applied, merged } from './edits.js';
+import type { Version } from './versions.js';
+
+export function overtaking({ author, deleted, version }: Version): string {
+  return `${author || 'Somebody'} ${deleted ? 'deleted the document' : `published version ${version}`} while you were editing`;
+}
+
+/** Somebody else was quicker. Going on publishes nothing: it leads to a review against their version. */
+export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Version; reason: string | undefined }) {
+  const before = draft.base?.content ?? noContent;
+  const isOnlyOne = newest.version === (draft.base?.version ?? 0) + 1;
+  const other = (isOnlyOne && newest.author) || 'others';
+  const mine = useChange(before, draft.content, 'you');
+  const theirs = useChange(before, newest.content, other);
+  const both = useMemo(() => (newest.deleted ? undefined : together(mine, theirs)), [mine, theirs, newest]);
+
+  const goOn = () => {
+    const content = both?.after ?? draft.content;
+    keepDraft({ ...draft, base: newest, original: content, content });
+  };
+  const discard = () => {
+    dropDraft(draft);
+    navigate(hrefWith({ view: undefined }), { replace: true });
+  };
+  const actions = (
+    <>
+      <Button kind="main" onClick={goOn}>
+        {both?.fits ? `Add my changes to version ${newest.version}` : 'Go on with mine'}
+      </Button>
+      <Button onClick={discard}>Discard mine</Button>
+    </>
+  );
+  return (
+    <>
+      <Notice tone="warn" title={overtaking(newest)} reason={reason} actions={actions}>
+        Nothing of yours was published. {outlook(both, other)}
+      </Notice>
+      {both?.fits ? (
+        <Side title="Both changes" of={both} />
+      ) : (
+        <>
+          <Side title="Your changes" of={mine} />
+          {!newest.deleted && <Side title={`Changes by ${other}`} of={theirs} />}
+        </>
+      )}
+    </>
+  );
+}
+
+function Side({ title, of }: { title: string; of: Change }) {
+  return (
+    <Section title={title}>
+      <Diff label={`${title}, line by line`} of={of} />
+    </Section>
+  );
+}
+
+/** Undefined: there are no lines to merge. */
+function together(mine: Change, theirs: Change): (Change & { fits: boolean }) | undefined {
+  const { before } = mine;
+  if (!before.text || mine.edits.length === 0 || theirs.after.text === undefined) return undefined;
+  const { edits, overruled } = merged(mine.edits, theirs.edits);
+  return { before, after: withText(theirs.after, applied(before.text, edits)), edits, fits: overruled.length === 0 };
+}
+
+function outlook(both: { fits: boolean } | undefined, other: string): string {
+  if (!both) return 'If you go on, yours becomes the whole document. You review that first.';
+  if (both.fits) return `You and ${other} changed different lines, so both fit together.`;
+  return `You and ${other} changed the same lines. If you go on, yours count there, and their other changes stay. You review that first.`;
+}

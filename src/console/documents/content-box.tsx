@@ -1,0 +1,83 @@
+import { useMemo, useState } from 'preact/hooks';
+import { hexOf } from '../text/bytes.js';
+import { size } from '../text/words.js';
+import type { Content } from './content.js';
+import type { Edit } from './edits.js';
+
+/** As in documents.css. */
+const lineHeight = 20;
+/** A longer text scrolls, and only the numbers in sight are in the page. */
+const mostRows = 60;
+const shownBytes = 256;
+
+interface Props {
+  readonly label: string;
+  readonly content: Content;
+  /** Their lines are marked. */
+  readonly edits?: readonly Edit[];
+  readonly wrongLine?: number | undefined;
+  readonly describedBy?: string;
+  /** Without it the text is only shown. */
+  readonly onInput?: (text: string) => void;
+}
+
+/** A text with line numbers, or the beginning of what is none. */
+export function ContentBox(props: Props) {
+  const { bytes, text } = props.content;
+  if (text !== undefined) return <TextBox {...props} />;
+  return (
+    <>
+      <p class="quiet">{size(bytes.length)}, binary or in another encoding than UTF-8. As hex:</p>
+      <p class="bytes mono">
+        {hexOf(bytes.subarray(0, shownBytes), ' ')}
+        {bytes.length > shownBytes && ' …'}
+      </p>
+    </>
+  );
+}
+
+function TextBox({ label, content, edits, wrongLine, describedBy, onInput }: Props) {
+  const [top, setTop] = useState(0);
+  const marked = useMemo(() => markedLines(edits ?? []), [edits]);
+  const lines = content.endings.length + 1;
+  const above = Math.floor(top / lineHeight);
+  const numbers = Array.from({ length: Math.min(mostRows + 2, lines - above) }, (_, at) => above + at + 1);
+  return (
+    <div class="editor">
+      <div class="numbers" aria-hidden="true" style={{ width: `${Math.max(2, String(lines).length)}ch` }}>
+        <div style={{ marginTop: `${above * lineHeight - top}px` }}>
+          {numbers.map((line) => (
+            <div key={line} class={line === wrongLine ? 'wrong' : marked.has(line) ? 'changed' : undefined}>
+              {line}
+            </div>
+          ))}
+        </div>
+      </div>
+      <textarea
+        aria-label={label}
+        aria-describedby={describedBy}
+        aria-invalid={wrongLine !== undefined}
+        autocapitalize="none"
+        autocomplete="off"
+        spellcheck={false}
+        wrap="off"
+        rows={Math.min(mostRows, lines + 1)}
+        readOnly={!onInput}
+        value={content.text}
+        onInput={(event) => onInput?.(event.currentTarget.value.replaceAll('\0', ''))}
+        onScroll={(event) => setTop(Math.max(0, event.currentTarget.scrollTop))}
+      />
+    </div>
+  );
+}
+
+/** Numbers in the new text; of a removal, the line that follows it. */
+function markedLines(edits: readonly Edit[]): Set<number> {
+  const marked = new Set<number>();
+  let shift = 0;
+  for (const { from, to, lines } of edits) {
+    for (let line = 1; line <= Math.max(1, lines.length); line++) marked.add(from + shift + line);
+    shift += lines.length - (to - from);
+  }
+  return marked;
+}

@@ -1,0 +1,82 @@
+import { useMemo, useState } from 'preact/hooks';
+import { count, size } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { type Content, formOf, isSame } from './content.js';
+import { type DiffRow, differingPart, diffRows } from './diff-rows.js';
+import { type Edit, editsOf } from './edits.js';
+
+const rowsAtOnce = 500;
+/** Characters that are shown on each side of what differs in a line: minified JSON is one line. */
+const around = 120;
+const signs = { same: '', was: '−', now: '+', gap: '⋯' } as const;
+
+export interface Change {
+  readonly before: Content;
+  readonly after: Content;
+  /** None if one of the two is no text. */
+  readonly edits: readonly Edit[];
+}
+
+export function useChange(before: Content, after: Content, by?: string): Change {
+  return useMemo(() => {
+    const edits = before.text === undefined || after.text === undefined ? [] : editsOf(before.text, after.text, by);
+    return { before, after, edits };
+  }, [before, after, by]);
+}
+
+export function Diff({ label, of }: { label: string; of: Change }) {
+  const rows = useMemo(() => diffRows(of.before.text ?? '', of.edits), [of.before, of.edits]);
+  const [most, setMost] = useState(rowsAtOnce);
+  const unseen = unseenChange(of);
+  return (
+    <>
+      {rows.length > 0 && (
+        <section class="diff" aria-label={label} tabIndex={0}>
+          <table role="presentation">
+            <tbody>{rows.slice(0, most).map(rowOf)}</tbody>
+          </table>
+        </section>
+      )}
+      {rows.length > most && (
+        <Button kind="bare" onClick={() => setMost(2 * most)}>
+          and {count(rows.length - most, 'more line')}
+        </Button>
+      )}
+      {unseen && <p class="hint">{unseen}</p>}
+    </>
+  );
+}
+
+/** What lines do not show. */
+function unseenChange({ before, after, edits }: Change): string | undefined {
+  if (edits.length === 0 && isSame(before, after)) return 'No byte differs.';
+  if (edits.length > 0 && formOf(before) === formOf(after)) return undefined;
+  const told = (content: Content) =>
+    content.bytes.length ? `${size(content.bytes.length)} (${formOf(content)})` : 'nothing';
+  return `From ${told(before)} to ${told(after)}.`;
+}
+
+function rowOf({ kind, before, after, text, counterpart, by }: DiffRow) {
+  return (
+    <tr class={kind}>
+      <td class="no">{before}</td>
+      <td class="no">{after}</td>
+      <td class="sign">{signs[kind]}</td>
+      <td>
+        {by && <span class="by">{by}</span>}
+        {counterpart === undefined ? text : marked(text, counterpart)}
+      </td>
+    </tr>
+  );
+}
+
+function marked(text: string, counterpart: string) {
+  const [head, differing, tail] = differingPart(text, counterpart);
+  return (
+    <>
+      {head.length > around ? `…${head.slice(-around)}` : head}
+      <mark>{differing}</mark>
+      {tail.length > around ? `${tail.slice(0, around)}…` : tail}
+    </>
+  );
+}

@@ -1,0 +1,48 @@
+import { useMemo } from 'preact/hooks';
+import type { DocumentSummary } from '../../api/documents.js';
+import { api } from '../data/api.js';
+import { readPages } from '../data/pages.js';
+import type { StreamEvent } from '../data/stream-messages.js';
+import { type Live, useLive } from '../data/use-live.js';
+import { fullName } from './names.js';
+
+/** All documents without their values: read once, then kept up by the stream. */
+export function useDocuments(): Live<readonly DocumentSummary[]> {
+  const list = useMemo(() => new DocumentList(), []);
+  return useLive(
+    () => list.read(),
+    [list],
+    (event) => list.hear(event),
+  );
+}
+
+class DocumentList {
+  /** With deletions, so that an older word cannot bring a document back. */
+  private known = new Map<string, DocumentSummary>();
+  private isWhole = false;
+
+  hear(event: StreamEvent): boolean {
+    if (event.name === 'reset') {
+      this.known = new Map();
+      this.isWhole = false;
+    }
+    if (event.name !== 'changes') return false;
+    keepNewest(this.known, event.data.documents);
+    return event.data.documents.length > 0;
+  }
+
+  async read(): Promise<DocumentSummary[]> {
+    const { known } = this;
+    if (!this.isWhole) {
+      const pages = await readPages((pageToken) => api('GET /documents', { pageToken, limit: 1000, stale: true }));
+      for (const { documents } of pages) keepNewest(known, documents);
+      this.isWhole = known === this.known;
+    }
+    return [...known.values()].filter(({ deleted }) => !deleted);
+  }
+}
+
+function keepNewest(known: Map<string, DocumentSummary>, documents: readonly DocumentSummary[]): void {
+  for (const each of documents)
+    if (each.revision > (known.get(fullName(each))?.revision ?? 0)) known.set(fullName(each), each);
+}

@@ -1,0 +1,80 @@
+import { useState } from 'preact/hooks';
+import { href } from '../frame/router.js';
+import { Button } from '../ui/button.js';
+import { useParameter } from '../ui/filters.js';
+import { Head, Tabs } from '../ui/layout.js';
+import { Loading } from '../ui/loading.js';
+import { ReadFailure } from '../ui/notice.js';
+import { Time } from '../ui/time.js';
+import { DeleteDialog } from './dialogs.js';
+import { Editing } from './editing.js';
+import { download } from './files.js';
+import { History } from './history.js';
+import { type DocumentName, fullName } from './names.js';
+import { useMayPublish } from './rights.js';
+import { DocumentSubscribers, Refusals, useSubscribers } from './subscribers.js';
+import { exists, useVersions, type Version, type Versions } from './versions.js';
+
+export function DocumentView({ name }: { name: DocumentName }) {
+  const versions = useVersions(name);
+  const subscribers = useSubscribers(name);
+  const view = useParameter('view');
+  const mayPublish = useMayPublish(name);
+  const [deleting, setDeleting] = useState<Version>();
+  const newest = versions.data?.newest;
+  const folders = fullName(name).split(/\/(?=[^/])/);
+  const leaf = folders.pop() ?? '';
+
+  const actions = newest && exists(newest) && view === '' && (
+    <>
+      <Button kind="bare" onClick={() => download(leaf, newest.content)}>
+        Download
+      </Button>
+      {mayPublish && (
+        <Button kind="harm" writes onClick={() => setDeleting(newest)}>
+          Delete
+        </Button>
+      )}
+    </>
+  );
+  const tabs = [
+    { value: '', text: 'Document' },
+    { value: 'history', text: 'History', count: versions.data?.kept.length },
+    { value: 'subscribers', text: 'Subscribers', count: subscribers.data?.total },
+  ];
+  const body = (known: Versions) => {
+    if (view === 'subscribers') return <DocumentSubscribers name={name} of={subscribers} />;
+    if (view === 'history') return <History name={name} versions={known} subscribers={subscribers.data} />;
+    return <Editing name={name} versions={known} subscribers={subscribers.data} />;
+  };
+  return (
+    <>
+      <Head title={fullName(name)} heading={leaf} crumbs={crumbsOf(folders)} actions={actions}>
+        {newest ? <Provenance of={newest} /> : versions.data && 'There is no such document yet.'}
+      </Head>
+      <ReadFailure what="this document" of={versions} />
+      {versions.data && <Tabs label="Document" tabs={tabs} />}
+      {newest && subscribers.data && <Refusals of={subscribers.data} version={newest.version} />}
+      {versions.data ? body(versions.data) : !versions.error && <Loading what="the document" />}
+      {deleting && (
+        <DeleteDialog newest={deleting} subscribers={subscribers.data} onClose={() => setDeleting(undefined)} />
+      )}
+    </>
+  );
+}
+
+function crumbsOf(folders: readonly string[]): [string, string][] {
+  const [namespace = ''] = folders;
+  const to = (at: number) => href(['config', namespace], { q: at > 0 ? `${folders.slice(0, at + 1).join('/')}/` : '' });
+  return [['Configuration', '/config'], ...folders.map((folder, at): [string, string] => [folder, to(at)])];
+}
+
+function Provenance({ of: { version, deleted, author, publishedAtMs, comment } }: { of: Version }) {
+  return (
+    <>
+      {deleted ? 'Deleted' : `Version ${version}, published`} {author && `by ${author} `}
+      <Time at={publishedAtMs} />
+      {comment && `: “${comment}”`}
+    </>
+  );
+}

@@ -1,0 +1,75 @@
+import { useLayoutEffect } from 'preact/hooks';
+import type { Subscribers } from '../../api/subscribers.js';
+import { api } from '../data/api.js';
+import { useWrite } from '../data/use-write.js';
+import { hrefWith, navigate, place, setQuery } from '../frame/router.js';
+import { hexOf } from '../text/bytes.js';
+import { useParameter } from '../ui/filters.js';
+import { Notice } from '../ui/notice.js';
+import { Conflict, overtaking } from './conflict.js';
+import { type Draft, dropDraft, isPublishedAs, useDraft } from './drafts.js';
+import { Editor, Reader } from './editor.js';
+import { type DocumentName, documentHref } from './names.js';
+import { Review } from './review.js';
+import { useAuthor, useMayPublish } from './rights.js';
+import { contentTypeFor, formatOf } from './syntax.js';
+import { useVerdict } from './verdict.js';
+import { conditionOf, exists, type Versions } from './versions.js';
+
+interface Props {
+  readonly name: DocumentName;
+  readonly versions: Versions;
+  readonly subscribers: Subscribers | undefined;
+}
+
+/** The way of an edit: the editor, then its review, and between them the conflict if somebody else was quicker. */
+export function Editing({ name, versions: { newest, kept }, subscribers }: Props) {
+  const draft = useDraft(name, newest);
+  const contentType = kept.find(exists)?.contentType ?? contentTypeFor(name.key);
+  const verdict = useVerdict(draft.content, formatOf(name.key, contentType));
+  const mayPublish = useMayPublish(name);
+  const author = useAuthor();
+  const write = useWrite();
+  const inReview = useParameter('view') === 'review';
+  const newer = newest?.revision === draft.base?.revision ? undefined : newest;
+  const isPublished = isPublishedAs(draft, newest);
+
+  useLayoutEffect(() => {
+    // The stream may tell of the new version before the answer does, or instead of it.
+    if (isPublished && newer) finish(draft);
+    else if (isPublished && inReview) setQuery({ view: undefined });
+  }, [isPublished, inReview]);
+  // What failed was another text, or one on another base.
+  useLayoutEffect(write.clear, [draft.content, draft.base]);
+
+  const publish = () =>
+    write.run(async (requestId) => {
+      const { content, base, comment } = draft;
+      const fields = { value: { hex: hexOf(content.bytes) }, contentType, ifVersion: conditionOf(base), comment };
+      await api('PUT /documents/{namespace}/{key...}', { ...name, ...fields, author, requestId });
+      finish(draft);
+    });
+
+  if (!mayPublish) return <Reader name={name} version={newest} />;
+  if (!inReview)
+    return (
+      <>
+        {newer && (
+          <Notice tone="warn" title={overtaking(newer)}>
+            Your edit is untouched. <a href={hrefWith({ view: 'review' })}>See both changes</a>
+          </Notice>
+        )}
+        <Editor draft={draft} verdict={verdict} />
+      </>
+    );
+  if (newer && !write.busy && !write.error?.outcomeUnknown)
+    return <Conflict draft={draft} newest={newer} reason={write.error?.reason} />;
+  return <Review draft={draft} verdict={verdict} subscribers={subscribers} write={write} onPublish={publish} />;
+}
+
+function finish(draft: Draft): void {
+  const { path, query } = place.value;
+  if (path === documentHref(draft.name) && query.get('view') === 'review')
+    navigate(hrefWith({ view: 'history' }), { replace: true });
+  dropDraft(draft);
+}

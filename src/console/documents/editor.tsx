@@ -1,0 +1,91 @@
+import { useId, useMemo, useState } from 'preact/hooks';
+import { hrefWith, navigate } from '../frame/router.js';
+import { count } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { LoginLink } from '../ui/login-link.js';
+import { Notice } from '../ui/notice.js';
+import { State } from '../ui/state.js';
+import { formOf, isSame, noContent, withText } from './content.js';
+import { ContentBox } from './content-box.js';
+import { type Draft, dropDraft, isPublishedAs, keepDraft } from './drafts.js';
+import { changedLines, editsOf } from './edits.js';
+import { LoadFile } from './files.js';
+import type { DocumentName } from './names.js';
+import { objection, type Verdict } from './verdict.js';
+import { exists, type Version } from './versions.js';
+
+const tones = { valid: 'ok', invalid: 'bad', unchecked: 'warn', pending: 'rest' } as const;
+
+export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | undefined }) {
+  const { content, original, base } = draft;
+  const before = base?.content ?? noContent;
+  const edits = useMemo(() => editsOf(before.text ?? '', content.text ?? ''), [before, content]);
+  const [fileProblem, setFileProblem] = useState<string>();
+  const verdictId = useId();
+  const isPublished = isPublishedAs(draft, base);
+  const change = (changes: Partial<Draft>) => {
+    setFileProblem(undefined);
+    keepDraft({ ...draft, ...changes });
+  };
+  const changed = content.text && edits.length > 0 ? `${count(changedLines(edits), 'line')} changed, ` : '';
+  return (
+    <>
+      {fileProblem && <Notice tone="bad" title="The file was not loaded">{`${fileProblem}.`}</Notice>}
+      <ContentBox
+        label={`Text of ${draft.name.key}`}
+        content={content}
+        edits={edits}
+        wrongLine={verdict?.line}
+        describedBy={verdictId}
+        onInput={(text) => change({ content: withText(original, text) })}
+      />
+      <div class="under">
+        <span id={verdictId} role="status">
+          {verdict && <State tone={tones[verdict.state]}>{verdict.text}</State>}
+        </span>
+        <span class="quiet">{isPublished ? 'as published' : `${changed}not published`}</span>
+        {content.text && formOf(content) !== formOf(noContent) && <span class="faint">{formOf(content)}</span>}
+        <span class="actions">
+          <Undo draft={draft} isChanged={!isSame(before, content)} />
+          <LoadFile onLoad={(file) => change({ content: file, original: file })} onProblem={setFileProblem} />
+          <Button
+            kind="main"
+            disabled={isPublished ? 'Nothing is changed' : objection(verdict)}
+            onClick={() => navigate(hrefWith({ view: 'review' }))}
+          >
+            Review changes
+          </Button>
+        </span>
+      </div>
+    </>
+  );
+}
+
+/** It asks no question, as it can be taken back. */
+function Undo({ draft, isChanged }: { draft: Draft; isChanged: boolean }) {
+  const [undone, setUndone] = useState<Draft>();
+  if (!isChanged && !undone) return null;
+  const turn = () => {
+    if (isChanged) dropDraft(draft);
+    else if (undone) keepDraft(undone);
+    setUndone(isChanged ? draft : undefined);
+  };
+  return (
+    <Button kind="bare" onClick={turn}>
+      {isChanged ? 'Undo changes' : 'Redo changes'}
+    </Button>
+  );
+}
+
+/** In place of the editor, for who may not publish. */
+export function Reader({ name, version }: { name: DocumentName; version: Version | undefined }) {
+  return (
+    <>
+      {version && exists(version) && <ContentBox label={`Text of ${name.key}`} content={version.content} />}
+      <div class="under">
+        <span class="quiet">You may read this document, but not publish it.</span>
+        <LoginLink />
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,133 @@
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { DocumentSummary } from '../../api/documents.js';
+import type { Subscribers } from '../../api/subscribers.js';
+import { limits } from '../../base/limits.js';
+import { useLive } from '../data/use-live.js';
+import { hrefWith } from '../frame/router.js';
+import { count } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { quorate } from '../ui/command.js';
+import { Empty } from '../ui/empty.js';
+import { useParameter } from '../ui/filters.js';
+import { Icon } from '../ui/icon.js';
+import { Loading } from '../ui/loading.js';
+import { moveFocus } from '../ui/move-focus.js';
+import { Notice, ReadFailure } from '../ui/notice.js';
+import { Steady } from '../ui/steady.js';
+import { Time } from '../ui/time.js';
+import { noContent } from './content.js';
+import { ContentBox } from './content-box.js';
+import { RollbackDialog } from './dialogs.js';
+import { Diff, useChange } from './diff.js';
+import { changedLines } from './edits.js';
+import { type DocumentName, fullName } from './names.js';
+import { useMayPublish } from './rights.js';
+import { Reach } from './subscribers.js';
+import { exists, readVersion, type Version, type Versions } from './versions.js';
+
+interface Props {
+  readonly name: DocumentName;
+  readonly versions: Versions;
+  readonly subscribers: Subscribers | undefined;
+}
+
+export function History({ name, versions: { kept, newest }, subscribers }: Props) {
+  const wanted = Number(useParameter('version')) || (newest?.version ?? 0);
+  const pair = kept.filter(({ version }) => version === wanted || version === wanted - 1);
+  const read = useLive(() => Promise.all(pair.map(readVersion)), [wanted, pair[0]?.revision]);
+  const [rollback, setRollback] = useState<{ newest: Version; to: Version }>();
+  const mayPublish = useMayPublish(name);
+  if (!newest)
+    return <Empty command={quorate('config', 'put', fullName(name), 'hello')}>Nothing was published yet.</Empty>;
+
+  const isKept = pair[0]?.version === wanted;
+  const [chosen, previous] = (isKept && read.data) || [];
+  const isNewest = wanted === newest.version;
+  const to = isNewest ? previous : chosen;
+  return (
+    <div class="split past">
+      <VersionList kept={kept} chosen={wanted} />
+      <div>
+        {!isKept && <Notice title={`There is no version ${wanted}`}>The last {limits.keptVersions} are kept.</Notice>}
+        <ReadFailure what={`version ${wanted}`} of={read} />
+        {!read.data && !read.error && <Loading what={`version ${wanted}`} />}
+        {chosen && (
+          <VersionChange chosen={chosen} previous={previous} reach={isNewest ? subscribers : undefined}>
+            {mayPublish && to && exists(to) && (
+              <Button writes onClick={() => setRollback({ newest, to })}>
+                <Icon name="back" />
+                Roll back to version {to.version}
+              </Button>
+            )}
+          </VersionChange>
+        )}
+        {rollback && <RollbackDialog {...rollback} subscribers={subscribers} onClose={() => setRollback(undefined)} />}
+      </div>
+    </div>
+  );
+}
+
+function VersionList({ kept, chosen }: { kept: readonly DocumentSummary[]; chosen: number }) {
+  return (
+    <Steady rows={kept} keyOf={({ version }) => String(version)} asked={String(chosen)}>
+      {(shown, classOf) => (
+        <ol class="versions" aria-label="Versions" onKeyDown={moveFocus}>
+          {shown.map((each) => (
+            <li key={each.version} class={classOf(each)}>
+              <a href={hrefWith({ version: each.version })} aria-current={each.version === chosen || undefined}>
+                <b>{each.version}</b>
+                <div>{[each.deleted && 'deleted', each.comment].filter(Boolean).join(': ') || 'no comment'}</div>
+                <span>
+                  {each.author && `${each.author}, `}
+                  <Time at={each.publishedAtMs} />
+                </span>
+              </a>
+            </li>
+          ))}
+        </ol>
+      )}
+    </Steady>
+  );
+}
+
+function VersionChange(props: {
+  chosen: Version;
+  previous: Version | undefined;
+  reach: Subscribers | undefined;
+  children: ComponentChildren;
+}) {
+  const { chosen, previous, reach } = props;
+  const change = useChange(previous?.content ?? noContent, chosen.content);
+  const isWhole = (useParameter('whole') !== '' || !exists(previous)) && exists(chosen);
+  return (
+    <>
+      <div class="title">
+        <h2>
+          Version {chosen.version} {effectOf(chosen, previous, changedLines(change.edits))}
+        </h2>
+        {reach && reach.total > 0 && <Reach of={reach} />}
+      </div>
+      {isWhole ? (
+        <ContentBox label={`Text of version ${chosen.version}`} content={chosen.content} />
+      ) : (
+        previous && <Diff label={`Changes of version ${chosen.version}`} of={change} />
+      )}
+      <div class="actions field">
+        {props.children}
+        {exists(chosen) && exists(previous) && (
+          <a class="button" href={hrefWith({ whole: isWhole ? undefined : true })}>
+            {isWhole ? 'See the changes' : 'See the whole text'}
+          </a>
+        )}
+      </div>
+    </>
+  );
+}
+
+function effectOf(chosen: Version, previous: Version | undefined, lines: number): string {
+  if (chosen.deleted) return 'deleted the document';
+  if (chosen.version === 1 || previous?.deleted) return 'created the document';
+  if (!previous) return 'is the oldest that is kept';
+  return lines > 0 ? `changed ${count(lines, 'line')}` : `replaced version ${previous.version}`;
+}

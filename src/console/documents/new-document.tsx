@@ -1,0 +1,39 @@
+import { useState } from 'preact/hooks';
+import { covers, useSession } from '../data/session.js';
+import { navigate } from '../frame/router.js';
+import { list } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Dialog } from '../ui/dialog.js';
+import { TextField } from '../ui/text-field.js';
+import { type DocumentName, documentHref, fullName, nameProblem, parseName } from './names.js';
+
+export function NewDocument({ taken, onClose }: { taken: readonly DocumentName[]; onClose: () => void }) {
+  const allowed = useSession().may.writeDocuments;
+  const [typed, setTyped] = useState('');
+  const [tried, setTried] = useState(false);
+  const name = parseName(typed.trim());
+  const problem =
+    nameProblem(name) ?? (covers(allowed, name.namespace, name.key) ? undefined : `You may publish ${list(allowed)}`);
+  const isTaken = taken.some((each) => fullName(each) === fullName(name));
+  const actions = (
+    <>
+      <Button onClick={onClose}>Cancel</Button>
+      <Button kind="main" submit>
+        {isTaken ? 'Open it' : 'Write the text'}
+      </Button>
+    </>
+  );
+  const open = () => (problem ? setTried(true) : navigate(documentHref(name)));
+  return (
+    <Dialog title="New document" onClose={onClose} onSubmit={open} actions={actions}>
+      <TextField
+        label="Name"
+        placeholder="prod/checkout/limits.json"
+        value={typed}
+        onChange={setTyped}
+        problem={tried ? problem : undefined}
+        hint={isTaken ? 'This document exists.' : 'With .json or .yaml at the end, the text is checked while you type.'}
+      />
+    </Dialog>
+  );
+}

@@ -1,0 +1,98 @@
+import type { AuditEntry } from '../../api/access.js';
+import type { Bytes } from '../../api/common.js';
+import type { KeyDetails as Details, KeyValue } from '../../api/keys.js';
+import { api } from '../data/api.js';
+import type { StreamEvent } from '../data/stream-messages.js';
+import { type Live, useLive } from '../data/use-live.js';
+import { readable } from '../text/bytes.js';
+import { duration } from '../text/times.js';
+import { number, size } from '../text/words.js';
+import { Fact, Section } from '../ui/layout.js';
+import { Loading } from '../ui/loading.js';
+import { ReadFailure } from '../ui/notice.js';
+import { Time } from '../ui/time.js';
+
+export function KeyDetails({ of }: { of: Bytes }) {
+  const [key, hex] = 'hex' in of ? [of.hex, true] : [of.text, undefined];
+  const outdates = (event: StreamEvent) =>
+    event.name === 'heartbeat' &&
+    (event.data.revision !== live.data?.revision || live.data.current.lease !== undefined);
+  const live: Live<Details> = useLive(() => api('GET /key', { key, hex, stale: true }), [key, hex], outdates);
+  return (
+    <Section title={readable(of)} class="key">
+      {live.error?.status === 404 ? (
+        <p class="quiet">There is no such key now.</p>
+      ) : (
+        <ReadFailure what="this key" of={live} />
+      )}
+      {live.data ? <Facts {...live.data} /> : !live.error && <Loading what="the key" />}
+      {live.data && live.data.current.version > 1 && <Earlier {...live.data} />}
+    </Section>
+  );
+}
+
+function Facts({ current, writes }: Details) {
+  const { lease } = current;
+  const writer = writes.find(({ revision }) => revision === current.revision);
+  return (
+    <dl class="facts">
+      <Fact name="Value">
+        <section class="value" aria-label="Value" tabIndex={0}>
+          <Value of={current} />
+        </section>
+      </Fact>
+      <Fact name="Size">{size(current.size)}</Fact>
+      <Fact name="Lease">
+        {lease && <span class="mono">{lease.id}</span>}
+        {lease ? `, ${duration(lease.remainingMs)} left of ${duration(lease.ttlMs)}` : 'none'}
+      </Fact>
+      <Fact name="Version">{number(current.version)}</Fact>
+      <Fact name="Created">
+        <When revision={current.createRevision} writes={writes} />
+      </Fact>
+      <Fact name="Changed">{current.version > 1 && <When revision={current.revision} writes={writes} />}</Fact>
+      <Fact name="Written by">
+        {writer && `${writer.user || writer.via}, over ${writer.protocol} from ${writer.from}`}
+      </Fact>
+    </dl>
+  );
+}
+
+function Earlier({ current, earlier, writes }: Details) {
+  const all = current.version - 1;
+  const extent = earlier.length < all && `${earlier.length} of ${number(all)}; compaction removes old ones`;
+  return (
+    <Section title="Earlier values" beside={<span class="faint small">{extent}</span>}>
+      <ol class="log">
+        {earlier.map((each) => (
+          <li key={each.revision}>
+            <span class="faint">version {number(each.version)}</span>
+            <div>
+              <Value of={each} />
+              <p>
+                <When revision={each.revision} writes={writes} />
+              </p>
+            </div>
+          </li>
+        ))}
+      </ol>
+    </Section>
+  );
+}
+
+function Value({ of }: { of: KeyValue }) {
+  if (of.size === 0) return <span class="faint">empty</span>;
+  return <span class="mono breaks">{`${readable(of.value)}${of.cut ? '…' : ''}`}</span>;
+}
+
+/** The store keeps no times: only the audit may know one. */
+function When({ revision, writes }: { revision: number; writes: readonly AuditEntry[] }) {
+  const write = writes.find((each) => each.revision === revision);
+  return (
+    <>
+      revision {number(revision)}
+      {write && ', '}
+      {write && <Time at={write.atMs} />}
+    </>
+  );
+}

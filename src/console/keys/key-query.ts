@@ -1,0 +1,13 @@
+import type { Bytes } from '../../api/common.js';
+import type { Query } from '../frame/router.js';
+
+/** Names a key in the URL. */
+export function keyQuery(key: Bytes): Query {
+  return 'hex' in key ? { key: key.hex, hex: true } : { key: key.text, hex: undefined };
+}
+
+export function chosenKey(query: URLSearchParams): Bytes | undefined {
+  const key = query.get('key');
+  if (!key) return undefined;
+  return query.has('hex') ? { hex: key } : { text: key };
+}

@@ -1,0 +1,111 @@
+import { useMemo } from 'preact/hooks';
+import type { KeyValue } from '../../api/keys.js';
+import { api } from '../data/api.js';
+import { usePages } from '../data/pages.js';
+import { useSession } from '../data/session.js';
+import { useDebounced } from '../data/use-debounced.js';
+import { hrefWith, setQuery, usePlace } from '../frame/router.js';
+import { readable } from '../text/bytes.js';
+import { duration } from '../text/times.js';
+import { count, number } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Empty, NoMatch } from '../ui/empty.js';
+import { Chips, TextFilter, useParameter } from '../ui/filters.js';
+import { Head } from '../ui/layout.js';
+import { ReadFailure } from '../ui/notice.js';
+import { Table } from '../ui/table.js';
+import type { Column } from '../ui/table-head.js';
+import { KeyDetails } from './key-details.js';
+import { chosenKey, keyQuery } from './key-query.js';
+
+const limit = 250;
+/** Keys have no events, so what is shown is read again and again: no more pages than these. */
+const livePages = 4;
+
+const columns: Column<KeyValue>[] = [
+  {
+    title: 'Key',
+    names: true,
+    cellClass: 'mono',
+    cell: ({ key }) => <a href={hrefWith(keyQuery(key))}>{readable(key)}</a>,
+  },
+  { title: 'Value', class: 'opt', cellClass: 'mono quiet', width: '26%', cell: ({ value }) => readable(value) },
+  { title: 'Version', class: 'num opt', width: '90px', cell: ({ version }) => number(version) },
+  {
+    title: 'Lease',
+    class: 'num',
+    cellClass: 'quiet',
+    width: '80px',
+    cell: ({ lease }) => lease && duration(lease.ttlMs),
+  },
+];
+
+const leases = [
+  { value: '', text: 'All' },
+  { value: 'with', text: 'With a lease' },
+  { value: 'without', text: 'Without' },
+];
+
+export function Keys() {
+  const { admin } = useSession().may;
+  const chosen = chosenKey(usePlace().query);
+  const prefix = useDebounced(useParameter('prefix'));
+  const lease = useParameter('lease');
+  const leased = lease === '' ? undefined : lease === 'with';
+  const pages = usePages(
+    (pageToken) => api('GET /keys', { prefix, leased, limit, pageToken, stale: true }),
+    [prefix, leased],
+    (event, read) =>
+      event.name === 'heartbeat' && read.length <= livePages && event.data.revision !== read[0]?.revision,
+  );
+  const rows = useMemo(() => pages.data?.flatMap(({ keys }) => keys), [pages.data]);
+  const [first] = pages.data ?? [];
+  const standsStill = (pages.data?.length ?? 0) > livePages;
+  return (
+    <>
+      <Head title="Keys">{admin ? 'Everything' : 'What you may read'} in the store, whichever protocol wrote it.</Head>
+      <div class="filters">
+        <TextFilter name="prefix" label="Keys that begin with" placeholder="Begins with, such as /apps/" />
+        <Chips name="lease" label="Lease" choices={leases} />
+        {first && rows && (
+          <span class="count">
+            {first.count === undefined && pages.more && 'at least '}
+            {count(first.count ?? rows.length, 'key')}
+            {standsStill && `, as of revision ${number(first.revision)}`}
+          </span>
+        )}
+        {pages.more && first?.count === undefined && <Button onClick={pages.more}>Look further</Button>}
+        {standsStill && <Button onClick={pages.reload}>Read again</Button>}
+      </div>
+      <ReadFailure what="these keys" of={pages} />
+      <div class="split right">
+        {(rows || !pages.error) && (
+          <Table
+            many
+            label="Keys"
+            columns={columns}
+            rows={rows}
+            keyOf={({ key }) => JSON.stringify(key)}
+            asked={`${prefix} ${lease}`}
+            pages={pages.data?.length}
+            chosen={JSON.stringify(chosen)}
+            onChoose={({ key }) => setQuery(keyQuery(key))}
+            onEnd={pages.more}
+            empty={!pages.more && <NoKeys filtered={prefix !== '' || lease !== ''} />}
+          />
+        )}
+        {chosen && <KeyDetails of={chosen} />}
+        {!chosen && rows?.[0] && <p class="quiet roomy">Choose a key to see its lease and its earlier values.</p>}
+      </div>
+    </>
+  );
+}
+
+function NoKeys({ filtered }: { filtered: boolean }) {
+  if (filtered) return <NoMatch what="key" onClear={() => setQuery({ prefix: undefined, lease: undefined })} />;
+  return (
+    <Empty command={['etcdctl', '--endpoints', location.origin, 'put', '/apps/greeting', 'hello']}>
+      There is no key yet.
+    </Empty>
+  );
+}

@@ -1,0 +1,102 @@
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { ApiError, api } from '../data/api.js';
+import { sessionChanged, useSession } from '../data/session.js';
+import { useStore } from '../data/store.js';
+import { useWrite } from '../data/use-write.js';
+import { drafts } from '../documents/drafts.js';
+import { navigate, usePlace } from '../frame/router.js';
+import { sentence } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Icon } from '../ui/icon.js';
+import { useTitle } from '../ui/layout.js';
+import { Notice } from '../ui/notice.js';
+import { TextField } from '../ui/text-field.js';
+
+/** In place of any view that needs a name, at that view's address; and at /login?next=. */
+export function Login() {
+  const { cluster, usersOn, user, may } = useSession();
+  const { segments, query } = usePlace();
+  const next = ownPath(query.get('next') ?? '');
+  const isOver = segments[0] === 'login' && (user !== undefined || !usersOn);
+  useTitle('Log in');
+  useLayoutEffect(() => {
+    if (isOver) navigate(next, { replace: true });
+  }, [isOver, next]);
+  return (
+    <main id="main">
+      <div class="alone">
+        <Icon name="q" class="mark" />
+        <h1>Log in to {cluster}</h1>
+        <Form />
+        {!isSecureContext && <p class="hint">This connection is not encrypted: the password travels as plain text.</p>}
+        {may.status && (
+          <a class="button bare" href={next}>
+            Go on without a login
+          </a>
+        )}
+      </div>
+    </main>
+  );
+}
+
+function Form() {
+  const edit = useStore(drafts).at(-1);
+  const [user, setUser] = useState(edit?.user ?? '');
+  const [password, setPassword] = useState('');
+  const userField = useRef<HTMLInputElement>(null);
+  const passwordField = useRef<HTMLInputElement>(null);
+  const { run, busy, error } = useWrite();
+  useLayoutEffect(() => {
+    if (busy) return;
+    setPassword('');
+    (user ? passwordField : userField).current?.focus();
+  }, [busy]);
+  const submit = (event: Event) => {
+    event.preventDefault();
+    run(() => logIn(user.trim(), password));
+  };
+  return (
+    <form method="post" onSubmit={submit}>
+      {edit && <Notice>Your session has ended. Your edit is kept in this tab: log in to go on with it.</Notice>}
+      {error && (
+        <Notice tone="bad" reason={error.reason}>
+          {error.reason === 'LOGIN_FAILED' ? 'User and password do not match.' : sentence(error.message)}
+        </Notice>
+      )}
+      <TextField label="User" autocomplete="username" required inputRef={userField} value={user} onChange={setUser} />
+      <TextField
+        label="Password"
+        autocomplete="current-password"
+        required
+        inputRef={passwordField}
+        value={password}
+        onChange={setPassword}
+      />
+      <Button kind="main" submit busy={busy && 'Logging in…'}>
+        Log in
+      </Button>
+    </form>
+  );
+}
+
+async function logIn(user: string, password: string): Promise<void> {
+  await api('POST /session', { user, password });
+  const now = await api('GET /session', {});
+  if (now.usersOn && now.user === undefined)
+    throw new ApiError(`The password is right, but the browser keeps no cookie of ${location.host}`, 401);
+  sessionChanged();
+}
+
+/** Anybody can write a link: it leads nowhere but to a view of ours. */
+function ownPath(next: string): string {
+  return /^\/(services|config|keys|members|access)([/?]|$)/.test(next) && isDecodable(next) ? next : '/';
+}
+
+function isDecodable(path: string): boolean {
+  try {
+    decodeURIComponent(path);
+    return true;
+  } catch {
+    return false;
+  }
+}

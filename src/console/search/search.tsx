@@ -1,0 +1,133 @@
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { api } from '../data/api.js';
+import { useDebounced } from '../data/use-debounced.js';
+import { useLive } from '../data/use-live.js';
+import { navigate } from '../frame/router.js';
+import { count } from '../text/words.js';
+import { useModal } from '../ui/dialog.js';
+import { Icon } from '../ui/icon.js';
+import { ReadFailure } from '../ui/notice.js';
+import { type Found, foundOf } from './found.js';
+
+const pauseMs = 80;
+
+interface Answer {
+  readonly q: string;
+  readonly found: readonly Found[];
+  readonly more: boolean;
+}
+const unasked: Answer = { q: '', found: [], more: false };
+
+export function Search({ onClose }: { onClose: () => void }) {
+  const [typed, setTyped] = useState('');
+  const [chosen, setChosen] = useState(0);
+  const [entered, setEntered] = useState(false);
+  const { live, answer } = useSearch(typed.trim());
+  const { found } = answer;
+  const isCurrent = answer.q === typed.trim();
+
+  // Enter may come before the answer: it means what was typed, and not what is still shown.
+  useLayoutEffect(() => {
+    if (!entered || !isCurrent || !found[chosen]) return;
+    onClose();
+    navigate(found[chosen].to);
+  }, [entered, isCurrent]);
+  useLayoutEffect(
+    () => void document.getElementById(`found-${chosen}`)?.scrollIntoView({ block: 'nearest' }),
+    [chosen],
+  );
+
+  const onInput = (text: string) => {
+    setTyped(text);
+    setChosen(0);
+    setEntered(false);
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.isComposing) return;
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (step) setChosen((chosen + step + found.length) % found.length || 0);
+    else if (event.key === 'Enter') setEntered(true);
+    else if (event.key === 'Escape') onClose();
+    else return;
+    event.preventDefault();
+  };
+  const closeIfBeside = (event: Event) => event.target === event.currentTarget && onClose();
+  return (
+    <dialog id="search" ref={useModal()} aria-label="Search" onCancel={onClose} onPointerUp={closeIfBeside}>
+      <div class="box">
+        <Icon name="search" />
+        <input
+          type="text"
+          role="combobox"
+          aria-label="Name of a service, instance, document, key or member"
+          aria-expanded={found.length > 0}
+          aria-controls="found"
+          aria-activedescendant={found[chosen] && `found-${chosen}`}
+          placeholder="Service, instance, document, key or member"
+          autocomplete="off"
+          autocapitalize="none"
+          spellcheck={false}
+          maxLength={512}
+          onInput={(event) => onInput(event.currentTarget.value)}
+          onKeyDown={onKeyDown}
+        />
+      </div>
+      <Options found={found} chosen={chosen} onOpen={onClose} />
+      <ReadFailure what="the names" of={live} />
+      <p role="status" class={answer.q && (answer.more || found.length === 0) ? 'outcome' : 'hidden'}>
+        {answer.q && outcomeOf(answer)}
+      </p>
+      <p class="foot">
+        <span>
+          <kbd>↑</kbd> <kbd>↓</kbd> choose
+        </span>
+        <span>
+          <kbd>Enter</kbd> open
+        </span>
+        <span>
+          <kbd>Esc</kbd> close
+        </span>
+      </p>
+    </dialog>
+  );
+}
+
+function Options({ found, chosen, onOpen }: { found: readonly Found[]; chosen: number; onOpen: () => void }) {
+  return (
+    <div id="found" role="listbox" aria-label="Found" hidden={found.length === 0}>
+      {found.map(({ icon, name, what, to }, at) => (
+        <a
+          key={to}
+          id={`found-${at}`}
+          href={to}
+          role="option"
+          tabIndex={-1}
+          aria-selected={at === chosen}
+          onClick={onOpen}
+        >
+          <Icon name={icon} />
+          <span class="name">{name}</span>
+          <span class="what">{what}</span>
+        </a>
+      ))}
+    </div>
+  );
+}
+
+/** The last answer stays until the next is there, so that the list does not blink. */
+function useSearch(typed: string) {
+  const q = useDebounced(typed, pauseMs);
+  const live = useLive(async (): Promise<Answer> => {
+    if (q === '') return unasked;
+    const { hits, more } = await api('GET /search', { q, stale: true });
+    return { q, found: hits.map(foundOf), more };
+  }, [q]);
+  const last = useRef(unasked);
+  last.current = live.data ?? (live.error ? unasked : last.current);
+  return { live, answer: last.current };
+}
+
+function outcomeOf({ q, found, more }: Answer): string {
+  if (more) return `${count(found.length, 'name')} found, and there may be more.`;
+  return found.length === 0 ? `Nothing is named “${q}”.` : `${count(found.length, 'name')} found.`;
+}

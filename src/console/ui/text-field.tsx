@@ -1,0 +1,43 @@
+import type { Ref } from 'preact';
+import { useId } from 'preact/hooks';
+
+interface Props {
+  readonly label: string;
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+  readonly hint?: string;
+  /** Shown in place of the hint. */
+  readonly problem?: string | undefined;
+  readonly placeholder?: string;
+  readonly maxLength?: number;
+  readonly required?: boolean;
+  readonly autocomplete?: 'username' | 'current-password' | 'new-password';
+  readonly inputRef?: Ref<HTMLInputElement>;
+}
+
+export function TextField({ label, onChange, hint, problem, autocomplete, inputRef, ...input }: Props) {
+  const id = useId();
+  const note = problem ?? hint;
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      <input
+        {...input}
+        {...(autocomplete?.endsWith('password') ? { type: 'password' } : { type: 'text' })}
+        id={id}
+        ref={inputRef}
+        autocomplete={autocomplete ?? 'off'}
+        autocapitalize="none"
+        spellcheck={false}
+        aria-invalid={problem !== undefined}
+        aria-describedby={note && `${id}-note`}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
+      {note && (
+        <p id={`${id}-note`} class="hint" aria-live="polite">
+          <span class={problem && 'is-bad'}>{note}</span>
+        </p>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../src/base/random.js';
+import { contentOf, formOf, withText } from '../../src/console/documents/content.js';
+import { differingPart, diffRows } from '../../src/console/documents/diff-rows.js';
+import { applied, editsOf, linesOf, merged } from '../../src/console/documents/edits.js';
+import { checkOf, formatOf } from '../../src/console/documents/syntax.js';
+
+describe('an edit keeps the form of a document', () => {
+  const crlf = (text: string) => text.replaceAll('\n', '\r\n');
+  it.each<[string, (text: string) => Buffer]>([
+    ['UTF-8, LF', (text) => Buffer.from(text)],
+    ['UTF-8, CR', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
+    ['UTF-8, CRLF and LF', (text) => Buffer.from(text.replace('😀\n', '😀\r\n'))],
+    ['UTF-8 with a byte order mark, CRLF', (text) => Buffer.from(`\ufeff${crlf(text)}`)],
+    ['UTF-16LE, CRLF', (text) => Buffer.from(`\ufeff${crlf(text)}`, 'utf16le')],
+    ['UTF-16BE, LF', (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
+  ])('%s', (form, saved) => {
+    const [before, after] = ['größe\nb\n😀\nlast', 'größe\nB\nnew\n😀\nlast'];
+    const content = contentOf(new Uint8Array(saved(before)));
+    expect([content.text, formOf(content)]).toEqual([before, form]);
+    expect(Buffer.from(withText(content, after).bytes)).toEqual(saved(after));
+  });
+
+  it('and guesses no encoding', () => {
+    for (const bytes of [Buffer.from('größe', 'latin1'), Buffer.from('ab', 'utf16le'), [0xff, 0xfe, 0x61]])
+      expect(contentOf(new Uint8Array(bytes)).text).toBeUndefined();
+  });
+});
+
+describe('changes', () => {
+  it.each([
+    ['different lines', 'A b c', 'a B c', 'A B c', 0],
+    ['a removal and an insertion', 'b c', 'a b c d', 'b c d', 0],
+    ['the same change', 'A b C', 'A b c', 'A b C', 0],
+    ['one line differently, and another', 'X b c', 'Y b C', 'X b C', 1],
+    ['a line changed and removed', 'a X c', 'a c', 'a X c', 1],
+    ['two insertions at one place', 'a x b c', 'a y b c', 'a x b c', 1],
+    ['an insertion into what was removed', 'a x b c', 'c', 'a x b c', 1],
+  ])('of two people: %s', (_what, mine, theirs, expected, lost) => {
+    const editsTo = (words: string) => editsOf('a\nb\nc', words.replaceAll(' ', '\n'));
+    const { edits, overruled } = merged(editsTo(mine), editsTo(theirs));
+    expect(applied('a\nb\nc', edits).replaceAll('\n', ' ')).toBe(expected);
+    expect(overruled).toHaveLength(lost);
+  });
+
+  it('lead from any text to any other, and their rows have the right numbers', () => {
+    const random = seededRandom(1);
+    const text = () => Array.from({ length: random() * 30 }, () => 'aaaaab'.charAt(random() * 7)).join('\n');
+    for (let round = 0; round < 300; round++) {
+      const [before, after] = [text(), text()];
+      const edits = editsOf(before, after);
+      expect(applied(before, edits)).toBe(after);
+      for (const row of diffRows(before, edits)) {
+        if (row.before) expect(linesOf(before)[row.before - 1]).toBe(row.text);
+        if (row.after) expect(linesOf(after)[row.after - 1]).toBe(row.text);
+      }
+    }
+  });
+
+  it('are marked in whole words and characters', () => {
+    expect(differingPart('"max": 120,', '"max": 180,')).toEqual(['"max": ', '120', ',']);
+    expect(differingPart('a 😀 b', 'a 😁 b')).toEqual(['a ', '😀', ' b']);
+  });
+});
+
+describe('the check while typing', () => {
+  it.each([
+    ['a.json', '', 'JSON'],
+    ['a', 'application/ld+json; charset=utf-8', 'JSON'],
+    ['a.YML', '', 'YAML'],
+    ['a', 'text/x-yaml', 'YAML'],
+    ['a.json', 'text/plain', undefined],
+  ])('takes %s of type "%s" for %s', (name, type, format) => expect(formatOf(name, type)).toBe(format));
+
+  it.each([
+    ['JSON', '{\n"a": [1]\n}', undefined],
+    ['JSON', '{\n"a": 1,\n}', 3],
+    ['JSON', '{\n"a": yes\n}', 2],
+    ['JSON', '\n// why\n1', 2],
+    ['JSON', '', 1],
+    ['YAML', 'a: &x {b: &y 1}\nc: [*x, *y]\n---\na: !Ref b\n', undefined],
+    ['YAML', '', undefined],
+    ['YAML', 'a:\n\tb: 1\n', 2],
+    ['YAML', 'a: 1\nb: 2\na: 3\n', 3],
+    ['YAML', 'a: 1\nb: *c\n', 2],
+  ] as const)('%s %j: mistake in line %s', async (format, text, line) => {
+    const mistake = (await checkOf(format))(text);
+    expect(mistake && linesOf(text.slice(0, mistake.offset)).length).toBe(line);
+  });
+
+  it.each(['JSON', 'YAML'] as const)('survives %s that is nested without end', async (format) => {
+    expect((await checkOf(format))('['.repeat(20_000))).toBeDefined();
+  });
+});
