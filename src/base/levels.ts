@@ -32,6 +32,8 @@ export const since = {
   ownedRecords: 2,
   /** Users, roles and tokens: commands say who has asked for them, and are checked when they are applied. */
   users: 2,
+  /** Members ask each other for their status, subscribers, last probes and audit. */
+  inquiries: 2,
 } as const;
 
 /** The highest level that this version knows. */

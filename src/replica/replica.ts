@@ -59,6 +59,7 @@ export class MemberReplica extends ServingReplica {
     this.transfers.failAll('this member stops');
     this.peers.failAll(error);
     this.drains.failAll(error);
+    this.inquiries.expire(Number.POSITIVE_INFINITY);
     this.hub.close();
     await this.persister.idle();
     if (this.applier.installing) return;
@@ -81,6 +82,7 @@ export class MemberReplica extends ServingReplica {
     this.transfers.expire(now);
     this.peers.expire(now);
     this.drains.tick();
+    this.inquiries.expire(now);
     this.contents.tick(this.raftStatus.role === 'leader');
     this.peers.upgrade.run(this.raft, this.machine, now);
     if (this.raftStatus.recovering) this.recovery.tick(now, this.raft.status());
@@ -117,6 +119,7 @@ export class MemberReplica extends ServingReplica {
   private onMessage(message: PeerMessage): void {
     if (this.firstContact.isStranger(message.from)) return;
     if (message.kind === 'subscribers') this.drains.onMessage(message);
+    else if (message.kind === 'inquiry') this.inquiries.onMessage(message);
     else if (message.kind === 'contents') this.contents.onMessage(message);
     else if (message.kind === 'change') this.peers.onMessage(this.raft, this.machine, message, this.now());
     else if (message.kind === 'clock') this.clocks?.onMessage(message);
@@ -142,6 +145,7 @@ export class MemberReplica extends ServingReplica {
     this.clocks?.onConnected(this.now());
     this.raft.peerConnected(peer);
     this.drains.onConnected(peer);
+    this.inquiries.onConnected(peer);
     this.contents.onConnected(peer);
     this.peers.upgrade.run(this.raft, this.machine, this.now());
     if (peer === this.raftStatus.leader) this.proposals.sendAgain();
@@ -150,6 +154,7 @@ export class MemberReplica extends ServingReplica {
 
   private onDisconnected(peer: MemberId, refused: boolean): void {
     this.drains.onDisconnected(peer, refused);
+    this.inquiries.onDisconnected(peer, refused);
     if (refused) this.raft.peerGone(peer);
     this.schedule();
   }
@@ -221,12 +226,14 @@ export class MemberReplica extends ServingReplica {
     const { raft, machine, peers } = this;
     const now = this.now();
     const members = this.members.map(({ id }) => id);
+    this.leadsSinceMs = this.options.scheduler.wall();
     this.leadership.begin(raft, machine, members, now);
     peers.upgrade.begin(raft, machine);
     peers.upgrade.run(raft, machine, now);
   }
 
   private endLeadership(): void {
+    this.leadsSinceMs = undefined;
     this.leadership.end();
     this.peers.upgrade.end(this.machine);
   }

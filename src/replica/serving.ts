@@ -2,6 +2,7 @@
  * The base of MemberReplica: what a replica is made of, and what protocols ask of it (commands, reads, changes of the membership, how it is). Events and the loop,
  * which answers those who wait, are in replica.ts.
  */
+
 import { QuorateError } from '../base/errors.js';
 import { ANONYMOUS, type ClusterId, type MemberId, type Revision, type Term } from '../base/ids.js';
 import { since } from '../base/levels.js';
@@ -22,6 +23,7 @@ import { Contents } from './contents.js';
 import { corruptAlarms } from './corrupt-alarm.js';
 import { Drains } from './drains.js';
 import { FirstContact } from './first-contact.js';
+import { Inquiries } from './inquiries.js';
 import { Leadership } from './leadership.js';
 import { Loop } from './loop.js';
 import type { ReplicaOptions } from './options.js';
@@ -58,6 +60,8 @@ export abstract class ServingReplica implements Replica {
   readonly memberName: string;
   readonly hub: Hub;
   readonly subscribers: Subscribers;
+  readonly inquiries: Inquiries;
+  leadsSinceMs: number | undefined;
   protected readonly drains: Drains;
   protected raft: Raft;
   protected raftStatus: RaftStatus;
@@ -124,6 +128,13 @@ export abstract class ServingReplica implements Replica {
     this.trimmer = new Trimmer(store, this.sender, options.keepLogBytes, bounds);
     this.subscribers = new Subscribers(() => this.now());
     this.drains = new Drains(this, options.transport, () => this.now(), !stored.fresh);
+    this.inquiries = new Inquiries({
+      memberId: this.memberId,
+      incarnation: options.incarnation,
+      transport: options.transport,
+      level: () => this.machine.level,
+      clock: scheduler,
+    });
     this.persister = new Persister(store, {
       onPersisted: (token, messages) => this.onPersisted(token, messages),
       onAppliedPersisted: (meta) => {

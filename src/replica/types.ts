@@ -1,4 +1,5 @@
 /** What protocols see of a member. */
+
 import type { QuorateError } from '../base/errors.js';
 import type { ClusterId, ClusterTime, Index, MemberId, Principal, Revision, Term } from '../base/ids.js';
 import type { Command } from '../machine/commands/all.js';
@@ -11,6 +12,7 @@ import type { WatchHub } from '../watch/types.js';
 import type { Alarm } from './alarms.js';
 import type { CommandQueue } from './command-queue.js';
 import type { ShedCalls } from './fair-queue.js';
+import type { Inquiries } from './inquiries.js';
 import type { Space } from './quota.js';
 import type { Stages } from './stages.js';
 
@@ -144,6 +146,9 @@ export interface Replica {
     deadlineMs: number,
     done: (error: QuorateError | undefined, known: SubscribersKnown | undefined) => void,
   ): Waiting;
+  readonly inquiries: Pick<Inquiries, 'ask' | 'answer' | 'linkTo' | 'reachOthers'>;
+  /** By the wall clock; undefined: it does not lead. */
+  readonly leadsSinceMs?: number;
   status(): ReplicaStatus;
   /** Of all members, as far as this one has heard. */
   readonly alarms: readonly Alarm[];

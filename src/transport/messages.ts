@@ -32,6 +32,7 @@ const Kind = {
   subscribers: 15,
   contents: 16,
   clock: 17,
+  inquiry: 18,
 } as const satisfies Record<PeerMessage['kind'], number>;
 
 /** Those of one shape: a token, whether it is the answer, and data. */
@@ -40,6 +41,7 @@ const questionKinds: Readonly<Record<number, QuestionMessage['kind']>> = {
   [Kind.change]: 'change',
   [Kind.subscribers]: 'subscribers',
   [Kind.contents]: 'contents',
+  [Kind.inquiry]: 'inquiry',
 };
 const newestKind = Math.max(...Object.values(Kind));
 
@@ -209,6 +211,7 @@ function numbersOf(m: PeerMessage): Numbers {
     case 'change':
     case 'subscribers':
     case 'contents':
+    case 'inquiry':
       return numbers.set(m.token, Number(m.answer), 0, 0, 0);
     default:
       return unreachable(m);

@@ -45,8 +45,13 @@ export interface ContentsMessage {
   readonly answer: boolean;
   readonly data: Uint8Array;
 }
+/** A question for what only one member knows, or its answer. */
+export interface InquiryMessage extends Omit<SubscribersMessage, 'kind'> {
+  readonly kind: 'inquiry';
+}
+
 /** Members ask each other something that Raft knows nothing of. */
-export type QuestionMessage = ChangeMessage | ClockMessage | SubscribersMessage | ContentsMessage;
+export type QuestionMessage = ChangeMessage | ClockMessage | SubscribersMessage | ContentsMessage | InquiryMessage;
 export type PeerMessage = RaftMessage | ForwardMessage | QuestionMessage;
 
 /** What a member says of itself when a stream to or from it opens. */

@@ -2,6 +2,7 @@
  * A member for tests of the protocols: a real machine and a real watch hub, with a log that confirms every command in the next turn of the event loop.
  * Tests may take the quorum away, move the cluster clock, and see what was submitted.
  */
+
 import { createHash } from 'node:crypto';
 import { QuorateError } from '../../src/base/errors.js';
 import {
@@ -26,6 +27,7 @@ import type { Alarm } from '../../src/replica/alarms.js';
 import { decodeCommand } from '../../src/replica/command-codec.js';
 import type { CommandQueue } from '../../src/replica/command-queue.js';
 import { Drains } from '../../src/replica/drains.js';
+import { Inquiries } from '../../src/replica/inquiries.js';
 import { Quota, type Space } from '../../src/replica/quota.js';
 import { refuseUnlessKnown } from '../../src/replica/refusal.js';
 import { Stages } from '../../src/replica/stages.js';
@@ -104,6 +106,14 @@ export class FakeReplica implements Replica {
   readonly hub: Hub;
   readonly rightsListeners = new Set<() => void>();
   readonly subscribers = new Subscribers(() => performance.now());
+  /** The other members are silent. */
+  readonly inquiries = new Inquiries({
+    memberId: this.memberId,
+    incarnation,
+    transport: { isConnected: () => false, send: () => {} },
+    level: () => this.machine.level,
+    clock: { now: () => performance.now(), wall: Date.now },
+  });
   /** Every command that a protocol submitted, in order. */
   readonly submitted: Command[] = [];
   /** Where each of them waited. */
