@@ -174,6 +174,9 @@ export class Member {
     tuneCollector();
     const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
     const snapshots = await this.snapshotSchedule(replica);
+    const instances = new InstanceMirror(replica);
+    const isConnected = (member: MemberId) => transport.isConnected(member);
+    const checks = new HealthChecks({ replica, instances, isConnected, log, probes });
     const api = new ClientPort({
       address: boundAddress(self.clientAddress, settings),
       replica,
@@ -184,15 +187,15 @@ export class Member {
       tls: tls?.clientPort,
       probes: self.probesAddress && boundAddress(self.probesAddress, settings),
       consul: settings.consul,
+      clusterName: settings.clusterName,
+      instances,
+      checks,
       audit,
       snapshots: snapshots?.report,
       onFatal: this.fail,
     });
     const reset = new ResetListener(self.dataDirectory, api.calls, log);
-    const instances = new InstanceMirror(replica);
     const [dns, consulDns] = this.dnsServers(replica, instances, connections, api);
-    const isConnected = (member: MemberId) => transport.isConnected(member);
-    const checks = new HealthChecks({ replica, instances, isConnected, log, probes });
     const agentChecks = new AgentChecks({ replica, instances, isConnected, log, probes });
     this.hasBegun = true;
     await replica.start();

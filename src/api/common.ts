@@ -8,7 +8,10 @@ export const silent = z.array(z.string()).describe('Members that did not answer:
 export const nextPageToken = z.string().optional().describe('`pageToken` for the next page; absent on the last.');
 
 export const Bytes = z
-  .union([z.strictObject({ text: z.string() }), z.strictObject({ hex: z.string() })])
+  .union(
+    [z.strictObject({ text: z.string() }), z.strictObject({ hex: z.string() })],
+    'must be {"text": …} or {"hex": …}',
+  )
   .meta({ id: 'Bytes', description: 'Exact bytes: as text if they are UTF-8, else as hex.' });
 export type Bytes = z.infer<typeof Bytes>;
 

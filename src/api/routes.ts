@@ -234,3 +234,10 @@ export type Input<Name extends RouteName> = Record<NamesIn<Name>, string> &
 type Fields<Shape extends z.ZodRawShape> = keyof Shape extends never ? unknown : z.infer<z.ZodObject<Shape>>;
 
 export type Output<Name extends RouteName> = z.infer<(typeof routes)[Name]['output']>;
+
+export const routeNames = Object.keys(routes) as RouteName[];
+
+export function partsOf(name: RouteName) {
+  const [method, path] = name.split(' ');
+  return { method: method as 'GET' | 'PUT' | 'POST' | 'DELETE', path: `/api/v1${path}` };
+}

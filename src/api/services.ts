@@ -76,26 +76,24 @@ export const Endpoint = z.object({
   health: Health,
 });
 
-export const Instance = Endpoint.omit({ ports: true, metadata: true })
-  .extend({
-    revision,
-    state: InstanceState,
-    called: z.boolean().describe('It gets calls; see `failOpen` of its service.'),
-    reason: z.string().describe('Of its state; may be empty.'),
-    sinceMs: time.describe('Of its state.'),
-    replacedBy: z.string().optional(),
-    registeredAtMs: time,
-    healthReason: z.string(),
-    healthChangedAtMs: time,
-    statusReason: z.string(),
-    statusChangedAtMs: time,
-    mark: z
-      .object({ status: Status, reason: z.string(), by: z.string(), atMs: time })
-      .optional()
-      .describe('What an operator has set. It outlasts new registrations.'),
-    ownStatus: Status.describe('What it says itself.'),
-  })
-  .meta({ id: 'Instance' });
+export const Instance = Endpoint.extend({
+  revision,
+  state: InstanceState,
+  called: z.boolean().describe('It gets calls; see `failOpen` of its service.'),
+  reason: z.string().describe('Of its state; may be empty.'),
+  sinceMs: time.describe('Of its state.'),
+  replacedBy: z.string().optional(),
+  registeredAtMs: time,
+  healthReason: z.string(),
+  healthChangedAtMs: time,
+  statusReason: z.string(),
+  statusChangedAtMs: time,
+  mark: z
+    .object({ status: Status, reason: z.string(), by: z.string(), atMs: time })
+    .optional()
+    .describe('What an operator has set. It outlasts new registrations.'),
+  ownStatus: Status.describe('What it says itself.'),
+}).meta({ id: 'Instance' });
 export type Instance = z.infer<typeof Instance>;
 
 export const Lease = z
@@ -109,6 +107,7 @@ export const Probe = z.object({
   passed: z.boolean(),
   why: z.string().describe('Empty when it passed.'),
   inARow: count.describe('Probes with this outcome, since that member took the check over.'),
+  recent: z.array(z.boolean()).describe('Whether each of the last 24 passed, oldest first.'),
 });
 
 export const InstanceEvent = z.object({
@@ -126,7 +125,7 @@ export type InstanceEvent = z.infer<typeof InstanceEvent>;
 export const InstanceDetails = z.object({
   revision,
   summary: ServiceSummary,
-  instance: Instance.extend(Endpoint.pick({ ports: true, metadata: true }).shape),
+  instance: Instance,
   lease: Lease.optional().describe('Absent: it has none, or that has ended.'),
   checks: z.array(Check.extend({ last: Probe.optional() })).describe('Its own, or those of its service.'),
   history: z.array(InstanceEvent).describe('Newest first, since the last compaction; at most 20.'),

@@ -67,10 +67,10 @@ export class Audit {
   }
 
   /** See listPage. */
-  list(request: ListAuditRequest): Promise<Page> {
+  list(request: ListAuditRequest, scanBytes?: number): Promise<Page> {
     return this.read(async () => {
       await this.lines.flush();
-      return listPage(this.directory, request);
+      return listPage(this.directory, request, scanBytes);
     });
   }
 

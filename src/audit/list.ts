@@ -9,15 +9,22 @@ import { entryOf, filterOf } from './filter.js';
 
 export interface Page {
   readonly entries: AuditEntry[];
+  /** For each entry the token of a page that begins with it. */
+  readonly tokens: string[];
   readonly nextPageToken: string;
 }
 
 /** @throws QuorateError INVALID_FIELD, INVALID_PAGE_TOKEN */
-export async function listPage(directory: AuditDirectory, request: ListAuditRequest): Promise<Page> {
+export async function listPage(
+  directory: AuditDirectory,
+  request: ListAuditRequest,
+  scanBytes: number = limits.auditScanBytes,
+): Promise<Page> {
   const matches = filterOf(request);
   const from = placeOf(request.pageToken);
   const most = Math.min(request.limit || limits.auditPageEntries, limits.auditPageEntries);
   const entries: AuditEntry[] = [];
+  const tokens: string[] = [];
   let [read, taken] = [0, 0];
   for (const file of (await directory.names()).reverse()) {
     if (from && file > from.file) continue;
@@ -25,20 +32,21 @@ export async function listPage(directory: AuditDirectory, request: ListAuditRequ
       let end = start + text.length;
       let newestMs = 0;
       for (const line of text.split('\n').reverse()) {
-        if (entries.length === most || taken >= limits.auditPageBytes || read >= limits.auditScanBytes)
-          return { entries, nextPageToken: `${file}:${end}` };
+        if (entries.length === most || taken >= limits.auditPageBytes || read >= scanBytes)
+          return { entries, tokens, nextPageToken: `${file}:${end}` };
         end -= line.length + 1;
         read += line.length + 1;
         const entry = entryOf(line);
         newestMs = Math.max(newestMs, entry?.atMs ?? 0);
         if (!entry || !matches(entry)) continue;
         entries.push(entry);
+        tokens.push(`${file}:${end + line.length + 1}`);
         taken += line.length;
       }
-      if (newestMs > 0 && newestMs < request.sinceMs) return { entries, nextPageToken: '' };
+      if (newestMs > 0 && newestMs < request.sinceMs) return { entries, tokens, nextPageToken: '' };
     }
   }
-  return { entries, nextPageToken: '' };
+  return { entries, tokens, nextPageToken: '' };
 }
 
 function placeOf(token: string): { readonly file: string; readonly end: number } | undefined {

@@ -193,6 +193,24 @@ export const limits = {
   httpIdleMs: 600_000,
   /** Longest that a read over HTTP may wait for a change. */
   httpWaitMs: 600_000,
+  /** Largest JSON body of `/api/v1` that holds no document. */
+  jsonBodyBytes: 64 * KiB,
+  /** How long a member waits for another to say how it is, and for a page of its audit. */
+  inquiryMs: 1_000,
+  auditInquiryMs: 5_000,
+  /** Of one service or document, by each member. */
+  subscribersListed: 1_000,
+  /** Documents that a watch says it holds back. */
+  heldBackDocuments: 100,
+  /** Keys that one page of `/api/v1/keys` looks through, and a search. */
+  keysCounted: 50_000,
+  keysSearched: 200_000,
+  /** Bytes of each member's audit in which the writers of a key are looked for. */
+  writersScanBytes: 2 * MiB,
+  /** Most services and documents in one server-sent event, and most revisions that a stream catches up on: past them it is told to read anew. */
+  eventServices: 2_500,
+  eventDocuments: 256,
+  eventResumeRevisions: 10_000,
   /** Largest body of an HTTP/1.1 request: base64 makes four bytes of three. */
   httpBodyBytes: 6 * MiB,
   /** The same where Consul's API is spoken, whose clients know this bound; and how many connections of one address its own port takes. */

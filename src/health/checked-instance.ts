@@ -22,12 +22,26 @@ export interface CheckedInstanceOptions {
   readonly onUnable: (check: Check, why: string) => void;
 }
 
+const recentProbes = 24;
+
+export interface LastProbe {
+  readonly atMs: number;
+  readonly passed: boolean;
+  /** Why it failed. */
+  readonly why: string;
+  /** Probes with this outcome. */
+  readonly inARow: number;
+  /** Whether each of the last ones passed, oldest first. */
+  readonly recent: boolean[];
+}
+
 interface Examination {
   readonly check: Check;
   readonly loop: CheckLoop;
   tally: Tally;
   /** Why the last probe failed; '' when it passed. */
   failure: string;
+  last?: LastProbe;
 }
 
 export class CheckedInstance {
@@ -66,6 +80,11 @@ export class CheckedInstance {
     for (const { loop } of this.examinations) loop.stop();
   }
 
+  /** Of each of its checks. */
+  get lastProbes(): (LastProbe | undefined)[] {
+    return this.examinations.map(({ last }) => last);
+  }
+
   private get verdict(): Verdict {
     return verdictOfAll(this.examinations.map(({ tally }) => tally.verdict));
   }
@@ -79,13 +98,18 @@ export class CheckedInstance {
   }
 
   private onResult(examination: Examination, result: ProbeResult): void {
-    const { check, tally } = examination;
+    const { check, tally, last } = examination;
     if (result.kind === 'unable') {
       this.options.onUnable(check, result.why);
       return;
     }
     examination.failure = result.kind === 'failed' ? `${describeCheck(check)}: ${result.why}` : '';
-    tally.add(result.kind === 'passed');
+    const passed = result.kind === 'passed';
+    const inARow = last?.passed === passed ? last.inARow + 1 : 1;
+    const recent = last?.recent ?? [];
+    if (recent.push(passed) > recentProbes) recent.shift();
+    examination.last = { atMs: this.options.clock.wallMs(), passed, why: passed ? '' : result.why, inARow, recent };
+    tally.add(passed);
     this.reportChange();
   }
 

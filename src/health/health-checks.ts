@@ -13,7 +13,7 @@ import { CommandQueue } from '../replica/command-queue.js';
 import type { Replica } from '../replica/types.js';
 import { Catalogue, type CatalogueListener } from './catalogue.js';
 import type { Check } from './check.js';
-import { CheckedInstance } from './checked-instance.js';
+import { CheckedInstance, type LastProbe } from './checked-instance.js';
 import { type Clock, systemClock } from './clock.js';
 import { Gate } from './gate.js';
 import { openProbe, type Probe } from './probes.js';
@@ -84,6 +84,12 @@ export class HealthChecks implements CatalogueListener {
   /** Instances with checks, and how many of them this member checks. */
   status(): { readonly instances: number; readonly own: number } {
     return { instances: this.shares.size, own: this.shares.own };
+  }
+
+  /** Of each check of an instance; none unless this member checks it. */
+  lastProbes(key: Key): (LastProbe | undefined)[] {
+    const probes = this.subjects.get(key)?.checked?.lastProbes ?? [];
+    return probes.map((probe) => probe && { ...probe, why: oneLine(probe.why) });
   }
 
   onChecked(key: Key, { namespace, service, id, lease, health }: Instance, checks: readonly Check[]): void {

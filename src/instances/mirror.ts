@@ -55,6 +55,11 @@ export class InstanceMirror implements WatchSink {
     private readonly defer: (callback: () => void) => void = setImmediate,
   ) {}
 
+  /** All subscribers have heard of everything up to here. */
+  get revision(): number {
+    return this.readings.length > 0 ? 0 : (this.watcher?.deliveredRevision ?? 0);
+  }
+
   /** It hears of everything over the next turns. Returns what ends that. */
   subscribe(subscriber: InstanceSubscriber): () => void {
     this.subscribers.add(subscriber);

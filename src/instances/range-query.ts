@@ -33,3 +33,9 @@ export function rangeQuery(
     maxCreateRevision: unbounded,
   };
 }
+
+/** What a key was before a revision; undefined: it did not exist, or that is compacted. */
+export function previous(machine: Machine, key: Key, revision: number): KeyVersion | undefined {
+  const ref = machine.versionBefore(key, revision as Revision);
+  return ref && machine.read(ref);
+}

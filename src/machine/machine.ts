@@ -339,10 +339,14 @@ export class Machine {
   }
 
   lease(id: LeaseId): { ttlMs: number; remainingMs: number; keys: readonly Key[] } | undefined {
+    const times = this.leaseTimes(id);
+    return times && { ...times, keys: [...(this.parts.leases.get(id)?.keys ?? [])].sort() };
+  }
+
+  /** The same without its keys, of which there may be many. */
+  leaseTimes(id: LeaseId): { ttlMs: number; remainingMs: number } | undefined {
     const lease = this.parts.leases.get(id);
-    if (lease === undefined) return undefined;
-    const remainingMs = Math.max(0, lease.deadline - this.clock);
-    return { ttlMs: lease.ttlMs, remainingMs, keys: [...lease.keys].sort() };
+    return lease && { ttlMs: lease.ttlMs, remainingMs: Math.max(0, lease.deadline - this.clock) };
   }
 
   /** What would become of the state's size if the command were applied now. */

@@ -8,6 +8,10 @@ import { REGISTRY_ROOT } from './registry-keys.js';
 
 const none = new RangeSet([]);
 const everything: Interval = ['', ABOVE_ALL_KEYS];
+export const unreserved = new RangeSet([
+  ['', RESERVED_ROOT],
+  [RESERVED_BOUND, ABOVE_ALL_KEYS],
+]);
 /** Documents and instances as raw keys. */
 const VIEWS = 'views';
 
@@ -73,6 +77,11 @@ export class Rights {
   hidesReserved({ key, end }: Names): boolean {
     if (this.isAdmin || end === undefined) return false;
     return key < RESERVED_BOUND && upperBound(key, end) > RESERVED_ROOT && !isReserved(key, end);
+  }
+
+  /** The keys that may be read, documents and instances among them. */
+  get readableKeys(): RangeSet {
+    return this.isAdmin ? new RangeSet([everything]) : this.readable.intersection(unreserved).union(this.set(VIEWS));
   }
 
   private reads({ key, end }: Names): boolean {

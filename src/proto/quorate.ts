@@ -1,4 +1,5 @@
 /** Messages and methods of the native API (`proto/quorate/v1`). */
+
 import { message, method } from './codec.js';
 import type * as AcknowledgeRequestType from './gen/quorate/v1/AcknowledgeRequest.js';
 import type * as AcknowledgeResponseType from './gen/quorate/v1/AcknowledgeResponse.js';
@@ -36,6 +37,8 @@ import type * as ListInstancesRequestType from './gen/quorate/v1/ListInstancesRe
 import type * as ListInstancesResponseType from './gen/quorate/v1/ListInstancesResponse.js';
 import type * as ListMembersRequestType from './gen/quorate/v1/ListMembersRequest.js';
 import type * as ListMembersResponseType from './gen/quorate/v1/ListMembersResponse.js';
+import type * as ListNamespacesRequestType from './gen/quorate/v1/ListNamespacesRequest.js';
+import type * as ListNamespacesResponseType from './gen/quorate/v1/ListNamespacesResponse.js';
 import type * as ListServicesRequestType from './gen/quorate/v1/ListServicesRequest.js';
 import type * as ListServicesResponseType from './gen/quorate/v1/ListServicesResponse.js';
 import type * as MemberType from './gen/quorate/v1/Member.js';
@@ -117,6 +120,18 @@ export const ListConfigResponse = message<
 >('quorate.v1.ListConfigResponse');
 export type ListConfigResponse = ListConfigResponseType.ListConfigResponse__Output;
 export type ListConfigResponseIn = ListConfigResponseType.ListConfigResponse;
+export const ListNamespacesRequest = message<
+  ListNamespacesRequestType.ListNamespacesRequest,
+  ListNamespacesRequestType.ListNamespacesRequest__Output
+>('quorate.v1.ListNamespacesRequest');
+export type ListNamespacesRequest = ListNamespacesRequestType.ListNamespacesRequest__Output;
+export type ListNamespacesRequestIn = ListNamespacesRequestType.ListNamespacesRequest;
+export const ListNamespacesResponse = message<
+  ListNamespacesResponseType.ListNamespacesResponse,
+  ListNamespacesResponseType.ListNamespacesResponse__Output
+>('quorate.v1.ListNamespacesResponse');
+export type ListNamespacesResponse = ListNamespacesResponseType.ListNamespacesResponse__Output;
+export type ListNamespacesResponseIn = ListNamespacesResponseType.ListNamespacesResponse;
 export const PutConfigRequest = message<
   PutConfigRequestType.PutConfigRequest,
   PutConfigRequestType.PutConfigRequest__Output
@@ -452,6 +467,7 @@ export type ReplaceMemberResponseIn = ReplaceMemberResponseType.ReplaceMemberRes
 export const configService = {
   get: method('quorate.v1.ConfigService', 'Get', GetConfigRequest, GetConfigResponse),
   list: method('quorate.v1.ConfigService', 'List', ListConfigRequest, ListConfigResponse),
+  listNamespaces: method('quorate.v1.ConfigService', 'ListNamespaces', ListNamespacesRequest, ListNamespacesResponse),
   put: method('quorate.v1.ConfigService', 'Put', PutConfigRequest, PutConfigResponse),
   delete: method('quorate.v1.ConfigService', 'Delete', DeleteConfigRequest, DeleteConfigResponse),
   publish: method('quorate.v1.ConfigService', 'Publish', PublishRequest, PublishResponse),

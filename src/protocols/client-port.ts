@@ -6,6 +6,8 @@ import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { Connections } from '../connections/connections.js';
 import { GrpcServer } from '../grpc/server.js';
+import type { HealthChecks } from '../health/health-checks.js';
+import { InstanceMirror } from '../instances/mirror.js';
 import type { Replica } from '../replica/types.js';
 import { Calls, differsError, stoppingError } from '../server/calls.js';
 import { type Handlers, HandlerTable } from '../server/handlers.js';
@@ -31,7 +33,6 @@ import { serveLease } from './etcd/lease.js';
 import { serveLock } from './etcd/lock.js';
 import { serveMaintenance } from './etcd/maintenance.js';
 import { serveWatch } from './etcd/watch.js';
-import { serveHttpReads } from './http/reads.js';
 import { ProbePort } from './probe-port.js';
 import { servePrometheus } from './prometheus/prometheus.js';
 import { serveAudit } from './quorate/audit.js';
@@ -39,6 +40,7 @@ import { serveUsers } from './quorate/auth.js';
 import { serveBulk } from './quorate/bulk.js';
 import { serveCluster } from './quorate/cluster.js';
 import { serveConfig } from './quorate/config.js';
+import { answerInquiries } from './quorate/inquiry/answers.js';
 import { serveRegistry } from './quorate/registry.js';
 
 export interface ClientPortOptions {
@@ -62,6 +64,11 @@ export interface ClientPortOptions {
   };
   /** host:port of a port without TLS for probes; undefined: there is none. */
   readonly probes?: string | undefined;
+  readonly clusterName?: string;
+  /** That of the member; by default one of its own. */
+  readonly instances?: InstanceMirror;
+  /** Those that the member runs. */
+  readonly checks?: Pick<HealthChecks, 'lastProbes'>;
   /** By default nothing is recorded. */
   readonly audit?: Audit;
   /** Undefined: none are scheduled. */
@@ -91,7 +98,7 @@ const services = [
   'quorate.v1.AuditService',
 ];
 
-/** The client port of a member: over HTTP/2 the native and the etcd API, health and reflection; over HTTP/1.1 etcd's JSON gateway, plain reads, health, metrics and targets for Prometheus. */
+/** The client port of a member: over HTTP/2 the native and the etcd API, health and reflection; over HTTP/1.1 etcd's JSON gateway, the HTTP API, health, metrics and targets for Prometheus. */
 export class ClientPort {
   private readonly server: GrpcServer;
   private readonly http: HttpSide;
@@ -136,7 +143,11 @@ export class ClientPort {
     serveConsole(this.http, log);
     serveStatusPaths(this.http, this.calls, () => this.isServing());
     servePrometheus(this.http, this.calls);
-    serveHttpReads(this.http, this.calls);
+    answerInquiries(this.calls, options.checks);
+    this.http.routeLater('/api/v1/', async () => {
+      const { serveHttpApi } = await import('./quorate/http/http-api.js');
+      serveHttpApi(this.http, this.calls, options.instances ?? new InstanceMirror(replica), options.clusterName ?? '');
+    });
     const metrics = (side: HttpSide) =>
       serveMetrics(side, this.calls, () => this.listener.connections, connections, tls?.credentials, options.snapshots);
     metrics(this.http);

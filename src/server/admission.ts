@@ -122,6 +122,11 @@ export abstract class Admission {
     else if (!this.loginFailure) this.audit?.onDenied(failure, needs);
   }
 
+  /** Undefined: the caller has no name. */
+  get userName(): string | undefined {
+    return this.holder?.user.name;
+  }
+
   get isAnonymous(): boolean {
     return this.principal === ANONYMOUS || this.principal === UNKNOWN_CALLER;
   }

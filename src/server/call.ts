@@ -190,6 +190,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     }
     try {
       this.check();
+      this.calls.reads++;
       read(this.machine);
     } catch (thrown) {
       this.fail(thrown);

@@ -18,6 +18,8 @@ const recountMs = 60_000;
 export class Calls {
   /** New calls are refused. */
   stopping = false;
+  /** Since the start. */
+  reads = 0;
   readonly open = new OpenCalls();
   readonly queues = new CommandQueues();
   readonly longWork = new LongWork();
@@ -94,7 +96,7 @@ export class Calls {
 
 /** And the logins that these need. An image that is saved is as wrong as any other answer. */
 const aboutMembers =
-  /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$/;
+  /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$|^\/api\/v1\/(?:cluster|session|audit)\b/;
 
 /**
  * What this member would answer is not what the cluster holds, and the others, who are a majority, can answer. Where there is no majority nobody knows who is

@@ -18,7 +18,7 @@ export class UnaryCall<Res extends object> extends Call<Res> {
     private readonly dialect: Dialect,
     private readonly call: SingleCall,
     path: string,
-    private readonly response: Message<Res, object>,
+    private readonly response: Pick<Message<Res, object>, 'encode'>,
   ) {
     super(calls, call, path, dialect.waitMs);
   }

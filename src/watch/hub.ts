@@ -40,6 +40,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
   revision: Revision;
   /** Up to here every live watcher was given what concerns it. */
   delivered: Revision;
+  sent = 0;
   readonly history: HistoryReader;
   readonly log: Log;
   readonly sliceMs: number;
@@ -232,6 +233,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
   }
 
   private deliver(watcher: HubWatcher, revision: Revision, changes: readonly Change[]): void {
+    if (!watcher.sink.isOwn) this.sent += changes.length;
     try {
       if (watcher.sink.onChanges(revision, changes) || watcher.state === 'ended') return;
     } catch (error) {

@@ -1,6 +1,8 @@
 /** Watches whose consumers say how far they act by what they were sent, so that a drain can wait for them. */
+
 import type { Revision } from '../base/ids.js';
 import { limits } from '../base/limits.js';
+import { Subscriptions } from './subscriptions.js';
 
 /** What a watch of a subscriber follows. */
 export interface Followed {
@@ -41,6 +43,8 @@ export interface SubscribersQuery {
 
 class Subscriber {
   acknowledged = 0;
+  /** The first user who watched under this name. */
+  user: string | undefined;
   readonly watches = new Set<SubscribedWatch>();
 
   constructor(readonly name: string) {}
@@ -56,17 +60,22 @@ class SubscribedWatch {
     public position: WatchPosition,
   ) {}
 
-  /**
-   * Only what was sent to it can be acknowledged, whatever a subscriber says of the future or of another watch of its own; and where nothing that was sent
-   * says anything about the revision, what came last before is enough.
-   */
   hasAcknowledged(revision: Revision): boolean {
-    const { told, news } = this.position;
-    return told >= revision && this.subscriber.acknowledged >= Math.min(revision, news);
+    return actsBy(revision, this.position, this.subscriber.acknowledged);
   }
 }
 
+/**
+ * Only what was sent to it can be acknowledged, whatever a subscriber says of the future or of another watch of its own; and where nothing that was sent
+ * says anything about the revision, what came last before is enough.
+ */
+export function actsBy(revision: number, { told, news }: WatchPosition, acknowledged: number): boolean {
+  return told >= revision && acknowledged >= Math.min(revision, news);
+}
+
 export class Subscribers {
+  /** Also those that no drain waits for. */
+  readonly all = new Subscriptions();
   private readonly byName = new Map<string, Subscriber>();
   /** By 'namespace/service', and 'namespace/' for those that follow all services. */
   private readonly byService = new Map<string, Set<SubscribedWatch>>();
@@ -77,13 +86,14 @@ export class Subscribers {
   constructor(private readonly now: () => number) {}
 
   /** A watch of the subscriber begins. Returns what tells that it has ended. */
-  add(name: string, followed: Followed, position: WatchPosition): () => void {
+  add(name: string, followed: Followed, position: WatchPosition, user?: string): () => void {
     this.forgetEnded();
     let subscriber = this.byName.get(name);
     if (!subscriber) {
       subscriber = new Subscriber(name);
       this.byName.set(name, subscriber);
     }
+    subscriber.user ??= user;
     const watch = new SubscribedWatch(subscriber, followed, position);
     subscriber.watches.add(watch);
     for (const key of keysOf(followed)) {
@@ -102,6 +112,15 @@ export class Subscribers {
     if (revision > subscriber.acknowledged) subscriber.acknowledged = revision;
     for (const { endedAt } of subscriber.watches) if (endedAt === undefined) return true;
     return false;
+  }
+
+  acknowledgedBy(name: string): number {
+    return this.byName.get(name)?.acknowledged ?? 0;
+  }
+
+  /** Names of subscribers are shown to all who may read the service, so knowing one proves nothing. */
+  isOfAnother(name: string, user: string | undefined): boolean {
+    return (this.byName.get(name)?.user ?? user) !== user;
   }
 
   /** It goes on purpose: nobody waits for it. False: no watch of it is served here. */
@@ -172,6 +191,6 @@ export class Subscribers {
   }
 }
 
-function keysOf({ namespace, services }: Followed): string[] {
+export function keysOf({ namespace, services }: Followed): string[] {
   return services.length === 0 ? [`${namespace}/`] : services.map((service) => `${namespace}/${service}`);
 }

@@ -59,6 +59,8 @@ export interface WatchHub {
   /** The machine was replaced by an image at this revision: every watcher reads on from there or learns that it is compacted. */
   reset(revision: Revision, compactedRevision: Revision): void;
   readonly size: number;
+  /** Changes that were handed to watches of callers. */
+  readonly sent: number;
 }
 
 export type { Change, KeyVersion, RevisionChanges };

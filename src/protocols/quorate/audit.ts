@@ -1,19 +1,17 @@
 /** `quorate.v1.AuditService`. */
+
 import type { Audit } from '../../audit/audit.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { auditService } from '../../proto/audit.js';
+import type { Access } from '../../server/access.js';
 import type { Handlers } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import { atLevel } from '../../server/level.js';
 
 export function serveAudit(table: Handlers, audit: Audit): void {
   table.unary(auditService.list, (request, call) => {
-    call.require(need.audit);
-    // No barrier that could fail: a member that is cut off still tells what it has seen.
-    call.after(call.authenticator.catchUp(), () => {
-      const denial = call.denialOf(call.needs);
-      if (denial) throw denial;
+    ifMayReadAudit(call, () => {
       call.after(audit.list(request), (page) =>
         call.reply({ header: headerOf(call.replica, call.revision), recording: audit.isOn, ...page }),
       );
@@ -31,5 +29,15 @@ export function serveAudit(table: Handlers, audit: Audit): void {
         }),
       );
     call.readAt(undefined, () => atLevel(call, since.users, verify));
+  });
+}
+
+export function ifMayReadAudit(call: Access, step: () => void): void {
+  call.require(need.audit);
+  // No barrier that could fail: a member that is cut off still tells what it has seen.
+  call.after(call.authenticator.catchUp(), () => {
+    const denial = call.denialOf(call.needs);
+    if (denial) throw denial;
+    step();
   });
 }

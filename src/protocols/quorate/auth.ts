@@ -24,7 +24,7 @@ export function serveUsers(table: Handlers, anonymous: AnonymousCallers): void {
 }
 
 /** Also while users are off, so that programs can be given their names first. */
-function onLogin({ user: name, password }: LoginRequest, call: UnaryCall<LoginResponseIn>): void {
+export function onLogin({ user: name, password }: LoginRequest, call: UnaryCall<LoginResponseIn>): void {
   call.require();
   const isAsked = (): boolean => call.machine.auth.enabled || call.machine.auth.users.get(name) !== undefined;
   const login = (): void => {

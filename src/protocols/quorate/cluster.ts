@@ -116,7 +116,7 @@ function roleName(role: Role): string {
   }
 }
 
-function memberName(replica: Member, id: MemberId | undefined): string {
+export function memberName(replica: Member, id: MemberId | undefined): string {
   return replica.members.find((member) => member.id === id)?.name ?? '';
 }
 
@@ -130,7 +130,10 @@ function onListMembers(_request: ListMembersRequest, call: UnaryCall<ListMembers
   });
 }
 
-function onTransferLeadership(request: TransferLeadershipRequest, call: UnaryCall<TransferLeadershipResponseIn>): void {
+export function onTransferLeadership(
+  request: TransferLeadershipRequest,
+  call: UnaryCall<TransferLeadershipResponseIn>,
+): void {
   const { replica } = call;
   call.settle(
     call.transferLeadership(memberId(replica, request.to)).then((leaderId) => ({

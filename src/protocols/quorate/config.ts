@@ -1,4 +1,5 @@
 /** `quorate.v1.ConfigService`. */
+
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { Machine } from '../../machine/machine.js';
@@ -18,11 +19,13 @@ import type { UnaryCall } from '../../server/unary-call.js';
 import { onList } from './config-list.js';
 import { onDelete, onPublish, onPut, onRollback } from './config-publish.js';
 import { documentOf, documentSize } from './document.js';
+import { onListNamespaces } from './namespaces.js';
 import { watchConfig } from './watch-config.js';
 
 export function serveConfig(table: Handlers): void {
   table.unary(configService.get, onGet);
   table.unary(configService.list, onList);
+  table.unary(configService.listNamespaces, onListNamespaces);
   table.unary(configService.put, onPut);
   table.unary(configService.delete, onDelete);
   table.unary(configService.publish, onPublish);
@@ -31,7 +34,7 @@ export function serveConfig(table: Handlers): void {
   table.serverStream(configService.watch, watchConfig);
 }
 
-function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigResponseIn>): void {
+export function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigResponseIn>): void {
   const { namespace, key, version } = request;
   checkNamespace(namespace);
   checkConfigKey(key);
@@ -53,7 +56,7 @@ function missing(machine: Machine, namespace: string, key: string, version: numb
   });
 }
 
-function notFound(namespace: string, key: string): QuorateError {
+export function notFound(namespace: string, key: string): QuorateError {
   return new QuorateError('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key}`, { namespace, key });
 }
 

@@ -5,14 +5,39 @@ import { limits } from '../../base/limits.js';
 import { need } from '../../model/grant.js';
 import { checkInstanceName, checkLabel, checkRequestId, checkRevision, checkSubscriber } from '../../model/validate.js';
 import type { AcknowledgeRequest, AcknowledgeResponseIn, DrainRequest, DrainResponseIn } from '../../proto/quorate.js';
-import type { SubscribersKnown } from '../../replica/types.js';
 import type { Member } from '../../server/access.js';
+import type { Call } from '../../server/call.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { checkSetter } from './status-setter.js';
 
-/** Marks the instance DRAINING, then waits for the subscribers: until all have acknowledged, the time is up, or the caller's is. */
+/** How far the subscribers of a service are with a revision. */
+export interface DrainProgress {
+  readonly revision: Revision;
+  /** Nobody has to be waited for any more. */
+  readonly done: boolean;
+  readonly subscribers: number;
+  readonly acknowledged: number;
+  readonly missing: string[];
+  readonly silent: string[];
+}
+
 export function onDrain(request: DrainRequest, call: UnaryCall<DrainResponseIn>): void {
+  drain(request, call, ({ revision, subscribers, acknowledged, missing, silent }) => ({
+    header: headerOf(call.replica, revision),
+    subscribers,
+    acknowledged,
+    missing,
+    silentMembers: silent,
+  }));
+}
+
+/** Marks the instance DRAINING, then waits for the subscribers. */
+export function drain<Answer>(
+  request: DrainRequest,
+  call: Call<Answer>,
+  answer: (progress: DrainProgress) => Answer,
+): void {
   const { namespace, service, id, reason, requestId } = request;
   checkInstanceName(request);
   checkLabel(reason, 'reason');
@@ -32,29 +57,28 @@ export function onDrain(request: DrainRequest, call: UnaryCall<DrainResponseIn>)
     },
     requestId,
     'setStatus',
-    (_result, revision) => {
-      const { replica } = call;
-      const deadline = call.waitAtMost(waitMs);
-      call.wait(
-        replica.awaitSubscribers({ namespace, service, revision }, deadline, (error, known) => {
-          if (known) call.reply(answerOf(replica, revision, known));
-          else call.fail(error);
-        }),
-      );
-    },
+    (_result, revision) => awaitSubscribers(call, { namespace, service, revision }, waitMs, answer),
   );
 }
 
-function answerOf(replica: Member, revision: Revision, known: SubscribersKnown): DrainResponseIn {
-  const { subscribers, acknowledged, missing, silent } = known;
-  const names = silent.map((id) => replica.members.find((member) => member.id === id)?.name ?? String(id));
-  return {
-    header: headerOf(replica, revision),
-    subscribers,
-    acknowledged,
-    missing: [...missing],
-    silentMembers: names,
-  };
+/** Answers when all have acknowledged the revision, the time is up, or the caller's is. */
+export function awaitSubscribers<Answer>(
+  call: Call<Answer>,
+  query: Parameters<Member['awaitSubscribers']>[0],
+  waitMs: number,
+  answer: (progress: DrainProgress) => Answer,
+): void {
+  const { replica } = call;
+  const deadline = call.waitAtMost(waitMs);
+  call.wait(
+    replica.awaitSubscribers(query, deadline, (error, known) => {
+      if (!known) return call.fail(error);
+      const silent = known.silent.map((id) => replica.members.find((member) => member.id === id)?.name ?? String(id));
+      // A member that has been away for long stays silent and is not waited for: then the answer comes early.
+      const done = known.acknowledged === known.subscribers && (silent.length === 0 || performance.now() < deadline);
+      call.reply(answer({ ...known, revision: query.revision, done, missing: [...known.missing], silent }));
+    }),
+  );
 }
 
 function checkWait(waitMs: number): number {
@@ -70,6 +94,7 @@ export function onAcknowledge(request: AcknowledgeRequest, call: UnaryCall<Ackno
   const revision = checkRevision(request.revision, 'revision');
   const { replica } = call;
   const { subscribers } = replica;
-  const known = leaving ? subscribers.leave(subscriber) : subscribers.acknowledge(subscriber, revision);
+  const isOwn = call.rights.isAdmin || !subscribers.isOfAnother(subscriber, call.userName);
+  const known = isOwn && (leaving ? subscribers.leave(subscriber) : subscribers.acknowledge(subscriber, revision));
   call.reply({ header: headerOf(replica, call.revision), known });
 }

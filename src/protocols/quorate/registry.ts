@@ -68,7 +68,7 @@ function onRegister(request: RegisterRequest, call: UnaryCall<RegisterResponseIn
   );
 }
 
-function onDeregister(request: DeregisterRequest, call: UnaryCall<DeregisterResponseIn>): void {
+export function onDeregister(request: DeregisterRequest, call: UnaryCall<DeregisterResponseIn>): void {
   const { namespace, service, id, requestId } = request;
   checkInstanceName(request);
   checkRequestId(requestId);
@@ -76,7 +76,7 @@ function onDeregister(request: DeregisterRequest, call: UnaryCall<DeregisterResp
   call.submit({ kind: 'deregister', namespace, service, instance: id, lease }, requestId, 'deregister', onlyHeader);
 }
 
-function onSetStatus(request: SetStatusRequest, call: UnaryCall<SetStatusResponseIn>): void {
+export function onSetStatus(request: SetStatusRequest, call: UnaryCall<SetStatusResponseIn>): void {
   const { namespace, service, id, reason, requestId } = request;
   checkInstanceName(request);
   checkRequestId(requestId);

@@ -1,4 +1,5 @@
 /** The watch of `quorate.v1.ConfigService`. */
+
 import type { Key, Revision } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { KeyPages, type Span } from '../../instances/key-pages.js';
@@ -26,6 +27,7 @@ import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
 import type { KeyRange } from '../../watch/types.js';
 import { documentOf, documentSize } from './document.js';
+import { checkHeldBack, subscribe } from './subscribe.js';
 import { WatchStream } from './watch-stream.js';
 import type { News, StateReader, WatchView } from './watch-view.js';
 
@@ -34,7 +36,8 @@ import type { News, StateReader, WatchView } from './watch-view.js';
  * @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD
  */
 export function watchConfig(request: WatchConfigRequest, call: StreamingCall): Running {
-  const { namespace, key, prefix, afterRevision } = request;
+  const { namespace, key, prefix, afterRevision, heldBack } = request;
+  checkHeldBack(heldBack);
   checkNamespace(namespace);
   if (key !== undefined) checkConfigKey(key);
   if (prefix !== undefined) checkConfigPrefix(prefix);
@@ -43,7 +46,8 @@ export function watchConfig(request: WatchConfigRequest, call: StreamingCall): R
     key === undefined ? need.documents('read', namespace, prefix ?? '') : need.document('read', namespace, key),
   );
   const view = key === undefined ? prefixView(namespace, prefix ?? '') : keyView(namespace, key);
-  return new WatchStream(call, view).start(after);
+  const subject = { kind: 'documents', namespace, selects: view.selects, heldBack } as const;
+  return subscribe(call, request.subscriber, subject, new WatchStream(call, view), after);
 }
 
 function keyView(namespace: string, key: string): ConfigView {
@@ -73,7 +77,7 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
     readonly selection: string,
     range: KeyRange,
     private readonly span: Span,
-    private readonly selects: (key: string) => boolean,
+    readonly selects: (key: string) => boolean,
   ) {
     this.ranges = [range];
   }

@@ -1,15 +1,17 @@
 /** The watch of `quorate.v1.RegistryService`. */
+
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import { need } from '../../model/grant.js';
 import { namespacePrefix, servicePrefix } from '../../model/registry-keys.js';
-import { checkNamespace, checkRevision, checkServiceName, checkSubscriber } from '../../model/validate.js';
+import { checkNamespace, checkRevision, checkServiceName } from '../../model/validate.js';
 import type { WatchRegistryRequest } from '../../proto/quorate.js';
 import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
 import { RegistryView } from './registry-view.js';
 import { instanceFilter, selectorText } from './selector.js';
+import { subscribe } from './subscribe.js';
 import { WatchStream } from './watch-stream.js';
 
 /**
@@ -34,15 +36,6 @@ export function watchRegistry(request: WatchRegistryRequest, call: StreamingCall
   const prefixes = services.map((service) => servicePrefix(namespace, service));
   const spans = (services.length > 0 ? prefixes : [namespacePrefix(namespace)]).map(prefixRange);
   const view = new RegistryView(spans, selectorText(selector), filter);
-  const watch = new WatchStream(call, view);
-  if (request.subscriber === '') return watch.start(after);
-  checkSubscriber(request.subscriber);
-  const end = call.replica.subscribers.add(request.subscriber, { namespace, services }, watch);
-  watch.start(after);
-  return {
-    cancel: () => {
-      end();
-      watch.cancel();
-    },
-  };
+  const subject = { kind: 'services', namespace, services } as const;
+  return subscribe(call, request.subscriber, subject, new WatchStream(call, view), after);
 }

@@ -20,8 +20,10 @@ export class HttpSide {
   private readonly routes = new Routes<HttpHandler>();
   private readonly connections = new WeakMap<Socket, SerialConnection>();
   private closing = false;
+  /** By prefix, what adds routes that are not there yet. */
+  private readonly later = new Map<string, () => Promise<void>>();
 
-  constructor(private readonly guard: PageGuard) {
+  constructor(readonly guard: PageGuard) {
     // A request that streams, such as a watch, ends when its caller wants: who reads a whole body has a bound of its own.
     const options = { headersTimeout: limits.httpHeadMs, requestTimeout: 0, keepAliveTimeout: limits.httpIdleMs };
     this.server = createServer(options, (request, response) => this.onRequest(request, response));
@@ -32,6 +34,15 @@ export class HttpSide {
   /** @param path without a query; see Routes */
   route(method: HttpMethod, path: string, handler: HttpHandler): void {
     this.routes.add(method, path, handler);
+  }
+
+  /** Has the routes below a prefix added with the first request for one of them: a member that gets none does not load them. */
+  routeLater(prefix: string, add: () => Promise<void>): void {
+    let added: Promise<void> | undefined;
+    this.later.set(prefix, () => {
+      added ??= add().then(() => void this.later.delete(prefix));
+      return added;
+    });
   }
 
   /** Serves a connection from the first byte that was not read yet. */
@@ -62,7 +73,20 @@ export class HttpSide {
       sendText(response, 403, `${refusal}\n`);
       return;
     }
-    const found = this.routes.find(request.method ?? '', targetOf(request).path);
+    this.dispatch(request, response);
+  }
+
+  private dispatch(request: IncomingMessage, response: ServerResponse): void {
+    const { path } = targetOf(request);
+    for (const [prefix, add] of this.later) {
+      if (!path.startsWith(prefix)) continue;
+      add().then(
+        () => this.dispatch(request, response),
+        () => sendText(response, 503, 'this member cannot load its own files, as after an update: restart it\n'),
+      );
+      return;
+    }
+    const found = this.routes.find(request.method ?? '', path);
     if (found.kind === 'handler') found.handler(request, response, found.values);
     else if (found.kind === 'otherMethods') {
       response.setHeader('allow', found.methods.join(', '));

@@ -39,6 +39,12 @@ export class PageGuard {
     return undefined;
   }
 
+  /** Of a request that was let in: a link on a page of another site has led to it. Without `Sec-Fetch-Site` so may an image or a frame there. */
+  isLinkedFromElsewhere(request: Asked): boolean {
+    const { origin, referer, 'sec-fetch-site': site } = request.headers;
+    return this.isForeign({ headers: { origin: origin ?? referer, 'sec-fetch-site': site } }, targetOf(request));
+  }
+
   private isOwn(name: string): boolean {
     return isIP(name) !== 0 || unownable.test(name) || name === this.ownName || this.known.has(name);
   }

@@ -40,6 +40,7 @@ export const nativeRows: readonly Row[] = [
   grpc(configService.list, ['config read prod/web/*'], { namespace: 'prod', prefix: 'web/' }),
   grpc(configService.watch, reads, document, { streams: true }),
   grpc(configService.watch, ['config read prod/*'], { namespace: 'prod' }, { streams: true }),
+  grpc(configService.listNamespaces, 'a name', {}),
   grpc(configService.put, writes, { ...document, value }),
   grpc(configService.delete, writes, document),
   grpc(configService.rollback, writes, { ...document, toVersion: 1 }),

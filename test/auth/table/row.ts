@@ -38,7 +38,7 @@ export interface Row {
 export type Options = Pick<Row, 'variant' | 'fails' | 'streams' | 'lists'>;
 
 /** As the protocols say it: in statuses, and in messages of streams that go on. */
-const denial = /permission.denied|user name is empty/i;
+const denial = /permission.denied|user name is empty|INVALID_TOKEN/i;
 
 export function grpc<Req extends object>(
   method: Method<Req, object, object, object>,
@@ -99,6 +99,7 @@ export function http(route: string, needs: Needs, { url, body, header, ...option
       request.on('error', ({ message }) => {
         exchange.outcome ??= message;
       });
+      if (body) request.setHeader('content-length', Buffer.byteLength(body));
       request.end(body);
       return exchange;
     },

@@ -1,4 +1,5 @@
 /** Each method and route of each protocol: without a name, with too few rights, with just enough, and with rights that are revoked meanwhile. */
+
 import { afterEach, expect, it, vi } from 'vitest';
 import { GrpcServer } from '../../../src/grpc/server.js';
 import { plainKinds } from '../../../src/model/grant.js';
@@ -7,11 +8,12 @@ import { HttpSide } from '../../../src/server/http/http-side.js';
 import { until } from '../../support/until.js';
 import { consulRows } from './consul-rows.js';
 import { etcdRows } from './etcd-rows.js';
+import { httpRows } from './http-rows.js';
 import { nativeRows } from './native-rows.js';
 import type { Exchange, Row } from './row.js';
 import { newWorld } from './world.js';
 
-const rows = [...nativeRows, ...etcdRows, ...consulRows];
+const rows = [...nativeRows, ...httpRows, ...etcdRows, ...consulRows];
 
 let world: Awaited<ReturnType<typeof newWorld>>;
 const exchanges: Exchange[] = [];
@@ -65,6 +67,8 @@ it('has a row for every method and route, and for no other', async () => {
   const routes = vi.spyOn(HttpSide.prototype, 'route');
   const endpoints = vi.spyOn(Router.prototype, 'add');
   world = await newWorld();
+  // These routes are added when the first is asked for.
+  await fetch(`http://127.0.0.1:${world.api.server.port}/api/v1/session`);
   const served = [
     ...methods.mock.calls.map(([path]) => path),
     ...routes.mock.calls.flatMap(([method, path]) => (path === '/v1/{path...}' ? [] : `${method} ${path}`)),

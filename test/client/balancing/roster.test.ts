@@ -1,6 +1,8 @@
 /** Which instances are called: order of preference, panic, twins, new ones. */
+
 import { expect, test } from 'vitest';
-import { preferred, Roster } from '../../../src/client/balancing/roster.js';
+import { preferred } from '../../../src/base/preferred.js';
+import { Roster } from '../../../src/client/balancing/roster.js';
 import { type Health, type Instance, type InstanceStatus, instanceOf } from '../../../src/client/instance.js';
 import { Instance as InstanceMessages } from '../../../src/proto/quorate.js';
 

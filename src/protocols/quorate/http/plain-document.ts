@@ -1,8 +1,8 @@
-import { QuorateError } from '../../base/errors.js';
-import { configKey } from '../../model/config-keys.js';
-import { need } from '../../model/grant.js';
-import { checkConfigKey, checkNamespace } from '../../model/validate.js';
-import type { HttpCall } from '../../server/http/http-call.js';
+import { QuorateError } from '../../../base/errors.js';
+import { configKey } from '../../../model/config-keys.js';
+import { need } from '../../../model/grant.js';
+import { checkConfigKey, checkNamespace } from '../../../model/validate.js';
+import type { HttpCall } from '../../../server/http/http-call.js';
 import { ConditionalRead, checkQuery } from './conditional-read.js';
 
 /** What may stand in a header. */

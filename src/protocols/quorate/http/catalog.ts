@@ -1,0 +1,123 @@
+/** All services with what lists show of their instances. It exists only while somebody asks. */
+
+import { setTimeout as pause } from 'node:timers/promises';
+import type { ServiceName } from '../../../api/services.js';
+import type { Key } from '../../../base/ids.js';
+import type { InstanceMirror, InstanceSubscriber } from '../../../instances/mirror.js';
+import type { KeyVersion } from '../../../model/key-version.js';
+import { REGISTRY_ROOT, SERVICE_ROOT, serviceOf } from '../../../model/registry-keys.js';
+import type { Rights } from '../../../model/rights.js';
+import type { Replica } from '../../../replica/types.js';
+import { asItIs } from '../../../server/call.js';
+import type { UnaryCall } from '../../../server/unary-call.js';
+import { readOf } from './fields.js';
+import { listedOf } from './instance-state.js';
+import { ListedService } from './listed-service.js';
+
+/** After the last use. */
+const keptMs = 60_000;
+/** The mirror lags only while it reads everything, or when a batch was too large to be handed out in one turn. */
+const lagPollMs = 5;
+
+/** `namespace/service` of the key of an instance, or of settings. */
+export function servicePathOf(key: Key): string {
+  return key.startsWith(SERVICE_ROOT) ? key.slice(SERVICE_ROOT.length) : serviceOf(key, REGISTRY_ROOT.length);
+}
+
+export function serviceNameOf(path: string): ServiceName {
+  const [namespace = '', service = ''] = path.split('/');
+  return { namespace, service };
+}
+
+export class Catalog implements InstanceSubscriber {
+  /** By `namespace/service`. */
+  readonly services = new Map<string, ListedService>();
+  readonly close: () => void;
+
+  constructor(
+    private readonly replica: Pick<Replica, 'machine'>,
+    private readonly mirror: InstanceMirror,
+  ) {
+    this.close = mirror.subscribe(this);
+  }
+
+  /** It has every change up to here. */
+  get revision(): number {
+    return this.mirror.revision;
+  }
+
+  /** One that nobody knows has no instances. */
+  service({ namespace, service }: ServiceName): ListedService {
+    return this.services.get(`${namespace}/${service}`) ?? new ListedService({ namespace, service });
+  }
+
+  /** By name. */
+  shownTo(rights: Rights): ListedService[] {
+    return [...this.services.keys()]
+      .sort()
+      .flatMap((path) => this.services.get(path) ?? [])
+      .filter((service) => service.isShownTo(rights));
+  }
+
+  onInstance(version: KeyVersion): void {
+    const listed = listedOf(version);
+    this.change(version.key, version.modRevision, ({ instances }) => instances.set(listed.own.id, listed));
+  }
+
+  onGone(key: Key): void {
+    const id = key.slice(key.lastIndexOf('/') + 1);
+    this.change(key, this.replica.machine.revision, ({ instances }) => instances.delete(id));
+  }
+
+  onSettings({ key, modRevision, deleted }: KeyVersion): void {
+    this.change(key, modRevision, (service) => {
+      service.hasSettings = !deleted;
+    });
+  }
+
+  private change(key: Key, revision: number, edit: (service: ListedService) => void): void {
+    const path = servicePathOf(key);
+    const service = this.services.get(path) ?? new ListedService(serviceNameOf(path));
+    edit(service);
+    service.onChanged(revision);
+    if (service.hasSettings || service.instances.size > 0) this.services.set(path, service);
+    else this.services.delete(path);
+  }
+}
+
+export class SharedCatalog {
+  private open: { readonly catalog: Catalog; readonly expiry: NodeJS.Timeout } | undefined;
+
+  constructor(
+    private readonly replica: Pick<Replica, 'machine'>,
+    private readonly mirror: InstanceMirror,
+  ) {}
+
+  /** Do not keep it across turns. */
+  use(): Catalog {
+    this.open ??= { catalog: new Catalog(this.replica, this.mirror), expiry: setTimeout(this.drop, keptMs).unref() };
+    this.open.expiry.refresh();
+    return this.open.catalog;
+  }
+
+  /** Calls `read` when the catalog is as fresh as the caller asks for. */
+  read<Res extends object>(
+    call: UnaryCall<Res>,
+    input: { readonly stale?: boolean },
+    read: (catalog: Catalog) => void,
+  ): void {
+    call.read(readOf(input), ({ revision }) => {
+      const look = (): void => {
+        const catalog = this.use();
+        if (catalog.revision >= revision) read(catalog);
+        else call.after(pause(lagPollMs), () => call.readAt(asItIs, look));
+      };
+      look();
+    });
+  }
+
+  private readonly drop = (): void => {
+    this.open?.catalog.close();
+    this.open = undefined;
+  };
+}

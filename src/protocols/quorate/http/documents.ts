@@ -1,0 +1,105 @@
+import type { DocumentSummary } from '../../../api/documents.js';
+import type { Input, Output } from '../../../api/routes.js';
+import { present } from '../../../base/assert.js';
+import type { Key } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { keysBelow, readBack, readEach, walkKeys } from '../../../instances/walk.js';
+import type { Machine } from '../../../machine/machine.js';
+import { CONFIG_ROOT, configKey, parseConfigKey } from '../../../model/config-keys.js';
+import { namesBelow, need } from '../../../model/grant.js';
+import { checkConfigKey, checkNamespace } from '../../../model/validate.js';
+import { configService } from '../../../proto/quorate.js';
+import type { Access } from '../../../server/access.js';
+import type { UnaryCall } from '../../../server/unary-call.js';
+import { notFound, onGet } from '../config.js';
+import { onDelete, onPut, onRollback } from '../config-publish.js';
+import { authorOf, bytesFrom, bytesJson, defaultPageSize, placeOf, published, readOf, tokenOf } from './fields.js';
+import { json, native, type RouteHandlers } from './router.js';
+
+export const documentRoutes = {
+  'GET /documents': json(onList),
+  'GET /documents/{namespace}/{key...}': native(
+    configService.get,
+    onGet,
+    (input) => ({ ...input, read: readOf(input) }),
+    (response) => {
+      const document = present(response.document ?? undefined, 'an answer has its document');
+      return { ...documentSummary(document), value: bytesJson(document.value) };
+    },
+  ),
+  'PUT /documents/{namespace}/{key...}': native(
+    configService.put,
+    onPut,
+    (input, call) => ({ ...signed(input, call), value: bytesFrom(input.value, 'value') }),
+    published,
+  ),
+  'DELETE /documents/{namespace}/{key...}': native(configService.delete, onDelete, signed, published),
+  'POST /rollback/{namespace}/{key...}': native(configService.rollback, onRollback, signed, published),
+  'GET /history/{namespace}/{key...}': json((input, call) => {
+    const { namespace, key } = input;
+    requireDocument(call, input);
+    const before = ({ version }: { readonly version: number }, machine: Machine) =>
+      machine.configHistory(namespace, key, version, 1).map(documentSummary)[0];
+    call.read(readOf(input), (machine) => {
+      const { revision } = machine;
+      const newest = newestSummary(configKey(namespace, key), machine);
+      if (!newest) throw notFound(namespace, key);
+      readBack(call, newest, limits.keptVersions, before, (versions) => call.reply({ revision, versions }));
+    });
+  }),
+} satisfies Partial<RouteHandlers>;
+
+function onList(input: Input<'GET /documents'>, call: UnaryCall<Output<'GET /documents'>>): void {
+  const { namespace, limit = defaultPageSize } = input;
+  if (namespace) checkNamespace(namespace);
+  const prefix = namespace ? `${namespace}/` : '';
+  const wanted = keysBelow(CONFIG_ROOT + prefix, placeOf(input.pageToken));
+  call.require(need.some({ kind: 'config', verb: 'read', ...namesBelow(prefix) }));
+  const keys: Key[] = [];
+  const reply = (revision: number): void => {
+    const [nextPageToken] = keys.splice(limit).map(tokenOf);
+    readEach(call, keys, newestSummary, (found) =>
+      call.reply({ revision, documents: found.filter(({ deleted }) => !deleted), nextPageToken }),
+    );
+  };
+  call.read(readOf(input), ({ revision }) =>
+    walkKeys(
+      call,
+      call.rights.readableKeys.intersection(wanted),
+      (key) => keys.push(key) <= limit,
+      () => reply(revision),
+    ),
+  );
+}
+
+function signed<In extends { readonly author?: string }>(input: In, call: Access): In {
+  return { ...input, author: authorOf(input, call) };
+}
+
+export function requireDocument(call: Access, { namespace, key }: Pick<DocumentSummary, 'namespace' | 'key'>): void {
+  checkNamespace(namespace);
+  checkConfigKey(key);
+  call.require(need.document('read', namespace, key));
+}
+
+/** Of the document under this key of the store; it may record a deletion. */
+export function newestSummary(key: Key, machine: Machine): DocumentSummary | undefined {
+  const name = parseConfigKey(key);
+  return name && machine.configHistory(name.namespace, name.key, 0, 1).map(documentSummary)[0];
+}
+
+function documentSummary(document: Omit<DocumentSummary, 'size'> & { readonly value: Uint8Array }): DocumentSummary {
+  const { namespace, key, version, revision, deleted, contentType, value, author, comment, publishedAtMs } = document;
+  return {
+    namespace,
+    key,
+    version,
+    revision,
+    deleted,
+    contentType,
+    size: value.length,
+    author,
+    comment,
+    publishedAtMs,
+  };
+}

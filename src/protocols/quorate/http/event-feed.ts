@@ -1,0 +1,122 @@
+import type { Revision } from '../../../base/ids.js';
+import { SharedWork } from '../../../base/shared-work.js';
+import type { Calls } from '../../../server/calls.js';
+import type { Running } from '../../../server/message-stream.js';
+import type { StreamingCall } from '../../../server/streaming-call.js';
+import type { SharedCatalog } from './catalog.js';
+import type { ClusterSurvey } from './cluster-survey.js';
+import { EventReader } from './event-reader.js';
+import { eventBytes } from './event-stream.js';
+import { News } from './news.js';
+import { Touched } from './touched.js';
+
+/** Changes gather for so long. */
+const gatherMs = 250;
+const heartbeatMs = 2_000;
+/** During a flood of changes, readers are told so seldom to read everything again. */
+const resetPauseMs = 5_000;
+
+/** What all streams of events share: one watch, one survey of the cluster, two timers. Without a stream it does nothing. */
+export class EventFeed {
+  private readonly readers = new Set<EventReader>();
+  private touched: Touched | undefined;
+  private heartbeats: NodeJS.Timeout | undefined;
+  private gathering: NodeJS.Timeout | undefined;
+  /** Events must not overtake each other. */
+  private readonly telling = new SharedWork(() => this.tell());
+  private resetAt = Number.NEGATIVE_INFINITY;
+  private subscribersTag = '';
+
+  constructor(
+    private readonly calls: Calls,
+    private readonly catalogs: SharedCatalog,
+    private readonly survey: ClusterSurvey,
+  ) {}
+
+  add(call: StreamingCall, after: number | undefined): Running {
+    this.touched ??= this.follow(call.revision);
+    this.heartbeats ??= setInterval(() => this.beat().catch(this.fail), heartbeatMs).unref();
+    const reader = new EventReader(call, this.follow);
+    this.readers.add(reader);
+    reader.resume(after);
+    reader.beat();
+    call.after(this.survey.read(), ({ cluster }) => reader.write(eventBytes('cluster', cluster)));
+    // It cannot know what became of them while it was away.
+    if (after !== undefined) reader.write(eventBytes('subscribers', {}));
+    return { cancel: () => this.remove(reader), checkRights: () => reader.checkRights() };
+  }
+
+  private remove(reader: EventReader): void {
+    reader.close();
+    this.readers.delete(reader);
+    if (this.readers.size > 0) return;
+    this.touched?.close();
+    this.touched = undefined;
+    clearInterval(this.heartbeats);
+    this.heartbeats = undefined;
+  }
+
+  private readonly follow = (after: Revision): Touched => {
+    this.tellSoon();
+    return new Touched(this.calls.replica.hub, after, this.tellSoon);
+  };
+
+  private readonly tellSoon = (): void => {
+    this.gathering ??= setTimeout(() => {
+      this.gathering = undefined;
+      this.telling.result().catch(this.fail);
+    }, gatherMs).unref();
+  };
+
+  private async tell(): Promise<void> {
+    if (this.touched?.isLost) this.startOver();
+    const { touched } = this;
+    if (!touched) return;
+    const news = await this.newsOf(touched);
+    if (!news) return;
+    for (const reader of this.readers) if (reader.isLive) reader.tell(news);
+    for (const reader of [...this.readers]) if (reader.missed) await this.catchUp(reader, reader.missed);
+  }
+
+  /** A reader joins the others once it knows of all that they can have been told. */
+  private async catchUp(reader: EventReader, missed: Touched): Promise<void> {
+    if (missed.isLost) return reader.reset();
+    if (missed.revision < this.calls.replica.machine.revision) return this.tellSoon();
+    const news = await this.newsOf(missed);
+    if (!news || reader.missed !== missed) return;
+    reader.endCatchUp();
+    reader.tell(news);
+  }
+
+  /** Undefined: the catalog is not that far yet. */
+  private newsOf(touched: Touched): Promise<News> | undefined {
+    const catalog = this.catalogs.use();
+    if (catalog.revision >= touched.servicesRevision) return News.of(touched.take(), catalog, this.calls.replica);
+    this.tellSoon();
+    return undefined;
+  }
+
+  private startOver(): void {
+    this.tellSoon();
+    if (performance.now() - this.resetAt < resetPauseMs) return;
+    this.resetAt = performance.now();
+    this.touched?.close();
+    this.touched = this.follow(this.calls.replica.machine.revision);
+    for (const reader of this.readers) reader.reset();
+  }
+
+  private async beat(): Promise<void> {
+    // Moves the readers' revisions past writes that concern none of them, and keeps the catalog.
+    this.tellSoon();
+    const { cluster, subscribersTag } = await this.survey.read();
+    const events = [eventBytes('cluster', cluster)];
+    if (subscribersTag !== this.subscribersTag) events.push(eventBytes('subscribers', {}));
+    this.subscribersTag = subscribersTag;
+    for (const reader of this.readers) reader.beat(...events);
+  }
+
+  private readonly fail = (thrown: unknown): void => {
+    const error = this.calls.errorOf(thrown, 'the stream of events');
+    for (const { call } of this.readers) call.stop(error);
+  };
+}

@@ -1,0 +1,97 @@
+import type { Revision } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { invalidToken } from '../../../machine/auth/refusals.js';
+import { asError } from '../../../machine/failure.js';
+import type { Rights } from '../../../model/rights.js';
+import type { StreamingCall } from '../../../server/streaming-call.js';
+import { eventBytes } from './event-stream.js';
+import type { News } from './news.js';
+import type { Touched } from './touched.js';
+
+/** One stream of events. While its caller does not read, only its revision is kept. */
+export class EventReader {
+  /** What it has missed, while it catches up. */
+  missed: Touched | undefined;
+  /** Every change up to here was sent. */
+  told = 0;
+  rights: Rights;
+  private isFull = false;
+  private owesReset = false;
+  /** Of the session or token that it began with. */
+  private readonly endsAtMs: number;
+
+  constructor(
+    readonly call: StreamingCall,
+    private readonly follow: (after: Revision) => Touched,
+  ) {
+    const { proven } = call.origin;
+    this.endsAtMs = proven?.principal === call.principal ? proven.untilMs : Number.POSITIVE_INFINITY;
+    this.rights = call.rights;
+    call.onDrain(() => {
+      if (!this.isFull) return;
+      this.isFull = false;
+      this.resume(this.owesReset ? undefined : this.told);
+    });
+  }
+
+  /** It gets what all get. */
+  get isLive(): boolean {
+    return !this.isFull && !this.missed;
+  }
+
+  resume(after: number | undefined): void {
+    const gap = this.call.revision - (after ?? Number.NaN);
+    if (!after || after < 0 || !Number.isInteger(gap) || gap < 0 || gap > limits.eventResumeRevisions) this.reset();
+    else {
+      this.told = after;
+      if (gap > 0) this.missed = this.follow(after as Revision);
+    }
+  }
+
+  reset(): void {
+    const { revision } = this.call;
+    this.endCatchUp();
+    this.told = revision;
+    this.owesReset = this.isFull;
+    this.write(eventBytes('reset', { revision }, revision));
+  }
+
+  checkRights(): void {
+    const { rights } = this.call;
+    if (rights === this.rights) return;
+    this.rights = rights;
+    this.reset();
+  }
+
+  tell(news: News): void {
+    if (this.isFull) return;
+    this.told = Math.max(this.told, news.revision);
+    const event = news.eventFor(this.rights);
+    if (event) this.write(event);
+  }
+
+  /** @param more events that go with the heartbeat */
+  beat(...more: readonly Buffer[]): void {
+    const atMs = Date.now();
+    if (atMs >= this.endsAtMs && this.call.machine.auth.enabled) this.call.stop(asError(invalidToken));
+    else
+      this.write(Buffer.concat([eventBytes('heartbeat', { revision: this.call.revision, atMs }, this.told), ...more]));
+  }
+
+  write(events: Buffer): void {
+    if (this.isFull || this.call.write(events)) return;
+    this.isFull = true;
+    this.endCatchUp();
+  }
+
+  endCatchUp(): void {
+    this.missed?.close();
+    this.missed = undefined;
+  }
+
+  close(): void {
+    this.isFull = true;
+    this.owesReset = true;
+    this.endCatchUp();
+  }
+}

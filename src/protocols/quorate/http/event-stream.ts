@@ -1,0 +1,49 @@
+/** Server-sent events on the wire (HTML standard, §9.2). */
+import type { Events } from '../../../api/events.js';
+import type { QuorateError } from '../../../base/errors.js';
+import { limits } from '../../../base/limits.js';
+import type { ClosableStream } from '../../../server/streaming-call.js';
+import { type JsonCaller, privateHeaders } from './json-caller.js';
+
+/** @param id the revision to resume after */
+export function eventBytes<Name extends keyof Events>(name: Name, data: Events[Name], id?: number): Buffer {
+  return Buffer.from(`event: ${name}\n${id === undefined ? '' : `id: ${id}\n`}data: ${JSON.stringify(data)}\n\n`);
+}
+
+const reconnectMs = 1_000;
+
+export class EventStream implements ClosableStream {
+  private isOver = false;
+
+  constructor(private readonly caller: JsonCaller) {}
+
+  write(events: Buffer): boolean {
+    if (this.isOver) return false;
+    const { response } = this.caller;
+    if (!response.headersSent) {
+      // nginx would hold events back until its buffer is full.
+      response.writeHead(200, { ...privateHeaders, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
+      response.write(`retry: ${reconnectMs}\n\n`);
+    }
+    // What waited before counts: one large event does not make a reader slow.
+    const hadRoom = response.writableLength < limits.watchQueueBytes;
+    return response.write(events) || hadRoom;
+  }
+
+  onDrain(callback: () => void): void {
+    this.caller.response.on('drain', callback);
+  }
+
+  end(error?: QuorateError): void {
+    if (this.isOver) return;
+    this.isOver = true;
+    const { response } = this.caller;
+    if (!error) response.end();
+    else if (!response.headersSent) this.caller.refuse(error);
+    else response.end(eventBytes('end', { reason: error.reason, message: error.message, metadata: error.metadata }));
+  }
+
+  close(): void {
+    this.isOver = true;
+  }
+}

@@ -1,0 +1,22 @@
+import { need } from '../../../model/grant.js';
+import { StreamingCall } from '../../../server/streaming-call.js';
+import type { EventFeed } from './event-feed.js';
+import { EventStream } from './event-stream.js';
+import { jsonDialect } from './json-caller.js';
+import type { RouteHandlers } from './router.js';
+
+/** The caller of a stream of events sends nothing that could be held up. */
+const noInput = { pause() {}, resume() {} };
+
+export function eventRoutes(feed: EventFeed) {
+  return {
+    'GET /events': ({ calls, caller, path, input }) => {
+      const [lastId] = caller.metadata.get('last-event-id');
+      const call = new StreamingCall(calls, jsonDialect, caller, new EventStream(caller), noInput, path);
+      call.run(() => {
+        call.require(need.status);
+        return feed.add(call, lastId ? Number(lastId) : input.after);
+      });
+    },
+  } satisfies Partial<RouteHandlers>;
+}

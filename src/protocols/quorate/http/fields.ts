@@ -1,0 +1,68 @@
+/** Fields that many routes have, from and to JSON. */
+
+import { isUtf8 } from 'node:buffer';
+import type { Bytes } from '../../../api/common.js';
+import type { Lease } from '../../../api/services.js';
+import { asBuffer } from '../../../base/bytes.js';
+import { QuorateError } from '../../../base/errors.js';
+import type { LeaseId } from '../../../base/ids.js';
+import type { Machine } from '../../../machine/machine.js';
+import { Consistency } from '../../../proto/gen/quorate/v1/Consistency.js';
+import type { PutConfigResponse, ReadOptions, ResponseHeader } from '../../../proto/quorate.js';
+import type { Access } from '../../../server/access.js';
+
+export const defaultPageSize = 100;
+
+export function readOf({ stale }: { readonly stale?: boolean }): ReadOptions | null {
+  return stale ? { consistency: Consistency.SERIALIZABLE, minRevision: 0 } : null;
+}
+
+/** Never empty: a status that nobody has signed is no operator's. */
+export function authorOf({ author }: { readonly author?: string }, call: Access): string {
+  return call.userName ?? (author || call.origin.address);
+}
+
+export function written({ header }: { readonly header: ResponseHeader | null }): { revision: number } {
+  return { revision: header?.revision ?? 0 };
+}
+
+export function published(response: PutConfigResponse): { revision: number; version: number } {
+  return { ...written(response), version: response.version };
+}
+
+/** @param most text is cut between two characters */
+export function bytesJson(bytes: Uint8Array, most = bytes.length): Bytes {
+  const buffer = asBuffer(bytes);
+  if (!isUtf8(buffer)) return { hex: buffer.toString('hex', 0, most) };
+  let end = most;
+  while (((buffer[end] ?? 0) & 0xc0) === 0x80) end--;
+  return { text: buffer.toString('utf8', 0, end) };
+}
+
+/** @throws QuorateError INVALID_FIELD */
+export function bytesFrom(bytes: Bytes, field: string): Buffer {
+  if ('text' in bytes) return Buffer.from(bytes.text);
+  if (bytes.hex.length % 2 === 0 && !/[^0-9a-f]/i.test(bytes.hex)) return Buffer.from(bytes.hex, 'hex');
+  throw new QuorateError('INVALID_FIELD', `${field} must be pairs of hex digits`, { field });
+}
+
+export function leaseJson(machine: Machine, id: LeaseId): Lease | undefined {
+  const times = machine.leaseTimes(id);
+  return times && { id, ttlMs: times.ttlMs, remainingMs: Math.floor(times.remainingMs) };
+}
+
+/** The token of a page that begins at this place, which is a binary string. */
+export function tokenOf(place: string): string {
+  return Buffer.from(`at ${place}`, 'latin1').toString('base64url');
+}
+
+/** Empty for the first page. Anybody can make a token: what it leads to must still be checked. @throws QuorateError INVALID_PAGE_TOKEN */
+export function placeOf(token: string | undefined): string {
+  const place = Buffer.from(token ?? '', 'base64url')
+    .toString('latin1')
+    .slice('at '.length);
+  if (!token || tokenOf(place) === token) return place;
+  throw new QuorateError('INVALID_PAGE_TOKEN', 'pageToken is not the nextPageToken of this list', {
+    field: 'pageToken',
+  });
+}

@@ -1,0 +1,51 @@
+/** `/api/v1`: the native API as JSON, and what the console needs beyond it. The routes are those of src/api/routes.ts. */
+
+import { openApi } from '../../../api/openapi.js';
+import type { InstanceMirror } from '../../../instances/mirror.js';
+import type { Calls } from '../../../server/calls.js';
+import type { HttpSide } from '../../../server/http/http-side.js';
+import { auditRoutes } from './audit.js';
+import { SharedCatalog } from './catalog.js';
+import { clusterRoutes } from './cluster.js';
+import { ClusterSurvey } from './cluster-survey.js';
+import { documentRoutes } from './documents.js';
+import { EventFeed } from './event-feed.js';
+import { eventRoutes } from './events.js';
+import { instanceRoutes } from './instances.js';
+import { keyRoutes } from './keys.js';
+import { overviewRoutes } from './overview.js';
+import { onDocument } from './plain-document.js';
+import { onService } from './plain-service.js';
+import { bindRoutes, json } from './router.js';
+import { searchRoutes } from './search.js';
+import { serviceRoutes } from './services.js';
+import { sessionRoutes } from './session.js';
+import { subscriberRoutes } from './subscribers.js';
+import { userRoutes } from './users.js';
+
+export function serveHttpApi(side: HttpSide, calls: Calls, instances: InstanceMirror, clusterName: string): void {
+  const catalogs = new SharedCatalog(calls.replica, instances);
+  const survey = new ClusterSurvey(calls.replica, clusterName);
+  let description: ReturnType<typeof openApi> | undefined;
+  bindRoutes(side, calls, {
+    'GET /config/{namespace}/{key...}': { plain: onDocument },
+    'GET /services/{namespace}/{service}': { plain: onService },
+    ...clusterRoutes(survey),
+    ...overviewRoutes(catalogs),
+    ...searchRoutes(catalogs),
+    ...eventRoutes(new EventFeed(calls, catalogs, survey)),
+    ...serviceRoutes(catalogs),
+    ...instanceRoutes(calls, catalogs),
+    ...documentRoutes,
+    ...subscriberRoutes(calls, catalogs),
+    ...keyRoutes(calls),
+    ...sessionRoutes(clusterName),
+    ...userRoutes,
+    ...auditRoutes(calls),
+    'GET /openapi.json': json((_input, call) => {
+      call.require();
+      description ??= openApi(calls.version);
+      call.reply(description);
+    }),
+  });
+}

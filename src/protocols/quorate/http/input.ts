@@ -1,0 +1,99 @@
+/** What a request says, checked against the table of routes. */
+
+import type { IncomingMessage } from 'node:http';
+import * as z from 'zod';
+import { type Input, type Route, type RouteName, routes } from '../../../api/routes.js';
+import { QuorateError } from '../../../base/errors.js';
+import { limits } from '../../../base/limits.js';
+import { readPeopleText } from '../../../base/people-text.js';
+import { shown } from '../../../model/validate.js';
+import { type BodyProblem, readBody } from '../../../server/http/body.js';
+import type { Values } from '../../../server/http/routes.js';
+import { queryOf } from '../../../server/http/target.js';
+import { flagOf } from './conditional-read.js';
+
+/** @throws QuorateError INVALID_FIELD, REQUEST_TOO_LARGE */
+export async function readInput<Name extends RouteName>(
+  name: Name,
+  request: IncomingMessage,
+  values: Values,
+): Promise<Input<Name>> {
+  const { input }: Route = routes[name];
+  const given = request.method === 'GET' ? fromQuery(queryOf(request), input) : await fromBody(request, input);
+  const { data, error } = input.safeParse(given, { error: wordsFor });
+  const issue = error?.issues[0];
+  if (!issue) return { ...data, ...values } as Input<Name>;
+  const field = issue.path.join('.');
+  throw new QuorateError('INVALID_FIELD', `${field || 'the request'} ${issue.message}`, field ? { field } : {});
+}
+
+/** Never a value: it may be a password. */
+function wordsFor(issue: z.core.$ZodRawIssue): string {
+  if (issue.input === undefined) return 'is missing';
+  switch (issue.code) {
+    case 'unrecognized_keys': {
+      const known = issue.inst instanceof z.ZodObject ? Object.keys(issue.inst.shape) : [];
+      return `has no field ${shown(issue.keys[0] ?? '')}; there are ${known.join(', ') || 'none'}`;
+    }
+    case 'invalid_type':
+      return `must be of type ${issue.expected}`;
+    case 'invalid_value':
+      return `must be one of ${issue.values.join(', ')}`;
+    case 'too_small':
+      return issue.origin === 'string' ? 'is empty' : `must be at least ${issue.minimum}`;
+    case 'too_big':
+      return `must be at most ${issue.maximum}${issue.origin === 'string' ? ' characters long' : ''}`;
+    default:
+      return 'is not valid';
+  }
+}
+
+function fromQuery(query: URLSearchParams, { shape }: z.ZodObject): unknown {
+  const typed = (name: string, text: string): unknown => {
+    const field: unknown = shape[name] instanceof z.ZodOptional ? shape[name].unwrap() : shape[name];
+    if (field instanceof z.ZodBoolean) return flagOf(query, name);
+    return field instanceof z.ZodNumber && /^-?\d+$/.test(text) ? Number(text) : text;
+  };
+  return Object.fromEntries([...new Map(query)].map(([name, text]) => [name, typed(name, text)]));
+}
+
+async function fromBody(request: IncomingMessage, { shape }: z.ZodObject): Promise<unknown> {
+  // A condition that was put there must not be passed over.
+  if (queryOf(request).size > 0)
+    throw new QuorateError('INVALID_FIELD', `a ${request.method} takes its fields as a JSON body, not in the query`);
+  const { text, problem } = readPeopleText(
+    await bodyOf(request, 'value' in shape ? limits.httpBodyBytes : limits.jsonBodyBytes),
+  );
+  if (problem) throw new QuorateError('INVALID_FIELD', `the body ${problem}`);
+  if (text.trim() === '') return {};
+  if (structureLength(text) > limits.jsonBodyBytes) throw tooLarge(`${limits.jsonBodyBytes} bytes beside its strings`);
+  try {
+    return JSON.parse(text);
+  } catch {
+    // The parser's message quotes the text.
+    throw new QuorateError('INVALID_FIELD', 'the body is not JSON');
+  }
+}
+
+/** Characters outside of strings. Anybody may send a body, and megabytes of brackets would hold the member for a second. */
+function structureLength(text: string): number {
+  let length = 0;
+  for (let at = 0; at < text.length; at++, length++)
+    if (text[at] === '"') for (at++; at < text.length && text[at] !== '"'; at++) if (text[at] === '\\') at++;
+  return length;
+}
+
+function bodyOf(request: IncomingMessage, mostBytes: number): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const done = (problem: BodyProblem | undefined, body: Buffer): void => {
+      if (problem === undefined) resolve(body);
+      else if (problem === 'too large') reject(tooLarge(`${mostBytes} bytes`));
+      else reject(new QuorateError('CANCELLED', 'the body came too slowly'));
+    };
+    readBody(request, done, mostBytes);
+  });
+}
+
+function tooLarge(most: string): QuorateError {
+  return new QuorateError('REQUEST_TOO_LARGE', `the body must have at most ${most}`);
+}

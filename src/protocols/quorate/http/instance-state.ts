@@ -1,0 +1,81 @@
+/** What state an instance is in, and how it came to it. */
+
+import type { Instance, InstanceEvent } from '../../../api/services.js';
+import { instanceFromVersion } from '../../../model/instance.js';
+import {
+  defaultHealth,
+  defaultStatus,
+  type HealthName,
+  healthName,
+  type StatusName,
+  statusName,
+} from '../../../model/instance-status.js';
+import type { KeyVersion } from '../../../model/key-version.js';
+
+/** What is kept of each instance: not its metadata, which take as much memory as they like. */
+export interface Listed {
+  readonly status: StatusName;
+  readonly health: HealthName;
+  /** `address:port`. */
+  readonly place: string;
+  readonly createRevision: number;
+  /** All that does not depend on the other instances. */
+  readonly own: Omit<Instance, 'called' | 'replacedBy' | 'ports' | 'metadata'>;
+}
+
+const byHealth = { PASSING: 'usable', FAILING: 'failing', SUSPECT: 'suspect', UNCHECKED: 'unchecked' } as const;
+const byStatus = { DRAINING: 'draining', STARTING: 'starting', DOWN: 'down' } as const;
+
+export function listedOf(stored: KeyVersion): Listed {
+  const instance = instanceFromVersion(stored);
+  const { id, address, port, weight, zone, version, revision, createRevision, registeredAtMs } = instance;
+  const { healthReason, healthChangedAtMs, statusReason, statusChangedAtMs } = instance;
+  const status = nameOf(instance.status);
+  const health = healthName(instance.health) ?? defaultHealth;
+  const set = instance.mark;
+  const mark = set
+    ? { status: nameOf(set.status), reason: set.reason, by: set.operatorName, atMs: set.setAtMs }
+    : undefined;
+  const isUp = status === 'UP';
+  const own: Listed['own'] = {
+    id,
+    address,
+    port,
+    weight,
+    zone,
+    version,
+    revision,
+    status,
+    health,
+    state: isUp ? byHealth[health] : mark?.status === 'DOWN' ? 'outOfService' : byStatus[status],
+    reason: isUp ? healthReason : statusReason,
+    sinceMs: isUp ? Math.max(healthChangedAtMs, statusChangedAtMs) : statusChangedAtMs,
+    registeredAtMs,
+    healthReason,
+    healthChangedAtMs,
+    statusReason,
+    statusChangedAtMs,
+    mark,
+    ownStatus: mark ? nameOf(instance.ownStatus) : status,
+  };
+  return { status, health, place: `${address}:${port}`, createRevision, own };
+}
+
+function nameOf(status: number): StatusName {
+  return statusName(status) ?? defaultStatus;
+}
+
+export function changedAtMs({ own }: Listed): number {
+  return Math.max(own.registeredAtMs, own.statusChangedAtMs, own.healthChangedAtMs);
+}
+
+/** What happened to it last. */
+export function lastEventOf(listed: Listed): InstanceEvent {
+  const { revision, status, health, version, mark, registeredAtMs, statusChangedAtMs, statusReason, healthReason } =
+    listed.own;
+  const atMs = changedAtMs(listed);
+  const event = { revision, atMs, status, health, version };
+  if (atMs === registeredAtMs) return { ...event, what: 'registered', reason: '' };
+  if (atMs !== statusChangedAtMs) return { ...event, what: 'health', reason: healthReason };
+  return { ...event, what: 'status', reason: statusReason, by: mark?.status === status ? mark.by : undefined };
+}

@@ -1,0 +1,135 @@
+import type { Drain, InstanceDetails, InstanceEvent, ServiceName } from '../../../api/services.js';
+import type { QuorateError } from '../../../base/errors.js';
+import type { LeaseId } from '../../../base/ids.js';
+import { current, previous } from '../../../instances/range-query.js';
+import { type InTurns, readBack } from '../../../instances/walk.js';
+import { asError } from '../../../machine/failure.js';
+import type { Machine } from '../../../machine/machine.js';
+import { instanceNotFound } from '../../../machine/ownership.js';
+import { instanceFromVersion } from '../../../model/instance.js';
+import { statusName, statusOfName } from '../../../model/instance-status.js';
+import type { KeyVersion } from '../../../model/key-version.js';
+import { instanceKey } from '../../../model/registry-keys.js';
+import { checkInstanceName } from '../../../model/validate.js';
+import { registryService } from '../../../proto/quorate.js';
+import type { Call } from '../../../server/call.js';
+import type { Calls } from '../../../server/calls.js';
+import { awaitSubscribers, type DrainProgress, drain } from '../drain.js';
+import { type Heard, Inquirer } from '../inquiry/inquirer.js';
+import { onDeregister, onSetStatus } from '../registry.js';
+import { serviceSettings } from '../service.js';
+import type { Catalog, SharedCatalog } from './catalog.js';
+import { authorOf, leaseJson, readOf, written } from './fields.js';
+import { lastEventOf, listedOf } from './instance-state.js';
+import { json, native, type RouteHandlers } from './router.js';
+import { checkJson, requireService } from './services.js';
+
+type InstanceName = ServiceName & { readonly id: string };
+
+const mostEvents = 20;
+const drainLookMs = 500;
+
+export function instanceRoutes({ replica }: Calls, catalogs: SharedCatalog) {
+  const probes = new Inquirer(replica, 'probes');
+  return {
+    'GET /services/{namespace}/{service}/instances/{id}': json((input, call) => {
+      checkInstanceName(input);
+      requireService(call, input);
+      catalogs.read(call, input, (catalog) => answerDetails(call, input, catalog, probes));
+    }),
+    'DELETE /services/{namespace}/{service}/instances/{id}': native(
+      registryService.deregister,
+      onDeregister,
+      (input) => input,
+      written,
+    ),
+    'PUT /services/{namespace}/{service}/instances/{id}/status': native(
+      registryService.setStatus,
+      onSetStatus,
+      (input, call) => ({ ...input, status: statusOfName(input.status), operatorName: authorOf(input, call) }),
+      (response) => ({ ...written(response), status: statusName(response.status) }),
+    ),
+    'POST /services/{namespace}/{service}/instances/{id}/drain': json((input, call) => {
+      const request = {
+        waitMs: 0,
+        reason: '',
+        requestId: '',
+        ...input,
+        lease: '',
+        operatorName: authorOf(input, call),
+      };
+      drain(request, call, (progress) => drainOf(call.machine, input, progress));
+    }),
+    'GET /services/{namespace}/{service}/instances/{id}/drain': json((input, call) => {
+      checkInstanceName(input);
+      requireService(call, input);
+      call.read(readOf(input), (machine) => {
+        const stored = storedOf(machine, input);
+        if (!stored) throw missing(input);
+        const query = { namespace: input.namespace, service: input.service, revision: stored.modRevision };
+        awaitSubscribers(call, query, drainLookMs, (progress) => drainOf(call.machine, input, progress));
+      });
+    }),
+  } satisfies Partial<RouteHandlers>;
+}
+
+function answerDetails(
+  call: Call<InstanceDetails>,
+  name: InstanceName,
+  catalog: Catalog,
+  probes: Inquirer<'probes'>,
+): void {
+  const { machine } = call;
+  const service = catalog.service(name);
+  const listed = service.instances.get(name.id);
+  const instance = listed && service.describer()(listed, machine);
+  const stored = storedOf(machine, name);
+  if (!stored || !instance) throw missing(name);
+  const { lease, checks: own } = instanceFromVersion(stored);
+  const checks = own.length > 0 ? own : serviceSettings(machine, name.namespace, name.service).checks;
+  const known = {
+    revision: catalog.revision,
+    summary: service.summary,
+    instance,
+    lease: leaseJson(machine, lease as LeaseId),
+  };
+  readHistory(call, stored, (history) => {
+    if (checks.length === 0) return call.reply({ ...known, history, checks: [] });
+    call.after(probes.askAll(stored.key), (heard) =>
+      call.reply({
+        ...known,
+        history,
+        checks: checks.map((check, at) => ({ ...checkJson(check), last: lastProbe(heard, at) })),
+      }),
+    );
+  });
+}
+
+function readHistory(call: InTurns, newest: KeyVersion, done: (history: InstanceEvent[]) => void): void {
+  const before = ({ key, modRevision }: KeyVersion, machine: Machine) => previous(machine, key, modRevision);
+  readBack(call, newest, mostEvents, before, (versions) => {
+    const events = versions.map(listedOf).map(lastEventOf);
+    // A version may change nothing that has a time, such as the lease.
+    done(events.filter(({ what, atMs }, at) => what !== events[at + 1]?.what || atMs !== events[at + 1]?.atMs));
+  });
+}
+
+/** Two members may run a check while one takes it over. */
+function lastProbe({ answers }: Heard<'probes'>, check: number): InstanceDetails['checks'][number]['last'] {
+  const found = [...answers].flatMap(([member, probes]) => (probes[check] ? { ...probes[check], member } : []));
+  return found.sort((a, b) => b.atMs - a.atMs)[0];
+}
+
+/** Somebody may have ended the drain meanwhile. */
+function drainOf(machine: Machine, name: InstanceName, progress: DrainProgress): Drain {
+  const stored = storedOf(machine, name);
+  return { ...progress, done: progress.done && (!stored || listedOf(stored).status !== 'UP') };
+}
+
+function storedOf(machine: Machine, { namespace, service, id }: InstanceName): KeyVersion | undefined {
+  return current(machine, instanceKey(namespace, service, id));
+}
+
+function missing({ namespace, service, id }: InstanceName): QuorateError {
+  return asError(instanceNotFound({ namespace, service, instance: id }));
+}

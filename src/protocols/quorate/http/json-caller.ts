@@ -1,0 +1,80 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { QuorateError, reasons } from '../../../base/errors.js';
+import { limits } from '../../../base/limits.js';
+import type { Metadata, SingleCall } from '../../../grpc/call.js';
+import type { CallStatus } from '../../../grpc/status.js';
+import type { Replica } from '../../../replica/types.js';
+import type { Dialect } from '../../../server/dialect.js';
+import type { HttpAnswer } from '../../../server/http/http-call.js';
+import { HttpCaller } from '../../../server/http/http-caller.js';
+import { httpStatusOf } from '../../../server/http/http-status.js';
+import type { Failure } from '../../../server/status.js';
+import { SessionCookie } from './session-cookie.js';
+
+export function failureJson({ reason, message, metadata }: Failure): string {
+  return JSON.stringify({ reason, message, metadata });
+}
+
+export function failureAnswer(failure: Failure): HttpAnswer {
+  const status = httpStatusOf(reasons[failure.reason]);
+  return { status, headers: { 'content-type': 'application/json' }, body: failureJson(failure) };
+}
+
+export const jsonDialect: Dialect = {
+  statusOf: (failure) => ({ code: reasons[failure.reason], details: failureJson(failure) }),
+  answerBytes: Number.POSITIVE_INFINITY,
+  waitMs: limits.etcdWaitMs,
+};
+
+/** No cache keeps an answer, and no other page embeds it. */
+export const privateHeaders = {
+  'cache-control': 'no-store',
+  'x-content-type-options': 'nosniff',
+  'cross-origin-resource-policy': 'same-origin',
+  'x-frame-options': 'DENY',
+};
+
+/** Who calls a route that speaks JSON: a program with an `Authorization` header, or a browser with the cookie. */
+export class JsonCaller extends HttpCaller implements SingleCall {
+  override readonly metadata: Metadata;
+  readonly cookie: SessionCookie;
+
+  constructor(
+    private readonly request: IncomingMessage,
+    override readonly response: ServerResponse,
+    replica: Pick<Replica, 'machine'>,
+  ) {
+    super(request, response);
+    this.cookie = new SessionCookie(request, response, () => replica.machine.auth.signingKey);
+    this.metadata = {
+      get: (key) => request.headersDistinct[key] ?? (key === 'authorization' ? this.cookie.sessions : []),
+    };
+  }
+
+  /** A page on another port of this host counts as the same site, and gets the cookie sent along. It cannot send this content type without CORS, which we never allow. */
+  checkIntent(): void {
+    const { method, headers } = this.request;
+    if (method === 'GET' || /^application\/json\s*(?:;|$)/i.test(headers['content-type'] ?? '')) return;
+    if (this.cookie.sessions.length > 0)
+      throw new QuorateError('PERMISSION_DENIED', 'a write with the cookie needs "Content-Type: application/json"');
+  }
+
+  refuse(failure: Failure): void {
+    this.respond(jsonDialect.statusOf(failure));
+  }
+
+  respond(failure: CallStatus | null, answer?: Buffer): void {
+    const { response } = this;
+    if (response.headersSent || response.destroyed) return;
+    const status = failure ? httpStatusOf(failure.code) : 200;
+    const body = failure?.details ?? answer ?? '';
+    // Asked for Basic, a browser would put a prompt of its own over the console.
+    if (status === 401) response.setHeader('www-authenticate', 'Bearer realm="quorate"');
+    response.writeHead(status, {
+      ...privateHeaders,
+      'content-type': 'application/json',
+      'content-length': Buffer.byteLength(body),
+    });
+    response.end(body);
+  }
+}

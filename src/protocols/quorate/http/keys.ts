@@ -1,0 +1,127 @@
+import type { AuditEntry } from '../../../api/access.js';
+import type { KeyDetails, KeyValue } from '../../../api/keys.js';
+import type { Input, Output } from '../../../api/routes.js';
+import { QuorateError } from '../../../base/errors.js';
+import { type Key, keyBytes, keyOf, NO_LEASE } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { current, previous } from '../../../instances/range-query.js';
+import { keysBelow, readBack, readEach, walkKeys } from '../../../instances/walk.js';
+import type { Machine } from '../../../machine/machine.js';
+import { need } from '../../../model/grant.js';
+import type { KeyVersion } from '../../../model/key-version.js';
+import { shown } from '../../../model/validate.js';
+import type { Call } from '../../../server/call.js';
+import type { Calls } from '../../../server/calls.js';
+import type { UnaryCall } from '../../../server/unary-call.js';
+import { KeyWriters } from './audit.js';
+import { bytesFrom, bytesJson, defaultPageSize, leaseJson, placeOf, readOf, tokenOf } from './fields.js';
+import { json, type RouteHandlers } from './router.js';
+
+/** How much of a value a list shows, and how much of an earlier one. */
+const listedBytes = 256;
+const earlierBytes = 4_096;
+const mostEarlier = 20;
+
+export function keyRoutes(calls: Calls) {
+  const writers = new KeyWriters(calls);
+  return {
+    'GET /keys': json(onList),
+    'GET /key': json((input, call) => {
+      const key = keyFrom(input.key, input.hex, 'key');
+      call.require(need.keys('read', key));
+      call.read(readOf(input), (machine) => answerDetails(call, machine, key, writers));
+    }),
+  } satisfies Partial<RouteHandlers>;
+}
+
+function onList(input: Input<'GET /keys'>, call: UnaryCall<Output<'GET /keys'>>): void {
+  const wanted = keysBelow(keyFrom(input.prefix ?? '', input.hex, 'prefix'), placeOf(input.pageToken));
+  call.require(need.status);
+  const page = new KeyPage(input);
+  const read = (key: Key, machine: Machine): KeyValue | undefined => {
+    const version = current(machine, key);
+    return version && keyValueOf(machine, version, listedBytes);
+  };
+  call.read(readOf(input), ({ revision }) =>
+    walkKeys(call, call.rights.readableKeys.intersection(wanted), page.visit, (isComplete) => {
+      const count = isComplete && !input.pageToken ? page.count : undefined;
+      readEach(call, page.keys, read, (keys) => call.reply({ revision, keys, count, nextPageToken: page.next }));
+    }),
+  );
+}
+
+/** Takes the keys of a page. The first page goes on to count the rest. */
+class KeyPage {
+  readonly keys: Key[] = [];
+  count = 0;
+  next: string | undefined;
+  private seen = 0;
+  private bytes = 0;
+  private last = '';
+
+  constructor(private readonly input: Input<'GET /keys'>) {}
+
+  readonly visit = (key: Key, machine: Machine): boolean => {
+    const { leased, limit = defaultPageSize, pageToken } = this.input;
+    const isSpent = ++this.seen > limits.keysCounted;
+    const matches = leased === undefined || leased === (machine.leaseOf(key) !== NO_LEASE);
+    const isFull = this.keys.length === limit || this.bytes > limits.pageBytes;
+    if (isSpent || (matches && isFull)) this.next ??= tokenOf(separator(this.last, key));
+    else if (matches) {
+      this.keys.push(key);
+      this.bytes += key.length;
+    }
+    if (matches) this.count++;
+    this.last = key;
+    return !isSpent && !(pageToken && this.next);
+  };
+}
+
+/** The shortest beginning of a key that lies above the one before it: a whole key may be too long for a URL. */
+function separator(before: string, key: Key): string {
+  let common = 0;
+  while (common < before.length && before[common] === key[common]) common++;
+  return key.slice(0, common + 1);
+}
+
+function answerDetails(call: Call<KeyDetails>, machine: Machine, key: Key, writers: KeyWriters): void {
+  const { revision, compactedRevision } = machine;
+  const stored = current(machine, key);
+  if (!stored) throw new QuorateError('KEY_NOT_FOUND', `there is no key ${shown(keyBytes(key).toString())}`);
+  const newest = keyValueOf(machine, stored, stored.value.length);
+  const before = (later: KeyValue, now: Machine): KeyValue | undefined => {
+    const version = previous(now, key, later.revision);
+    return version && keyValueOf(now, version, earlierBytes);
+  };
+  readBack(call, newest, 1 + mostEarlier, before, (all) => {
+    const reply = (writes: AuditEntry[]): void =>
+      call.reply({ revision, compactedRevision, current: newest, earlier: all.slice(1), writes });
+    if (call.rights.allows(need.audit))
+      call.after(
+        writers.of(
+          key,
+          all.map((each) => each.revision),
+        ),
+        reply,
+      );
+    else reply([]);
+  });
+}
+
+function keyValueOf(machine: Machine, stored: KeyVersion, mostBytes: number): KeyValue {
+  const { key, value, version, createRevision, modRevision, lease } = stored;
+  return {
+    key: bytesJson(keyBytes(key)),
+    value: bytesJson(value, mostBytes),
+    size: value.length,
+    cut: value.length > mostBytes,
+    version,
+    createRevision,
+    revision: modRevision,
+    lease: leaseJson(machine, lease),
+  };
+}
+
+function keyFrom(text: string, isHex: boolean | undefined, field: string): Key {
+  return keyOf(bytesFrom(isHex ? { hex: text } : { text }, field));
+}

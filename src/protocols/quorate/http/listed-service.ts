@@ -1,0 +1,108 @@
+import type { Instance, ServiceName, ServiceSummary } from '../../../api/services.js';
+import { preferred } from '../../../base/preferred.js';
+import { current } from '../../../instances/range-query.js';
+import type { Machine } from '../../../machine/machine.js';
+import { need } from '../../../model/grant.js';
+import { instanceFromVersion } from '../../../model/instance.js';
+import { instanceKey } from '../../../model/registry-keys.js';
+import type { Rights } from '../../../model/rights.js';
+import { changedAtMs, type Listed } from './instance-state.js';
+
+/** Versions and zones in a summary. */
+const mostLabels = 10;
+
+/** Which instances get calls, by the rule of the client (docs/calling-services.md). */
+class Choice {
+  readonly failOpen: boolean;
+  private readonly chosen: ReadonlySet<Listed>;
+  private readonly newest = new Map<string, Listed>();
+
+  constructor(all: Iterable<Listed>) {
+    const { chosen, panic } = preferred(all);
+    this.failOpen = panic;
+    this.chosen = new Set(chosen);
+    for (const each of chosen)
+      if (each.own.port !== 0 && each.createRevision > (this.newest.get(each.place)?.createRevision ?? 0))
+        this.newest.set(each.place, each);
+  }
+
+  of(listed: Listed): Pick<Instance, 'state' | 'called' | 'replacedBy'> {
+    const isChosen = this.chosen.has(listed);
+    const newest = (isChosen && this.newest.get(listed.place)) || listed;
+    if (newest !== listed) return { state: 'replaced', called: false, replacedBy: newest.own.id };
+    return { state: listed.own.state, called: isChosen };
+  }
+}
+
+/** A service of the catalog. It is summed up when somebody asks, once for each change. */
+export class ListedService {
+  readonly instances = new Map<string, Listed>();
+  hasSettings = false;
+  /** Of its last change. */
+  revision = 0;
+  private summed: ServiceSummary | undefined;
+
+  constructor(readonly name: ServiceName) {}
+
+  onChanged(revision: number): void {
+    this.revision = Math.max(this.revision, revision);
+    this.summed = undefined;
+  }
+
+  isShownTo(rights: Rights): boolean {
+    return mayReadService(rights, this.name);
+  }
+
+  get summary(): ServiceSummary {
+    this.summed ??= this.sumUp();
+    return this.summed;
+  }
+
+  /** Gives what completes one of its instances as they are now; undefined for one that has gone since. */
+  describer(): (listed: Listed, machine: Machine) => Instance | undefined {
+    const { namespace, service } = this.name;
+    const choice = new Choice(this.instances.values());
+    return (listed, machine) => {
+      const stored = current(machine, instanceKey(namespace, service, listed.own.id));
+      if (!stored) return undefined;
+      const { ports, metadata } = instanceFromVersion(stored);
+      return { ...listed.own, ports, metadata, ...choice.of(listed) };
+    };
+  }
+
+  private sumUp(): ServiceSummary {
+    const all = [...this.instances.values()];
+    const choice = new Choice(all);
+    const states: ServiceSummary['states'] = {};
+    let problem: ServiceSummary['problem'];
+    let called = 0;
+    for (const each of all) {
+      const { state, called: isCalled } = choice.of(each);
+      const { id, reason, sinceMs } = each.own;
+      states[state] = (states[state] ?? 0) + 1;
+      if (isCalled) called++;
+      if ((state === 'failing' || state === 'suspect') && (!problem || sinceMs < problem.sinceMs))
+        problem = { id, reason, sinceMs };
+    }
+    return {
+      ...this.name,
+      revision: this.revision,
+      instances: all.length,
+      called,
+      states,
+      failOpen: choice.failOpen,
+      versions: labelsOf(all, 'version'),
+      zones: labelsOf(all, 'zone'),
+      changedAtMs: all.reduce((latest, each) => Math.max(latest, changedAtMs(each)), 0) || undefined,
+      problem,
+    };
+  }
+}
+
+function labelsOf(all: readonly Listed[], field: 'version' | 'zone'): string[] {
+  return [...new Set(all.map(({ own }) => own[field]))].filter(Boolean).sort().slice(0, mostLabels);
+}
+
+export function mayReadService(rights: Rights, { namespace, service }: ServiceName): boolean {
+  return rights.isAdmin || rights.allows(need.service('read', namespace, service));
+}

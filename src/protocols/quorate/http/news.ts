@@ -1,0 +1,77 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { DocumentSummary } from '../../../api/documents.js';
+import type { ServiceName, ServiceSummary } from '../../../api/services.js';
+import type { Key } from '../../../base/ids.js';
+import type { Machine } from '../../../machine/machine.js';
+import { need } from '../../../model/grant.js';
+import type { Rights } from '../../../model/rights.js';
+import type { Replica } from '../../../replica/types.js';
+import { type Catalog, serviceNameOf } from './catalog.js';
+import { newestSummary } from './documents.js';
+import { eventBytes } from './event-stream.js';
+import { mayReadService } from './listed-service.js';
+import type { Taken } from './touched.js';
+
+/** Longest that looking things up holds the event loop. */
+const sliceMs = 4;
+
+/** One event `changes`, encoded once for all readers with the same rights. */
+export class News {
+  private readonly services: ServiceSummary[] = [];
+  private readonly removedServices: ServiceName[] = [];
+  private readonly documents: DocumentSummary[] = [];
+  private readonly encoded = new Map<Rights, Buffer | undefined>();
+
+  private constructor(readonly revision: number) {}
+
+  /** Looks up what has become of everything that was touched. */
+  static async of(taken: Taken, catalog: Catalog, replica: Pick<Replica, 'machine'>): Promise<News> {
+    const news = new News(taken.revision);
+    const steps = [
+      ...[...taken.services].map(
+        ([path, revision]) =>
+          () =>
+            news.addService(catalog, path, revision),
+      ),
+      ...taken.documents.map((key) => () => news.addDocument(replica.machine, key)),
+    ];
+    let begun = performance.now();
+    for (const step of steps) {
+      step();
+      if (performance.now() - begun < sliceMs) continue;
+      await nextTurn();
+      begun = performance.now();
+    }
+    return news;
+  }
+
+  /** Undefined: there is nothing that they may see. */
+  eventFor(rights: Rights): Buffer | undefined {
+    if (!this.encoded.has(rights)) this.encoded.set(rights, this.encode(rights));
+    return this.encoded.get(rights);
+  }
+
+  private addService(catalog: Catalog, path: string, revision: number): void {
+    const service = catalog.services.get(path);
+    // The catalog may be younger than the end of an instance.
+    if (service && service.revision < revision) service.onChanged(revision);
+    if (service) this.services.push(service.summary);
+    else this.removedServices.push(serviceNameOf(path));
+  }
+
+  private addDocument(machine: Machine, key: Key): void {
+    const document = newestSummary(key, machine);
+    if (document) this.documents.push(document);
+  }
+
+  private encode(rights: Rights): Buffer | undefined {
+    const { revision } = this;
+    const services = this.services.filter((name) => mayReadService(rights, name));
+    const removedServices = this.removedServices.filter((name) => mayReadService(rights, name));
+    const documents = this.documents.filter(({ namespace, key }) =>
+      rights.allows(need.document('read', namespace, key)),
+    );
+    if (services.length + removedServices.length + documents.length === 0) return undefined;
+    return eventBytes('changes', { revision, services, removedServices, documents }, revision);
+  }
+}

@@ -1,0 +1,83 @@
+/** Binds a handler to each route of the table. */
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Input } from '../../../api/routes.js';
+import { type Output, partsOf, type RouteName, routeNames } from '../../../api/routes.js';
+import { QuorateError } from '../../../base/errors.js';
+import type { Method } from '../../../proto/schema.js';
+import type { Access } from '../../../server/access.js';
+import type { Calls } from '../../../server/calls.js';
+import { type HttpCall, HttpHandlers } from '../../../server/http/http-call.js';
+import type { HttpSide } from '../../../server/http/http-side.js';
+import type { Values } from '../../../server/http/routes.js';
+import { UnaryCall } from '../../../server/unary-call.js';
+import { encodeJson } from '../inquiry/questions.js';
+import { readInput } from './input.js';
+import { failureAnswer, JsonCaller, jsonDialect } from './json-caller.js';
+
+/** One request. */
+export interface Exchange<In> {
+  readonly calls: Calls;
+  readonly caller: JsonCaller;
+  /** Of the route. */
+  readonly path: string;
+  readonly input: In;
+}
+
+export type Handler<In, Out> = (exchange: Exchange<In>, encode: (output: Out) => Buffer) => void;
+
+/** `plain` ones read their query, and write their answer, themselves. */
+export type RouteHandlers = {
+  readonly [Name in RouteName]: Handler<Input<Name>, Output<Name>> | { readonly plain: (call: HttpCall) => void };
+};
+
+/** A route with a handler of its own. */
+export function json<In, Out extends object>(
+  onCall: (input: In, call: UnaryCall<Out>, caller: JsonCaller) => void,
+): Handler<In, Out> {
+  return ({ calls, caller, path, input }, encode) => {
+    const call = new UnaryCall<Out>(calls, jsonDialect, caller, path, { encode });
+    call.serve(() => onCall(input, call, caller));
+  };
+}
+
+/** A route that the handler of a native method answers. Both messages pass their codec, which fills in what is left out. */
+export function native<In, Out, Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
+  { request, response }: Method<Req, ReqOut, Res, ResOut>,
+  onCall: NoInfer<(request: ReqOut, call: UnaryCall<Res>) => void>,
+  requestOf: (input: In, call: Access) => NoInfer<Req>,
+  outputOf: (response: ResOut, caller: JsonCaller) => NoInfer<Out>,
+): Handler<In, Out> {
+  return (exchange, encode) =>
+    json<In, Res>((input, call) => onCall(request.decode(request.encode(requestOf(input, call))), call))(
+      exchange,
+      (answer) => encode(outputOf(response.decode(response.encode(answer)), exchange.caller)),
+    );
+}
+
+export function bindRoutes(side: HttpSide, calls: Calls, handlers: RouteHandlers): void {
+  for (const name of routeNames) bind(side, calls, name, handlers[name]);
+}
+
+function bind<Name extends RouteName>(side: HttpSide, calls: Calls, name: Name, handler: RouteHandlers[Name]): void {
+  const { method, path } = partsOf(name);
+  if (typeof handler !== 'function') {
+    new HttpHandlers(side, calls, failureAnswer).get(path, handler.plain);
+    return;
+  }
+  const serve = async (request: IncomingMessage, response: ServerResponse, values: Values): Promise<void> => {
+    const caller = new JsonCaller(request, response, calls.replica);
+    try {
+      if (side.guard.isLinkedFromElsewhere(request))
+        throw new QuorateError(
+          'PERMISSION_DENIED',
+          'a web page of another site may link to the console, not to its API',
+        );
+      caller.checkIntent();
+      handler({ calls, caller, path, input: await readInput(name, request, values) }, encodeJson);
+    } catch (thrown) {
+      caller.refuse(calls.errorOf(thrown, path));
+    }
+  };
+  side.route(method, path, (...asked) => void serve(...asked));
+}

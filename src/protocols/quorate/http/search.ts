@@ -1,0 +1,97 @@
+import type { Hit } from '../../../api/overview.js';
+import type { Output } from '../../../api/routes.js';
+import { type Key, keyBytes } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { keysBelow, readEach, walkKeys } from '../../../instances/walk.js';
+import { CONFIG_ROOT, parseConfigKey } from '../../../model/config-keys.js';
+import { need } from '../../../model/grant.js';
+import { unreserved } from '../../../model/rights.js';
+import type { SharedCatalog } from './catalog.js';
+import { bytesJson } from './fields.js';
+import type { ListedService } from './listed-service.js';
+import { json, type RouteHandlers } from './router.js';
+
+const mostHits = 20;
+/** Longer keys could not be asked for in a URL. */
+const longestKey = 4_096;
+
+export function searchRoutes(catalogs: SharedCatalog) {
+  return {
+    'GET /search': json((input, call) => {
+      call.require(need.status);
+      catalogs.read(call, input, (catalog) => {
+        const search = new Search(input.q);
+        const { readableKeys } = call.rights;
+        const reply = (): void => call.reply(search.result());
+        const inKeys = (): void => walkKeys(call, readableKeys.intersection(unreserved), search.inKey, reply);
+        const inDocuments = (): void =>
+          walkKeys(call, readableKeys.intersection(keysBelow(CONFIG_ROOT)), search.inKey, inKeys);
+        for (const { name } of call.replica.members) search.inMember(name);
+        readEach(call, catalog.shownTo(call.rights), search.inService, inDocuments);
+      });
+    }),
+  } satisfies Partial<RouteHandlers>;
+}
+
+class Search {
+  /** Of each kind the shortest names, which are nearest to what was typed. */
+  private readonly found: Record<Hit['kind'], { readonly hit: Hit; readonly length: number }[]> = {
+    service: [],
+    document: [],
+    instance: [],
+    member: [],
+    key: [],
+  };
+  private readonly text: string;
+  private matches = 0;
+  private keys = 0;
+
+  constructor(text: string) {
+    this.text = text.toLowerCase();
+  }
+
+  inMember(name: string): void {
+    this.offer(name, 'member', () => ({ kind: 'member', name }));
+  }
+
+  readonly inService = ({ name, instances }: ListedService): undefined => {
+    const path = `${name.namespace}/${name.service}`;
+    // Who names a service does not ask for each of its instances.
+    const before = this.offer(path, 'service', () => ({ kind: 'service', ...name })) ? '' : `${path}/`;
+    for (const {
+      place,
+      own: { id, address, port },
+    } of instances.values())
+      this.offer(`${before}${id} ${place}`, 'instance', () => ({ kind: 'instance', ...name, id, address, port }));
+  };
+
+  readonly inKey = (key: Key): boolean => {
+    const document = parseConfigKey(key);
+    if (document) this.offer(key.slice(CONFIG_ROOT.length), 'document', () => ({ kind: 'document', ...document }));
+    else if (key.length <= longestKey) {
+      const name = /[\x80-\xff]/.test(key) ? keyBytes(key).toString() : key;
+      this.offer(name, 'key', () => ({ kind: 'key', key: bytesJson(keyBytes(key)) }));
+    }
+    return ++this.keys < limits.keysSearched;
+  };
+
+  /** The kind that has most gives way, so that none hides another. */
+  result(): Output<'GET /search'> {
+    const kinds = Object.values(this.found);
+    while (kinds.flat().length > mostHits) kinds.reduce((a, b) => (b.length >= a.length ? b : a)).pop();
+    return {
+      hits: kinds.flat().map(({ hit }) => hit),
+      more: this.matches > mostHits || this.keys >= limits.keysSearched,
+    };
+  }
+
+  private offer(name: string, kind: Hit['kind'], hit: () => Hit): boolean {
+    if (!name.toLowerCase().includes(this.text)) return false;
+    this.matches++;
+    const best = this.found[kind];
+    const at = best.findLastIndex(({ length }) => length <= name.length) + 1;
+    if (at < mostHits) best.splice(at, 0, { hit: hit(), length: name.length });
+    if (best.length > mostHits) best.pop();
+    return true;
+  }
+}

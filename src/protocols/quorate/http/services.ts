@@ -1,0 +1,72 @@
+import type { Check, ServiceName } from '../../../api/services.js';
+import { readEach } from '../../../instances/walk.js';
+import { need } from '../../../model/grant.js';
+import { guardDefaults } from '../../../model/service-settings.js';
+import { checkNamespace, checkServiceName } from '../../../model/validate.js';
+import { type HealthCheck, type HealthCheckIn, registryService } from '../../../proto/quorate.js';
+import type { Access } from '../../../server/access.js';
+import { onPutService, serviceSettings } from '../service.js';
+import type { SharedCatalog } from './catalog.js';
+import { published, readOf } from './fields.js';
+import { json, native, type RouteHandlers } from './router.js';
+
+export function serviceRoutes(catalogs: SharedCatalog) {
+  return {
+    'GET /services': json((input, call) => {
+      const namespace = input.namespace || undefined;
+      if (namespace) checkNamespace(namespace);
+      call.require(need.some(need.services('read', namespace)));
+      catalogs.read(call, input, (catalog) => {
+        const { revision } = catalog;
+        const shown = catalog.shownTo(call.rights).filter(({ name }) => !namespace || name.namespace === namespace);
+        readEach(
+          call,
+          shown,
+          ({ summary }) => summary,
+          (services) => call.reply({ revision, services }),
+        );
+      });
+    }),
+    'GET /services/{namespace}/{service}/instances': json((input, call) => {
+      requireService(call, input);
+      catalogs.read(call, input, (catalog) => {
+        const service = catalog.service(input);
+        const known = { revision: catalog.revision, summary: service.summary };
+        const byId = [...service.instances.values()].sort((a, b) => (a.own.id < b.own.id ? -1 : 1));
+        readEach(call, byId, service.describer(), (instances) => call.reply({ ...known, instances }));
+      });
+    }),
+    'GET /services/{namespace}/{service}/settings': json((input, call) => {
+      requireService(call, input);
+      call.read(readOf(input), (machine) => {
+        const { version, policy, guard, checks } = serviceSettings(machine, input.namespace, input.service);
+        call.reply({ version, policy, guard: guard ?? guardDefaults, checks: checks.map(checkJson) });
+      });
+    }),
+    'PUT /services/{namespace}/{service}/settings': native(
+      registryService.putService,
+      onPutService,
+      ({ namespace, service: name, policy, guard, checks, ifVersion, requestId }) => ({
+        settings: { namespace, name, policy, guard, checks: checks?.map(checkMessage) },
+        ifVersion,
+        requestId,
+      }),
+      published,
+    ),
+  } satisfies Partial<RouteHandlers>;
+}
+
+export function requireService(call: Access, { namespace, service }: ServiceName): void {
+  checkNamespace(namespace);
+  checkServiceName(service);
+  call.require(need.service('read', namespace, service));
+}
+
+export function checkJson({ http, grpc, kind = 'tcp', port, intervalMs, timeoutMs, rise, fall }: HealthCheck): Check {
+  return { kind, ...http, ...grpc, port, intervalMs, timeoutMs, rise, fall };
+}
+
+function checkMessage({ kind, path, service, tls, ...timing }: Partial<Check>): HealthCheckIn {
+  if (kind === 'http') return { http: { path, tls }, ...timing };
+  return kind === 'grpc' ? { grpc: { service, tls }, ...timing } : { tcp: {}, ...timing };
+}

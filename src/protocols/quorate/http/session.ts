@@ -1,0 +1,59 @@
+import type { Session } from '../../../api/access.js';
+import { UNKNOWN_CALLER } from '../../../base/ids.js';
+import { allNames, type NamedGrant, type NamedKind, need } from '../../../model/grant.js';
+import { namesText } from '../../../model/grant-text.js';
+import { ANONYMOUS_ROLE } from '../../../model/users.js';
+import { authService } from '../../../proto/auth.js';
+import type { Access } from '../../../server/access.js';
+import { asItIs } from '../../../server/call.js';
+import { onLogin } from '../auth.js';
+import { json, native, type RouteHandlers } from './router.js';
+
+export function sessionRoutes(cluster: string) {
+  return {
+    'GET /session': json((_input, call) => {
+      call.require();
+      const reply = (): void => call.reply(sessionOf(call, cluster));
+      // It needs no majority, but a session may just have been made at another member.
+      if (call.principal === UNKNOWN_CALLER) call.after(call.authenticator.catchUp(), () => call.readAt(asItIs, reply));
+      else reply();
+    }),
+    'POST /session': native(
+      authService.login,
+      onLogin,
+      (input) => input,
+      ({ session, expiresAtMs }, { cookie }) => {
+        cookie.set(session);
+        return { expiresAtMs };
+      },
+    ),
+    'DELETE /session': json((_input, call, { cookie }) => {
+      call.require();
+      cookie.remove();
+      call.reply({});
+    }),
+  } satisfies Partial<RouteHandlers>;
+}
+
+function sessionOf({ machine: { auth }, principal, rights, replica }: Access, cluster: string): Session {
+  const { user, token } = auth.holderOf(principal) ?? {};
+  const roles = [...(user?.roles ?? [])];
+  const grants = [...auth.grantsOf([...roles, ANONYMOUS_ROLE]), ...(token?.grants ?? [])];
+  // What a token and its user both allow is always named by a grant of one of them.
+  const names = (kind: NamedKind, verb: NamedGrant['verb']): string[] => {
+    const named = [allNames, ...grants.flatMap((grant) => ('verb' in grant && grant.kind === kind ? grant : []))];
+    return [...new Set(named.filter(({ key, end }) => rights.allows({ kind, verb, key, end })).map(namesText))];
+  };
+  const may = {
+    status: rights.allows(need.status),
+    members: rights.allows(need.members),
+    audit: rights.allows(need.audit),
+    admin: rights.isAdmin,
+    readKeys: rights.allows(need.some(need.keys('read', allNames.key, allNames.end))),
+    readDocuments: names('config', 'read'),
+    writeDocuments: names('config', 'write'),
+    readServices: names('service', 'read'),
+    manageServices: names('service', 'manage'),
+  };
+  return { cluster, member: replica.memberName, usersOn: auth.enabled, user: user?.name, roles, may };
+}

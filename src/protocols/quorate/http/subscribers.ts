@@ -1,0 +1,79 @@
+import type { Output } from '../../../api/routes.js';
+import type { Subscriber, Subscribers } from '../../../api/subscribers.js';
+import type { Revision } from '../../../base/ids.js';
+import { prefixRange } from '../../../base/ranges.js';
+import { readEach } from '../../../instances/walk.js';
+import type { Machine } from '../../../machine/machine.js';
+import { configKey } from '../../../model/config-keys.js';
+import { need } from '../../../model/grant.js';
+import { servicePrefix } from '../../../model/registry-keys.js';
+import type { Calls } from '../../../server/calls.js';
+import { type Heard, Inquirer } from '../inquiry/inquirer.js';
+import { laggingFirst } from '../inquiry/own-subscribers.js';
+import { type Catalog, type SharedCatalog, serviceNameOf } from './catalog.js';
+import { newestSummary, requireDocument } from './documents.js';
+import { mayReadService } from './listed-service.js';
+import { json, type RouteHandlers } from './router.js';
+import { requireService } from './services.js';
+
+export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
+  const counts = new Inquirer(replica, 'subscriberCounts');
+  const lists = new Inquirer(replica, 'subscribers');
+  return {
+    'GET /subscribers/services': json((_input, call) => {
+      call.require(need.some(need.services('read')));
+      call.after(counts.askAll(null), (heard) =>
+        catalogs.read(call, { stale: true }, (catalog) => {
+          const services = countsOf(heard, catalog).filter((name) => mayReadService(call.rights, name));
+          call.reply({ services, silent: heard.silent });
+        }),
+      );
+    }),
+    'GET /subscribers/services/{namespace}/{service}': json((input, call) => {
+      requireService(call, input);
+      const { namespace, service: name } = input;
+      const revision = call.machine.lastChange(prefixRange(servicePrefix(namespace, name)));
+      call.settle(lists.askAll({ kind: 'services', namespace, name, revision }).then(joined));
+    }),
+    'GET /subscribers/documents/{namespace}/{key...}': json((input, call) => {
+      requireDocument(call, input);
+      const { namespace, key: name } = input;
+      const newest = newestSummary(configKey(namespace, name), call.machine);
+      const versionOf = ({ current, revision, version }: Subscriber, machine: Machine): number | undefined => {
+        if (current) return newest?.version;
+        const isKept = revision > 0 && revision >= machine.compactedRevision && revision <= machine.revision;
+        return isKept ? machine.config(namespace, name, revision as Revision)?.version : version;
+      };
+      call.after(
+        lists.askAll({ kind: 'documents', namespace, name, revision: newest?.revision ?? 0 }).then(joined),
+        (all) =>
+          readEach(
+            call,
+            all.subscribers,
+            (each, machine) => ({ ...each, version: versionOf(each, machine) }),
+            (subscribers) => call.reply({ ...all, subscribers }),
+          ),
+      );
+    }),
+  } satisfies Partial<RouteHandlers>;
+}
+
+function joined({ answers, silent }: Heard<'subscribers'>): Subscribers {
+  const parts = [...answers.values()];
+  const sum = (field: 'total' | 'current'): number => parts.reduce((all, part) => all + part[field], 0);
+  const subscribers = parts.flatMap((part) => part.subscribers).sort(laggingFirst);
+  return { total: sum('total'), current: sum('current'), subscribers, silent };
+}
+
+function countsOf(
+  { answers }: Heard<'subscriberCounts'>,
+  catalog: Catalog,
+): Output<'GET /subscribers/services'>['services'] {
+  const counts = new Map<string, number>();
+  for (const [path, count] of [...answers.values()].flat()) counts.set(path, (counts.get(path) ?? 0) + count);
+  return [...new Set([...counts.keys(), ...catalog.services.keys()])].sort().flatMap((path) => {
+    const name = serviceNameOf(path);
+    const subscribers = (counts.get(path) ?? 0) + (counts.get(`${name.namespace}/`) ?? 0);
+    return name.service === '' || subscribers === 0 ? [] : { ...name, subscribers };
+  });
+}

@@ -1,0 +1,111 @@
+/** Which services and documents have changed. What they are now is looked up when it is told, so a change costs a write next to nothing. */
+
+import type { Key, Revision } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { prefixRange } from '../../../base/ranges.js';
+import type { Change } from '../../../machine/types.js';
+import { CONFIG_ROOT } from '../../../model/config-keys.js';
+import { registrySpan, SERVICE_ROOT } from '../../../model/registry-keys.js';
+import type { Watcher, WatchHub, WatchSink } from '../../../watch/types.js';
+import { servicePathOf } from './catalog.js';
+
+/** The names that changed in some ranges. With too many it gives up, and costs nothing more. */
+class Names<Name> implements WatchSink {
+  readonly isOwn = true;
+  readonly watcher: Watcher;
+  isLost = false;
+  /** With the revision of the last change. */
+  private names = new Map<Name, number>();
+
+  constructor(
+    watch: (sink: WatchSink) => Watcher,
+    private readonly nameOf: (key: Key) => Name,
+    private readonly most: number,
+    private readonly onNews: () => void,
+  ) {
+    this.watcher = watch(this);
+  }
+
+  take(): ReadonlyMap<Name, number> {
+    const { names } = this;
+    this.names = new Map();
+    return names;
+  }
+
+  onChanges(revision: Revision, changes: readonly Change[]): boolean {
+    for (const { current } of changes) this.names.set(this.nameOf(current.key), revision);
+    if (this.names.size > this.most) this.giveUp();
+    this.onNews();
+    return true;
+  }
+
+  onCompacted(): void {
+    this.giveUp();
+    this.onNews();
+  }
+
+  private giveUp(): void {
+    this.isLost = true;
+    this.names.clear();
+    this.watcher.cancel();
+  }
+}
+
+export interface Taken {
+  /** Every change up to here is in it, or was taken before. */
+  readonly revision: number;
+  readonly services: ReadonlyMap<string, number>;
+  readonly documents: readonly Key[];
+}
+
+const serviceRanges = [registrySpan, prefixRange(SERVICE_ROOT as Key)];
+const documentRanges = [prefixRange(CONFIG_ROOT as Key)];
+
+/** Services and documents are kept apart, so that a flood of the one does not hold up the other. */
+export class Touched {
+  private readonly services: Names<string>;
+  private readonly documents: Names<Key>;
+  private takenUpTo: number;
+
+  constructor(hub: WatchHub, after: Revision, onNews: () => void) {
+    this.takenUpTo = after;
+    this.services = new Names(
+      (sink) => hub.watch(serviceRanges, after, sink),
+      servicePathOf,
+      limits.eventServices,
+      onNews,
+    );
+    this.documents = new Names(
+      (sink) => hub.watch(documentRanges, after, sink),
+      (key) => key,
+      limits.eventDocuments,
+      onNews,
+    );
+  }
+
+  /** Some changes are not known. */
+  get isLost(): boolean {
+    return this.services.isLost || this.documents.isLost;
+  }
+
+  /** It knows of every change up to here. */
+  get revision(): number {
+    if (this.isLost) return this.takenUpTo;
+    return Math.min(this.services.watcher.deliveredRevision, this.documents.watcher.deliveredRevision);
+  }
+
+  /** No service that it names has changed later, as far as it has heard. */
+  get servicesRevision(): number {
+    return this.services.watcher.deliveredRevision;
+  }
+
+  take(): Taken {
+    this.takenUpTo = this.revision;
+    return { revision: this.takenUpTo, services: this.services.take(), documents: [...this.documents.take().keys()] };
+  }
+
+  close(): void {
+    this.services.watcher.cancel();
+    this.documents.watcher.cancel();
+  }
+}

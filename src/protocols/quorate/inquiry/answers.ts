@@ -1,0 +1,31 @@
+import { asBuffer } from '../../../base/bytes.js';
+import type { HealthChecks } from '../../../health/health-checks.js';
+import type { Calls } from '../../../server/calls.js';
+import { OwnStatus } from './own-status.js';
+import { ownSubscriberCounts, ownSubscribers } from './own-subscribers.js';
+import { type Answers, encodeJson, type Inquiry, type Questions, type Topic } from './questions.js';
+
+type Answerers = { readonly [T in Topic]: (question: Questions[T]) => Answers[T] | Promise<Answers[T]> };
+
+/** From now on this member answers the others, and itself. */
+export function answerInquiries(calls: Calls, checks: Pick<HealthChecks, 'lastProbes'> | undefined): void {
+  const { replica, audit } = calls;
+  const status = new OwnStatus(calls);
+  const answerers: Answerers = {
+    status: () => status.read(),
+    subscribers: (question) => ownSubscribers(replica, question),
+    subscriberCounts: () => ownSubscriberCounts(replica),
+    probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
+    audit: async ({ request, scanBytes }) => ({ ...(await audit.list(request, scanBytes)), recording: audit.isOn }),
+  };
+  const answer = <T extends Topic>({ topic, question }: Inquiry<T>) => answerers[topic](question);
+  replica.inquiries.answer = async (data) => {
+    try {
+      return encodeJson(await answer(JSON.parse(asBuffer(data).toString()) as Inquiry));
+    } catch (thrown) {
+      // A bug goes into the log. To the one who asks, a member that cannot answer is silent.
+      calls.errorOf(thrown, 'an inquiry');
+      return encodeJson(null);
+    }
+  };
+}

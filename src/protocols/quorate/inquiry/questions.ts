@@ -1,0 +1,43 @@
+/** What members ask each other for callers of the HTTP API, as JSON. The asking member has checked the caller's rights. A change here asks for a level. */
+
+import type { Cluster, MemberReport } from '../../../api/cluster.js';
+import type { Subscribers } from '../../../api/subscribers.js';
+import type { Page } from '../../../audit/list.js';
+import type { Key } from '../../../base/ids.js';
+import type { LastProbe } from '../../../health/checked-instance.js';
+import type { ListAuditRequest } from '../../../proto/audit.js';
+import type { Subject } from '../../../watch/subscriptions.js';
+
+export interface Questions {
+  status: null;
+  /** `revision`: of the last change of the service or document. */
+  subscribers: { kind: Subject['kind']; namespace: string; name: string; revision: number };
+  subscriberCounts: null;
+  probes: Key;
+  audit: { request: ListAuditRequest; scanBytes?: number };
+}
+
+export interface Answers {
+  status: {
+    report: Omit<MemberReport, 'atMs'>;
+    alarms: Cluster['alarms'];
+    /** Another one when a subscriber has come, gone or moved on. */
+    subscribersTag: string;
+  };
+  subscribers: Omit<Subscribers, 'silent'>;
+  /** By `namespace/service`, and `namespace/` for those that follow all its services. */
+  subscriberCounts: [string, number][];
+  probes: (LastProbe | null)[];
+  audit: Page & { recording: boolean };
+}
+
+export type Topic = keyof Questions;
+
+export interface Inquiry<T extends Topic = Topic> {
+  readonly topic: T;
+  readonly question: Questions[T];
+}
+
+export function encodeJson(value: unknown): Buffer {
+  return Buffer.from(JSON.stringify(value));
+}

@@ -1,0 +1,39 @@
+/** A namespace has no record of its own: it exists while something is in it. */
+
+import type { Namespace } from '../../api/overview.js';
+import type { Key } from '../../base/ids.js';
+import { keysBelow, walkKeys } from '../../instances/walk.js';
+import { CONFIG_ROOT } from '../../model/config-keys.js';
+import { need } from '../../model/grant.js';
+import { REGISTRY_ROOT, serviceOf } from '../../model/registry-keys.js';
+import type { ListNamespacesRequest, ListNamespacesResponseIn } from '../../proto/quorate.js';
+import { headerOf } from '../../server/header.js';
+import type { UnaryCall } from '../../server/unary-call.js';
+
+const documentsAndInstances = keysBelow(CONFIG_ROOT).union(keysBelow(REGISTRY_ROOT));
+
+export function onListNamespaces({ read }: ListNamespacesRequest, call: UnaryCall<ListNamespacesResponseIn>): void {
+  call.require(need.status);
+  const found = new Map<string, Namespace>();
+  let lastService = '';
+  const count = (key: Key): boolean => {
+    const root = key.startsWith(CONFIG_ROOT) ? CONFIG_ROOT : REGISTRY_ROOT;
+    const name = key.slice(root.length, key.indexOf('/', root.length));
+    const namespace = found.get(name) ?? { name, documents: 0, services: 0, instances: 0 };
+    found.set(name, namespace);
+    if (root === CONFIG_ROOT) namespace.documents++;
+    else {
+      const service = serviceOf(key, root.length);
+      if (service !== lastService) namespace.services++;
+      lastService = service;
+      namespace.instances++;
+    }
+    return true;
+  };
+  call.read(read, ({ revision }) =>
+    walkKeys(call, call.rights.readableKeys.intersection(documentsAndInstances), count, () => {
+      const namespaces = [...found.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+      call.reply({ header: headerOf(call.replica, revision), namespaces });
+    }),
+  );
+}

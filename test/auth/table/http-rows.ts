@@ -1,0 +1,58 @@
+import { type Input, partsOf, type RouteName } from '../../../src/api/routes.js';
+import { requestOf } from '../../support/http-api.js';
+import { document, registration } from './native-rows.js';
+import { http, type Needs, type Options, type Row } from './row.js';
+
+function row<Name extends RouteName>(name: Name, needs: Needs, input: Input<Name>, options?: Options): Row {
+  const { method, url, body } = requestOf(name, input);
+  return http(`${method} ${partsOf(name).path}`, needs, { url, body, ...options });
+}
+
+const service = { namespace: 'prod', service: 'web' };
+const instance = { ...service, id: registration.instance.id };
+const reads = ['config read prod/web/a'];
+const writes = ['config write prod/web/a'];
+const finds = ['service read prod/web'];
+const manages = ['service manage prod/web'];
+const lists = { lists: true } as const;
+
+export const httpRows: readonly Row[] = [
+  row('GET /cluster', 'a name', {}),
+  row('POST /cluster/leader', ['members'], { to: 'n2' }),
+  row('GET /namespaces', 'a name', {}),
+  row('GET /changes', 'a name', {}),
+  row('GET /search', 'a name', { q: 'web' }),
+  row('GET /events', 'a name', {}, { streams: true }),
+  row('GET /services', finds, {}, lists),
+  row('GET /services/{namespace}/{service}/settings', finds, service),
+  row('PUT /services/{namespace}/{service}/settings', manages, service),
+  row('GET /services/{namespace}/{service}/instances', finds, service),
+  row('GET /services/{namespace}/{service}/instances/{id}', finds, instance),
+  row('DELETE /services/{namespace}/{service}/instances/{id}', ['service register prod/web'], instance),
+  row('PUT /services/{namespace}/{service}/instances/{id}/status', manages, { ...instance, status: 'DOWN' }),
+  row('POST /services/{namespace}/{service}/instances/{id}/drain', manages, instance),
+  row('GET /services/{namespace}/{service}/instances/{id}/drain', finds, instance),
+  row('GET /documents', reads, {}, lists),
+  row('GET /documents/{namespace}/{key...}', reads, document),
+  row('PUT /documents/{namespace}/{key...}', writes, { ...document, value: { text: '2' } }),
+  row('DELETE /documents/{namespace}/{key...}', writes, document),
+  row('GET /history/{namespace}/{key...}', reads, document),
+  row('POST /rollback/{namespace}/{key...}', writes, { ...document, toVersion: 1 }),
+  row('GET /subscribers/services', finds, {}, lists),
+  row('GET /subscribers/services/{namespace}/{service}', finds, service),
+  row('GET /subscribers/documents/{namespace}/{key...}', reads, document),
+  row('GET /keys', 'a name', {}),
+  row('GET /key', ['key read none'], { key: 'none' }, { fails: /KEY_NOT_FOUND/ }),
+  row('GET /session', 'nothing', {}),
+  row('POST /session', 'nothing', { user: 'ann', password: 'right' }),
+  row('DELETE /session', 'nothing', {}),
+  row('GET /users', ['admin'], {}),
+  row('POST /users', ['admin'], { user: 'ben' }),
+  row('DELETE /users/{user}', ['admin'], { user: 'ann' }),
+  row('PUT /users/{user}/password', ['admin'], { user: 'ann', password: 'other' }),
+  row('PUT /users/{user}/roles/{role}', ['admin'], { user: 'ann', role: 'user1' }),
+  row('DELETE /users/{user}/roles/{role}', ['admin'], { user: 'user1', role: 'user1' }),
+  row('GET /roles', ['admin'], {}),
+  row('GET /audit', ['audit'], {}),
+  row('GET /openapi.json', 'nothing', {}),
+];

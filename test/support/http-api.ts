@@ -1,0 +1,100 @@
+/** A client of `/api/v1` that holds every answer and event to its schema. */
+import { get, type IncomingMessage } from 'node:http';
+import { createInterface } from 'node:readline';
+import { expect, onTestFinished } from 'vitest';
+import { Failure } from '../../src/api/common.js';
+import { type Events, events } from '../../src/api/events.js';
+import { type Input, type Output, partsOf, type Route, type RouteName, routes } from '../../src/api/routes.js';
+import { until } from './until.js';
+
+type Headers = Readonly<Record<string, string>>;
+
+export function requestOf<Name extends RouteName>(name: Name, input: Input<Name>) {
+  const { method, path } = partsOf(name);
+  const fields = new Map<string, unknown>(Object.entries(input).filter(([, value]) => value !== undefined));
+  const url = path.replace(/\{(\w+)\.*\}/g, (_all, field: string) => {
+    const value = String(fields.get(field));
+    fields.delete(field);
+    return encodeURIComponent(value);
+  });
+  if (method !== 'GET') return { method, url, body: JSON.stringify(Object.fromEntries(fields)) };
+  return {
+    method,
+    url: `${url}?${new URLSearchParams([...fields].map(([key, value]): [string, string] => [key, String(value)]))}`,
+  };
+}
+
+export class HttpApi {
+  constructor(
+    readonly endpoint: string,
+    private readonly headers: Headers = {},
+  ) {}
+
+  with(headers: Headers): HttpApi {
+    return new HttpApi(this.endpoint, { ...this.headers, ...headers });
+  }
+
+  as(secret: string): HttpApi {
+    return this.with({ authorization: `Bearer ${secret}` });
+  }
+
+  send<Name extends RouteName>(name: Name, input: Input<Name>): Promise<Response> {
+    const { method, url, body } = requestOf(name, input);
+    const headers = { 'content-type': 'application/json', ...this.headers };
+    return fetch(`http://${this.endpoint}${url}`, { method, body, headers });
+  }
+
+  /** Rejects with the status and the Failure. */
+  async call<Name extends RouteName>(name: Name, input: Input<Name>): Promise<Output<Name>> {
+    const response = await this.send(name, input);
+    const answer = await response.json();
+    if (!response.ok) throw Object.assign(new Error(), { status: response.status }, Failure.parse(answer));
+    const { output }: Route = routes[name];
+    // Parsing drops what the schema does not know.
+    if (typeof output !== 'string') expect(answer).toEqual(output.parse(answer));
+    return answer as Output<Name>;
+  }
+
+  /** Open until the test ends. */
+  events(after?: number): Promise<EventLog> {
+    const { url } = requestOf('GET /events', { after });
+    return new Promise((resolve, reject) => {
+      const request = get(`http://${this.endpoint}${url}`, { headers: this.headers, agent: false }, (response) =>
+        resolve(new EventLog(response)),
+      );
+      request.on('error', reject);
+      onTestFinished(() => void request.destroy());
+    });
+  }
+}
+
+export class EventLog {
+  lastId = '';
+  private readonly unread: { name: string; data: string }[] = [];
+
+  constructor(readonly response: IncomingMessage) {
+    let name = '';
+    createInterface(response)
+      .on('error', () => {})
+      .on('line', (line) => {
+        const value = line.slice(line.indexOf(' ') + 1);
+        if (line.startsWith('event:')) name = value;
+        if (line.startsWith('id:')) this.lastId = value;
+        if (line.startsWith('data:')) this.unread.push({ name, data: value });
+      });
+  }
+
+  has(name: keyof Events): boolean {
+    return this.unread.some((event) => event.name === name);
+  }
+
+  /** Takes the oldest of a kind that fits, and those of the kind before it. */
+  async next<Name extends keyof Events>(name: Name, fits = (_event: Events[Name]) => true): Promise<Events[Name]> {
+    for (;;) {
+      const found = await until(`an event ${name} comes`, () => this.unread.find((event) => event.name === name));
+      this.unread.splice(this.unread.indexOf(found), 1);
+      const event = events[name].parse(JSON.parse(found.data)) as Events[Name];
+      if (fits(event)) return event;
+    }
+  }
+}
