@@ -8,6 +8,9 @@ const timeoutMs = 15_000;
 const unknownOutcomes: readonly string[] = ['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING'] satisfies Reason[];
 
 export class ApiError extends Error {
+  /** Of a write of several parts: what was changed before this. */
+  progress: string | undefined;
+
   /**
    * @param status of HTTP; 0: no answer came
    * @param reason as in docs/errors.md; undefined if no member gave one

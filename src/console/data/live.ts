@@ -82,8 +82,8 @@ function heard(message: ToTab): void {
     retryAt.set(message.retryAt);
     return;
   }
-  if (message.name === 'reset' || message.name === 'changes' || message.name === 'heartbeat') {
-    revision = message.data.revision;
+  revision = message.resumeAfter;
+  if (message.name !== 'end') {
     lostSince.set(undefined);
     expectWord();
   }

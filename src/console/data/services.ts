@@ -1,14 +1,21 @@
 /** All services, summed up: read once, then kept up by the stream. Every view has them, for the marks in the bar. */
 import type { Events } from '../../api/events.js';
+import type { Output } from '../../api/routes.js';
 import type { ServiceName, ServiceSummary } from '../../api/services.js';
 import { api } from './api.js';
 import { Store } from './store.js';
 import type { StreamEvent } from './stream-messages.js';
 import { type Live, LiveRead } from './use-live.js';
 
+export interface Service extends ServiceSummary {
+  /** Undefined: not known yet. */
+  readonly subscribers?: number | undefined;
+}
+
+const nothing = { revision: 0, instances: 0, called: 0, states: {}, failOpen: false, versions: [], zones: [] };
 const unread = { data: undefined, error: undefined, reload() {} };
 
-export const services = new Store<Live<readonly ServiceSummary[]>>(unread);
+export const services = new Store<Live<readonly Service[]>>(unread);
 
 export function nameOf({ namespace, service }: ServiceName): string {
   return `${namespace}/${service}`;
@@ -22,14 +29,35 @@ export function changesService(event: StreamEvent, name: ServiceName): boolean {
 /** @returns what ends it */
 export function followServices(mayRead: boolean): () => void {
   const list = new ServiceList();
-  const live = new LiveRead<readonly ServiceSummary[]>(async () => (mayRead ? list.read() : []));
-  const unsubscribe = live.state.subscribe((state) => services.set(state));
-  const stop = live.start((event) => list.hear(event));
+  const summaries = new LiveRead(async () => (mayRead ? list.read() : []));
+  const counts = new LiveRead(async () => (mayRead ? (await api('GET /subscribers/services', {})).services : []));
+  const show = () => {
+    const state = summaries.state.value;
+    services.set({ ...state, data: state.data && joined(state.data, counts.state.value.data) });
+  };
+  const ends = [
+    summaries.state.subscribe(show),
+    counts.state.subscribe(show),
+    summaries.start((event) => list.hear(event)),
+    counts.start((event) => event.name === 'subscribers'),
+  ];
   return () => {
-    stop();
-    unsubscribe();
+    for (const end of ends) end();
     services.set(unread);
   };
+}
+
+/** A service that has lost its last instance has no summary. That programs still follow it is what tells of it. */
+function joined(
+  summaries: readonly ServiceSummary[],
+  counts: Output<'GET /subscribers/services'>['services'] | undefined,
+): Service[] {
+  const all = new Map<string, Service>(
+    summaries.map((summary) => [nameOf(summary), { ...summary, subscribers: counts && 0 }]),
+  );
+  for (const counted of counts ?? [])
+    all.set(nameOf(counted), { ...(all.get(nameOf(counted)) ?? nothing), ...counted });
+  return [...all.values()];
 }
 
 class ServiceList {

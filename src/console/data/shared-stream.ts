@@ -48,21 +48,21 @@ export class SharedStream {
     this.revision = after;
     this.source = new EventSource(after === undefined ? '/api/v1/events' : `/api/v1/events?after=${after}`);
     for (const name of eventNames)
-      this.source.addEventListener(name, ({ data }) => this.heard({ name, data: JSON.parse(data) }));
-    // Subscribers come and go without a revision, so a resumed stream does not tell of them.
-    if (after !== undefined) this.source.onopen = () => this.tell({ name: 'subscribers', data: {} });
+      this.source.addEventListener(name, ({ data, lastEventId }) =>
+        this.heard({ name, data: JSON.parse(data) }, lastEventId),
+      );
+
     this.source.onerror = () => this.broke();
     this.expectWord();
   }
 
-  private heard(event: StreamEvent): void {
+  private heard(event: StreamEvent, id: string): void {
     if (event.name === 'cluster') this.cluster = event;
-    else if (event.name !== 'subscribers' && event.name !== 'end') {
-      this.revision = event.data.revision;
-      this.failures = 0;
-    }
+    if (event.name === 'heartbeat') this.failures = 0;
+    // Not the revision of a heartbeat, which may be ahead of the changes that were sent.
+    if (id !== '') this.revision = Number(id);
     this.expectWord();
-    this.tell(event);
+    this.tell({ ...event, resumeAfter: this.revision });
   }
 
   private expectWord(): void {

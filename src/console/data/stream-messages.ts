@@ -3,7 +3,7 @@ import type { Events } from '../../api/events.js';
 
 export type StreamEvent = { [Name in keyof Events]: { name: Name; data: Events[Name] } }[keyof Events];
 
-export type ToTab = StreamEvent | { name: 'broken'; retryAt: number };
+export type ToTab = (StreamEvent & { resumeAfter?: number | undefined }) | { name: 'broken'; retryAt: number };
 
 export type FromTab =
   /** Said again every `renewMs`, as nothing tells a worker that a tab has crashed. */

@@ -3,6 +3,7 @@ import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { Icon, Wordmark } from '../ui/icon.js';
 import { areas } from './areas.js';
+import { Announcer, Mark } from './attention.js';
 import { overlay } from './keyboard.js';
 import { Menu } from './menu.js';
 import { usePlace } from './router.js';
@@ -26,6 +27,7 @@ export function Bar() {
             <a key={name} href={path} aria-current={name === current ? 'page' : undefined}>
               <Icon name={name} />
               {text}
+              <Mark area={name} />
             </a>
           ))}
       </nav>
@@ -43,6 +45,7 @@ export function Bar() {
         </button>
         <LiveSwitch />
         <Menu />
+        <Announcer />
       </div>
     </header>
   );

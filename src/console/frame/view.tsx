@@ -2,6 +2,9 @@ import { useErrorBoundary } from 'preact/hooks';
 import { Access } from '../access/access.js';
 import { Configuration } from '../documents/configuration.js';
 import { Keys } from '../keys/keys.js';
+import { Members } from '../members/members.js';
+import { Overview } from '../overview/overview.js';
+import { ServiceArea } from '../services/area.js';
 import { Button } from '../ui/button.js';
 import { Head } from '../ui/layout.js';
 import { usePlace } from './router.js';
@@ -22,6 +25,9 @@ export function View() {
   if (area === 'config') return <Configuration path={rest} />;
   if (area === 'keys') return <Keys />;
   if (area === 'access') return <Access />;
+  if (area === undefined) return <Overview />;
+  if (area === 'services' && rest.length <= 3) return <ServiceArea key={rest.join('/')} names={rest} />;
+  if (area === 'members' && rest.length <= 1) return <Members name={rest[0]} />;
   return (
     <Head title="There is no such view">
       Nothing is at /{[area, ...rest].join('/')}. <a href="/">Go to the overview</a>.

@@ -25,3 +25,13 @@ export function sentence(text: string): string {
   const begun = text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase());
   return /[.?]$|^$/.test(begun) ? begun : `${begun}.`;
 }
+
+/** Somebody's words after what they did, if there are any: `ann drains it` + `: “new disk”`. */
+export function quoted(words: string): string {
+  return words === '' ? '' : `: “${words}”`;
+}
+
+/** The order of names, as the command lists them. */
+export function compare(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}

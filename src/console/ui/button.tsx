@@ -10,11 +10,12 @@ interface Props {
   /** What it says while it works, such as "Publishing…". */
   readonly busy?: string | false | undefined;
   readonly submit?: boolean;
+  readonly autofocus?: boolean;
   readonly onClick?: () => void;
   readonly children: ComponentChildren;
 }
 
-export function Button({ kind, disabled, writes, busy, submit, onClick, children }: Props) {
+export function Button({ kind, disabled, writes, busy, submit, autofocus, onClick, children }: Props) {
   const notLive = useNotLive();
   const why = (writes && notLive && 'The page is not live: nothing can be changed from it') || disabled || undefined;
   const off = Boolean(why || busy);
@@ -24,6 +25,7 @@ export function Button({ kind, disabled, writes, busy, submit, onClick, children
       class={`button ${kind ?? ''}`}
       aria-disabled={off || undefined}
       title={why}
+      autofocus={autofocus}
       onClick={(event) => (off ? event.preventDefault() : onClick?.())}
     >
       {busy ? (

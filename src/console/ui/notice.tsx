@@ -57,7 +57,7 @@ export function WriteFailure({ whether, of }: { whether: string; of: Write }) {
   if (!error) return null;
   if (!error.outcomeUnknown)
     return (
-      <Notice tone="bad" title="Nothing was changed" reason={error.reason}>
+      <Notice tone="bad" title={error.progress ?? 'Nothing was changed'} reason={error.reason}>
         {sentence(error.message)}
       </Notice>
     );

@@ -1,0 +1,120 @@
+import type { ComponentChildren } from 'preact';
+import type { Cluster, Member, MemberReport } from '../../api/cluster.js';
+import { href } from '../frame/router.js';
+import { duration } from '../text/times.js';
+import { number, size } from '../text/words.js';
+import { State } from '../ui/state.js';
+import { Table } from '../ui/table.js';
+import type { Column } from '../ui/table-head.js';
+import { Time } from '../ui/time.js';
+import { memberName, slowDiskText } from './verdict.js';
+
+export function MemberTable({ cluster, detail }: { cluster: Cluster | undefined; detail: 'least' | 'some' | 'all' }) {
+  const { name, role, state, applied, sync, disk, memory, address, version, uptime } = columnsOf(cluster);
+  const columns = {
+    least: [name, role, state],
+    some: [name, role, state, applied, disk, memory],
+    all: [name, role, state, applied, sync, disk, memory, address, version, uptime],
+  }[detail];
+  return (
+    <Table label="Members" class="members" columns={columns} rows={cluster?.members} keyOf={({ id }) => String(id)} />
+  );
+}
+
+function columnsOf(cluster: Cluster | undefined) {
+  const quota = cluster?.quotaBytes;
+  return {
+    name: {
+      title: 'Member',
+      names: true,
+      cell: (member) => <a href={href(['members', memberName(member)])}>{memberName(member)}</a>,
+    },
+    role: { title: 'Role', cell: (member) => <Role member={member} leader={cluster?.leader} /> },
+    state: { title: 'State', cell: (member) => <MemberState member={member} /> },
+    applied: { title: 'Applied', class: 'opt nowrap', cell: (member) => <Applied member={member} /> },
+    sync: {
+      title: 'Disk sync, 99 %',
+      class: 'num opt',
+      cell: reported(
+        ({ syncMs }, member) =>
+          syncMs !== undefined &&
+          (cluster && slowDiskText(member, cluster) ? <State tone="warn">{duration(syncMs)}</State> : duration(syncMs)),
+      ),
+    },
+    disk: { title: 'Disk', class: 'num opt', cell: reported(({ diskBytes }) => size(diskBytes)) },
+    memory: {
+      title: 'Memory of quota',
+      class: 'num opt',
+      cell: reported(({ dataBytes }) => (
+        <>
+          {size(dataBytes)} {quota !== undefined && <span class="faint">of {size(quota)}</span>}
+        </>
+      )),
+    },
+    address: { title: 'Clients connect to', class: 'opt', cellClass: 'mono', cell: (member) => member.clientAddress },
+    version: { title: 'Version', class: 'opt roomy', cellClass: 'mono', cell: ({ report }) => report?.version },
+    uptime: {
+      title: 'Up for',
+      class: 'num opt roomy',
+      cellClass: 'quiet',
+      cell: reported(({ startedAtMs }) => <Time at={startedAtMs} as="span" />),
+    },
+  } satisfies Record<string, Column<Member>>;
+}
+
+/** The last figures of a silent member would pass for current ones. */
+function reported(cell: (report: MemberReport, member: Member) => ComponentChildren) {
+  return (member: Member) => member.report && member.state !== 'silent' && cell(member.report, member);
+}
+
+function Role({ member, leader }: { member: Member; leader: string | undefined }) {
+  if (member.learner) return <span>learner</span>;
+  if (member.state === 'silent') return <span class="faint">unknown</span>;
+  return member.name === leader ? <b>leader</b> : <span>{member.report?.role ?? 'voter'}</span>;
+}
+
+function MemberState({ member: { state, report, learner, silentSinceMs } }: { member: Member }) {
+  if (state === 'silent')
+    return (
+      <State tone="bad">
+        <span>
+          no answer
+          {silentSinceMs !== undefined && (
+            <>
+              , <Time at={silentSinceMs} as="span" />
+            </>
+          )}
+        </span>
+      </State>
+    );
+  if (report?.recovering) return <State tone="warn">recovering</State>;
+  if (state === 'behind')
+    return learner ? (
+      <State tone="ok" icon="start">
+        catching up
+      </State>
+    ) : (
+      <State tone="warn">behind</State>
+    );
+  return <State tone="ok">{state === 'unknown' ? 'connected' : 'up to date'}</State>;
+}
+
+function Applied({ member: { state, report, behind } }: { member: Member }) {
+  if (!report) return null;
+  if (state === 'silent')
+    return (
+      <span class="quiet">
+        last heard at <Time at={report.atMs} as="clock" />
+      </span>
+    );
+  // Of a long log any lag is too small a part to be seen.
+  const share = behind === 0 ? 1 : Math.min(0.9, report.appliedIndex / (report.appliedIndex + behind));
+  return (
+    <>
+      <span class={behind > 0 ? 'meter warn' : 'meter'} aria-hidden="true">
+        <i style={{ width: `${share * 100}%` }} />
+      </span>
+      {behind > 0 ? `${number(behind)} to go` : <span class="quiet">all</span>}
+    </>
+  );
+}

@@ -1,0 +1,123 @@
+/** What needs somebody, worst first: for the overview, the marks in the bar and screen readers. */
+import type { ComponentChildren } from 'preact';
+import type { Cluster, Member } from '../../api/cluster.js';
+import { cluster, traffic } from '../data/cluster.js';
+import { nameOf, type Service, services } from '../data/services.js';
+import { Store } from '../data/store.js';
+import { href } from '../frame/router.js';
+import {
+  alarmsOf,
+  catchUpText,
+  connectionText,
+  isUnwell,
+  marginText,
+  memberHeading,
+  memberName,
+  quorumText,
+  slowDiskText,
+} from '../members/verdict.js';
+import { attentionOf, callersText, rankOf, troubleText } from '../services/states.js';
+import { sentence, size } from '../text/words.js';
+import { Name } from '../ui/name.js';
+import { Time } from '../ui/time.js';
+
+export interface Need {
+  /** What it is about; the same for as long as it lasts. */
+  readonly subject: string;
+  readonly area: 'services' | 'members';
+  readonly tone: 'bad' | 'warn';
+  readonly title: ComponentChildren;
+  readonly text: ComponentChildren;
+  readonly href: string;
+  readonly action: string;
+}
+
+/** From where members warn in their logs. */
+const quotaWarning = 0.8;
+
+/** Undefined until both members and services are known. */
+export const needs = new Store<readonly Need[] | undefined>(undefined);
+
+function update(): void {
+  const { data, error } = services.value;
+  if (!cluster.value || !(data || error)) {
+    needs.set(undefined);
+    return;
+  }
+  const troubled = (data ?? []).filter(attentionOf).sort((a, b) => rankOf(a) - rankOf(b));
+  const all = [...ofCluster(cluster.value), ...troubled.map(ofService)];
+  needs.set(all.sort((a, b) => Number(a.tone === 'warn') - Number(b.tone === 'warn')));
+}
+cluster.subscribe(update);
+services.subscribe(update);
+
+function* ofCluster(known: Cluster): Generator<Need> {
+  const where = { area: 'members', href: '/members', action: 'Look at the members' } as const;
+  if (!known.hasQuorum)
+    yield {
+      ...where,
+      subject: 'the cluster',
+      tone: 'bad',
+      title: 'There is no leader with a majority',
+      text: quorumText(known),
+    };
+  for (const { key, title, message } of alarmsOf(known))
+    yield { ...where, subject: key, tone: 'bad', title, text: sentence(message) };
+  for (const member of known.members.filter(isUnwell)) yield ofMember(member, known);
+
+  const used = known.members.find(({ name }) => name === known.servedBy)?.report?.dataBytes ?? 0;
+  if (
+    known.quotaBytes &&
+    used >= quotaWarning * known.quotaBytes &&
+    !known.alarms.some(({ kind }) => kind === 'nospace')
+  )
+    yield {
+      ...where,
+      subject: 'the quota',
+      tone: 'warn',
+      title: `The data take ${size(used)} of a quota of ${size(known.quotaBytes)}`,
+      text: 'At the quota, writes that add data are refused. Delete what is not needed, or give the members more memory.',
+    };
+}
+
+function ofMember(member: Member, known: Cluster): Need {
+  const subject = memberName(member);
+  const silent = member.state === 'silent';
+  const lag = `${slowDiskText(member, known)} ${catchUpText(member, traffic.value.at(-1)?.gains.get(member.id))}`;
+  return {
+    subject,
+    area: 'members',
+    tone: silent ? 'bad' : 'warn',
+    title: memberHeading(member),
+    text: silent ? `${connectionText(member, known)} ${member.learner ? 'It has no vote.' : marginText(known)}` : lag,
+    href: href(['members', subject]),
+    action: `Look at ${subject}`,
+  };
+}
+
+function ofService(service: Service): Need {
+  const { namespace, problem } = service;
+  return {
+    subject: nameOf(service),
+    area: 'services',
+    tone: attentionOf(service) ?? 'warn',
+    title: (
+      <>
+        <Name namespace={namespace} name={service.service} />: {troubleText(service)}
+      </>
+    ),
+    text: (
+      <>
+        {problem && (
+          <>
+            {problem.id} since <Time at={problem.sinceMs} as="clock" />
+            {problem.reason && `, ${problem.reason}`}.{' '}
+          </>
+        )}
+        {callersText(service)}
+      </>
+    ),
+    href: href(['services', namespace, service.service]),
+    action: 'See why',
+  };
+}

@@ -1,0 +1,171 @@
+import type { Cluster } from '../../api/cluster.js';
+import { cluster as clusterStore } from '../data/cluster.js';
+import { nameOf, type Service, services } from '../data/services.js';
+import { useStore } from '../data/store.js';
+import { href } from '../frame/router.js';
+import { MemberTable } from '../members/member-table.js';
+import { clusterHeading, quorumText } from '../members/verdict.js';
+import { count, number } from '../text/words.js';
+import { Icon } from '../ui/icon.js';
+import { Head, Section } from '../ui/layout.js';
+import { Loading } from '../ui/loading.js';
+import { Name } from '../ui/name.js';
+import { ReadFailure } from '../ui/notice.js';
+import { State } from '../ui/state.js';
+import { Steady } from '../ui/steady.js';
+import { Time } from '../ui/time.js';
+import { LatestChanges, useChanges } from './changes.js';
+import { FirstSteps } from './first-steps.js';
+import { type Need, needs as needsStore } from './needs.js';
+import { Traffic } from './traffic.js';
+
+const mostNeeds = 5;
+
+/** What is wrong, and what do I do? */
+export function Overview() {
+  const cluster = useStore(clusterStore);
+  const needs = useStore(needsStore);
+  const registry = useStore(services);
+  const changes = useChanges();
+  if (!cluster || !needs)
+    return (
+      <>
+        <Head title="Overview" heading={<span class="hidden">Overview</span>} />
+        <Loading what="the overview" />
+      </>
+    );
+
+  const keys = cluster.members.find(({ name }) => name === cluster.servedBy)?.report?.keys;
+  if (needs.length === 0 && keys === 0 && !registry.data?.length && !changes.data?.length)
+    return (
+      <>
+        <Head title="Overview" heading="The cluster runs. There is nothing in it yet">
+          {cluster.leader} leads. Type one of these in a shell, and watch it appear here.
+        </Head>
+        <div class="columns">
+          <FirstSteps />
+          <div>
+            <LatestChanges of={changes} />
+            <Section title="Members">
+              <MemberTable cluster={cluster} detail="least" />
+            </Section>
+          </div>
+        </div>
+      </>
+    );
+
+  const attention = `${needs.length === 0 ? 'Nothing needs' : count(needs.length, 'thing needs', 'things need')} attention`;
+  return (
+    <>
+      <Head title="Overview" heading={cluster.hasQuorum && registry.data ? attention : clusterHeading(cluster)}>
+        {cluster.hasQuorum && (
+          <>
+            {quorumText(cluster)} <Leadership cluster={cluster} />
+          </>
+        )}
+      </Head>
+      {!registry.data && <ReadFailure what="the services" of={registry} />}
+      <div class="columns">
+        <div>
+          {needs.length > 0 && <Needs needs={needs} />}
+          <Resting services={registry.data ?? []} />
+          <Section
+            title="Members"
+            beside={
+              <a class="more" href="/members">
+                Disk, log and addresses
+              </a>
+            }
+          >
+            <MemberTable cluster={cluster} detail="some" />
+          </Section>
+          <Traffic />
+        </div>
+        <LatestChanges of={changes} />
+      </div>
+    </>
+  );
+}
+
+function Leadership({ cluster: { leader, members } }: { cluster: Cluster }) {
+  const since = members.find(({ name }) => name === leader)?.report?.leadsSinceMs;
+  return since === undefined ? (
+    <>{leader} leads.</>
+  ) : (
+    <>
+      {leader} has led for <Time at={since} as="span" />.
+    </>
+  );
+}
+
+/** Somebody wanted it so, and it needs nobody. But it lasts until it is undone, and is easily forgotten. */
+function Resting(props: { services: readonly Service[] }) {
+  const resting = props.services.filter(({ states }) => states.outOfService || states.draining);
+  if (resting.length === 0) return null;
+  const more = resting.length > mostNeeds && (
+    <a class="more" href="/services">
+      and {number(resting.length - mostNeeds)} more
+    </a>
+  );
+  return (
+    <Section title="Without calls on purpose" beside={more}>
+      <Steady rows={resting.slice(0, mostNeeds)} keyOf={nameOf}>
+        {(shown) => (
+          <ul class="resting">
+            {shown.map(({ namespace, service, states: { outOfService, draining } }) => (
+              <li key={nameOf({ namespace, service })}>
+                <a href={href(['services', namespace, service])}>
+                  <Name namespace={namespace} name={service} />
+                </a>
+                {outOfService ? <State tone="rest">{number(outOfService)} out of service</State> : null}
+                {draining ? (
+                  <State tone="rest" icon="drain">
+                    {number(draining)} draining
+                  </State>
+                ) : null}
+              </li>
+            ))}
+          </ul>
+        )}
+      </Steady>
+    </Section>
+  );
+}
+
+function Needs({ needs }: { needs: readonly Need[] }) {
+  const others = needs.slice(mostNeeds);
+  return (
+    <section aria-labelledby="needs">
+      <h2 id="needs" class="hidden">
+        What needs attention
+      </h2>
+      <Steady rows={needs.slice(0, mostNeeds)} keyOf={({ subject }) => subject}>
+        {(shown, classOf) => (
+          <ul class="needs">
+            {shown.map((need) => (
+              <li key={need.subject} class={`${need.tone} ${classOf(need) ?? ''}`}>
+                <Icon name={need.tone} />
+                <div>
+                  <h3>
+                    <a href={need.href}>{need.title}</a>
+                  </h3>
+                  <p>{need.text}</p>
+                </div>
+                <a class="button" href={need.href}>
+                  {need.action}
+                </a>
+              </li>
+            ))}
+          </ul>
+        )}
+      </Steady>
+      {others.length > 0 && (
+        <p class="hint">
+          <a href={others.some(({ area }) => area === 'services') ? '/services?state=attention' : '/members'}>
+            and {number(others.length)} more
+          </a>
+        </p>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,176 @@
+/** What an operator does to instances. Each says first what it will do, and to whom. */
+import { useState } from 'preact/hooks';
+import type { Instance, ServiceName } from '../../api/services.js';
+import { ApiError, api } from '../data/api.js';
+import { nameOf, type Service } from '../data/services.js';
+import { useWrite } from '../data/use-write.js';
+import { href, navigate } from '../frame/router.js';
+import { count, list, number } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Dialog } from '../ui/dialog.js';
+import { Notice, WriteFailure } from '../ui/notice.js';
+import { DrainProgress } from './drain.js';
+
+type Target = ServiceName & { readonly id: string; readonly requestId: string };
+
+/** Who did it, where nobody logs in. */
+const author = 'console';
+const statusRoute = 'PUT /services/{namespace}/{service}/instances/{id}/status';
+
+const kinds = {
+  drain: {
+    question: (who: string) => `Drain ${who}?`,
+    effect:
+      'A drained instance gets nothing new; calls that run on it finish. It stays registered, and drained until somebody undoes that.',
+    button: 'Drain',
+    busy: 'Draining…',
+    send: (target: Target, reason: string) =>
+      api('POST /services/{namespace}/{service}/instances/{id}/drain', { ...target, reason, author, waitMs: 1 }),
+  },
+  out: {
+    question: (who: string) => `Take ${who} out of service?`,
+    effect:
+      'Such an instance gets no calls until somebody puts it back, even if it registers again. Calls that run on it finish.',
+    button: 'Take out of service',
+    busy: 'Taking out…',
+    send: (target: Target, reason: string) => api(statusRoute, { ...target, status: 'DOWN', reason, author }),
+  },
+  delete: {
+    question: (who: string) => `Delete ${who}?`,
+    effect:
+      'It leaves the list. A program that still runs may register again: to keep calls away from it, take it out of service.',
+    button: 'Delete',
+    busy: 'Deleting…',
+    send: (target: Target) => api('DELETE /services/{namespace}/{service}/instances/{id}', target),
+  },
+};
+
+type Kind = keyof typeof kinds;
+
+/** `element` has the dialogs, and what went wrong. */
+export function useActions(name: ServiceName, service: Service | undefined) {
+  const [open, setOpen] = useState<{ kind: Kind | 'draining'; instances: readonly Instance[] }>();
+  const back = useWrite();
+  const close = () => setOpen(undefined);
+  const putBack = (instances: readonly Instance[]) => {
+    close();
+    back.run((requestId) =>
+      sendEach(name, instances, requestId, (target) => api(statusRoute, { ...target, status: 'UP', author })),
+    );
+  };
+  const done = () => {
+    if (open?.kind === 'delete') navigate(href(['services', name.namespace, name.service]));
+    setOpen(open?.kind === 'drain' ? { ...open, kind: 'draining' } : undefined);
+  };
+  const element = (
+    <>
+      <WriteFailure of={back} whether="the change was made" />
+      {open?.kind === 'draining' && (
+        <DrainProgress
+          name={name}
+          ids={open.instances.map(({ id }) => id)}
+          onClose={close}
+          onUndo={() => putBack(open.instances)}
+        />
+      )}
+      {open && open.kind !== 'draining' && (
+        <Confirm
+          kind={open.kind}
+          instances={open.instances}
+          name={name}
+          service={service}
+          onClose={close}
+          onDone={done}
+        />
+      )}
+    </>
+  );
+  return {
+    element,
+    putBack,
+    busy: back.busy,
+    ask: (kind: Kind, instances: readonly Instance[]) => setOpen({ kind, instances }),
+  };
+}
+
+interface ConfirmProps {
+  readonly kind: Kind;
+  readonly name: ServiceName;
+  readonly service: Service | undefined;
+  readonly instances: readonly Instance[];
+  readonly onClose: () => void;
+  readonly onDone: () => void;
+}
+
+function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmProps) {
+  const { question, effect, button, busy, send } = kinds[kind];
+  const [reason, setReason] = useState('');
+  // As of the same moment as `instances`.
+  const [usable] = useState(service?.states.usable ?? 0);
+  const left = usable - instances.filter(({ state }) => state === 'usable').length;
+  const write = useWrite();
+  const submit = () =>
+    write.run((requestId) => sendEach(name, instances, requestId, (target) => send(target, reason)).then(onDone));
+  const actions = (
+    <>
+      <Button onClick={onClose}>Cancel</Button>
+      <Button kind={kind === 'delete' ? 'harm' : 'main'} submit writes busy={write.busy && busy}>
+        {button}
+      </Button>
+    </>
+  );
+  return (
+    <Dialog
+      title={question(
+        list(
+          instances.map(({ id }) => id),
+          3,
+        ),
+      )}
+      actions={actions}
+      onClose={onClose}
+      onSubmit={submit}
+    >
+      <p>
+        {effect}{' '}
+        {service?.subscribers
+          ? `${count(service.subscribers, 'subscriber hears', 'subscribers hear')} of it at once. `
+          : ''}
+        {left > 0 && `${count(left, 'usable instance is', 'usable instances are')} left.`}
+      </p>
+      {left <= 0 && <Notice tone="warn">{nameOf(name)} will have no usable instance.</Notice>}
+      {kind !== 'delete' && (
+        <label class="field">
+          Reason, for the others
+          <input
+            value={reason}
+            maxLength={256}
+            placeholder="Such as: disk is being replaced"
+            onInput={(event) => setReason(event.currentTarget.value)}
+          />
+        </label>
+      )}
+      <WriteFailure of={write} whether="the change was made" />
+    </Dialog>
+  );
+}
+
+/** One after the other, each under an id of its own. A failure says how far it came. */
+async function sendEach(
+  name: ServiceName,
+  instances: readonly Instance[],
+  requestId: string,
+  send: (target: Target) => Promise<unknown>,
+): Promise<void> {
+  for (const [at, { id }] of instances.entries()) {
+    try {
+      await send({ ...name, id, requestId: `${requestId}-${at}` });
+    } catch (thrown) {
+      const error = ApiError.of(thrown);
+      // That one of several has gone meanwhile does not hold up the others.
+      if (error.reason === 'INSTANCE_NOT_FOUND' && instances.length > 1) continue;
+      if (at > 0) error.progress = `Done for ${number(at)} of ${number(instances.length)} instances, not for ${id}`;
+      throw error;
+    }
+  }
+}

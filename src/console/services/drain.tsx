@@ -1,0 +1,89 @@
+import type { Drain, ServiceName } from '../../api/services.js';
+import { ApiError, api } from '../data/api.js';
+import { changesService, nameOf } from '../data/services.js';
+import { type Live, useLive } from '../data/use-live.js';
+import { count, list, number } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Dialog } from '../ui/dialog.js';
+import { Fact } from '../ui/layout.js';
+import { ReadFailure } from '../ui/notice.js';
+
+/** How far the first of these instances is that cannot be stopped yet. Those that are gone do not count; `null` if all are. */
+export function useDrain(name: ServiceName, ids: readonly string[]): Live<Drain | null> {
+  const read = async () => {
+    let drain: Drain | null = null;
+    for (const id of ids) {
+      try {
+        drain = await api('GET /services/{namespace}/{service}/instances/{id}/drain', { ...name, id, stale: true });
+        if (!drain.done) break;
+      } catch (thrown) {
+        if (ApiError.of(thrown).reason !== 'INSTANCE_NOT_FOUND') throw thrown;
+      }
+    }
+    return drain;
+  };
+  const live: Live<Drain | null> = useLive(
+    read,
+    [nameOf(name), ids.join()],
+    (event) => changesService(event, name) || live.data?.done === false,
+  );
+  return live;
+}
+
+export function drainText({ done, subscribers, acknowledged, silent }: Drain): string {
+  if (done && subscribers === 0) return 'No subscriber has to confirm it.';
+  if (done)
+    return subscribers === 1
+      ? 'Its only subscriber has confirmed.'
+      : `All ${number(subscribers)} subscribers have confirmed.`;
+  const unheard = silent.length > 0 ? ` Nothing is known of those served by ${list(silent)}.` : '';
+  return `${number(acknowledged)} of ${count(subscribers, 'subscriber')} ${acknowledged === 1 ? 'has' : 'have'} confirmed.${unheard}`;
+}
+
+/** Stays open until all subscribers have confirmed, and names who has not. */
+export function DrainProgress({
+  name,
+  ids,
+  onClose,
+  onUndo,
+}: {
+  name: ServiceName;
+  ids: readonly string[];
+  onClose: () => void;
+  onUndo: () => void;
+}) {
+  const live = useDrain(name, ids);
+  const { data: drain } = live;
+  const [who, is, it] = ids.length === 1 ? [ids[0], 'is', 'it'] : [list(ids, 3), 'are', 'them'];
+  const over = drain === null || drain?.done;
+  const title = over
+    ? `${who} ${is} ${drain ? `drained: you can stop ${it} now` : 'no longer registered'}`
+    : `Draining ${who}`;
+  const actions = (
+    <>
+      <Button writes onClick={onUndo}>
+        Undo the drain
+      </Button>
+      <Button kind="main" autofocus onClick={onClose}>
+        {over ? 'Close' : 'Close; it goes on'}
+      </Button>
+    </>
+  );
+  return (
+    <Dialog title={title} actions={actions} onClose={onClose}>
+      <p role="status">
+        {drain && drainText(drain)} {!over && `Do not stop ${it} yet.`}
+      </p>
+      {drain && drain.missing.length > 0 && (
+        <dl class="facts">
+          {drain.missing.map((subscriber) => (
+            <Fact key={subscriber} name={subscriber}>
+              not confirmed yet
+            </Fact>
+          ))}
+        </dl>
+      )}
+      <ReadFailure what="how far it is" of={live} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,213 @@
+import type { Drain, Instance, InstanceDetails, ServiceName } from '../../api/services.js';
+import type { Subscribers } from '../../api/subscribers.js';
+import { api } from '../data/api.js';
+import { changesService, nameOf } from '../data/services.js';
+import { covers, useSession } from '../data/session.js';
+import { type Live, useLive } from '../data/use-live.js';
+import { href } from '../frame/router.js';
+import { duration } from '../text/times.js';
+import { count, list, number, quoted } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Fact, Head, Section } from '../ui/layout.js';
+import { Loading } from '../ui/loading.js';
+import { ReadFailure } from '../ui/notice.js';
+import { Steady } from '../ui/steady.js';
+import { Time } from '../ui/time.js';
+import { useActions } from './actions.js';
+import { Conditions } from './conditions.js';
+import { drainText, useDrain } from './drain.js';
+import { EarlierChange } from './earlier-change.js';
+import { addressOf, callersText, eventText, looks } from './states.js';
+import { useSubscribers } from './subscribers.js';
+
+/** Leases and checks go on without a change in the store, so they have to be asked for. */
+const refreshMs = 9000;
+
+/** Why does it get no calls? */
+export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
+  const live = useInstance(name, id);
+  const { data } = live;
+  const { data: subscribers } = useSubscribers(name);
+  const { data: drain } = useDrain(name, data?.instance.state === 'draining' ? [id] : []);
+  const actions = useActions(name, data && { ...data.summary, subscribers: subscribers?.total });
+  const manages = covers(useSession().may.manageServices, name.namespace, name.service);
+  const serviceHref = href(['services', name.namespace, name.service]);
+  const place = {
+    title: `${nameOf(name)}/${id}`,
+    crumbs: [
+      ['Services', '/services'],
+      [nameOf(name), serviceHref],
+    ] as const,
+  };
+
+  const gone = live.error?.reason === 'INSTANCE_NOT_FOUND';
+  const heading = data ? headingOf(data.instance, drain) : gone ? `${id} gets no calls: it is not registered` : id;
+  // One tree for all states: an open dialog outlasts its instance.
+  return (
+    <>
+      <Head
+        {...place}
+        heading={heading}
+        actions={manages && data && <Buttons instance={data.instance} actions={actions} />}
+      >
+        {data && <Situation details={data} subscribers={subscribers} drain={drain} />}
+        {gone && (
+          <>
+            It has deregistered, its lease has ended, or it never was there. It appears here when it registers.{' '}
+            <a href={serviceHref}>See the other instances</a>.
+          </>
+        )}
+      </Head>
+      {actions.element}
+      {!data &&
+        !gone &&
+        (live.error ? <ReadFailure what="this instance" of={live} /> : <Loading what="the instance" />)}
+      {data?.instance.state === 'failing' && (
+        <EarlierChange namespace={name.namespace} id={id} sinceMs={data.instance.sinceMs} />
+      )}
+      {data && (
+        <div class="columns">
+          <div>
+            <Conditions details={data} />
+            <History details={data} />
+          </div>
+          <Registration details={data} />
+        </div>
+      )}
+    </>
+  );
+}
+
+function useInstance(name: ServiceName, id: string): Live<InstanceDetails> {
+  const live: Live<InstanceDetails & { readAt: number }> = useLive(
+    async () => ({
+      ...(await api('GET /services/{namespace}/{service}/instances/{id}', { ...name, id, stale: true })),
+      readAt: Date.now(),
+    }),
+    [nameOf(name), id],
+    (event) =>
+      changesService(event, name) ||
+      (!document.hidden && live.data !== undefined && Date.now() - live.data.readAt > refreshMs),
+  );
+  return live;
+}
+
+function headingOf({ id, state, called }: Instance, drain: Drain | null | undefined): string {
+  if (state === 'usable') return `${id} gets calls`;
+  if (state === 'draining')
+    return drain?.done ? `${id} is drained: you can stop it now` : `${id} is draining: do not stop it yet`;
+  return called ? `${id} is ${looks[state].word}, still called` : `${id} gets no calls: ${looks[state].why}`;
+}
+
+function Situation({
+  details: { instance, summary },
+  subscribers,
+  drain,
+}: {
+  details: InstanceDetails;
+  subscribers: Subscribers | undefined;
+  drain: Drain | null | undefined;
+}) {
+  const { state, mark, sinceMs, reason } = instance;
+  if (state === 'draining')
+    return (
+      <>
+        {mark?.by ?? 'It'} started the drain at <Time at={sinceMs} as="clock" />
+        {quoted(reason)}. {drain && drainText(drain)}
+        {drain && drain.missing.length > 0 && ` Not yet: ${list(drain.missing)}.`}
+      </>
+    );
+  return (
+    <>
+      Since <Time at={sinceMs} as="clock" />, <Time at={sinceMs} as="span" />.{' '}
+      {state !== 'usable' && callersText(summary)}{' '}
+      {subscribers &&
+        subscribers.total > 0 &&
+        `${number(subscribers.current)} of ${count(subscribers.total, 'subscriber')} ${subscribers.current === 1 ? 'has' : 'have'} the newest list.`}
+    </>
+  );
+}
+
+function Buttons({ instance, actions }: { instance: Instance; actions: ReturnType<typeof useActions> }) {
+  const marked = instance.mark?.status;
+  return (
+    <>
+      {marked ? (
+        <Button writes busy={actions.busy && 'Putting back…'} onClick={() => actions.putBack([instance])}>
+          {marked === 'DRAINING' ? 'Undo the drain' : 'Put back in service'}
+        </Button>
+      ) : (
+        <Button writes onClick={() => actions.ask('drain', [instance])}>
+          Drain
+        </Button>
+      )}
+      {marked !== 'DOWN' && (
+        <Button writes onClick={() => actions.ask('out', [instance])}>
+          Take out of service
+        </Button>
+      )}
+      <Button kind="harm" writes onClick={() => actions.ask('delete', [instance])}>
+        Delete
+      </Button>
+    </>
+  );
+}
+
+function History({ details: { history, instance } }: { details: InstanceDetails }) {
+  if (history.length === 0) return null;
+  return (
+    <Section title="What happened to it">
+      <Steady rows={history} keyOf={({ revision }) => String(revision)}>
+        {(events, classOf) => (
+          <ol class="log">
+            {events.map((event) => (
+              <li key={event.revision} class={classOf(event)}>
+                <Time at={event.atMs} />
+                <div>
+                  {eventText(event, instance.id)}
+                  {event.what === 'health' && event.reason && <p>{event.reason}</p>}
+                </div>
+              </li>
+            ))}
+          </ol>
+        )}
+      </Steady>
+    </Section>
+  );
+}
+
+function Registration({ details: { instance, lease } }: { details: InstanceDetails }) {
+  const lines = (entries: object, between: string) =>
+    Object.keys(entries).length > 0 &&
+    Object.entries(entries).map((entry) => <div key={entry[0]}>{entry.join(between)}</div>);
+  return (
+    <Section title="As registered">
+      <dl class="facts">
+        <Fact name="Address" mono>
+          {addressOf(instance)}
+        </Fact>
+        <Fact name="Ports" mono>
+          {lines(instance.ports, ' ')}
+        </Fact>
+        <Fact name="Zone">{instance.zone}</Fact>
+        <Fact name="Version" mono>
+          {instance.version}
+        </Fact>
+        <Fact name="Weight">{number(instance.weight)}</Fact>
+        <Fact name="Lease">
+          {lease && (
+            <>
+              <span class="mono">{lease.id}</span>, {duration(lease.remainingMs)} left
+            </>
+          )}
+        </Fact>
+        <Fact name="Registered">
+          <Time at={instance.registeredAtMs} as="clock" />
+        </Fact>
+        <Fact name="Metadata" mono>
+          {lines(instance.metadata, '=')}
+        </Fact>
+      </dl>
+    </Section>
+  );
+}

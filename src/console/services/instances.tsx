@@ -1,0 +1,183 @@
+import { useMemo, useState } from 'preact/hooks';
+import type { Instance, ServiceName } from '../../api/services.js';
+import { nameOf, type Service } from '../data/services.js';
+import { covers, useSession } from '../data/session.js';
+import { href, setQuery } from '../frame/router.js';
+import { compare, number } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { quorate } from '../ui/command.js';
+import { Empty, NoMatch } from '../ui/empty.js';
+import { Chips, matcher, SelectFilter, TextFilter, useParameter } from '../ui/filters.js';
+import { State } from '../ui/state.js';
+import { manyRows, Table } from '../ui/table.js';
+import { type Column, useOrder } from '../ui/table-head.js';
+import { Time } from '../ui/time.js';
+import { useActions } from './actions.js';
+import { addressOf, looks, worstFirst } from './states.js';
+
+interface Props {
+  readonly name: ServiceName;
+  readonly service: Service | undefined;
+  readonly instances: readonly Instance[] | undefined;
+}
+
+const idOf = ({ id }: Instance) => id;
+/** They come in the order of their ids, and sorting is stable. */
+const orders: Record<string, (a: Instance, b: Instance) => number> = {
+  State: (a, b) => worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state),
+  Instance: (a, b) => compare(a.id, b.id),
+  Zone: (a, b) => compare(a.zone, b.zone),
+  Version: (a, b) => compare(a.version, b.version),
+  Since: (a, b) => b.sinceMs - a.sinceMs,
+};
+
+export function InstancesTab({ name, service, instances }: Props) {
+  const manages = covers(useSession().may.manageServices, name.namespace, name.service);
+  const { order, sorted } = useOrder(instances, orders);
+  const { rows, asked, filters } = useFilters(sorted, service);
+  const { selected, column } = useSelection(rows ?? []);
+  const actions = useActions(name, service);
+  const none = selected.length === 0 && 'Select instances first';
+  const marked = selected.filter(({ mark }) => mark);
+  const empty =
+    instances?.length === 0 ? (
+      <Empty command={quorate('service', 'register', nameOf(name), '127.0.0.1:80')}>No instance is registered.</Empty>
+    ) : (
+      <NoMatch what="instance" onClear={() => setQuery({ q: '', state: '', zone: '' })} />
+    );
+  return (
+    <>
+      {actions.element}
+      <div class="filters" hidden={instances?.length === 0}>
+        {filters}
+        {manages && (
+          <span class="actions count">
+            {none ? 'None' : number(selected.length)} selected
+            {marked.length > 0 && (
+              <Button writes busy={actions.busy && 'Putting back…'} onClick={() => actions.putBack(marked)}>
+                Put back in service
+              </Button>
+            )}
+            <Button writes disabled={none} onClick={() => actions.ask('drain', selected)}>
+              Drain
+            </Button>
+            <Button writes disabled={none} onClick={() => actions.ask('out', selected)}>
+              Take out of service
+            </Button>
+          </span>
+        )}
+      </div>
+      <Table
+        label="Instances"
+        columns={[...(manages ? [column] : []), ...columnsOf(name)]}
+        rows={rows}
+        keyOf={idOf}
+        order={order}
+        asked={asked}
+        many={sorted && sorted.length >= manyRows}
+        empty={empty}
+      />
+    </>
+  );
+}
+
+function useFilters(all: readonly Instance[] | undefined, service: Service | undefined) {
+  const [typed, state, zone] = [useParameter('q'), useParameter('state'), useParameter('zone')];
+  const texts = useMemo(() => all?.map(textOf) ?? [], [all]);
+  const zones = useMemo(() => [...new Set(all?.map((each) => each.zone))].filter(Boolean).sort(), [all]);
+  const rows = useMemo(() => {
+    const matches = matcher(typed);
+    return all?.filter(
+      (each, at) => (!state || each.state === state) && (!zone || each.zone === zone) && matches(texts[at] ?? ''),
+    );
+  }, [all, typed, state, zone]);
+  const states = worstFirst
+    .filter((value) => service?.states[value] || value === state)
+    .map((value) => ({
+      value,
+      text: looks[value].word.replace(/^./, (letter) => letter.toUpperCase()),
+      count: service?.states[value] ?? 0,
+    }));
+  const filters = (
+    <>
+      <TextFilter label="Filter by id, address, version or metadata" placeholder="Id, address or key=value" />
+      <Chips name="state" label="State" choices={[{ value: '', text: 'All', count: all?.length }, ...states]} />
+      {(zones.length > 0 || zone) && <SelectFilter name="zone" label="Zone" all="All zones" values={zones} />}
+    </>
+  );
+  return { rows, asked: `${state} ${zone} ${typed}`, filters };
+}
+
+function textOf(instance: Instance): string {
+  const metadata = Object.entries(instance.metadata).map(([key, value]) => `${key}=${value}`);
+  return [instance.id, addressOf(instance), instance.version, ...metadata].join(' ').toLowerCase();
+}
+
+/** Only what the filter shows counts as selected: nothing is done to an instance out of sight. */
+function useSelection(rows: readonly Instance[]) {
+  const [ids, setIds] = useState<ReadonlySet<string>>(new Set());
+  const selected = ids.size === 0 ? [] : rows.filter(({ id }) => ids.has(id));
+  const all = selected.length > 0 && selected.length === rows.length;
+  const toggle = (id: string) => setIds(new Set(ids.has(id) ? [...ids].filter((other) => other !== id) : [...ids, id]));
+  const column: Column<Instance> = {
+    title: 'Selected',
+    class: 'tick',
+    head: (
+      <input
+        type="checkbox"
+        aria-label="Select all"
+        checked={all}
+        indeterminate={!all && selected.length > 0}
+        onChange={() => setIds(new Set(all ? [] : rows.map(idOf)))}
+      />
+    ),
+    cell: ({ id }) => (
+      <input type="checkbox" aria-label={`Select ${id}`} checked={ids.has(id)} onChange={() => toggle(id)} />
+    ),
+  };
+  return { selected, column };
+}
+
+function columnsOf({ namespace, service }: ServiceName): Column<Instance>[] {
+  return [
+    {
+      title: 'Instance',
+      names: true,
+      cell: ({ id }) => (
+        <a class="mono" href={href(['services', namespace, service, id])}>
+          {id}
+        </a>
+      ),
+    },
+    { title: 'State', width: '34%', cell: stateOf },
+    { title: 'Address', class: 'opt', cellClass: 'mono', cell: addressOf },
+    { title: 'Zone', width: '88px', cell: ({ zone }) => zone },
+    { title: 'Version', class: 'opt', cellClass: 'mono', width: '10%', cell: ({ version }) => version },
+    { title: 'Weight', class: 'num opt snug', width: '72px', cell: ({ weight }) => number(weight) },
+    {
+      title: 'Since',
+      class: 'num opt',
+      cellClass: 'quiet',
+      width: '88px',
+      cell: ({ sinceMs }) => <Time at={sinceMs} as="span" />,
+    },
+  ];
+}
+
+function stateOf({ state, called, reason, mark, replacedBy }: Instance) {
+  const { tone, icon, word } = looks[state];
+  const note = state === 'replaced' ? `by ${replacedBy}` : [mark && `by ${mark.by}`, reason].filter(Boolean).join(': ');
+  return (
+    <>
+      <State tone={tone} icon={icon}>
+        {word}
+        {called && state !== 'usable' && ', still called'}
+      </State>
+      {state !== 'usable' && note && (
+        <span class="note" title={note}>
+          {note}
+        </span>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,71 @@
+import { useMemo } from 'preact/hooks';
+import type { ServiceName } from '../../api/services.js';
+import { api } from '../data/api.js';
+import { changesService, nameOf } from '../data/services.js';
+import { useLive } from '../data/use-live.js';
+import { useParameter } from '../ui/filters.js';
+import { Head, Tabs } from '../ui/layout.js';
+import { Name } from '../ui/name.js';
+import { ReadFailure } from '../ui/notice.js';
+import { EarlierChange } from './earlier-change.js';
+import { InstancesTab } from './instances.js';
+import { SettingsTab } from './settings.js';
+import { serviceText } from './states.js';
+import { SubscribersTab, useSubscribers } from './subscribers.js';
+
+/** Which instances, and what do the bad ones share? */
+export function ServiceView({ name }: { name: ServiceName }) {
+  const view = useParameter('view');
+  const live = useLive(
+    () => api('GET /services/{namespace}/{service}/instances', { ...name, stale: true }),
+    [nameOf(name)],
+    (event) => changesService(event, name),
+  );
+  const subscribers = useSubscribers(name);
+  const { data } = live;
+  const total = subscribers.data?.total;
+  const service = useMemo(() => data && { ...data.summary, subscribers: total }, [data, total]);
+  const text = useMemo(() => data && service && serviceText(service, data.instances), [service]);
+
+  const stillCalled = service?.failOpen && service.states.failing ? ': failing, still called' : '';
+  const head = (
+    <Head
+      title={nameOf(name)}
+      heading={
+        <>
+          <Name namespace={name.namespace} name={name.service} />
+          {stillCalled}
+        </>
+      }
+      crumbs={[['Services', '/services']]}
+    >
+      {text ?? '\u00a0'}
+    </Head>
+  );
+  if (live.error && !data)
+    return (
+      <>
+        {head}
+        <ReadFailure what="this service" of={live} />
+      </>
+    );
+  const tabs = [
+    { value: '', text: 'Instances', count: service?.instances },
+    { value: 'subscribers', text: 'Subscribers', count: total },
+    { value: 'settings', text: 'Settings' },
+  ];
+  return (
+    <>
+      {head}
+      {service?.problem && <EarlierChange namespace={name.namespace} {...service.problem} />}
+      <Tabs label="Service" tabs={tabs} />
+      {view === 'subscribers' ? (
+        <SubscribersTab name={name} of={subscribers} />
+      ) : view === 'settings' ? (
+        <SettingsTab name={name} />
+      ) : (
+        <InstancesTab name={name} service={service} instances={data?.instances} />
+      )}
+    </>
+  );
+}

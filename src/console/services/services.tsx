@@ -1,0 +1,165 @@
+import { useMemo } from 'preact/hooks';
+import { nameOf, type Service, services } from '../data/services.js';
+import { useSession } from '../data/session.js';
+import { useStore } from '../data/store.js';
+import { href, setQuery } from '../frame/router.js';
+import { compare, count, number } from '../text/words.js';
+import { quorate } from '../ui/command.js';
+import { Empty, NoMatch } from '../ui/empty.js';
+import { Chips, matcher, SelectFilter, TextFilter, useParameter } from '../ui/filters.js';
+import { Head } from '../ui/layout.js';
+import { Name } from '../ui/name.js';
+import { ReadFailure } from '../ui/notice.js';
+import { State } from '../ui/state.js';
+import { manyRows, Table } from '../ui/table.js';
+import { type Column, useOrder } from '../ui/table-head.js';
+import { Time } from '../ui/time.js';
+import { attentionOf, looks, marksOf, predicate, rankOf, worstState } from './states.js';
+
+const byName = (a: Service, b: Service) => compare(a.namespace, b.namespace) || compare(a.service, b.service);
+const orders = {
+  State: (a: Service, b: Service) => rankOf(a) - rankOf(b) || byName(a, b),
+  Service: byName,
+  Changed: (a: Service, b: Service) => b.revision - a.revision || byName(a, b),
+};
+
+const columns: readonly Column<Service>[] = [
+  {
+    title: 'Service',
+    names: true,
+    cell: ({ namespace, service }) => (
+      <a href={href(['services', namespace, service])}>
+        <Name namespace={namespace} name={service} />
+      </a>
+    ),
+  },
+  { title: 'State', cell: (service) => <ServiceState service={service} /> },
+  {
+    title: 'Usable',
+    class: 'num',
+    width: '112px',
+    cell: ({ states, instances }) => (
+      <>
+        {number(states.usable ?? 0)} <span class="faint">of {number(instances)}</span>
+      </>
+    ),
+  },
+  { title: 'Instances', class: 'opt', width: '20%', cell: (service) => <Strip service={service} /> },
+  { title: 'Version', class: 'opt', cellClass: 'mono', width: '11%', cell: ({ versions }) => versions.join(', ') },
+  { title: 'Zones', class: 'opt snug', width: '8%', cell: ({ zones }) => zones.join(' ') },
+  {
+    title: 'Subscribers',
+    class: 'num opt snug',
+    width: '96px',
+    cell: ({ subscribers }) => subscribers !== undefined && number(subscribers),
+  },
+  {
+    title: 'Changed',
+    class: 'num opt',
+    cellClass: 'quiet',
+    width: '104px',
+    cell: ({ changedAtMs }) => (changedAtMs ? <Time at={changedAtMs} /> : null),
+  },
+];
+
+/** Which service has instances that get no calls? */
+export function Services() {
+  const live = useStore(services);
+  const { may } = useSession();
+  const [namespace, state, typed] = [useParameter('namespace'), useParameter('state'), useParameter('q')];
+  const { order, sorted } = useOrder(live.data, orders);
+  const namespaces = useMemo(() => [...new Set(sorted?.map((each) => each.namespace))].sort(), [sorted]);
+  const [named, troubled] = useMemo(() => {
+    const matches = matcher(typed);
+    const found = sorted?.filter(
+      (each) => (!namespace || each.namespace === namespace) && matches(nameOf(each).toLowerCase()),
+    );
+    return [found, found?.filter(attentionOf)];
+  }, [sorted, namespace, typed]);
+  const rows = state === 'attention' ? troubled : named;
+
+  if (may.readServices.length === 0) return <Head title="Services">You may not see any service.</Head>;
+  if (live.error && !sorted)
+    return (
+      <>
+        <Head title="Services" />
+        <ReadFailure what="the services" of={live} />
+      </>
+    );
+  if (sorted?.length === 0)
+    return (
+      <>
+        <Head title="Services" />
+        <Empty command={quorate('service', 'register', 'prod/web', '127.0.0.1:80')}>
+          No service {may.readServices.includes('*') ? '' : 'that you may see '}is registered.
+        </Empty>
+      </>
+    );
+  return (
+    <>
+      <Head title="Services" />
+      <div class="filters">
+        <SelectFilter name="namespace" label="Namespace" all="All namespaces" values={namespaces} />
+        <TextFilter label="Filter by name" />
+        <Chips
+          name="state"
+          label="State"
+          choices={[
+            { value: '', text: 'All', count: named?.length },
+            { value: 'attention', text: 'Need attention', count: troubled?.length },
+          ]}
+        />
+        {rows && (
+          <span class="count">
+            {count(rows.length, 'service')},{' '}
+            {count(
+              rows.reduce((sum, each) => sum + each.instances, 0),
+              'instance',
+            )}
+          </span>
+        )}
+      </div>
+      <Table
+        label="Services"
+        columns={columns}
+        rows={rows}
+        keyOf={nameOf}
+        order={order}
+        asked={`${namespace} ${state} ${typed}`}
+        many={sorted && sorted.length >= manyRows}
+        empty={<NoMatch what="service" onClear={() => setQuery({ namespace: '', state: '', q: '' })} />}
+      />
+    </>
+  );
+}
+
+function ServiceState({ service }: { service: Service }) {
+  if (service.called === 0 && service.subscribers) return <State tone="bad">nobody to call</State>;
+  if (service.instances === 0) return <State tone="rest">no instances</State>;
+  const state = worstState(service);
+  if (state === 'usable') return <State tone="ok">all usable</State>;
+  const { tone, icon, word } = looks[state];
+  const affected = service.states[state] ?? 0;
+  const stillCalled = service.failOpen && (state === 'failing' || state === 'suspect');
+  const text = stillCalled ? `${word}, still called` : state === 'failing' ? predicate(state, affected) : word;
+  return (
+    <State tone={tone} icon={icon}>
+      {number(affected)} {text}
+    </State>
+  );
+}
+
+/** One element for each state; its marks are a pattern. */
+function Strip({ service }: { service: Service }) {
+  return (
+    <span class="strip" role="img" aria-label={`${service.states.usable ?? 0} of ${service.instances} usable`}>
+      {marksOf(service).map(([state, marks]) => (
+        <i
+          key={state}
+          class={looks[state].icon === 'start' ? 'wait' : looks[state].tone}
+          style={{ '--marks': marks }}
+        />
+      ))}
+    </span>
+  );
+}

@@ -1,0 +1,194 @@
+/** The states of instances and services, in words. */
+import type { Instance, InstanceEvent, InstanceState, ServiceSummary } from '../../api/services.js';
+import { count, list, number, quoted } from '../text/words.js';
+
+/** `one` and `many` follow a number; `why` follows "gets no calls:". */
+export const looks = {
+  failing: {
+    tone: 'bad',
+    icon: 'bad',
+    word: 'failing',
+    one: 'fails its check',
+    many: 'fail their check',
+    why: 'its check fails',
+  },
+  suspect: {
+    tone: 'warn',
+    icon: 'warn',
+    word: 'suspect',
+    one: 'is suspect',
+    many: 'are suspect',
+    why: 'its lease has ended',
+  },
+  down: {
+    tone: 'warn',
+    icon: 'warn',
+    word: 'down',
+    one: 'says it is down',
+    many: 'say they are down',
+    why: 'it says it is down',
+  },
+  draining: {
+    tone: 'rest',
+    icon: 'drain',
+    word: 'draining',
+    one: 'is draining',
+    many: 'are draining',
+    why: 'it is draining',
+  },
+  outOfService: {
+    tone: 'rest',
+    icon: 'out',
+    word: 'out of service',
+    one: 'is out of service',
+    many: 'are out of service',
+    why: 'it is out of service',
+  },
+  replaced: {
+    tone: 'rest',
+    icon: 'back',
+    word: 'replaced',
+    one: 'is replaced',
+    many: 'are replaced',
+    why: 'a newer instance has its address',
+  },
+  starting: {
+    tone: 'ok',
+    icon: 'start',
+    word: 'starting',
+    one: 'is starting',
+    many: 'are starting',
+    why: 'it is starting',
+  },
+  unchecked: {
+    tone: 'ok',
+    icon: 'start',
+    word: 'not checked yet',
+    one: 'is not checked yet',
+    many: 'are not checked yet',
+    why: 'no check has passed yet',
+  },
+  usable: { tone: 'ok', icon: 'ok', word: 'usable', one: 'is usable', many: 'are usable', why: '' },
+} as const satisfies Record<InstanceState, object>;
+
+export const worstFirst = Object.keys(looks) as readonly InstanceState[];
+
+type Counted = ServiceSummary & { readonly subscribers?: number | undefined };
+
+export function worstState({ states }: ServiceSummary): InstanceState {
+  return worstFirst.find((state) => states[state]) ?? 'usable';
+}
+
+/** "fails its check", for so many. */
+export function predicate(state: InstanceState, instances: number): string {
+  return instances === 1 ? looks[state].one : looks[state].many;
+}
+
+/** Undefined: it needs nobody. */
+export function attentionOf(service: Counted): 'bad' | 'warn' | undefined {
+  // Whatever the reason: programs want to call it, and cannot.
+  if (service.called === 0 && service.subscribers) return 'bad';
+  const { tone } = looks[worstState(service)];
+  return tone === 'bad' || tone === 'warn' ? tone : undefined;
+}
+
+/** The lower, the worse: by state, then by the share that is usable. */
+export function rankOf(service: Counted): number {
+  if (service.called === 0 && service.subscribers) return -1;
+  if (service.instances === 0) return worstFirst.length + 1;
+  return worstFirst.indexOf(worstState(service)) + (service.states.usable ?? 0) / service.instances;
+}
+
+/** "3 of 12 instances fail their check". */
+export function troubleText(service: ServiceSummary): string {
+  const state = worstState(service);
+  const affected = service.states[state] ?? 0;
+  if (service.instances === 0) return 'no instance is registered';
+  const who =
+    service.instances === 1 ? 'its only instance' : `${number(affected)} of ${number(service.instances)} instances`;
+  return `${who} ${predicate(state, affected)}`;
+}
+
+/** What it means for callers that not all instances are usable. */
+export function callersText({ failOpen, called, subscribers }: Counted): string {
+  if (failOpen)
+    return called === 1
+      ? 'No other is up, so callers still use it.'
+      : `Fewer than half pass, so callers use all ${number(called)} that are up.`;
+  if (called > 0) return `Callers use ${called === 1 ? 'the one that is' : `the ${number(called)} that are`} usable.`;
+  return `${subscribers ? count(subscribers, 'subscriber has', 'subscribers have') : 'Callers have'} nobody to call.`;
+}
+
+/** "9 of 12 instances are usable. 3 fail their check; all of them run 2.14.1, the others 2.14.0." */
+export function serviceText(service: Counted, instances: readonly Instance[]): string {
+  const { usable = 0 } = service.states;
+  if (service.instances === 0) return callersText(service);
+  if (usable === service.instances)
+    return usable === 1 ? 'Its only instance is usable.' : `All ${number(usable)} instances are usable.`;
+  const others = worstFirst.flatMap((state) => {
+    const affected = service.states[state];
+    if (!affected || state === 'usable') return [];
+    return `${number(affected)} ${predicate(state, affected)}${state === worstState(service) ? sharedBy(state, instances) : ''}.`;
+  });
+  const effect = service.failOpen || service.called === 0 ? [callersText(service)] : [];
+  return [
+    `${number(usable)} of ${count(service.instances, 'instance')} ${predicate('usable', usable)}.`,
+    ...others,
+    ...effect,
+  ].join(' ');
+}
+
+/** What all in this state have in common, and none of the usable ones has. */
+function sharedBy(state: InstanceState, instances: readonly Instance[]): string {
+  const affected = instances.filter((instance) => instance.state === state);
+  const usable = instances.filter((instance) => instance.state === 'usable');
+  if (affected.length < 2 || usable.length === 0) return '';
+  for (const [field, verb, place] of [
+    ['version', 'run', ''],
+    ['address', 'are on', 'on '],
+    ['zone', 'are in zone', 'in '],
+  ] as const) {
+    const [value, another] = new Set(affected.map((instance) => instance[field]));
+    const others = [...new Set(usable.map((instance) => instance[field]))].sort();
+    if (!value || another !== undefined || others.includes(value)) continue;
+    return `; all of them ${verb} ${value}${others.includes('') ? '' : `, the others ${place}${list(others, 3)}`}`;
+  }
+  return '';
+}
+
+/** @param who such as "c-04 and c-07", who are `instances` in number */
+export function eventText(
+  { what, status, health, version, reason, by }: InstanceEvent,
+  who: string,
+  instances = 1,
+): string {
+  if (what === 'registered') return `${who} registered${version && `, version ${version}`}`;
+  if (what === 'health') {
+    if (health === 'PASSING') return `${who} ${instances === 1 ? 'passes its' : 'pass their'} check`;
+    return `${who} ${predicate(({ FAILING: 'failing', SUSPECT: 'suspect', UNCHECKED: 'unchecked' } as const)[health], instances)}`;
+  }
+  if (status === 'UP') return `${who} ${instances === 1 ? 'is' : 'are'} up`;
+  if (by && status === 'DRAINING') return `${by} drains ${who}${quoted(reason)}`;
+  if (by && status === 'DOWN') return `${by} took ${who} out of service${quoted(reason)}`;
+  return `${who} ${predicate(({ DRAINING: 'draining', DOWN: 'down', STARTING: 'starting' } as const)[status], instances)}${quoted(reason)}`;
+}
+
+const mostMarks = 60;
+
+/** How many marks of a strip each state gets: one an instance, or above 60 in proportion, and never none. */
+export function marksOf({
+  states,
+  instances,
+}: Pick<ServiceSummary, 'states' | 'instances'>): [InstanceState, number][] {
+  const total = Math.min(instances, mostMarks);
+  const marks = worstFirst
+    .filter((state) => states[state])
+    .map((state): [InstanceState, number] => [state, Math.ceil(((states[state] ?? 0) * total) / instances)]);
+  const [largest] = marks.toSorted((a, b) => b[1] - a[1]);
+  if (largest) largest[1] -= marks.reduce((sum, [, each]) => sum + each, 0) - total;
+  return marks;
+}
+
+export function addressOf({ address, port }: { address: string; port: number }): string {
+  return `${address.includes(':') ? `[${address}]` : address}:${port}`;
+}
