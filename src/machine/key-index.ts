@@ -10,7 +10,7 @@ import { ShardedMap } from './sharded-map.js';
 import { SortedMap } from './sorted-map.js';
 import type { VersionRef } from './types.js';
 
-/** Up to this many older versions the list is kept exactly as long as needed; longer ones may grow in steps. */
+/** Up to this many older versions the list is kept exactly as long as needed, which neither push nor a spread does. */
 const EXACT_LENGTH = 16;
 
 /** A key with its newest version inline: a million of these are in memory, so there is one object per key and few fields. */
@@ -47,7 +47,8 @@ export class KeyEntry {
   push(next: KeyVersion): void {
     const code = this.sub * 2 + (this.version === 0 ? 1 : 0);
     if (this.older === undefined) this.older = [this.modRevision, code];
-    else if (this.older.length < EXACT_LENGTH) this.older = [...this.older, this.modRevision, code];
+    else if (this.older.length < EXACT_LENGTH)
+      this.older = this.older.toSpliced(this.older.length, 0, this.modRevision, code);
     else this.older.push(this.modRevision, code);
     this.modRevision = next.modRevision;
     this.sub = next.sub;
