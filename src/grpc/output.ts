@@ -54,7 +54,7 @@ export class Output {
     const copied = payload.length <= copiedBytes;
     const at = this.room(frameHeadBytes + (copied ? payload.length : 0));
     this.head(at, payload.length, type, flags, stream);
-    if (copied) payload.copy(this.buffer, at + frameHeadBytes);
+    if (copied) this.buffer.set(payload, at + frameHeadBytes);
     else this.append(payload);
   }
 
@@ -65,14 +65,14 @@ export class Output {
     this.head(at, 5 + message.length, FrameType.DATA, flags, stream);
     this.buffer[at + frameHeadBytes] = 0;
     this.buffer.writeUInt32BE(message.length, at + frameHeadBytes + 1);
-    if (copied) message.copy(this.buffer, at + frameHeadBytes + 5);
+    if (copied) this.buffer.set(message, at + frameHeadBytes + 5);
     else this.append(message);
   }
 
   /** A whole header block: what is longer than a frame goes on in others (RFC 9113 §6.10). */
   headers(flags: number, stream: number, fields: Buffer): void {
     const block = this.table.hasShrunk ? Buffer.concat([this.table.update(), fields]) : fields;
-    let rest = block.subarray(defaultFrameBytes);
+    let rest = block.length > defaultFrameBytes ? block.subarray(defaultFrameBytes) : none;
     const last = rest.length === 0 ? Flag.END_HEADERS : 0;
     this.frame(FrameType.HEADERS, flags | last, stream, last ? block : block.subarray(0, defaultFrameBytes));
     while (rest.length > 0) {

@@ -7,6 +7,8 @@ const ENVELOPE_BYTES = limits.appendBytes;
 /** Handed to the stream and not yet taken by the system; what comes meanwhile gathers into larger envelopes. */
 const IN_FLIGHT_BYTES = 4 * ENVELOPE_BYTES;
 
+const resolved = Promise.resolve();
+
 /** Where envelopes go. Whoever has the outbox calls its flush() each time that waitingBytes has become less. */
 export interface EnvelopeStream {
   readonly waitingBytes: number;
@@ -52,7 +54,8 @@ export class Outbox {
     this.queuedBytes += size;
     if (this.flushScheduled) return;
     this.flushScheduled = true;
-    queueMicrotask(this.flush);
+    // Unlike queueMicrotask, this makes no AsyncResource.
+    void resolved.then(this.flush);
   }
 
   close(): void {
