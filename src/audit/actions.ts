@@ -1,6 +1,6 @@
 /** What the audit says of commands and needs. Fields are picked one by one, so that no value, hash or secret gets in. */
 import { unreachable } from '../base/assert.js';
-import { type Key, keyOfText, type LeaseId, type MemberId } from '../base/ids.js';
+import { keyOfText, type LeaseId, type MemberId } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import { RESERVED_ROOT } from '../base/ranges.js';
 import type { SingleCommand } from '../machine/commands/all.js';
@@ -80,19 +80,16 @@ export function onLease(action: string, id: LeaseId): Action {
   return { action, name: id || undefined };
 }
 
-const plain = /^[!-$&-)+-~]*$/;
-
 export function onNames(action: string, names: Names): Action {
   const { key, end } = names;
   const most = limits.auditNameLength;
-  if (key.length <= most && (end?.length ?? 0) <= most)
-    return { action, name: end === undefined && plain.test(key) ? key : namesText(names), detail: undefined };
+  if (key.length <= most && (end?.length ?? 0) <= most) return { action, name: namesText(names), detail: undefined };
   const name = namesText(cutNames(names, most));
   return { action, name, detail: 'the name is cut' };
 }
 
 function on(action: string, name: string, detail?: string): Action {
-  const named = onNames(action, { key: plain.test(name) ? (name as Key) : keyOfText(name) });
+  const named = onNames(action, { key: keyOfText(name) });
   return detail === undefined ? named : { ...named, detail: detail.slice(0, limits.auditNameLength) };
 }
 

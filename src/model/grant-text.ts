@@ -85,10 +85,12 @@ function keysIn(text: string, first: string, second: string | undefined): Names 
   return { key, end };
 }
 
-const special = /[^!-~]|[%*]/g;
+const special = /[^!-$&-)+-~]/;
+const everySpecial = new RegExp(special, 'g');
 
 function escaped(key: Key): string {
-  return key.replace(special, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0').toUpperCase()}`);
+  if (!special.test(key)) return key;
+  return key.replace(everySpecial, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0').toUpperCase()}`);
 }
 
 function unescaped(text: string, word: string): Key {

@@ -68,6 +68,11 @@ export class Rights {
     return (need.verb === 'write' || this.reads(need)) && (need.verb === 'read' || this.writes(need));
   }
 
+  /** What allows() says of writing one key. Every member asks it for every put. */
+  writesKey(key: Key): boolean {
+    return this.isAdmin || (!key.startsWith(RESERVED_ROOT) && this.writable.has(key));
+  }
+
   /** Undefined: it is allowed. */
   lacks(need: Need): Need | undefined {
     return this.allows(need) ? undefined : need;

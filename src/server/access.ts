@@ -87,10 +87,10 @@ export abstract class Access extends Admission {
     this.checkCommand(command, requestId);
     const { replica } = this.calls;
     const audit = this.turnsAuditOn(command) ? this.openAudit() : this.auditOfWrite;
-    if (!audit) return replica.submit(command, requestId, deadlineMs, done, this.queue, this.principal);
-    return audit.follow(command, done, (noted) =>
-      replica.submit(command, requestId, deadlineMs, noted, this.queue, this.principal),
-    );
+    const write = audit?.follow(command, done);
+    const onOutcome = write?.onOutcome ?? done;
+    const waiting = replica.submit(command, requestId, deadlineMs, onOutcome, this.queue, this.principal);
+    return write?.submitted(waiting) ?? waiting;
   }
 
   /** Once there are users or roles, the audit may have come on by the time that a write is applied. */

@@ -11,7 +11,8 @@ import { NOT_ALLOWED } from '../machine/commands/lease-keep-alive.js';
 import type { BulkResult, Outcome } from '../machine/types.js';
 import type { Need } from '../model/grant.js';
 import { decodeCommand } from '../replica/command-codec.js';
-import type { OutcomeCallback, Waiting } from '../replica/types.js';
+import type { OutcomeCallback } from '../replica/types.js';
+import { AuditedWrite, type WriteListener } from './audited-write.js';
 import type { Calls } from './calls.js';
 import { protocolOf } from './protocol-of.js';
 import type { Failure } from './status.js';
@@ -19,7 +20,7 @@ import type { Failure } from './status.js';
 /** Of the last caller on each connection, by path. */
 const actors = new WeakMap<Origin, { readonly principal: Principal; readonly byPath: Map<string, Actor> }>();
 
-export class CallAudit {
+export class CallAudit implements WriteListener {
   /** That was kept out of the log: it is what the denial is about. */
   refused: Command | undefined;
   private readonly actor: Actor;
@@ -52,28 +53,18 @@ export class CallAudit {
     this.calls.audit.record(this.actor, what, outcome, revision);
   }
 
-  /** Submits a command and records what becomes of it, also if the caller does not wait for that. */
-  follow(command: Command | Uint8Array, done: OutcomeCallback, submit: (done: OutcomeCallback) => Waiting): Waiting {
-    const { audit } = this.calls;
-    const wasOn = audit.isOn;
-    let isOpen = true;
+  /** Records what becomes of a command. */
+  follow(command: Command | Uint8Array, done: OutcomeCallback): AuditedWrite {
     this.isRead = false;
-    const onNoOutcome = (outcome: AuditOutcome): void => {
-      if (wasOn || audit.isOn || turnsUsersOn(command)) this.onFailure(unpacked(command), outcome);
-    };
-    const waiting = submit((error, outcome) => {
-      isOpen = false;
-      if (outcome && (wasOn || audit.isOn)) this.onOutcome(unpacked(command), outcome);
-      else if (!outcome) onNoOutcome(outcomeOf(error));
-      done(error, outcome);
-    });
-    return {
-      cancel: () => {
-        if (isOpen) onNoOutcome('unknown');
-        isOpen = false;
-        waiting.cancel();
-      },
-    };
+    return new AuditedWrite(this, command, this.calls.audit.isOn, done);
+  }
+
+  onWritten(command: Command | Uint8Array, outcome: Outcome, wasOn: boolean): void {
+    if (wasOn || this.calls.audit.isOn) this.onOutcome(unpacked(command), outcome);
+  }
+
+  onNoOutcome(command: Command | Uint8Array, error: unknown, wasOn: boolean): void {
+    if (wasOn || this.calls.audit.isOn || turnsUsersOn(command)) this.onFailure(unpacked(command), outcomeOf(error));
   }
 
   /** The same for what is done without a command. @param what gets undefined if it has failed */

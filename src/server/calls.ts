@@ -94,7 +94,7 @@ export class Calls {
   }
 }
 
-/** And the logins that these need. An image that is saved is as wrong as any other answer. */
+/** Calls about the members, and the logins that they need; not snapshots, which would save the wrong state. */
 const aboutMembers =
   /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/quorate\.v1\.AuthService\/Login$|^\/etcdserverpb\.Auth\/Authenticate$|^\/api\/v1\/(?:cluster|session|audit)\b/;
 

@@ -135,9 +135,10 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   /** See Replica.submitPacked. */
   replicatePacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
-    const submit = (onOutcome: OutcomeCallback): Waiting =>
-      this.calls.replica.submitPacked(withPrincipal(command, this.principal), deadlineMs, onOutcome, this.queue);
-    return this.auditOfWrite?.follow(command, done, submit) ?? submit(done);
+    const write = this.auditOfWrite?.follow(command, done);
+    const packed = withPrincipal(command, this.principal);
+    const waiting = this.calls.replica.submitPacked(packed, deadlineMs, write?.onOutcome ?? done, this.queue);
+    return write?.submitted(waiting) ?? waiting;
   }
 
   /** See Replica.openImage. */

@@ -2,6 +2,7 @@
 import { NO_LEASE } from '../../base/ids.js';
 import { type Names, type Need, need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
+import type { PutCommand } from '../commands/put.js';
 import type { TxnCommand } from '../commands/txn.js';
 import type { Parts } from '../parts.js';
 import type { Operation } from '../types.js';
@@ -14,11 +15,8 @@ export function lacksForKeys(rights: Rights, operation: Operation, parts: Parts)
       return rights.lacks(need.keys('read', operation.key, operation.end));
     case 'deleteRange':
       return rights.lacks(need.keys(operation.prevKv ? 'readwrite' : 'write', operation.key, operation.end));
-    case 'put': {
-      const { key, lease, prevKv } = operation;
-      const lacking = rights.lacks(need.keys(prevKv ? 'readwrite' : 'write', key));
-      return lacking || lease === NO_LEASE ? lacking : lacksForLease(rights, parts.leases.get(lease));
-    }
+    case 'put':
+      return lacksForPut(rights, operation, parts);
     case 'txn': {
       let lacking: Need | undefined;
       for (const { key, end } of operation.compares) lacking ??= rights.lacks(need.keys('read', key, end));
@@ -27,6 +25,12 @@ export function lacksForKeys(rights: Rights, operation: Operation, parts: Parts)
       return lacking;
     }
   }
+}
+
+export function lacksForPut(rights: Rights, { key, lease, prevKv }: PutCommand, parts: Parts): Need | undefined {
+  const isAllowed = prevKv ? rights.allows(need.keys('readwrite', key)) : rights.writesKey(key);
+  if (!isAllowed) return need.keys(prevKv ? 'readwrite' : 'write', key);
+  return lease === NO_LEASE ? undefined : lacksForLease(rights, parts.leases.get(lease));
 }
 
 /** A range or compare as who has these rights sees it: see Rights.hidesReserved. */

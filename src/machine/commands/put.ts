@@ -2,7 +2,7 @@
 import { asBuffer } from '../../base/bytes.js';
 import { type Key, keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import type { Put, PutIn } from '../../proto/command.js';
-import { lacksForKeys } from '../auth/key-rights.js';
+import { lacksForPut } from '../auth/key-rights.js';
 import { failure } from '../failure.js';
 import { leaseNotFound } from '../grant.js';
 import type { Parts } from '../parts.js';
@@ -30,7 +30,7 @@ export const put: CommandType<'put', PutCommand> = {
     parts.keys.commit();
     return result;
   },
-  lacks: lacksForKeys,
+  lacks: lacksForPut,
   growth: (keys, { key }) => (isLive(keys, key) ? 'change' : 'new'),
 };
 

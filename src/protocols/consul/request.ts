@@ -1,6 +1,5 @@
 /** A request of Consul's API: what all of them may say, and how they are answered. */
 
-import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { isLoopback, parseAddress } from '../../base/address.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
@@ -28,7 +27,6 @@ export type Json = string | number | boolean | null | undefined | readonly Json[
 export class ConsulRequest {
   constructor(
     readonly call: ConsulCall,
-    private readonly request: IncomingMessage,
     readonly settings: ConsulSettings,
     readonly answers: SharedAnswers,
     private readonly path: string,
@@ -97,7 +95,7 @@ export class ConsulRequest {
 
   /** The machine that calls. Who calls from a loopback address is on that of the member. */
   get machine(): Machine {
-    const from = (this.request.socket.remoteAddress ?? '127.0.0.1').replace(/^::ffff:/, '').replace(/%.*$/, '');
+    const from = (this.call.origin.address || '127.0.0.1').replace(/%.*$/, '');
     const address = isLoopback(from) ? this.ownAddress : from;
     return { node: nodeOfAddress(address), address };
   }

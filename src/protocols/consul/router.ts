@@ -65,9 +65,7 @@ export class Router {
     else if (!handler) tellAnybody(call, otherMethods(method, found.handlers));
     else {
       const begin = (body: Buffer): void =>
-        call.serve(() =>
-          handler(new ConsulRequest(call, request, this.settings, this.answers, found.path, found.name, body)),
-        );
+        call.serve(() => handler(new ConsulRequest(call, this.settings, this.answers, found.path, found.name, body)));
       if (method === 'GET' || method === 'DELETE') begin(Buffer.alloc(0));
       else this.withBody(request, call, begin);
     }
