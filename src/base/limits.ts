@@ -173,6 +173,8 @@ export const limits = {
    */
   clientWindowBytes: 1 * MiB,
   peerWindowBytes: 8 * MiB,
+  /** What the slowest line that is waited for carries in a second. */
+  slowestLineBytes: 32 * KiB,
   /** Queued for one peer before the transport drops messages (Raft repeats them). */
   peerQueueBytes: 32 * MiB,
   snapshotChunkBytes: 256 * KiB,

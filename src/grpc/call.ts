@@ -54,6 +54,8 @@ export interface SingleCall extends ServerCall {
 /** The server's side of a stream of requests. */
 export interface Requests {
   onMessage(message: Buffer): void;
+  /** More of a message has come, which is not whole yet. */
+  onPart?(): void;
   /** The caller sends nothing more. */
   onEnd(): void;
 }

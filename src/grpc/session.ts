@@ -110,6 +110,8 @@ export abstract class Session {
     const found = this.liveness.check(now, bytesWritten, writableLength);
     if (found === 'gone') this.socket.destroy();
     else if (found === 'ask') this.output.frame(FrameType.PING, 0, 0, pingBytes);
+    // On a slow line the other side's own ping waits behind its data: it learns this way that they arrive.
+    else if (connectionWindowBytes - this.receiveWindow >= defaultFrameBytes) this.credit();
   }
 
   destroy(): void {

@@ -159,6 +159,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
         this.onMessage(message);
       }
       if (this.remoteEnded && this.listens) this.onRequestEnd();
+      else if (this.reader.bytes > 0 && this.listens) this.requests?.onPart?.();
     } catch (thrown) {
       this.onThrown(thrown);
     }

@@ -15,6 +15,19 @@ export function hearLeader(raft: RaftState, leader: MemberId): void {
   raft.electionElapsed = 0;
 }
 
+/** Stands in for the heartbeat that is held up, and for the answer without which the leader would step down. */
+export function onLeaderSending(raft: RaftState, leader: MemberId): void {
+  if (raft.now - raft.leaderHeardAt < raft.options.heartbeatTicks) return;
+  hearLeader(raft, leader);
+  tellTerm(raft, leader);
+}
+
+/** Says only that this member is there, and in which term: to a leader of any version a rejection of index 0 is stale. */
+export function tellTerm(raft: RaftState, to: MemberId): void {
+  const nowhere = { index: 0 as Index, hintIndex: 0 as Index, hintTerm: 0 as Term };
+  raft.send({ kind: 'appendReply', from: raft.id, to, term: raft.term, rejected: true, ...nowhere });
+}
+
 /** Raft §5.3 and figure 2. */
 export function onAppendRequest(raft: RaftState, message: AppendRequest): void {
   const { log } = raft;

@@ -16,7 +16,15 @@ import {
 } from './candidate.js';
 import { changeMembership } from './change.js';
 import { awaitsDisks, type Pace, paceOf } from './disk-pace.js';
-import { hearLeader, onAppendRequest, onHeartbeat, onSnapshot, onTimeoutNow } from './follower.js';
+import {
+  hearLeader,
+  onAppendRequest,
+  onHeartbeat,
+  onLeaderSending,
+  onSnapshot,
+  onTimeoutNow,
+  tellTerm,
+} from './follower.js';
 import { onAppendReply, onHeartbeatReply, onLeaderTick, onPeerConnected, onSnapshotSent } from './leader.js';
 import { lacksVoters, onEarlierLeader } from './missing-voters.js';
 import { askRead, expirePassedReads, onReadIndexReply, onReadIndexRequest } from './read-index.js';
@@ -117,6 +125,17 @@ export class Raft {
     raft.deadLeader = { leader: id, term: raft.term, at: raft.now };
     becomeFollower(raft, raft.term, undefined);
     onElectionTimeout(raft);
+  }
+
+  /**
+   * A long message of the member is arriving, and holds up its heartbeats or its answers to ours. That keeps the timers of elections from running out, and
+   * no more: it confirms no read and acknowledges no entry.
+   */
+  peerSending(id: MemberId): void {
+    const raft = this.state;
+    const progress = raft.progress.get(id);
+    if (raft.role === 'leader' && progress) progress.heardAt = raft.now;
+    else if (raft.role === 'follower' && raft.leader === id) onLeaderSending(raft, id);
   }
 
   /** A new stream to the member is open; what was sent before may be lost. */
@@ -275,9 +294,7 @@ function countsLate(raft: RaftState, message: RaftMessage): boolean {
     case 'heartbeat': {
       onEarlierLeader(raft, message.from, message.term);
       // Without this a member that is ahead in terms and a leader that it ignores would wait for each other for ever.
-      const { id: from, term } = raft;
-      const nowhere = { index: 0 as Index, hintIndex: 0 as Index, hintTerm: 0 as Term };
-      raft.send({ kind: 'appendReply', from, to: message.from, term, rejected: true, ...nowhere });
+      tellTerm(raft, message.from);
       return false;
     }
     default:

@@ -16,6 +16,8 @@ import type { OutcomeCallback, Waiting } from './types.js';
 
 /** Most commands in one forwarded message. */
 const messageCommands = 2_000;
+/** However many bytes are on their way: what was really lost must not hold up this member's writes for minutes. */
+const longestTravelMs = 30_000;
 
 export interface ProposalBounds extends QueueBounds {
   /** Bytes, and commands at least, that may be on their way to the leader and not applied yet. */
@@ -147,7 +149,9 @@ export class Proposals {
   isOverdue(now: number, afterMs: number): boolean {
     if (this.nextToSend === this.firstSequence) return false;
     this.waitingSince ??= now;
-    return now - this.waitingSince > afterMs;
+    // They may still be on a slow line, which each copy would block for as long again.
+    const travelMs = Math.min(longestTravelMs, (1_000 * this.underWay) / limits.slowestLineBytes);
+    return now - this.waitingSince > afterMs + travelMs;
   }
 
   /** A command was applied: answers its caller. Sequences come in order, each once. */

@@ -40,6 +40,8 @@ export class MemberReplica extends ServingReplica {
     this.peers.upgrade.speak(this.machine);
     await this.options.transport.start({
       onMessage: (message) => loop.attempt(() => this.onMessage(message)),
+      // What Raft has to say to that goes with the next tick.
+      onSending: (peer) => loop.attempt(() => this.raft.peerSending(peer)),
       onConnected: (peer, standing) => loop.attempt(() => this.onConnected(peer, standing)),
       onDisconnected: (peer, refused) => loop.attempt(() => this.onDisconnected(peer, refused)),
       onSnapshot: (snapshot) => this.onSnapshot(snapshot),

@@ -180,6 +180,7 @@ export class PeerServer {
     this.options.onCaller(handshake);
     return {
       onMessage: (bytes) => this.onEnvelope(bytes, from, stream),
+      onPart: () => this.handlers.onSending?.(from),
       onEnd: () => answer(call, noReply),
     };
   }

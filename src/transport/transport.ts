@@ -88,6 +88,8 @@ export interface IncomingSnapshot {
 
 export interface TransportHandlers {
   onMessage(message: PeerMessage): void;
+  /** A part of a long message has come: the peer is there, though what else it says waits behind that. */
+  onSending?(peer: MemberId): void;
   /** Our stream to the peer is open: it can hear us. What was queued before may be lost. */
   onConnected(peer: MemberId, standing: Standing): void;
   /**

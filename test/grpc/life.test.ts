@@ -281,6 +281,18 @@ describe('a peer that is silent', () => {
   });
 });
 
+test('a caller whose long message trickles in hears that it arrives, without asking', async () => {
+  await serves(1);
+  const updates = () => client.of(0, FrameType.WINDOW_UPDATE).length;
+  const before = updates();
+  client.send(
+    headers(3, '/test/Echo'),
+    frame(FrameType.DATA, 0, 3, message(Buffer.alloc(100_000)).subarray(0, 16_384)),
+  );
+  await until('the window is given back', () => updates() > before);
+  expect(client.of(0, FrameType.WINDOW_UPDATE).at(-1)?.payload).toEqual(word(16_384 + message(hello).length));
+});
+
 describe('a handler that throws', () => {
   const slip = (): never => {
     throw new Error('a slip');

@@ -63,6 +63,16 @@ describe('Proposals', () => {
     expect([proposals.isOverdue(1_400, 100), proposals.isOverdue(1_401, 100)]).toEqual([false, true]);
   });
 
+  it.each([
+    [64 * 1024, 2_100],
+    [2 * 1024 * 1024, 30_100],
+  ])('gives %i bytes %i ms to cross a slow line', (length, ms) => {
+    const proposals = newOutbox();
+    proposals.add(new Uint8Array(length), 60_000, () => {});
+    proposals.take(0);
+    expect([proposals.isOverdue(ms, 100), proposals.isOverdue(ms + 1, 100)]).toEqual([false, true]);
+  });
+
   it('answers a caller once and forgets one that cancelled', () => {
     const proposals = newOutbox();
     const answers: string[] = [];

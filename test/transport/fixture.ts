@@ -26,6 +26,8 @@ export const newcomer: Standing = { founded: false, recovering: false, knows: 2,
 export class Recorder implements TransportHandlers {
   readonly messages: PeerMessage[] = [];
   readonly events: string[] = [];
+  /** Of whom a part of a message has come. */
+  readonly sending = new Set<MemberId>();
   removals = 0;
   /** What to do with an image; by default it is read and taken. */
   take: (snapshot: IncomingSnapshot) => Promise<boolean> = async ({ chunks }) => {
@@ -35,6 +37,9 @@ export class Recorder implements TransportHandlers {
 
   onMessage(message: PeerMessage): void {
     this.messages.push(message);
+  }
+  onSending(peer: MemberId): void {
+    this.sending.add(peer);
   }
   onConnected(peer: MemberId, { founded, recovering }: Standing): void {
     this.events.push(`connected ${peer.toString(16)}${founded ? ' founded' : ''}${recovering ? ' recovering' : ''}`);

@@ -74,6 +74,26 @@ describe('GrpcTransport', () => {
     return rawStream(address, handshakeMetadata({ ...handshake, ...different }), cleanups);
   }
 
+  it('tells of a long message while it arrives, and of no short one', async () => {
+    const { create } = await cluster();
+    const sender = create(B);
+    const [a] = await Promise.all([start(create(A)), start(sender)]);
+    await until('B is connected', () => sender.isConnected(A));
+    sender.send(heartbeat(B, A, 1));
+    await until('the short one is there', () => a.messages.length === 1);
+    expect([...a.sending]).toEqual([]);
+    sender.send({
+      kind: 'forward',
+      from: B,
+      to: A,
+      incarnation: 1,
+      firstSequence: 1,
+      commands: [Buffer.alloc(100_000)],
+    });
+    await until('the long one is there', () => a.messages.length === 2);
+    expect([...a.sending]).toEqual([B]);
+  });
+
   describe('at the handshake', () => {
     it('refuses a member of another cluster; both sides say so once', async () => {
       const { create, addressOf } = await cluster();

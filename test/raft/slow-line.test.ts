@@ -1,0 +1,55 @@
+/** A message that takes many election timeouts to arrive holds up all that is sent after it. */
+import { expect, it } from 'vitest';
+import { id, Lone, only } from './harness.js';
+
+/** What the member sends during five election timeouts. */
+function receiveSlowly(member: Lone, from: number) {
+  return Array.from({ length: 5 * member.raft.state.options.electionTicks }).flatMap(() => {
+    member.tick();
+    member.raft.peerSending(id(from));
+    return member.flush();
+  });
+}
+
+function following(leader: number): Lone {
+  const member = new Lone();
+  member.step(member.append({ from: id(leader) }));
+  return member;
+}
+
+it('a follower waits for it, and calls an election once nothing more comes', () => {
+  const member = following(2);
+  expect(only(receiveSlowly(member, 2), 'preVoteRequest')).toEqual([]);
+  member.tick(2 * member.raft.state.options.electionTicks);
+  expect(member.status.role).toBe('preCandidate');
+});
+
+it('one from another follower is no sign of the leader', () => {
+  const member = following(2);
+  receiveSlowly(member, 3);
+  expect(member.status.role).toBe('preCandidate');
+});
+
+it('what the follower says meanwhile keeps the leader, who neither commits nor sends the entries again', () => {
+  const leader = new Lone();
+  leader.lead(2);
+  const { term, commit } = leader.status;
+  const { electionTicks, heartbeatTicks } = leader.raft.state.options;
+  const signs = receiveSlowly(following(2), 2);
+  expect(signs).toHaveLength(Math.floor((5 * electionTicks) / heartbeatTicks));
+  for (const sign of signs) {
+    leader.tick(heartbeatTicks);
+    expect(only(leader.step({ ...sign, from: id(2), to: id(1), term }), 'appendRequest')).toEqual([]);
+  }
+  expect(leader.status).toMatchObject({ role: 'leader', commit });
+});
+
+it('one from a follower keeps the leader, and confirms no read', () => {
+  const leader = new Lone();
+  leader.lead(2);
+  leader.step(leader.accept(2, leader.status.lastIndex));
+  leader.raft.readIndex(7);
+  receiveSlowly(leader, 2);
+  expect(leader.status.role).toBe('leader');
+  expect(leader.raft.state.roundReads).toHaveLength(1);
+});
