@@ -137,7 +137,9 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     const attempt: Attempt = { endpoint, begun: now, shown, call: undefined };
     this.attempts.push(attempt);
     this.triedInRound++;
-    this.hedgeAt = now + (this.procedure.hedgeAfterMs ?? this.ring.tuning.hedgeAfterMs);
+    // A large request may still be on a slow line, which a copy would share with it.
+    const travelMs = Math.min(this.timeoutMs / 3, (1_000 * this.request.length) / limits.slowestLineBytes);
+    this.hedgeAt = now + travelMs + (this.procedure.hedgeAfterMs ?? this.ring.tuning.hedgeAfterMs);
     const deadline = Date.now() + Math.max(1, this.deadline - now);
     attempt.call = endpoint.unary(this.procedure.method, this.request, shown, deadline, (error, response) => {
       if (this.done) return;

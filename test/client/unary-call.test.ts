@@ -185,6 +185,17 @@ describe('a unary call', () => {
     expect(asked()).toEqual([1, 2, 0]);
   });
 
+  test('is sent to a second member later when it is large', async () => {
+    const hung: FakeCall<PutConfigResponseIn>[] = [];
+    onPut(0, (call) => void hung.push(call));
+    const { config } = cluster.client({}, { hedgeAfterMs: 40 });
+    const large = config.put(name, Buffer.alloc(1 << 20), { timeoutMs: 90_000 });
+    await until('the first member has it', () => hung.length === 1);
+    await config.put(name, 'small');
+    hung[0]?.answer({ header: { revision: 9 }, version: 8 });
+    expect(await large).toMatchObject({ version: 8 });
+  });
+
   test('takes a late answer of the first member while a second is asked', async () => {
     let hung: FakeCall<PutConfigResponseIn> | undefined;
     onPut(0, (call) => {
