@@ -54,6 +54,14 @@ export class KeepAliveBatcher {
     if (this.waiting.length === limits.keepAlivesPerCommand) this.flush();
   }
 
+  /** For a call that renews one lease. Resolves with false if there is none, or the caller may not. */
+  renew(lease: LeaseId, principal: Principal): Promise<boolean> {
+    return new Promise((resolve, fail) => {
+      const owner: Renewing = { principal, onRenewed: (_renewal, ttlMs) => resolve(ttlMs > 0), fail };
+      this.add({ lease, request: undefined, owner, answer: undefined });
+    });
+  }
+
   private schedule(): void {
     const waitMs = this.flushedAt + limits.keepAliveGatherMs - performance.now();
     if (waitMs <= 0) setImmediate(() => this.flush());

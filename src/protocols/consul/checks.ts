@@ -112,17 +112,10 @@ export class ReportedChecks {
     const { lease, instance } = known;
     call.require(instanceNeed('register', instance));
     // Nothing has changed: only the clock begins anew, with those of many others in one command.
-    const owner = {
-      principal: call.principal,
-      onRenewed: (_renewal: unknown, ttlMs: number): void => {
-        if (call.over) return;
-        if (ttlMs > 0) request.done();
-        else this.write(request, id, report);
-      },
-      fail: (error: unknown): void => call.fail(error),
-    };
-    call.wait({ cancel() {} });
-    this.batcher.add({ lease, request: undefined, owner, answer: undefined });
+    call.after(this.batcher.renew(lease, call.principal), (isRenewed) => {
+      if (isRenewed) request.done();
+      else this.write(request, id, report);
+    });
   }
 
   /** The lease that keeps the check alive, and whose it is, if that is all that is to be done. */

@@ -1,10 +1,10 @@
-/** Where the records of this protocol are in the key space, and what instances are called whose names Quorate does not take. */
+/** Where the records of this protocol are in the key space, and what its nodes and instances are called. */
 
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type Key, keyOfText } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
 import { prefixRange, TO_THE_END } from '../../base/ranges.js';
+import { takenName } from '../../instances/taken-name.js';
 import { nodeRoot, keyPart as part } from '../../model/agent-record.js';
 import { checkRoot, claimRoot, consulRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
 import type { KeyRange } from '../../watch/types.js';
@@ -54,17 +54,6 @@ export function keysBelow(prefix: string): readonly KeyRange[] {
   ];
 }
 
-const plainName = new RegExp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,${limits.nameLength - 1}}$`);
-const madeUp = 'x--';
-const readableLength = 80;
-
-/** A name that Quorate takes, the same for the same text: the text itself wherever that can be. */
-export function takenName(text: string): string {
-  if (plainName.test(text) && !text.startsWith(madeUp)) return text;
-  const readable = text.replace(/[^A-Za-z0-9]+/g, '-').slice(0, readableLength);
-  return `${madeUp}${readable}-${digest(text).slice(0, 16)}`;
-}
-
 const between = '_at_';
 
 /** Ids are an agent's own: two machines may have the same. */
@@ -82,12 +71,8 @@ export function nodeOfAddress(address: string): string {
 
 /** Nodes have such an id; that of one that has not said any is made from its name. */
 export function idOfNode(name: string): string {
-  const hex = digest(name);
+  const hex = createHash('sha256').update(name).digest('hex');
   return [hex.slice(0, 8), hex.slice(8, 12), `5${hex.slice(13, 16)}`, `8${hex.slice(17, 20)}`, hex.slice(20, 32)].join(
     '-',
   );
-}
-
-function digest(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
 }

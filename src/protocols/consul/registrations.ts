@@ -5,13 +5,14 @@
 import { asBuffer } from '../../base/bytes.js';
 import type { Key, LeaseId, Revision } from '../../base/ids.js';
 import { rangeQuery } from '../../instances/range-query.js';
+import { takenName } from '../../instances/taken-name.js';
 import { parseMark, registeredStatus } from '../../machine/instance-status-json.js';
 import { type JsonObject, parseObject } from '../../machine/json-object.js';
 import { type AgentRecord, type CheckRecord, type NodeRecord, nodeKey } from '../../model/agent-record.js';
 import { instanceKey, markKey } from '../../model/registry-keys.js';
 import type { RecordTxn } from '../../server/record-txn.js';
 import type { ServiceDefinition } from './definitions.js';
-import { checkKey, instanceId, serviceKey, servicesOf, takenName, ttlKey } from './names.js';
+import { checkKey, instanceId, serviceKey, servicesOf, ttlKey } from './names.js';
 
 /** The JSON of an instance with what its agent says of it. */
 type InstanceJson = JsonObject & { readonly agent: AgentRecord };

@@ -2,11 +2,12 @@
 
 import { isIP } from 'node:net';
 import { isLoopback, parseAddress } from '../../base/address.js';
+import { takenName } from '../../instances/taken-name.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { ConsulCall } from './consul-call.js';
 import { type FieldNames, readJson } from './json-body.js';
 import { indented } from './json-text.js';
-import { nodeOfAddress, takenName } from './names.js';
+import { nodeOfAddress } from './names.js';
 import { refusal } from './refusal.js';
 import type { SharedAnswers } from './shared-answers.js';
 

@@ -1,12 +1,13 @@
 /** What services, checks and nodes need. Ids belong to a node and grants name services, so it depends on whose an id is now. */
 import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
+import { takenName } from '../../instances/taken-name.js';
 import type { CheckRecord } from '../../model/agent-record.js';
 import { type Need, need, type VerbOf } from '../../model/grant.js';
 import { instanceNeed } from '../../model/instance-need.js';
 import type { RecordTxn } from '../../server/record-txn.js';
 import type { ServiceDefinition } from './definitions.js';
-import { checkKey, takenName } from './names.js';
+import { checkKey } from './names.js';
 import { nodeIn, type Registration, registrationOf, registrationsOf } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import { nodeMaintenance } from './views.js';
