@@ -69,6 +69,12 @@ consul:
   # Connections that one address may have open on that port. Default: 200
   connections: 200
 
+eureka:
+  # Eureka's REST API is under /eureka/ of each client address. The namespace whose services are its applications. Default: default
+  namespace: default
+  # Eureka servers to replicate with while applications move over, such as [http://eureka.example.com:8761/eureka/]. Default: none
+  peers: []
+
 audit:
   # Who has changed what, and who was refused (docs/audit.md): auto (while users are on), always or off. Default: auto
   mode: auto

@@ -190,6 +190,7 @@ export class Member {
       clusterName: settings.clusterName,
       instances,
       checks,
+      eureka: settings.eureka,
       audit,
       snapshots: snapshots?.report,
       onFatal: this.fail,

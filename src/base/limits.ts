@@ -218,6 +218,22 @@ export const limits = {
   /** The same where Consul's API is spoken, whose clients know this bound; and how many connections of one address its own port takes. */
   consulBodyBytes: 512 * KiB,
   consulConnections: 200,
+  /** Eureka's API: the body of a registration, characters of a URL or of VIP addresses in it, and tasks in a batch of a peer. */
+  eurekaBodyBytes: 128 * KiB,
+  eurekaTextLength: 1_024,
+  eurekaBatchTasks: 1_000,
+  /** How long a change stays in the delta, and how many removals do. */
+  eurekaDeltaMs: 180_000,
+  eurekaDeltaRemovals: 10_000,
+  /** How long heartbeats and polls gather while others were just served, and how long a call waits for the cluster: clients give up after 8 s. */
+  eurekaGatherMs: 100,
+  eurekaWaitMs: 4_000,
+  /** How often a peer is sent what has changed, and is tried again after a failure. */
+  eurekaPeerTickMs: 250,
+  eurekaPeerRetryMs: 1_000,
+  /** How long a peer may take for an answer, and how large that may be. */
+  eurekaPeerWaitMs: 15_000,
+  eurekaPeerAnswerBytes: 64 * MiB,
   /** Objects and arrays inside one another in such a body. */
   jsonDepth: 100,
   /**

@@ -73,6 +73,11 @@ export class InstanceMirror implements WatchSink {
     };
   }
 
+  /** Its subscribers have heard of all that the member has applied. */
+  get isCurrent(): boolean {
+    return this.watcher?.live === true && this.readings.length === 0;
+  }
+
   /** Tells a subscriber again of the instances whose keys begin so. */
   tellAgain(subscriber: InstanceSubscriber, prefix: Key): void {
     this.read([prefixRange(prefix)], subscriber);

@@ -64,6 +64,23 @@ interface InstanceJson {
   readonly formerLeases?: readonly string[];
 }
 
+/** What the owner of an instance says of it. */
+type Registered = Pick<
+  Instance,
+  | 'namespace'
+  | 'service'
+  | 'id'
+  | 'address'
+  | 'port'
+  | 'weight'
+  | 'zone'
+  | 'version'
+  | 'metadata'
+  | 'status'
+  | 'checks'
+  | 'ports'
+>;
+
 /** @throws QuorateError INVALID_NAME or INVALID_FIELD for an instance that may not be registered */
 export function checkInstance(instance: Instance): void {
   checkNamespace(instance.namespace, 'instance.namespace');
@@ -84,8 +101,9 @@ export function checkInstance(instance: Instance): void {
  * What the key space keeps of a checked instance, except for health and times, which the machine adds: proto3 JSON with fields in number order, maps
  * sorted and defaults filled in, so that equal instances have equal bytes. Lease and revisions are not in it: the key has them.
  * @param registeredAtMs wall-clock time, milliseconds since 1970
+ * @param ofProtocol fields that only the protocol reads by which it came
  */
-export function instanceJson(instance: Instance, registeredAtMs: number): Buffer {
+export function instanceJson(instance: Registered, registeredAtMs: number, ofProtocol?: object): Buffer {
   const json: InstanceJson = {
     namespace: instance.namespace,
     service: instance.service,
@@ -101,7 +119,7 @@ export function instanceJson(instance: Instance, registeredAtMs: number): Buffer
     checks: instance.checks.length > 0 ? instance.checks.map(healthCheckJson) : undefined,
     ports: sortedMap(instance.ports),
   };
-  return Buffer.from(JSON.stringify(json));
+  return Buffer.from(JSON.stringify(Object.assign(json, ofProtocol)));
 }
 
 /** Undefined for an empty map, as proto3 JSON leaves it out. */

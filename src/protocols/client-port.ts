@@ -33,6 +33,7 @@ import { serveLease } from './etcd/lease.js';
 import { serveLock } from './etcd/lock.js';
 import { serveMaintenance } from './etcd/maintenance.js';
 import { serveWatch } from './etcd/watch.js';
+import { Eureka, type EurekaSettings } from './eureka/eureka.js';
 import { ProbePort } from './probe-port.js';
 import { servePrometheus } from './prometheus/prometheus.js';
 import { serveAudit } from './quorate/audit.js';
@@ -62,6 +63,7 @@ export interface ClientPortOptions {
     /** Of one address to that port. */
     readonly connections?: number;
   };
+  readonly eureka?: EurekaSettings;
   /** host:port of a port without TLS for probes; undefined: there is none. */
   readonly probes?: string | undefined;
   readonly clusterName?: string;
@@ -85,6 +87,7 @@ const keepaliveTimeoutMs = 10_000;
 const slowPeerMs = 300_000;
 /** The datacenter is what Consul is called that nobody has given a name. */
 const consulDefaults: NonNullable<ClientPortOptions['consul']> = { datacenter: 'dc1', namespace: 'default' };
+const eurekaDefaults: EurekaSettings = { namespace: 'default', peers: [] };
 /** After the last answer: for its bytes to leave, and for clients to close by themselves. */
 const lingerMs = 200;
 const pollMs = 10;
@@ -105,6 +108,7 @@ export class ClientPort {
   private readonly listener: Listener;
   private readonly probes: ProbePort | undefined;
   private readonly consul: OwnPort | undefined;
+  private readonly eureka: Eureka;
   readonly calls: Calls;
   private readonly health: HealthService;
   private serving = true;
@@ -170,6 +174,9 @@ export class ClientPort {
         log,
       });
     serveConsul(this.consul ? [this.http, this.consul.side] : [this.http], this.calls, consul);
+    const { eureka = eurekaDefaults, instances = new InstanceMirror(replica) } = options;
+    this.eureka = new Eureka(this.calls, instances, log, eureka);
+    this.eureka.serve(this.http);
     this.listener = new Listener(address, connections, (accepted, slot) =>
       security.take(accepted, (socket, protocol) => {
         if (protocol === 'http2') this.server.accept(socket, (connection) => slot.ask(connection));
@@ -189,6 +196,7 @@ export class ClientPort {
     await this.listener.open();
     await this.probes?.open();
     this.consul?.open();
+    this.eureka.start();
     this.health.start();
   }
 
@@ -236,6 +244,7 @@ export class ClientPort {
     listener.destroy();
     this.probes?.close();
     this.consul?.destroy();
+    this.eureka.stop();
     this.server.destroy();
   }
 }

@@ -2,6 +2,7 @@ const protocols: readonly (readonly [path: RegExp, name: string])[] = [
   [/^\/quorate\./, 'quorate'],
   [/^\/(?:etcdserverpb|v3lockpb|v3electionpb)\./, 'etcd'],
   [/^\/v1\//, 'consul'],
+  [/^\/eureka\//, 'eureka'],
   [/^\/(?:metrics|sd\/prometheus)$/, 'prometheus'],
   [/^dns$/, 'dns'],
 ];

@@ -189,6 +189,22 @@ const consul = section({
     .default(limits.consulConnections),
 });
 
+/** The sentence does not repeat it: it may hold a password. */
+const serviceUrl = z.url({
+  protocol: /^https?$/,
+  error: 'must be the service URL of an Eureka server, such as http://eureka.example.com:8761/eureka/',
+});
+
+const eureka = section({
+  namespace: name.default('default'),
+  peers: z
+    .array(
+      serviceUrl.refine((url) => !/,\s*https?:/.test(url), 'must be one URL: give each server an entry of its own'),
+      { error: 'must be a list of service URLs' },
+    )
+    .default([]),
+});
+
 const audit = section({
   mode: choice(['auto', 'always', 'off']).default('auto'),
   reads: z.boolean({ error: 'must be true or false' }).default(false),
@@ -230,6 +246,7 @@ export const settingsSchema = section({
   http: http.prefault({}),
   dns: dns.prefault({}),
   consul: consul.prefault({}),
+  eureka: eureka.prefault({}),
   log: log.prefault({}),
   audit: audit.prefault({}),
   snapshots: snapshots.optional(),

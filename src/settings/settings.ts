@@ -83,6 +83,7 @@ export interface Settings {
     /** That one address may have open there. */
     readonly connections: number;
   };
+  readonly eureka: SettingsFile['eureka'];
   readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
     /** Absolute path of the directory that holds one for each member; undefined: each has it in its data directory. */
     readonly directory: string | undefined;
@@ -253,6 +254,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
       address: consul.address && formatAddress(consul.address),
       dnsAddress: consul.dns && formatAddress(consul.dns),
     },
+    eureka: settings.eureka,
     audit: { ...audit, directory, fileBytes: size },
     snapshots: snapshots && { directory: snapshots.directory, everyMs: snapshots.every, keep: snapshots.keep },
     log: settings.log,

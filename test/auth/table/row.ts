@@ -91,7 +91,7 @@ export function http(route: string, needs: Needs, { url, body, header, ...option
         const judge = (chunk = '') => {
           text += chunk;
           const isDenied = status === 401 || status === 403 || denial.test(text);
-          exchange.outcome = isDenied ? 'denied' : status === 200 ? 'ok' : `${status} ${text}`;
+          exchange.outcome = isDenied ? 'denied' : status === 200 || status === 204 ? 'ok' : `${status} ${text}`;
         };
         response.on('data', judge).on('end', judge);
       });

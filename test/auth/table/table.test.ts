@@ -4,16 +4,18 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { GrpcServer } from '../../../src/grpc/server.js';
 import { plainKinds } from '../../../src/model/grant.js';
 import { Router } from '../../../src/protocols/consul/router.js';
+import { eurekaEndpoints } from '../../../src/protocols/eureka/eureka.js';
 import { HttpSide } from '../../../src/server/http/http-side.js';
 import { until } from '../../support/until.js';
 import { consulRows } from './consul-rows.js';
 import { etcdRows } from './etcd-rows.js';
 import { httpRows } from './http-rows.js';
+import { eurekaRows } from './eureka-rows.js';
 import { nativeRows } from './native-rows.js';
 import type { Exchange, Row } from './row.js';
 import { newWorld } from './world.js';
 
-const rows = [...nativeRows, ...httpRows, ...etcdRows, ...consulRows];
+const rows = [...nativeRows, ...httpRows, ...etcdRows, ...consulRows, ...eurekaRows];
 
 let world: Awaited<ReturnType<typeof newWorld>>;
 const exchanges: Exchange[] = [];
@@ -71,7 +73,10 @@ it('has a row for every method and route, and for no other', async () => {
   await fetch(`http://127.0.0.1:${world.api.server.port}/api/v1/session`);
   const served = [
     ...methods.mock.calls.map(([path]) => path),
-    ...routes.mock.calls.flatMap(([method, path]) => (path === '/v1/{path...}' ? [] : `${method} ${path}`)),
+    ...eurekaEndpoints.map(([method, path]) => `${method} ${path}`),
+    ...routes.mock.calls.flatMap(([method, path]) =>
+      ['/v1/{path...}', '/eureka/{path...}'].includes(path) ? [] : `${method} ${path}`,
+    ),
     ...endpoints.mock.calls.flatMap(([some]) =>
       Object.entries(some).flatMap(([path, handlers]) =>
         Object.keys(handlers).map((method) => `${method} /v1/${path}`),

@@ -3,6 +3,7 @@ import { PasswordHasher } from '../../../src/auth/password-hasher.js';
 import type { Command } from '../../../src/machine/commands/all.js';
 import { electionService, kVService, leaseService } from '../../../src/proto/etcd.js';
 import { configService, registryService } from '../../../src/proto/quorate.js';
+import { Rest } from '../../eureka/rest.js';
 import { startApi } from '../../server/api-client.js';
 import { Users } from '../../support/users.js';
 import { key, leader } from './etcd-rows.js';
@@ -24,6 +25,7 @@ async function record(): Promise<{ commands: readonly Command[]; session: string
     await client.call(configService.put, { ...document, value: Buffer.from('1') });
     await client.call(registryService.register, registration);
     await put('agent/service/register', { Name: 'web', Check: { TTL: '60s', Status: 'passing' } });
+    await new Rest(`http://127.0.0.1:${server.port}/eureka/`).register('SHOP', 'shop');
     const { ID: session } = (await (await put('session/create', { TTL: '60s' })).json()) as { ID: string };
     return { commands: replica.submitted, session, passwordHash: await hasher.hash('right') };
   } finally {

@@ -1,0 +1,102 @@
+/** The instances of the namespace, and what has changed of late. A member keeps it from the first time that it is needed. */
+import type { Key } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { RecentMap } from '../../base/recent-map.js';
+import type { InstanceMirror, InstanceSubscriber } from '../../instances/mirror.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import { namespacePrefix } from '../../model/registry-keys.js';
+import { type Entry, entryOf } from './entry.js';
+import type { ActionType } from './instance-info.js';
+
+/** An instance with the last thing that happened to it. */
+export interface Listing extends Entry {
+  readonly actionType: ActionType;
+  /** By performance.now(). */
+  readonly atMs: number;
+}
+
+export class Directory implements InstanceSubscriber {
+  /** Another one whenever a list or the delta may be another. */
+  generation = 0;
+  readonly listeners = new Set<(now: Listing, before: Listing | undefined) => void>();
+  readonly prefix: Key;
+  private readonly listings = new Map<Key, Listing>();
+  /**
+   * Both with the oldest first. What is read at the start counts as changed: a client that comes from another member then lacks nothing after a delta. So a
+   * removal that it has missed, here or there, always shows in the hash.
+   */
+  private readonly changed = new Map<Key, Listing>();
+  private readonly removed = new RecentMap<Key, Listing>(limits.eurekaDeltaRemovals);
+  private unsubscribe: (() => void) | undefined;
+
+  constructor(
+    private readonly mirror: InstanceMirror,
+    namespace: string,
+  ) {
+    this.prefix = namespacePrefix(namespace);
+  }
+
+  start(): void {
+    this.unsubscribe ??= this.mirror.subscribe(this);
+  }
+
+  stop(): void {
+    this.unsubscribe?.();
+  }
+
+  /** It has all that this member has applied. */
+  get isCurrent(): boolean {
+    return this.unsubscribe !== undefined && this.mirror.isCurrent;
+  }
+
+  get all(): readonly Listing[] {
+    return [...this.listings.values()];
+  }
+
+  get delta(): readonly Listing[] {
+    return [...this.removed.values(), ...this.changed.values()];
+  }
+
+  get(key: Key): Listing | undefined {
+    return this.listings.get(key);
+  }
+
+  /** As it was, if it has gone of late. */
+  removedAt(key: Key): Listing | undefined {
+    return this.removed.get(key);
+  }
+
+  forgetOldChanges(): void {
+    const oldestMs = performance.now() - limits.eurekaDeltaMs;
+    for (const changes of [this.changed, this.removed])
+      for (const { key, atMs } of changes.values()) {
+        if (atMs > oldestMs) break;
+        changes.delete(key);
+        this.generation++;
+      }
+  }
+
+  onInstance(version: KeyVersion): void {
+    const { key } = version;
+    const before = this.listings.get(key);
+    if (!key.startsWith(this.prefix) || before?.instance.revision === version.modRevision) return;
+    const now: Listing = { ...entryOf(version), actionType: before ? 'MODIFIED' : 'ADDED', atMs: performance.now() };
+    this.listings.set(key, now);
+    this.note(this.changed, now, before);
+  }
+
+  onGone(key: Key): void {
+    const before = this.listings.get(key);
+    if (!before) return;
+    this.listings.delete(key);
+    this.note(this.removed, { ...before, actionType: 'DELETED', atMs: performance.now() }, before);
+  }
+
+  private note(changes: Map<Key, Listing>, now: Listing, before: Listing | undefined): void {
+    this.changed.delete(now.key);
+    this.removed.delete(now.key);
+    changes.set(now.key, now);
+    this.generation++;
+    for (const listener of this.listeners) listener(now, before);
+  }
+}

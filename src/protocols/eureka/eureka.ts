@@ -1,0 +1,120 @@
+/** Eureka's REST API under /eureka (docs/eureka-compatibility.md), on one namespace of the registry. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { Complaints } from '../../base/complaints.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import { prefixRange } from '../../base/ranges.js';
+import type { InstanceMirror } from '../../instances/mirror.js';
+import type { Calls } from '../../server/calls.js';
+import type { HttpMethod, HttpSide } from '../../server/http/http-side.js';
+import { sendText } from '../../server/http/responses.js';
+import { Routes } from '../../server/http/routes.js';
+import { targetOf } from '../../server/http/target.js';
+import { KeepAliveBatcher } from '../../server/keep-alive.js';
+import type { Context } from './context.js';
+import { Directory } from './directory.js';
+import { EurekaCall } from './eureka-call.js';
+import { ownSid } from './instance-info.js';
+import { Lists } from './lists.js';
+import { Pace } from './pace.js';
+import { onBatch } from './peers/batch.js';
+import { PeerLink } from './peers/peer-link.js';
+import { onInstance, onInstanceById, onList } from './reads.js';
+import { onCancel, onEndOverride, onHeartbeat, onMetadata, onOverride, onRegister } from './writes.js';
+
+export interface EurekaSettings {
+  readonly namespace: string;
+  /** Service URLs of Eureka servers, which may hold passwords. */
+  readonly peers: readonly string[];
+}
+
+type Endpoint = readonly [
+  method: HttpMethod,
+  path: string,
+  handler: (call: EurekaCall, context: Context) => void,
+  bodyBytes?: number,
+];
+
+export const eurekaEndpoints: readonly Endpoint[] = [
+  ['PUT', '/eureka/apps/{app}/{id}', onHeartbeat],
+  ['GET', '/eureka/apps/{app}/{id}', onInstance],
+  ['DELETE', '/eureka/apps/{app}/{id}', onCancel],
+  ['POST', '/eureka/apps/{app}', onRegister, limits.eurekaBodyBytes],
+  ['PUT', '/eureka/apps/{app}/{id}/status', onOverride],
+  ['DELETE', '/eureka/apps/{app}/{id}/status', onEndOverride],
+  ['PUT', '/eureka/apps/{app}/{id}/metadata', onMetadata],
+  ['GET', '/eureka/apps', (call, context) => onList('all', call, context)],
+  // A path of its own for the delta would keep an application of that name from registering.
+  [
+    'GET',
+    '/eureka/apps/{app}',
+    (call, context) => onList(call.values.app === 'delta' ? 'delta' : 'app', call, context),
+  ],
+  ['GET', '/eureka/vips/{address}', (call, context) => onList('vipAddress', call, context)],
+  ['GET', '/eureka/svips/{address}', (call, context) => onList('secureVipAddress', call, context)],
+  ['GET', '/eureka/instances/{id}', onInstanceById],
+  ['POST', '/eureka/peerreplication/batch', onBatch, limits.httpBodyBytes],
+];
+
+export class Eureka {
+  private readonly routes = new Routes<Endpoint>();
+  private readonly context: Context;
+  private readonly links: readonly PeerLink[];
+
+  constructor(calls: Calls, instances: InstanceMirror, log: Log, { namespace, peers }: EurekaSettings) {
+    const { replica } = calls;
+    const sid = peers.length > 0 ? ownSid(replica.clusterId) : undefined;
+    const directory = new Directory(instances, namespace);
+    const lists = new Lists(directory, sid, () => replica.machine.lastChange(prefixRange(directory.prefix)));
+    const batcher = new KeepAliveBatcher(replica);
+    this.context = {
+      namespace,
+      sid,
+      calls,
+      directory,
+      lists,
+      batcher,
+      pace: new Pace(),
+      log,
+      complaints: new Complaints(log),
+    };
+    this.links = peers.map((url) => new PeerLink(url, this.context));
+    for (const endpoint of eurekaEndpoints) this.routes.add(endpoint[0], endpoint[1], endpoint);
+  }
+
+  serve(side: HttpSide): void {
+    for (const method of new Set(eurekaEndpoints.map(([method]) => method)))
+      side.route(method, '/eureka/{path...}', (request, response) => this.onRequest(method, request, response));
+  }
+
+  start(): void {
+    for (const link of this.links) link.start();
+  }
+
+  stop(): void {
+    for (const link of this.links) link.stop();
+    this.context.directory.stop();
+  }
+
+  private onRequest(method: HttpMethod, request: IncomingMessage, response: ServerResponse): void {
+    const found = this.routes.find(method, plainPath(targetOf(request).path));
+    if (found.kind === 'handler') {
+      const [, path, handler, bodyBytes] = found.handler;
+      const call = new EurekaCall(this.context.calls, request, response, path, found.values);
+      const answer = () => handler(call, this.context);
+      if (bodyBytes === undefined) call.serve(answer);
+      else call.serveWithBody(bodyBytes, answer);
+    } else if (found.kind === 'otherMethods') {
+      response.setHeader('allow', found.methods.join(', '));
+      sendText(response, 405, 'Method Not Allowed\n');
+    } else sendText(response, 404, '');
+  }
+}
+
+/** Netflix's base is /eureka/v2/ and Spring's /eureka/; clients join paths with a slash more or less. */
+function plainPath(path: string): string {
+  return path
+    .replace(/\/+/g, '/')
+    .replace(/^\/eureka\/v2\//, '/eureka/')
+    .replace(/\/$/, '');
+}

@@ -1,0 +1,65 @@
+/** An instance as it is sent, in the shape of Eureka's JSON. */
+import type { Details, Entry } from './entry.js';
+
+export type ActionType = 'ADDED' | 'MODIFIED' | 'DELETED';
+export type InstanceInfo = ReturnType<typeof instanceInfo>;
+
+export interface InfoOptions {
+  /** See ownSid. */
+  readonly sid: string | undefined;
+  readonly actionType?: ActionType;
+  readonly renewedAtMs?: number | undefined;
+}
+
+/** Eureka keeps the field `sid` and has no use for it. By it this cluster tells copies of its own instances in the list of a peer. */
+export function ownSid(clusterId: number): string {
+  return `quorate-${clusterId}`;
+}
+
+export function instanceInfo(entry: Entry, { sid, actionType = 'ADDED', renewedAtMs }: InfoOptions) {
+  const { instance, details, status } = entry;
+  const { registeredAtMs, statusChangedAtMs, healthChangedAtMs } = instance;
+  return {
+    instanceId: details.id,
+    hostName: details.hostName,
+    app: details.app,
+    ipAddr: instance.address,
+    sid: entry.source === 'peer' ? undefined : sid,
+    status,
+    overriddenStatus: entry.override ?? 'UNKNOWN',
+    port: portInfo(details.port),
+    securePort: portInfo(details.securePort),
+    countryId: details.countryId,
+    dataCenterInfo: dataCenterInfo(details.dataCenterInfo),
+    leaseInfo: {
+      renewalIntervalInSecs: details.renewalIntervalInSecs,
+      durationInSecs: details.durationInSecs,
+      registrationTimestamp: registeredAtMs,
+      lastRenewalTimestamp: renewedAtMs ?? registeredAtMs,
+      evictionTimestamp: 0,
+      serviceUpTimestamp: status === 'UP' ? statusChangedAtMs : 0,
+    },
+    metadata: metadataOf(instance),
+    ...details.verbatim,
+    isCoordinatingDiscoveryServer: 'false',
+    lastUpdatedTimestamp: String(Math.max(registeredAtMs, statusChangedAtMs, healthChangedAtMs)),
+    lastDirtyTimestamp: String(details.lastDirtyTimestamp),
+    actionType,
+  };
+}
+
+function portInfo({ number, enabled }: Details['port']) {
+  return { $: number, '@enabled': String(enabled) };
+}
+
+function dataCenterInfo({ name, metadata = {} }: Details['dataCenterInfo']) {
+  if (name === 'Amazon') return { '@class': 'com.netflix.appinfo.AmazonInfo', name, metadata };
+  return { '@class': 'com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo', name };
+}
+
+/** Spring's load balancer looks for the zone there. */
+function metadataOf({ zone, version, metadata }: Entry['instance']): Readonly<Record<string, string>> {
+  const { '@class': _, ...own } = metadata;
+  const all = { ...(zone && { zone }), ...(version && { version }), ...own };
+  return Object.keys(all).length > 0 ? all : { '@class': 'java.util.Collections$EmptyMap' };
+}

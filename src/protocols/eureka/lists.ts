@@ -1,0 +1,122 @@
+/** Lists of instances as they are sent. Thousands of clients ask for the same few, so each is written and compressed once for every change. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { constants, gzip } from 'node:zlib';
+import { RecentMap } from '../../base/recent-map.js';
+import { Serial } from '../../base/serial.js';
+import { SharedWork } from '../../base/shared-work.js';
+import { need } from '../../model/grant.js';
+import type { Rights } from '../../model/rights.js';
+import type { HttpAnswer } from '../../server/http/http-call.js';
+import { ReadyAnswer } from '../../server/http/ready-answer.js';
+import type { Directory, Listing } from './directory.js';
+import { empty } from './eureka-call.js';
+import { type Format, json } from './formats.js';
+import { instanceInfo } from './instance-info.js';
+import { hashOf } from './status.js';
+
+export interface Question {
+  readonly kind: 'all' | 'delta' | 'app' | 'vipAddress' | 'secureVipAddress';
+  /** Of the application or address. */
+  readonly name: string;
+  readonly format: Format;
+  readonly acceptsGzip: boolean;
+  readonly rights: Rights;
+}
+
+interface Kept {
+  readonly work: SharedWork<HttpAnswer>;
+  made?: { readonly generation: number; readonly answer: HttpAnswer };
+}
+
+const keptLists = 64;
+const instancesPerTurn = 250;
+const compress = promisify(gzip);
+
+export class Lists {
+  private readonly kept = new RecentMap<string, Kept>(keptLists);
+  private readonly texts = { json: new WeakMap<Listing, string>(), xml: new WeakMap<Listing, string>() };
+  private readonly rightsIds = new WeakMap<Rights, number>();
+  private lastRightsId = 0;
+  /** zlib shares its threads with the syncs of the log. */
+  private readonly oneAtATime = new Serial();
+
+  /** @param version of the delta now */
+  constructor(
+    private readonly directory: Directory,
+    private readonly sid: string | undefined,
+    private readonly version: () => number,
+  ) {}
+
+  async answer(question: Question): Promise<HttpAnswer> {
+    this.directory.forgetOldChanges();
+    const { kind, name, format, acceptsGzip, rights } = question;
+    const key = `${kind} ${format.contentType} ${acceptsGzip} ${this.idOf(rights)} ${name}`;
+    const kept: Kept = this.kept.get(key) ?? {
+      work: new SharedWork(() => this.oneAtATime.run(() => this.refresh(kept, question))),
+    };
+    this.kept.set(key, kept);
+    return kept.made?.generation === this.directory.generation ? kept.made.answer : kept.work.result();
+  }
+
+  private idOf(rights: Rights): number {
+    const id = this.rightsIds.get(rights) ?? ++this.lastRightsId;
+    this.rightsIds.set(rights, id);
+    return id;
+  }
+
+  private async refresh(kept: Kept, question: Question): Promise<HttpAnswer> {
+    const { generation } = this.directory;
+    if (kept.made?.generation !== generation) kept.made = { generation, answer: await this.make(question) };
+    return kept.made.answer;
+  }
+
+  private async make(question: Question): Promise<HttpAnswer> {
+    const { kind, format } = question;
+    const isWanted = (listing: Listing) => matches(listing, question) && mayRead(question.rights, listing);
+    const listed = this.directory.all.filter(isWanted);
+    const version = kind === 'delta' ? this.version() : 1;
+    const applications = await this.write(kind === 'delta' ? this.directory.delta.filter(isWanted) : listed, format);
+    if (kind !== 'app')
+      return encoded(
+        format.document('applications', format.applications(version, hashOf(listed), applications)),
+        question,
+      );
+    const [application] = applications;
+    return application === undefined ? empty(404) : encoded(format.document('application', application), question);
+  }
+
+  /** By application, in the same order on every member. */
+  private async write(listings: Listing[], format: Format): Promise<string[]> {
+    const texts = format === json ? this.texts.json : this.texts.xml;
+    const apps = new Map<string, string[]>();
+    let written = 0;
+    for (const listing of listings.sort((a, b) => (a.key < b.key ? -1 : 1))) {
+      let text = texts.get(listing);
+      if (text === undefined) {
+        text = format.instance(instanceInfo(listing, { sid: this.sid, actionType: listing.actionType }));
+        texts.set(listing, text);
+        if (++written % instancesPerTurn === 0) await nextTurn();
+      }
+      const { app } = listing.details;
+      if (!apps.get(app)?.push(text)) apps.set(app, [text]);
+    }
+    return [...apps].map(([name, instances]) => format.application(name, instances));
+  }
+}
+
+export function mayRead(rights: Rights, { instance }: Pick<Listing, 'instance'>): boolean {
+  return rights.isAdmin || rights.allows(need.service('read', instance.namespace, instance.service));
+}
+
+function matches({ details }: Listing, { kind, name }: Question): boolean {
+  if (kind === 'all' || kind === 'delta') return true;
+  return kind === 'app' ? details.app === name : (details.verbatim[kind]?.split(',').includes(name) ?? false);
+}
+
+async function encoded(text: string, { format, acceptsGzip }: Question): Promise<HttpAnswer> {
+  const headers = { 'content-type': format.contentType, vary: 'accept, accept-encoding' };
+  if (!acceptsGzip) return new ReadyAnswer(200, headers, Buffer.from(text));
+  const body = await compress(text, { level: constants.Z_BEST_SPEED });
+  return new ReadyAnswer(200, { ...headers, 'content-encoding': 'gzip' }, body);
+}

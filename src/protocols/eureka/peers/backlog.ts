@@ -1,0 +1,116 @@
+/**
+ * What a peer has yet to hear. It holds which instances have changed, and tasks are made from the state when they are sent: so a long absence of the peer costs one
+ * note for each instance, and to send something twice does no harm.
+ */
+import type { Key } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import type { Context } from '../context.js';
+import type { Listing } from '../directory.js';
+import type { Entry, Name } from '../entry.js';
+import { instanceInfo } from '../instance-info.js';
+import { endedByPeer, hasPeersOverride } from '../registrar.js';
+import type { Task } from './batch.js';
+
+type Topic = 'registration' | 'override' | 'heartbeat';
+
+export interface Note {
+  readonly key: Key;
+  readonly name: Name;
+  readonly topics: ReadonlySet<Topic>;
+  readonly atMs: number;
+}
+
+export class Backlog {
+  private readonly notes = new Map<Key, Note>();
+  private readonly renewedAtMs = new Map<Key, number>();
+
+  constructor(private readonly context: Pick<Context, 'directory' | 'sid'>) {}
+
+  get size(): number {
+    return this.notes.size;
+  }
+
+  onChange(now: Listing, before: Listing | undefined): void {
+    const { key, details, instance, actionType } = now;
+    const isOfMark = JSON.stringify(instance.mark) !== JSON.stringify(before?.instance.mark ?? null);
+    const isPeers = instance.mark ? hasPeersOverride(now) : before?.instance.mark?.reason === endedByPeer;
+    if (isOfMark && !isPeers) this.add(key, details, 'override');
+    if (now.source !== 'peer' && !(isOfMark && before)) this.add(key, details, 'registration');
+    if (actionType !== 'DELETED') return;
+    this.renewedAtMs.delete(key);
+    if (now.source === 'peer') this.notes.delete(key);
+  }
+
+  add(key: Key, { app, id }: Name, topic: Topic): void {
+    const topics = new Set(this.notes.get(key)?.topics).add(topic);
+    this.notes.set(key, { key, name: { app, id }, topics, atMs: performance.now() });
+  }
+
+  /** For a peer of which nothing is known. */
+  addEverything(): void {
+    for (const entry of this.context.directory.all) {
+      if (entry.source !== 'peer') this.add(entry.key, entry.details, 'registration');
+      if (entry.override && !hasPeersOverride(entry)) this.add(entry.key, entry.details, 'override');
+    }
+  }
+
+  /** As often as the instances themselves would send them: Eureka's self-preservation counts on that. */
+  addHeartbeats(): void {
+    const now = performance.now();
+    for (const { key, details, source } of this.context.directory.all) {
+      const everyMs = Math.min(details.renewalIntervalInSecs, details.durationInSecs / 2) * 1_000;
+      if (source !== 'peer' && now - (this.renewedAtMs.get(key) ?? now) >= everyMs) this.add(key, details, 'heartbeat');
+    }
+  }
+
+  /** Old registrations and removals are found again by comparing lists. The end of an override is not, so who has to send that keeps it. */
+  forgetOld(isSender: boolean): void {
+    const oldestMs = performance.now() - limits.eurekaDeltaMs;
+    for (const { key, atMs, topics } of this.notes.values()) {
+      const isKept = isSender && topics.has('override') && this.context.directory.get(key);
+      if (atMs < oldestMs && !isKept) this.notes.delete(key);
+    }
+  }
+
+  /** They stay until they are settled. */
+  next(most: number): readonly Note[] {
+    const notes: Note[] = [];
+    for (const note of this.notes.values()) {
+      if (notes.length === most) break;
+      notes.push(note);
+    }
+    return notes;
+  }
+
+  /** The peer has heard it. What has changed meanwhile is another note. */
+  settle(note: Note): void {
+    if (this.notes.get(note.key) === note) this.notes.delete(note.key);
+    if (this.context.directory.get(note.key)) this.renewedAtMs.set(note.key, performance.now());
+  }
+
+  tasksOf({ key, name, topics }: Note): readonly Task[] {
+    const { directory, sid } = this.context;
+    const entry = directory.get(key);
+    if (!entry) return [{ action: 'Cancel', appName: name.app, id: name.id }];
+    const isOwn = entry.source !== 'peer';
+    const registers = isOwn && topics.has('registration');
+    // Eureka may hold UP as an override, which would hide that the instance has taken itself out of service.
+    const tellsOverride = topics.has('override') || (registers && entry.status === 'OUT_OF_SERVICE');
+    const tasks: Task[] = [];
+    if (tellsOverride && !hasPeersOverride(entry))
+      tasks.push(
+        entry.override
+          ? { ...taskOf('StatusUpdate', entry), status: entry.override }
+          : taskOf('DeleteStatusOverride', entry),
+      );
+    // An override there replaces even a worse status, which the registration puts right.
+    if (registers || (isOwn && tasks.length > 0))
+      tasks.push({ ...taskOf('Register', entry), instanceInfo: instanceInfo(entry, { sid }) });
+    else if (isOwn && topics.has('heartbeat')) tasks.push(taskOf('Heartbeat', entry));
+    return tasks;
+  }
+}
+
+function taskOf(action: Task['action'], { details, status }: Entry): Task {
+  return { action, appName: details.app, id: details.id, lastDirtyTimestamp: details.lastDirtyTimestamp, status };
+}

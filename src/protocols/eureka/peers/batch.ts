@@ -1,0 +1,105 @@
+/** `peerreplication/batch`: what an Eureka server has heard from its own clients. */
+import * as z from 'zod';
+import { QuorateError } from '../../../base/errors.js';
+import { limits } from '../../../base/limits.js';
+import { Serial } from '../../../base/serial.js';
+import type { Context } from '../context.js';
+import type { Entry } from '../entry.js';
+import type { EurekaCall } from '../eureka-call.js';
+import { json } from '../formats.js';
+import { type InstanceInfo, instanceInfo } from '../instance-info.js';
+import { lacksOverride, type Registrar } from '../registrar.js';
+import { anyStatus, type Registration, readRegistration, timestamp } from '../registration.js';
+import { overrideOf } from '../status.js';
+import { peerNeed, write } from '../writes.js';
+
+const task = z.object({
+  action: z.enum(['Register', 'Heartbeat', 'Cancel', 'StatusUpdate', 'DeleteStatusOverride']),
+  appName: z.string().toUpperCase(),
+  id: z.string(),
+  lastDirtyTimestamp: timestamp,
+  status: anyStatus,
+  overriddenStatus: anyStatus,
+  instanceInfo: z.unknown().optional(),
+});
+export type Task = z.output<typeof task>;
+
+interface TaskResponse {
+  readonly statusCode: number;
+  readonly responseEntity?: InstanceInfo;
+}
+
+export function onBatch(call: EurekaCall, context: Context): void {
+  call.require(peerNeed(context));
+  const list = call.content('replicationList');
+  if (!Array.isArray(list) || list.length > limits.eurekaBatchTasks)
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `replicationList must be a list of at most ${limits.eurekaBatchTasks} tasks`,
+    );
+  const answer = async (registrar: Registrar) => ({
+    status: 200,
+    headers: { 'content-type': json.contentType },
+    body: JSON.stringify({ responseList: await runAll(list, registrar, context) }),
+  });
+  write(call, context, answer, 'peer');
+}
+
+/** Undefined: it breaks a rule of the registry. */
+export function readPeersInstance(value: unknown, context: Context): Registration | undefined {
+  try {
+    return readRegistration(value);
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    const app = z.object({ app: z.string().max(limits.labelLength) }).safeParse(value).data?.app;
+    tellLeftOut(app, error, context);
+    return undefined;
+  }
+}
+
+/** The client of that instance hears nothing, so the log has to say it. */
+export function tellLeftOut(app: string | undefined, error: Error, { complaints }: Context): void {
+  complaints.tell('instance', { app, why: error.message }, 'an instance of an Eureka peer is left out');
+}
+
+/** Those of one instance in their order, all others at once: Eureka waits only 200 ms by default. */
+function runAll(list: readonly unknown[], registrar: Registrar, context: Context): Promise<TaskResponse[]> {
+  const lines = new Map<string, Serial>();
+  const responses = list.map((value) => {
+    const { data } = task.safeParse(value);
+    if (!data) return { statusCode: 400 };
+    const name = `${data.appName}/${data.id}`;
+    const line = lines.get(name) ?? new Serial();
+    lines.set(name, line);
+    return line.run(() => run(data, registrar, context));
+  });
+  return Promise.all(responses);
+}
+
+async function run(task: Task, registrar: Registrar, context: Context): Promise<TaskResponse> {
+  const name = { app: task.appName, id: task.id };
+  switch (task.action) {
+    case 'Register': {
+      const registration = readPeersInstance(task.instanceInfo, context);
+      if (registration) await registrar.register(registration);
+      return { statusCode: registration ? 200 : 400 };
+    }
+    case 'Heartbeat': {
+      const outcome = await registrar.heartbeat(name, task.lastDirtyTimestamp);
+      const entry = outcome === true ? registrar.find(name) : undefined;
+      // A change of the override was lost on its way: after a 404 the peer sends the whole instance.
+      return responseOf(entry ? !lacksOverride(entry, overrideOf(task.overriddenStatus)) : outcome, context);
+    }
+    case 'Cancel':
+      return responseOf(await registrar.cancel(name), context);
+    case 'StatusUpdate':
+      return task.status ? responseOf(await registrar.override(name, task.status), context) : { statusCode: 400 };
+    case 'DeleteStatusOverride':
+      return responseOf(await registrar.endOverride(name, task.status ?? 'UNKNOWN'), context);
+  }
+}
+
+function responseOf(outcome: boolean | Entry, { sid }: Context): TaskResponse {
+  if (typeof outcome === 'boolean') return { statusCode: outcome ? 200 : 404 };
+  return { statusCode: 409, responseEntity: instanceInfo(outcome, { sid }) };
+}

@@ -1,0 +1,172 @@
+/** Keeps one Eureka server up to date while this member leads. The others note the recent changes, too, so a new leader sends what the old one may not have. */
+import { actionsOf } from '../../../audit/actions.js';
+import { QuorateError, type Reason } from '../../../base/errors.js';
+import type { Term } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import type { Context } from '../context.js';
+import { keyOfName } from '../entry.js';
+import { asMember, Registrar, type Submit } from '../registrar.js';
+import { Backlog } from './backlog.js';
+import { readPeersInstance, tellLeftOut } from './batch.js';
+import { PeerClient } from './peer-client.js';
+
+/** After so long a silence an empty batch finds out whether the peer is still there: one that restarts has lost everything. */
+const probeMs = 5_000;
+const instancesAtOnce = 100;
+/** To begin anew would not help, and this cluster's instances would expire at the peer meanwhile. */
+const lastingRefusals: readonly Reason[] = ['NO_SPACE', 'LEVEL_NOT_KNOWN'];
+
+export class PeerLink {
+  private readonly peer: PeerClient;
+  private readonly backlog: Backlog;
+  private readonly registrar: Registrar;
+  /** In which the lists were compared; undefined: not since the peer was last away. */
+  private comparedIn: Term | undefined;
+  private sentAtMs = 0;
+  private timer: NodeJS.Timeout | undefined;
+  private isStopped = false;
+
+  constructor(
+    serviceUrl: string,
+    private readonly context: Context,
+  ) {
+    this.peer = new PeerClient(serviceUrl);
+    this.backlog = new Backlog(context);
+    this.registrar = new Registrar(context, 'peer', this.submit);
+  }
+
+  start(): void {
+    const { directory } = this.context;
+    directory.listeners.add((now, before) => this.backlog.onChange(now, before));
+    directory.start();
+    this.schedule(0);
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    clearTimeout(this.timer);
+    this.peer.abort();
+  }
+
+  private get leads(): boolean {
+    return !this.isStopped && this.context.calls.replica.status().role === 'leader';
+  }
+
+  private schedule(ms: number): void {
+    if (!this.isStopped) this.timer = setTimeout(() => void this.tick(), ms);
+  }
+
+  private async tick(): Promise<void> {
+    const { directory, complaints } = this.context;
+    try {
+      directory.forgetOldChanges();
+      this.backlog.forgetOld(this.leads);
+      if (this.leads && directory.isCurrent) await this.replicate();
+      this.schedule(limits.eurekaPeerTickMs);
+    } catch (error) {
+      const { url } = this.peer;
+      this.comparedIn = undefined;
+      if (this.leads)
+        complaints.tell(url, { peer: url, why: causeOf(error) }, 'cannot replicate with an Eureka peer; trying on');
+      this.schedule(limits.eurekaPeerRetryMs);
+    }
+  }
+
+  private async replicate(): Promise<void> {
+    const { calls, complaints, log } = this.context;
+    const { term } = calls.replica;
+    const isNew = this.comparedIn !== term;
+    // Before the whole list is fetched, again and again, from a peer that takes no batches.
+    if (isNew || performance.now() - this.sentAtMs >= probeMs) await this.send(0);
+    if (isNew) await this.compare();
+    this.backlog.addHeartbeats();
+    for (let left = this.backlog.size; left > 0 && this.leads; left -= instancesAtOnce)
+      await this.send(instancesAtOnce);
+    if (!isNew) return;
+    this.comparedIn = term;
+    complaints.settle(this.peer.url);
+    log.info({ peer: this.peer.url }, 'replicating with an Eureka peer');
+  }
+
+  private async compare(): Promise<void> {
+    const instances = await this.peer.instances();
+    await this.catchUp();
+    for (let at = 0; at < instances.length && this.leads; at += instancesAtOnce)
+      await Promise.all(instances.slice(at, at + instancesAtOnce).map((each) => this.take(each)));
+    this.backlog.addEverything();
+  }
+
+  /** Registers an instance that the peer lists if it is news, and has the peer drop a copy of one that is gone. */
+  private async take(value: unknown): Promise<void> {
+    const { namespace, sid, directory } = this.context;
+    const registration = readPeersInstance(value, this.context);
+    if (!registration) return;
+    const { details } = registration;
+    const key = keyOfName(namespace, details);
+    const listed = this.registrar.find(details);
+    if (registration.sid === sid) {
+      if (!listed) this.backlog.add(key, details, 'registration');
+      return;
+    }
+    // Eureka's list comes from a cache, and may have what was cancelled half a minute ago.
+    const known = listed ?? directory.removedAt(key);
+    if (known && known.details.lastDirtyTimestamp >= details.lastDirtyTimestamp) return;
+    try {
+      await this.registrar.register(registration);
+    } catch (error) {
+      if (!(error instanceof QuorateError && lastingRefusals.includes(error.reason))) throw error;
+      tellLeftOut(details.app, error, this.context);
+    }
+  }
+
+  private async send(most: number): Promise<void> {
+    const { backlog } = this;
+    const notes = backlog.next(most);
+    // A leader that was deposed without knowing it must not speak.
+    if (notes.length > 0) await this.catchUp();
+    const sent = notes.flatMap((note) => backlog.tasksOf(note).map((task) => ({ note, task })));
+    const responses = await this.peer.send(sent.map(({ task }) => task));
+    this.sentAtMs = performance.now();
+    for (const note of notes) backlog.settle(note);
+    for (const [at, { note, task }] of sent.entries()) {
+      const { statusCode = 0, responseEntity } = responses[at] ?? {};
+      if (statusCode === 404 && task.action === 'Heartbeat') backlog.add(note.key, note.name, 'registration');
+      else if (statusCode === 409) await this.take(responseEntity);
+      else if (statusCode >= 400 && statusCode !== 404) {
+        const fields = { peer: this.peer.url, action: task.action, ...note.name, statusCode };
+        this.context.complaints.tell('task', fields, 'an Eureka peer has refused a change');
+      }
+    }
+  }
+
+  private catchUp(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const deadline = performance.now() + limits.eurekaWaitMs;
+      this.context.calls.replica.readBarrier(deadline, (error) => (error ? reject(error) : resolve()));
+    });
+  }
+
+  /** What is taken from the peer's list comes with no call that would tell the audit. */
+  private readonly submit: Submit = (command, done) => {
+    const { replica, audit } = this.context.calls;
+    asMember(replica)(command, (error, outcome) => {
+      if (audit.isOn && outcome && outcome.result.kind !== 'error' && command.kind !== 'leaseKeepAlive') {
+        const actor = audit.actor({
+          via: 'member',
+          from: new URL(this.peer.url).hostname,
+          protocol: 'eureka',
+          call: 'eureka.peers',
+        });
+        for (const action of actionsOf(command)) audit.record(actor, action, 'ok', outcome.revision);
+      }
+      done(error, outcome);
+    });
+  };
+}
+
+/** fetch() itself says no more than that it has failed. */
+function causeOf(error: unknown): string {
+  if (error instanceof AggregateError) return causeOf(error.errors[0]);
+  if (!(error instanceof Error)) return String(error);
+  return error.cause === undefined ? error.message : causeOf(error.cause);
+}

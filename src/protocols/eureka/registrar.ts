@@ -1,0 +1,203 @@
+/**
+ * Eureka's writes as commands of the registry, for clients and peers alike. Who uses it has passed a read barrier.
+ *
+ * The leader sends changes to peers, and has only the state to tell it where one came from. So an instance and an override name their source, and before either
+ * is removed it is made to name who removes it.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { Reason } from '../../base/errors.js';
+import { type LeaseId, MEMBER, NO_LEASE } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import { current } from '../../instances/range-query.js';
+import { takenName } from '../../instances/taken-name.js';
+import type { SingleCommand } from '../../machine/commands/all.js';
+import { asError } from '../../machine/failure.js';
+import { parseMark } from '../../machine/instance-status-json.js';
+import type { Result } from '../../machine/types.js';
+import { instanceKey, markKey } from '../../model/registry-keys.js';
+import type { OutcomeCallback, Replica } from '../../replica/types.js';
+import { levelNotKnown } from '../../server/level.js';
+import type { Context } from './context.js';
+import { type Entry, findEntry, type Name, type Source, serviceOfApp } from './entry.js';
+import type { Registration } from './registration.js';
+import { overrideOf, type Status, toNative } from './status.js';
+import { type Place, type Stored, storedJson } from './stored.js';
+
+export type Submit = (command: SingleCommand, done: OutcomeCallback) => void;
+
+/** In whose name overrides are set. */
+export const operators: Readonly<Record<Source, string>> = { client: 'eureka', peer: 'eureka-peer' };
+/** The reason of an override in the moment before a peer's call ends it. */
+export const endedByPeer = 'a peer ends the override';
+
+/** Somebody else has removed or replaced the instance since it was read. */
+const overtaken: readonly Reason[] = ['INSTANCE_NOT_FOUND', 'LEASE_NOT_FOUND', 'LEASE_MISMATCH'];
+
+export function asMember(replica: Replica): Submit {
+  return (command, done) =>
+    replica.submit(command, '', performance.now() + limits.eurekaWaitMs, done, undefined, MEMBER);
+}
+
+/** Whether a heartbeat will do; if not, the instance has to register. */
+export function isRenewable({ source, details }: Entry, dirtyAtMs = 0): boolean {
+  return source !== undefined && details.status !== 'UNKNOWN' && dirtyAtMs <= details.lastDirtyTimestamp;
+}
+
+export function hasPeersOverride(entry: Entry): boolean {
+  return entry.instance.mark?.operatorName === operators.peer;
+}
+
+/** Methods that resolve with false have found no such instance. */
+export class Registrar {
+  private readonly replica: Replica;
+  private readonly namespace: string;
+
+  constructor(
+    { calls, namespace }: Context,
+    private readonly source: Source,
+    private readonly submit: Submit,
+  ) {
+    this.replica = calls.replica;
+    this.namespace = namespace;
+  }
+
+  find(name: Name): Entry | undefined {
+    return findEntry(this.replica.machine, this.namespace, name);
+  }
+
+  async register({ ipAddr, metadata, details, overriddenStatus }: Registration): Promise<void> {
+    const { source } = this;
+    const known = this.find(details);
+    if (known && this.isProtected(known)) return;
+    const isAlive = known?.source !== undefined && (await this.renew(known));
+    if (isAlive && known.details.lastDirtyTimestamp > details.lastDirtyTimestamp) return;
+    const override = source === 'peer' ? overrideOf(overriddenStatus) : undefined;
+    const place = known
+      ? placeOf(known)
+      : { namespace: this.namespace, service: serviceOfApp(details.app), instance: takenName(details.id) };
+    if (!known) await this.dropLeftOverride(place);
+    // A peer tells only the status that counts. Beneath an override UP is assumed, but not before that is in force here.
+    const isCovered = override === details.status;
+    const status = isCovered && known?.override ? 'UP' : details.status;
+    await this.store(place, { ipAddr, metadata, details: { ...details, status }, source }, isAlive ? known : undefined);
+    if (source === 'peer') await this.followOverride(details, override, isCovered);
+  }
+
+  /** @returns the entry if a peer has an older registration than this one */
+  async heartbeat(name: Name, dirtyAtMs: number | undefined): Promise<boolean | Entry> {
+    const entry = this.find(name);
+    if (!entry || !isRenewable(entry, dirtyAtMs)) return false;
+    if (this.source === 'peer' && dirtyAtMs !== undefined && dirtyAtMs < entry.details.lastDirtyTimestamp) return entry;
+    if (!(await this.renew(entry))) return false;
+    await this.amend(name);
+    return true;
+  }
+
+  async cancel(name: Name): Promise<boolean> {
+    const entry = this.find(name);
+    if (!entry || this.isProtected(entry)) return false;
+    await this.amend(name);
+    return (await this.apply({ kind: 'deregister', ...placeOf(entry), lease: NO_LEASE })) !== undefined;
+  }
+
+  async override(name: Name, status: Status): Promise<boolean> {
+    const entry = this.find(name);
+    if (!entry) return false;
+    return status === 'UP' ? this.release(entry, status) : this.mark(placeOf(entry), status);
+  }
+
+  /** @param status of the instance from now on, if it came by this protocol */
+  async endOverride(name: Name, status: Status): Promise<boolean> {
+    const entry = this.find(name);
+    return entry?.override ? this.release(entry, status) : entry !== undefined;
+  }
+
+  /** A peer has only a copy of what came by another protocol. */
+  private isProtected(entry: Entry): boolean {
+    return this.source === 'peer' && entry.source === undefined;
+  }
+
+  private async store(place: Place, stored: Stored, alive: Entry | undefined): Promise<void> {
+    if (alive?.details.durationInSecs === stored.details.durationInSecs) {
+      // Through JSON, as what is stored has no undefined fields.
+      if (isDeepStrictEqual(storedOf(alive), JSON.parse(JSON.stringify(stored)))) return;
+      if (await this.write(place, stored, alive.lease, Date.now())) return;
+    }
+    await this.write(place, stored, NO_LEASE, Date.now());
+  }
+
+  /** Makes this source that of an instance. On the same lease, so that it brings back none that has gone meanwhile. */
+  private async amend(name: Name, status?: Status): Promise<void> {
+    const entry = this.find(name);
+    if (!entry?.source) return;
+    const details = { ...entry.details, status: status ?? entry.details.status };
+    if (entry.source === this.source && details.status === entry.details.status) return;
+    const stored = { ...storedOf(entry), details, source: this.source };
+    await this.write(placeOf(entry), stored, entry.lease, entry.instance.registeredAtMs);
+  }
+
+  private async release(entry: Entry, status: Status): Promise<boolean> {
+    if (status !== entry.details.status) await this.amend(entry.details, status);
+    if (!entry.override) return true;
+    if (this.source === 'peer') await this.mark(placeOf(entry), entry.override, endedByPeer);
+    return this.mark(placeOf(entry), 'UP');
+  }
+
+  /** That which a peer's registration names counts, unless one was set here. */
+  private async followOverride(name: Name, override: Status | undefined, isCovered: boolean): Promise<void> {
+    const entry = this.find(name);
+    if (!entry) return;
+    if (lacksOverride(entry, override))
+      await (override ? this.mark(placeOf(entry), override) : this.release(entry, entry.details.status));
+    if (isCovered) await this.amend(name, 'UP');
+  }
+
+  /** Marks outlive their instance, and Eureka's overrides do not: deployments set one, stop the application, and expect it back UP. That needs no right. */
+  private async dropLeftOverride(place: Place): Promise<void> {
+    const left = current(this.replica.machine, markKey(instanceKey(place.namespace, place.service, place.instance)));
+    if (left && Object.values(operators).includes(parseMark(left.value)?.operatorName ?? ''))
+      await this.mark(place, 'UP', '', asMember(this.replica));
+  }
+
+  private async mark(place: Place, status: Status, reason = '', submit = this.submit): Promise<boolean> {
+    if (this.replica.machine.level < since.marks) throw levelNotKnown();
+    const word = { status: toNative(status), reason, operatorName: operators[this.source], atMs: Date.now() };
+    return (await this.apply({ kind: 'setStatus', ...place, ...word }, submit)) !== undefined;
+  }
+
+  private write(place: Place, stored: Stored, lease: LeaseId, atMs: number): Promise<Result | undefined> {
+    const ttlMs = stored.details.durationInSecs * 1_000;
+    return this.apply({ kind: 'register', ...place, json: storedJson(place, stored, atMs), lease, ttlMs });
+  }
+
+  private async renew({ lease }: Entry): Promise<boolean> {
+    const result = await this.apply({ kind: 'leaseKeepAlive', ids: [lease] });
+    return result?.kind === 'leaseKeepAlive' && (result.ttlsMs[0] ?? 0) > 0;
+  }
+
+  /** Undefined: see `overtaken`. */
+  private apply(command: SingleCommand, submit = this.submit): Promise<Result | undefined> {
+    return new Promise((resolve, reject) => {
+      submit(command, (error, outcome) => {
+        if (!outcome) reject(error);
+        else if (outcome.result.kind !== 'error') resolve(outcome.result);
+        else if (overtaken.includes(outcome.result.reason)) resolve(undefined);
+        else reject(asError(outcome.result));
+      });
+    });
+  }
+}
+
+/** A peer has another override for an instance, or none, and its word counts. */
+export function lacksOverride(entry: Entry, ofPeer: Status | undefined): boolean {
+  return entry.override !== ofPeer && (!entry.override || hasPeersOverride(entry));
+}
+
+function placeOf({ instance: { namespace, service, id } }: Entry): Place {
+  return { namespace, service, instance: id };
+}
+
+function storedOf({ instance, details, source }: Entry) {
+  return { ipAddr: instance.address, metadata: instance.metadata, details, source };
+}

@@ -1,0 +1,130 @@
+/**
+ * An instance as clients and peers send it. All other clients get it back in one list, and a value that Java cannot read would spoil that list for them: so numbers
+ * are bounded, and names of classes are never kept.
+ */
+import * as z from 'zod';
+import { QuorateError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { isObject } from '../../machine/json-object.js';
+import { checkAddress, checkMetadata } from '../../model/validate.js';
+import { statuses } from './status.js';
+
+export const defaultLease = { renewalIntervalInSecs: 30, durationInSecs: 90 };
+export const defaultPort = { number: 7001, enabled: true };
+export const defaultSecurePort = { number: 7002, enabled: false };
+export const defaultCountry = 1;
+const mostJavaInt = 2 ** 31 - 1;
+
+/** Clients write null for what they leave out, and XML an empty element. */
+export function optional<Schema extends z.ZodType>(schema: Schema) {
+  return z.preprocess((value) => (value === null || value === '' ? undefined : value), schema.optional()).optional();
+}
+
+function whole(most: number) {
+  const asNumber = (value: unknown) => (typeof value === 'string' ? Number(value) : value);
+  return z.preprocess(asNumber, z.int(`must be a whole number from 0 to ${most}`).min(0).max(most));
+}
+
+export const timestamp = optional(whole(Number.MAX_SAFE_INTEGER));
+export const anyStatus = optional(z.string().toUpperCase().pipe(z.enum(statuses).catch('UNKNOWN')));
+
+const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
+const text = (most: number) => scalar.pipe(z.string().max(most, `must have at most ${most} characters`));
+const label = text(limits.labelLength).refine((value) => value.trim() !== '', 'is missing');
+const longText = optional(text(limits.eurekaTextLength));
+const flag = optional(scalar.transform((value) => value === 'true'));
+const seconds = optional(whole(mostJavaInt));
+
+const texts = optional(
+  z
+    .record(z.string(), scalar.nullable())
+    .transform((map) =>
+      Object.fromEntries(
+        Object.entries(map).flatMap(([key, value]) =>
+          key === '@class' || value === null ? [] : [[key, value] as const],
+        ),
+      ),
+    ),
+);
+
+const port = optional(
+  z.preprocess(
+    (value) => (isObject(value) ? value : { $: value }),
+    z.object({ $: optional(whole(65_535)), '@enabled': flag }),
+  ),
+);
+
+const instance = z.object({
+  instanceId: optional(label),
+  hostName: label,
+  ipAddr: label,
+  app: label,
+  status: anyStatus,
+  overriddenStatus: anyStatus,
+  overriddenstatus: anyStatus,
+  port,
+  securePort: port,
+  countryId: optional(whole(mostJavaInt)),
+  dataCenterInfo: z.object({
+    name: label.pipe(z.enum(['MyOwn', 'Amazon', 'Netflix']).catch('MyOwn')),
+    metadata: texts,
+  }),
+  leaseInfo: optional(z.object({ renewalIntervalInSecs: seconds, durationInSecs: seconds })),
+  metadata: texts,
+  lastDirtyTimestamp: timestamp,
+  sid: longText,
+});
+
+/** What is given back as it came. */
+const verbatim = z.object({
+  appGroupName: longText,
+  asgName: longText,
+  homePageUrl: longText,
+  statusPageUrl: longText,
+  healthCheckUrl: longText,
+  secureHealthCheckUrl: longText,
+  vipAddress: longText,
+  secureVipAddress: longText,
+});
+
+export type Registration = Readonly<ReturnType<typeof readRegistration>>;
+
+/** @throws QuorateError INVALID_FIELD */
+export function readRegistration(value: unknown) {
+  const sent = read(instance, value, 'instance');
+  const { hostName, ipAddr, dataCenterInfo, leaseInfo, metadata = {} } = sent;
+  checkAddress(ipAddr, 'instance.ipAddr');
+  checkMetadata(metadata, 'instance.metadata');
+  checkMetadata(dataCenterInfo.metadata ?? {}, 'instance.dataCenterInfo.metadata');
+  const amazonId = dataCenterInfo.name === 'Amazon' ? dataCenterInfo.metadata?.['instance-id'] : undefined;
+  const details = {
+    app: sent.app.toUpperCase(),
+    id: sent.instanceId ?? (amazonId || hostName),
+    hostName,
+    status: sent.status ?? 'UP',
+    port: portOf(sent.port, defaultPort),
+    securePort: portOf(sent.securePort, defaultSecurePort),
+    countryId: sent.countryId ?? defaultCountry,
+    dataCenterInfo,
+    renewalIntervalInSecs: leaseInfo?.renewalIntervalInSecs || defaultLease.renewalIntervalInSecs,
+    durationInSecs: Math.min(leaseInfo?.durationInSecs || defaultLease.durationInSecs, limits.maxTtlMs / 1_000),
+    lastDirtyTimestamp: sent.lastDirtyTimestamp ?? Date.now(),
+    verbatim: read(verbatim, value, 'instance'),
+  };
+  return { ipAddr, metadata, details, overriddenStatus: sent.overriddenStatus ?? sent.overriddenstatus, sid: sent.sid };
+}
+
+function portOf(sent: z.output<typeof port>, { number, enabled }: typeof defaultPort): typeof defaultPort {
+  return { number: sent?.$ ?? number, enabled: sent?.['@enabled'] ?? enabled };
+}
+
+/** @throws QuorateError INVALID_FIELD, which names the field */
+export function read<Schema extends z.ZodType>(schema: Schema, value: unknown, name: string): z.output<Schema> {
+  const parsed = schema.safeParse(value, {
+    error: ({ input }) => (input === undefined || input === null ? 'is missing' : 'has the wrong type'),
+  });
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  const field = [name, ...(issue?.path ?? [])].join('.').slice(0, limits.labelLength);
+  throw new QuorateError('INVALID_FIELD', `${field} ${issue?.message}`, { field });
+}

@@ -1,0 +1,39 @@
+/** Eureka's statuses, and what they are to the registry. */
+import { QuorateError } from '../../base/errors.js';
+import { defaultStatus, type StatusName, statusName } from '../../model/instance-status.js';
+import { shown } from '../../model/validate.js';
+
+export const statuses = ['UP', 'DOWN', 'STARTING', 'OUT_OF_SERVICE', 'UNKNOWN'] as const;
+export type Status = (typeof statuses)[number];
+
+export function toNative(status: Status): StatusName {
+  if (status === 'OUT_OF_SERVICE') return 'DRAINING';
+  return status === 'UNKNOWN' ? 'DOWN' : status;
+}
+
+export function fromNative(status: number): Status {
+  const name = statusName(status) ?? defaultStatus;
+  return name === 'DRAINING' ? 'OUT_OF_SERVICE' : name;
+}
+
+/** @throws QuorateError INVALID_FIELD */
+export function readStatus(text: string): Status {
+  const status = statuses.find((each) => each === text);
+  if (status) return status;
+  throw new QuorateError('INVALID_FIELD', `the status ${shown(text)} must be one of ${statuses.join(', ')}`);
+}
+
+/** UNKNOWN is Eureka's word for no override, and UP holds nothing back. */
+export function overrideOf(overriddenStatus: Status | undefined): Status | undefined {
+  return overriddenStatus === 'UNKNOWN' || overriddenStatus === 'UP' ? undefined : overriddenStatus;
+}
+
+/** `apps__hashcode`, such as `DOWN_1_UP_7_`. A client whose own differs after a delta fetches everything. */
+export function hashOf(instances: readonly { readonly status: Status }[]): string {
+  const counts = new Map<Status, number>();
+  for (const { status } of instances) counts.set(status, (counts.get(status) ?? 0) + 1);
+  return [...counts]
+    .map(([status, count]) => `${status}_${count}_`)
+    .sort()
+    .join('');
+}

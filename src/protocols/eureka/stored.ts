@@ -1,0 +1,64 @@
+/** What the registry keeps of an instance that comes by this protocol. */
+import { limits } from '../../base/limits.js';
+import { objectBytes, parseObject } from '../../machine/json-object.js';
+import { instanceJson } from '../../model/instance.js';
+import { statusOfName } from '../../model/instance-status.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import { checkMetadata } from '../../model/validate.js';
+import { type EurekaRecord, entryOf } from './entry.js';
+import type { Registration } from './registration.js';
+import { toNative } from './status.js';
+
+type Metadata = Registration['metadata'];
+export type Stored = EurekaRecord & Pick<Registration, 'ipAddr' | 'metadata'>;
+
+/** An instance as commands name it. */
+export interface Place {
+  readonly namespace: string;
+  readonly service: string;
+  readonly instance: string;
+}
+
+export function storedJson(
+  { namespace, service, instance: id }: Place,
+  stored: Stored,
+  registeredAtMs: number,
+): Buffer {
+  const { ipAddr: address, metadata, details, source } = stored;
+  const secure = details.securePort.enabled ? details.securePort.number : 0;
+  const port = details.port.enabled ? details.port.number : secure;
+  const ports: Record<string, number> = secure > 0 ? { secure } : {};
+  const status = statusOfName(toNative(details.status));
+  const { zone = '', version = '' } = labelsIn(metadata);
+  const instance = {
+    namespace,
+    service,
+    id,
+    address,
+    port,
+    ports,
+    status,
+    metadata,
+    zone,
+    version,
+    weight: 0,
+    checks: [],
+  };
+  return instanceJson(instance, registeredAtMs, { eureka: { details, source } });
+}
+
+/** The JSON of any instance with more metadata. @throws QuorateError INVALID_FIELD */
+export function withMetadata(version: KeyVersion, more: Metadata): Uint8Array {
+  const entry = entryOf(version);
+  const metadata = { ...entry.instance.metadata, ...more };
+  checkMetadata(metadata);
+  const own = entry.source ? { ...labelsIn(metadata), eureka: { details: entry.details, source: 'client' } } : {};
+  return objectBytes(parseObject(version.value) ?? {}, { metadata }, own);
+}
+
+/** Spring applications say these in their metadata; selectors and DNS go by fields. */
+function labelsIn({ zone, version }: Metadata): { zone: string | undefined; version: string | undefined } {
+  const label = (text: string | undefined) =>
+    text && text.length <= limits.labelLength && !/\p{Cc}/u.test(text) ? text : undefined;
+  return { zone: label(zone), version: label(version) };
+}

@@ -1,0 +1,108 @@
+/** Handlers of what changes one instance. */
+import { QuorateError } from '../../base/errors.js';
+import { NO_LEASE } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { type Need, need } from '../../model/grant.js';
+import { shown } from '../../model/validate.js';
+import type { HttpAnswer } from '../../server/http/http-call.js';
+import { atLevel } from '../../server/level.js';
+import { type RecordTxn, transact } from '../../server/record-txn.js';
+import type { Context } from './context.js';
+import { findEntry, type Source } from './entry.js';
+import { type EurekaCall, empty } from './eureka-call.js';
+import { instanceAnswer, needFor } from './reads.js';
+import { isRenewable, Registrar } from './registrar.js';
+import { read, readRegistration, timestamp } from './registration.js';
+import { readStatus } from './status.js';
+import { withMetadata } from './stored.js';
+
+export function onRegister(call: EurekaCall, context: Context): void {
+  call.require(needFor('register', call, context.namespace));
+  const registration = readRegistration(call.content('instance'));
+  const { app } = registration.details;
+  if (app !== call.name.app)
+    throw new QuorateError('INVALID_FIELD', `instance.app is ${shown(app)}, but the path says ${shown(call.name.app)}`);
+  write(call, context, (registrar) => registrar.register(registration).then(() => empty(204)));
+}
+
+export function onHeartbeat(call: EurekaCall, context: Context): void {
+  const { namespace, pace, batcher } = context;
+  const { name } = call;
+  const entry = findEntry(call.machine, namespace, name);
+  call.require(needFor('register', call, namespace, entry));
+  const dirtyAtMs = read(timestamp, call.query.get('lastDirtyTimestamp'), 'lastDirtyTimestamp');
+  // A 404 makes the client register, so only a member that is up to date may say it.
+  const makeSure = (): void =>
+    write(call, context, async (registrar) => {
+      const outcome = await registrar.heartbeat(name, dirtyAtMs);
+      return typeof outcome === 'boolean' ? doneIf(outcome) : instanceAnswer(409, outcome, call, context);
+    });
+  if (entry?.source !== 'client' || call.source !== 'client' || !isRenewable(entry, dirtyAtMs)) {
+    makeSure();
+    return;
+  }
+  const { key, lease } = entry;
+  call.after(
+    pace.next().then(() => batcher.renew(lease, call.principal)),
+    (isRenewed) => {
+      if (isRenewed && call.machine.leaseOf(key) === lease) call.reply(empty(200));
+      else makeSure();
+    },
+  );
+}
+
+export function onCancel(call: EurekaCall, context: Context): void {
+  call.require(needFor('register', call, context.namespace));
+  write(call, context, (registrar) => registrar.cancel(call.name).then(doneIf));
+}
+
+export function onOverride(call: EurekaCall, context: Context): void {
+  call.require(needFor('manage', call, context.namespace));
+  const status = readStatus(call.query.get('value') ?? '');
+  atLevel(call, since.marks, () =>
+    write(call, context, (registrar) => registrar.override(call.name, status).then(doneIf)),
+  );
+}
+
+export function onEndOverride(call: EurekaCall, context: Context): void {
+  call.require(needFor('manage', call, context.namespace));
+  const status = readStatus(call.query.get('value') ?? 'UNKNOWN');
+  write(call, context, (registrar) => registrar.endOverride(call.name, status).then(doneIf));
+}
+
+/** In a txn, so that of two callers at once neither loses its keys. */
+export function onMetadata(call: EurekaCall, { namespace }: Context): void {
+  call.require(needFor('register', call, namespace));
+  const plan = (txn: RecordTxn): boolean => {
+    const entry = findEntry(txn.machine, namespace, call.name);
+    const version = entry && txn.get(entry.key);
+    // One that only the guard still lists has to register first.
+    if (!version || (version.lease !== NO_LEASE && !txn.machine.isOfClient(version.lease))) return false;
+    call.require(needFor('register', call, namespace, entry));
+    txn.put(version.key, withMetadata(version, Object.fromEntries(call.query)), version.lease);
+    return true;
+  };
+  call.readAt(undefined, () => transact(call, plan, (isFound) => call.reply(doneIf(isFound))));
+}
+
+/** Answers with what the step does, once this member is up to date. */
+export function write(
+  call: EurekaCall,
+  context: Context,
+  step: (registrar: Registrar) => Promise<HttpAnswer>,
+  source: Source = call.source,
+): void {
+  if (call.source === 'peer') call.require(peerNeed(context));
+  const registrar = new Registrar(context, source, (command, done) =>
+    call.replicate(command, '', call.waitUntil, done),
+  );
+  call.readAt(undefined, () => call.settle(step(registrar)));
+}
+
+export function peerNeed({ namespace }: Context): Need {
+  return need.services('manage', namespace);
+}
+
+function doneIf(isFound: boolean): HttpAnswer {
+  return empty(isFound ? 200 : 404);
+}

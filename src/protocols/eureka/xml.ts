@@ -1,0 +1,61 @@
+/** Eureka's XML is the tree of its JSON: `@x` is the attribute x, and `$` the text. */
+import { parseXml, XmlElement } from '@rgrove/parse-xml';
+
+type Tree = string | number | undefined | { readonly [name: string]: Tree };
+
+export function writeXml(name: string, tree: Tree): string {
+  if (tree === undefined) return '';
+  const tag = escapedName(name);
+  if (typeof tree !== 'object') return `<${tag}>${escapedText(String(tree))}</${tag}>`;
+  let attributes = '';
+  let content = '';
+  for (const [key, inner] of Object.entries(tree)) {
+    // Keys of metadata are the users', whatever they look like.
+    const isMarkup = name !== 'metadata' || key === '@class';
+    if (isMarkup && key === '$') content += escapedText(String(inner));
+    else if (isMarkup && key.startsWith('@')) attributes += ` ${key.slice(1)}="${escapedText(String(inner))}"`;
+    else content += writeXml(isMarkup && key === 'overriddenStatus' ? 'overriddenstatus' : key, inner);
+  }
+  return `<${tag}${attributes}>${content}</${tag}>`;
+}
+
+/** The parser loads no DTD and expands no entities but those of XML itself. @throws Error */
+export function readXml(text: string): Tree {
+  const { root } = parseXml(text);
+  return root ? { [root.name]: treeOf(root) } : undefined;
+}
+
+function treeOf(element: XmlElement): Tree {
+  const children = element.children.filter((child) => child instanceof XmlElement);
+  if (children.length > 0) return Object.fromEntries(children.map((child) => [plainName(child.name), treeOf(child)]));
+  const { enabled } = element.attributes;
+  const text = element.text.trim();
+  return enabled === undefined ? text : { $: text, '@enabled': enabled };
+}
+
+/** As XStream, which Eureka writes with. */
+function escapedName(name: string): string {
+  return name.replace(/^[^A-Za-z]|[^A-Za-z0-9.-]/g, (character) =>
+    character === '_' ? '__' : `_.${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}
+
+function plainName(name: string): string {
+  return name.replace(/__|_\.([0-9a-f]{4})/g, (_all, code?: string) =>
+    code === undefined ? '_' : String.fromCharCode(Number.parseInt(code, 16)),
+  );
+}
+
+/** XML 1.0 has no way to write these. */
+const unwritable = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu;
+const entities: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  '\r': '&#13;',
+};
+
+function escapedText(text: string): string {
+  return text.replace(unwritable, '\uFFFD').replace(/[&<>"\r]/g, (character) => entities[character] ?? character);
+}

@@ -1,0 +1,36 @@
+import { onTestFinished } from 'vitest';
+import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import { limits } from '../../../src/base/limits.js';
+import { connectWith } from '../../../src/client/client.js';
+import type { InstanceData } from '../../../src/client/index.js';
+import type { ClientPortOptions } from '../../../src/protocols/client-port.js';
+import { Rest } from '../../eureka/rest.js';
+import { startApi } from '../../server/api-client.js';
+import { FakeReplica } from '../../support/fake-replica.js';
+
+/** Until the test ends. */
+export function limit(name: keyof typeof limits, value: number): void {
+  const before = limits[name];
+  Object.assign(limits, { [name]: value });
+  onTestFinished(() => void Object.assign(limits, { [name]: before }));
+}
+
+/** A client port that goes with the test. Two on one replica are like two members. */
+export async function startMember(options: Partial<ClientPortOptions> = {}, replica = new FakeReplica()) {
+  limit('eurekaGatherMs', 1);
+  replica.level = KNOWN_LEVEL;
+  replica.advance(0);
+  const api = await startApi(undefined, options, replica);
+  const address = `127.0.0.1:${api.server.port}`;
+  const client = connectWith({ endpoints: [address], anonymous: true }, { membersMs: Number.POSITIVE_INFINITY });
+  onTestFinished(async () => {
+    await client.close();
+    await api.stop();
+  });
+  const { registry } = client;
+  const native = (service: string, id: string, more: Partial<InstanceData> = {}) =>
+    registry.grant({ ...ref(service, id), address: '127.0.0.2', port: 5432, ...more }, { ttlMs: 3_600_000 });
+  return { replica, address, registry, native, rest: new Rest(`http://${address}/eureka/`) };
+}
+
+export const ref = (service: string, id: string) => ({ namespace: 'default', service, id });

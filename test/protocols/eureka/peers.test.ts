@@ -1,0 +1,192 @@
+/** Against a peer that only listens; `npm run verify:eureka` has a real one. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { expect, it, onTestFinished } from 'vitest';
+import type { MemberId } from '../../../src/base/ids.js';
+import { limits } from '../../../src/base/limits.js';
+import { silentLog } from '../../../src/base/log.js';
+import type { Task } from '../../../src/protocols/eureka/peers/batch.js';
+import { parseSettings } from '../../../src/settings/settings.js';
+import { Audited } from '../../audit/fixture.js';
+import { instance, type Rest } from '../../eureka/rest.js';
+import { until } from '../../support/until.js';
+import { limit, ref, startMember } from './member.js';
+
+async function start(listed: readonly object[] = []) {
+  limit('eurekaPeerTickMs', 5);
+  limit('eurekaPeerRetryMs', 5);
+  const peer = { status: 200, reads: 0, authorization: '', tasks: [] as string[] };
+  const server = createServer(async (request, response) => {
+    const body = await text(request).catch(() => '');
+    peer.authorization = request.headers.authorization ?? '';
+    if (peer.status !== 200) return void response.writeHead(peer.status).end();
+    if (request.url === '/eureka/apps/') peer.reads++;
+    if (body === '') return void response.end(JSON.stringify({ applications: { application: { instance: listed } } }));
+    const tasks: Task[] = JSON.parse(body).replicationList;
+    peer.tasks.push(...tasks.map(({ action, id }) => `${action} ${id}`));
+    response.end(
+      JSON.stringify({ responseList: tasks.map(({ action }) => ({ statusCode: action === 'Heartbeat' ? 404 : 200 })) }),
+    );
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const lines: string[] = [];
+  const note = (...said: unknown[]) => void lines.push(JSON.stringify(said));
+  const logged = (what: string) => until(what, () => lines.find((line) => line.includes(what)));
+  const audited = new Audited({ mode: 'always' });
+  const peers = [`http://ann:SECRET%40@127.0.0.1:${(server.address() as AddressInfo).port}/eureka`];
+  const log = { ...silentLog, info: note, warn: note };
+  const member = await startMember(
+    { eureka: { namespace: 'default', peers }, log, audit: audited.audit },
+    audited.replica,
+  );
+  await logged('replicating with');
+  let fences = 0;
+  /** Since it was last asked. */
+  const heard = async () => {
+    const id = `fence${++fences}`;
+    await member.native('fence', id);
+    await until('the peer has heard everything', () => peer.tasks.includes(`Register ${id}`));
+    return peer.tasks.splice(0).filter((task) => !task.includes('fence'));
+  };
+  return { ...member, peer, heard, logged, audited };
+}
+
+const task = (action: string, id: string, more: object = {}) => ({
+  action,
+  appName: 'WEB',
+  id,
+  lastDirtyTimestamp: 1_000,
+  ...more,
+});
+const registration = (id: string, more?: object) => task('Register', id, { instanceInfo: instance('WEB', id, more) });
+const overridden = { status: 'OUT_OF_SERVICE', overriddenStatus: 'OUT_OF_SERVICE' };
+
+async function batch(rest: Rest, ...replicationList: unknown[]): Promise<number[]> {
+  const { responseList } = JSON.parse(await rest.must('POST peerreplication/batch/', { replicationList }));
+  return responseList.map(({ statusCode }: { statusCode: number }) => statusCode);
+}
+
+it('answers each task of a batch, those of one instance in order', async () => {
+  const { rest, native } = await startMember();
+  await native('web', 'n');
+  const beats = [999, 1_000, 1_001].map((lastDirtyTimestamp) => task('Heartbeat', 'a', { lastDirtyTimestamp }));
+  expect(await batch(rest, task('Heartbeat', 'a'), registration('a'), ...beats)).toEqual([404, 200, 409, 200, 404]);
+  expect(
+    await batch(
+      rest,
+      null,
+      task('Other', 'a'),
+      registration('b', { port: -1 }),
+      registration('c'),
+      task('Cancel', 'c'),
+    ),
+  ).toEqual([400, 400, 400, 200, 200]);
+  await batch(rest, registration('n', { status: 'DOWN' }), task('Cancel', 'n'));
+  expect(await rest.listed()).toEqual(['WEB/a UP', 'WEB/n UP']);
+  await expect(batch(rest, ...Array(limits.eurekaBatchTasks + 1).fill({}))).rejects.toThrow('at most 1000 tasks');
+});
+
+it('asks for an instance whose override it has missed, or the end of that', async () => {
+  const { rest } = await startMember();
+  const beat = task('Heartbeat', 'a', overridden);
+  expect(await batch(rest, registration('a'), beat, registration('a', overridden), beat)).toEqual([200, 404, 200, 200]);
+  expect(await rest.instance('apps/WEB/a')).toMatchObject(overridden);
+  expect(await batch(rest, task('Heartbeat', 'a'), registration('a'))).toEqual([404, 200]);
+  expect(await rest.listed()).toEqual(['WEB/a UP']);
+});
+
+it("reads the peer's list once, and has it drop copies of what is gone", async () => {
+  const listed = [instance('WEB', 'a', overridden), instance('WEB', 'gone', { sid: 'quorate-77' }), { app: 'BAD' }];
+  const { rest, peer, heard, logged, audited } = await start(listed);
+  expect(await rest.listed()).toEqual(['WEB/a OUT_OF_SERVICE']);
+  expect(await heard()).toEqual(['Cancel gone']);
+  expect(peer).toMatchObject({ reads: 1, authorization: `Basic ${btoa('ann:SECRET@')}` });
+  expect(await logged('left out')).toContain('BAD');
+  expect(await audited.told()).toContain('member: service register default/web a ok');
+});
+
+it('never passes on what came from a peer, nor that its instance has expired here', async () => {
+  const { rest, heard, replica } = await start();
+  await rest.register('WEB', 'own');
+  expect(await heard()).toEqual(['Register own']);
+  await batch(rest, registration('a'), registration('b'));
+  for (const [action, status] of [
+    ['StatusUpdate', 'DOWN'],
+    ['DeleteStatusOverride', 'UP'],
+    ['Cancel', 'UP'],
+  ] as const) {
+    expect(await batch(rest, task(action, 'a', { status }), task(action, 'own', { status }))).toEqual([200, 200]);
+    expect(await heard(), action).toEqual([]);
+  }
+  replica.advance(91_000);
+  expect([await rest.listed('vips/web'), await heard()]).toEqual([[], []]);
+});
+
+it("sends what is done here to a peer's instances", async () => {
+  const { rest, heard, registry } = await start([instance('WEB', 'a', overridden), instance('WEB', 'moves')]);
+  await registry.setStatus(ref('web', 'a'), 'UP', { operator: 'ann' });
+  expect(await heard()).toEqual(['DeleteStatusOverride a']);
+  await rest.must('PUT apps/WEB/a/status?value=DOWN');
+  expect(await heard()).toEqual(['StatusUpdate a']);
+  await rest.must('DELETE apps/WEB/a');
+  expect((await heard()).at(-1)).toBe('Cancel a');
+  await rest.must('PUT apps/WEB/moves');
+  expect(await heard()).toEqual(['Register moves']);
+});
+
+it('renews its instances there, and registers those that the peer has lost', async () => {
+  const { rest, peer } = await start();
+  await rest.register('WEB', 'a', { leaseInfo: { durationInSecs: 1 } });
+  await until('it has registered again', () => peer.tasks.length >= 3);
+  expect(peer.tasks.slice(0, 3)).toEqual(['Register a', 'Heartbeat a', 'Register a']);
+});
+
+it('tells a peer that was down how things stand, and logs no password', async () => {
+  const { rest, peer, heard, logged } = await start([instance('WEB', 'cancelled')]);
+  await rest.register('WEB', 'old');
+  await heard();
+  peer.status = 503;
+  for (const status of ['STARTING', 'UP']) await rest.register('WEB', 'new', { status });
+  await rest.must('DELETE apps/WEB/cancelled');
+  const complaint = await logged('cannot replicate');
+  expect(complaint).toContain('with 503');
+  expect(complaint).not.toContain('SECRET');
+  peer.status = 200;
+  expect((await heard()).sort()).toEqual(['Cancel cancelled', 'Register new', 'Register old']);
+});
+
+it("goes on sending when there is no room for the peer's instances", async () => {
+  const listed: object[] = [];
+  const { rest, peer, logged, replica } = await start(listed);
+  peer.status = 503;
+  await rest.register('WEB', 'own');
+  await logged('cannot replicate');
+  listed.push(instance('WEB', 'new'));
+  replica.quotaBytes = 1;
+  peer.status = 200;
+  await logged('left out');
+  expect(await until('it is sent', () => peer.tasks[0])).toBe('Register own');
+});
+
+it('is silent as a follower, and as the new leader sends what has just changed', async () => {
+  const { rest, peer, heard, replica } = await start();
+  replica.leader = 2 as MemberId;
+  for (const id of 'ab') await rest.register('WEB', id);
+  await rest.must('DELETE apps/WEB/a');
+  expect(peer.tasks).toEqual([]);
+  replica.leader = replica.memberId;
+  expect(await heard()).toEqual(['Cancel a', 'Register b']);
+});
+
+it.each(['ann:SECRET@localhost/eureka', 'http://ann:SECRET@a/eureka/,http://b/eureka/'])(
+  'refuses the peer %s without repeating it',
+  (url) => {
+    const members = [{ name: 'n1', client: '127.0.0.1:1', peer: '127.0.0.1:2' }];
+    const parse = () =>
+      parseSettings(JSON.stringify({ cluster: 'c', members, eureka: { peers: [url] } }), 'cluster.yml');
+    expect(parse).toThrow(/^(?!.*SECRET).*eureka\.peers\[0\] must be/);
+  },
+);
