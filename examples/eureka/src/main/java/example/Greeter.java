@@ -1,0 +1,47 @@
+package example;
+
+import java.util.List;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.cloud.client.discovery.DiscoveryClient;
+import org.springframework.cloud.client.loadbalancer.LoadBalancerInterceptor;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.client.RestClient;
+
+/** An ordinary Spring Cloud application. Only the addresses in application.yml lead it to Quorate. */
+@SpringBootApplication
+@RestController
+public class Greeter {
+  private final DiscoveryClient discovery;
+  private final RestClient balanced;
+  private final int port;
+
+  Greeter(DiscoveryClient discovery, LoadBalancerInterceptor balancer, @Value("${server.port}") int port) {
+    this.discovery = discovery;
+    this.balanced = RestClient.builder().requestInterceptor(balancer).build();
+    this.port = port;
+  }
+
+  public static void main(String[] args) {
+    SpringApplication.run(Greeter.class, args);
+  }
+
+  @GetMapping("/hello")
+  String hello() {
+    return "hello from port " + port + "\n";
+  }
+
+  /** Calls a greeter by the name of the service. */
+  @GetMapping("/call")
+  String call() {
+    return balanced.get().uri("http://greeter/hello").retrieve().body(String.class);
+  }
+
+  @GetMapping("/instances/{service}")
+  List<String> instances(@PathVariable String service) {
+    return discovery.getInstances(service).stream().map(each -> each.getUri().toString()).sorted().toList();
+  }
+}
