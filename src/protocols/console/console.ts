@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Log } from '../../base/log.js';
 import { packageFile } from '../../base/package.js';
+import { takesGzip } from '../../server/http/encoding.js';
 import type { HttpHandler, HttpSide } from '../../server/http/http-side.js';
 import { sendText } from '../../server/http/responses.js';
 import { type ConsoleFile, readConsole } from './files.js';
@@ -71,11 +72,4 @@ function send(request: IncomingMessage, response: ServerResponse, file: ConsoleF
   const body = gzip ? file.gzipped : file.plain;
   if (gzip) response.setHeader('content-encoding', 'gzip');
   response.writeHead(200, { ...headers, 'content-type': file.type, 'content-length': body.length }).end(body);
-}
-
-function takesGzip(accepted: string): boolean {
-  return accepted.split(',').some((entry) => {
-    const [coding, quality = 'q=1'] = entry.split(';').map((part) => part.trim().toLowerCase());
-    return coding === 'gzip' && Number(quality.slice(2)) > 0;
-  });
 }

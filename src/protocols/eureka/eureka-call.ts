@@ -6,6 +6,7 @@ import { readPeopleText } from '../../base/people-text.js';
 import { isObject } from '../../machine/json-object.js';
 import type { Calls } from '../../server/calls.js';
 import { readBody } from '../../server/http/body.js';
+import { takesGzip } from '../../server/http/encoding.js';
 import { type HttpAnswer, HttpCall } from '../../server/http/http-call.js';
 import type { Values } from '../../server/http/routes.js';
 import { textFailure } from '../../server/http/text-failure.js';
@@ -55,7 +56,7 @@ export class EurekaCall extends HttpCall {
   }
 
   get acceptsGzip(): boolean {
-    return /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/i.test(String(this.incoming.headers['accept-encoding']));
+    return takesGzip(this.incoming.headers['accept-encoding'] ?? '');
   }
 
   /** As serve(), once the body is there. */
