@@ -36,6 +36,7 @@ interface Known {
 /** One way through a part of the key space, in turns. */
 interface Reading {
   readonly pages: KeyPages;
+  readonly subscribers: readonly InstanceSubscriber[];
   readonly tell: (version: KeyVersion) => void;
   readonly done: () => void;
 }
@@ -73,9 +74,9 @@ export class InstanceMirror implements WatchSink {
     };
   }
 
-  /** Its subscribers have heard of all that the member has applied. */
-  get isCurrent(): boolean {
-    return this.watcher?.live === true && this.readings.length === 0;
+  /** The subscriber has heard of all that the member has applied. */
+  isCurrent(subscriber: InstanceSubscriber): boolean {
+    return this.watcher?.live === true && !this.readings.some(({ subscribers }) => subscribers.includes(subscriber));
   }
 
   /** Tells a subscriber again of the instances whose keys begin so. */
@@ -137,7 +138,7 @@ export class InstanceMirror implements WatchSink {
         version,
         subscribers.filter((subscriber) => this.subscribers.has(subscriber)),
       );
-    this.readings.push({ pages, tell, done });
+    this.readings.push({ pages, subscribers, tell, done });
     if (this.reads) return;
     this.reads = true;
     this.defer(this.readOn);

@@ -33,7 +33,7 @@ import { serveLease } from './etcd/lease.js';
 import { serveLock } from './etcd/lock.js';
 import { serveMaintenance } from './etcd/maintenance.js';
 import { serveWatch } from './etcd/watch.js';
-import { Eureka, type EurekaSettings } from './eureka/eureka.js';
+import type { Eureka, EurekaSettings } from './eureka/eureka.js';
 import { ProbePort } from './probe-port.js';
 import { servePrometheus } from './prometheus/prometheus.js';
 import { serveAudit } from './quorate/audit.js';
@@ -108,13 +108,14 @@ export class ClientPort {
   private readonly listener: Listener;
   private readonly probes: ProbePort | undefined;
   private readonly consul: OwnPort | undefined;
-  private readonly eureka: Eureka;
+  /** Undefined until it is called, unless it has peers. */
+  private eureka: Eureka | undefined;
   readonly calls: Calls;
   private readonly health: HealthService;
   private serving = true;
   private stopped: Promise<void> | undefined;
 
-  constructor(options: ClientPortOptions) {
+  constructor(private readonly options: ClientPortOptions) {
     const { replica, address, hosts = [], connections = Connections.unbounded(), tls, log } = options;
     this.http = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback));
     this.server = new GrpcServer({
@@ -174,9 +175,7 @@ export class ClientPort {
         log,
       });
     serveConsul(this.consul ? [this.http, this.consul.side] : [this.http], this.calls, consul);
-    const { eureka = eurekaDefaults, instances = new InstanceMirror(replica) } = options;
-    this.eureka = new Eureka(this.calls, instances, log, eureka);
-    this.eureka.serve(this.http);
+    if (!options.eureka?.peers.length) this.http.routeLater('/eureka/', () => this.startEureka());
     this.listener = new Listener(address, connections, (accepted, slot) =>
       security.take(accepted, (socket, protocol) => {
         if (protocol === 'http2') this.server.accept(socket, (connection) => slot.ask(connection));
@@ -193,10 +192,10 @@ export class ClientPort {
   /** Binds the address and serves. @throws FatalError PORT when the address is taken or is none of this machine's */
   async start(): Promise<void> {
     this.calls.start();
+    if (this.options.eureka?.peers.length) await this.startEureka();
     await this.listener.open();
     await this.probes?.open();
     this.consul?.open();
-    this.eureka.start();
     this.health.start();
   }
 
@@ -213,6 +212,13 @@ export class ClientPort {
   stop(graceMs: number): Promise<void> {
     this.stopped ??= this.shutDown(graceMs);
     return this.stopped;
+  }
+
+  private async startEureka(): Promise<void> {
+    const { replica, log, eureka = eurekaDefaults, instances = new InstanceMirror(replica) } = this.options;
+    const { Eureka } = await import('./eureka/eureka.js');
+    this.eureka = new Eureka(this.calls, instances, log, eureka);
+    this.eureka.start(this.http);
   }
 
   /** Now and then. Whoever reads on from a member that differs is sent to others. */
@@ -244,7 +250,7 @@ export class ClientPort {
     listener.destroy();
     this.probes?.close();
     this.consul?.destroy();
-    this.eureka.stop();
+    this.eureka?.stop();
     this.server.destroy();
   }
 }

@@ -46,7 +46,7 @@ export class Directory implements InstanceSubscriber {
 
   /** It has all that this member has applied. */
   get isCurrent(): boolean {
-    return this.unsubscribe !== undefined && this.mirror.isCurrent;
+    return this.unsubscribe !== undefined && this.mirror.isCurrent(this);
   }
 
   get all(): readonly Listing[] {

@@ -82,12 +82,9 @@ export class Eureka {
     for (const endpoint of eurekaEndpoints) this.routes.add(endpoint[0], endpoint[1], endpoint);
   }
 
-  serve(side: HttpSide): void {
+  start(side: HttpSide): void {
     for (const method of new Set(eurekaEndpoints.map(([method]) => method)))
       side.route(method, '/eureka/{path...}', (request, response) => this.onRequest(method, request, response));
-  }
-
-  start(): void {
     for (const link of this.links) link.start();
   }
 
