@@ -14,7 +14,7 @@ import { refuseRunning } from './join.js';
 /** @throws FatalError when the cluster exists, or the peer address cannot be bound */
 export async function refuseSecondFounding(invitation: JoinFile, file: string, listen?: string): Promise<void> {
   const { name, client, peer, cert, key, ca } = invitation;
-  await refuseRunning({ tls: { cert, key, ca } }, { name, clientAddress: client });
+  await refuseRunning({ tls: { cert, key, ca }, anonymous: true }, { name, clientAddress: client });
   if (!(await isCalled(invitation, listen))) return;
   throw new FatalError(
     `${file} has founded its cluster already: other members call ${name}, whose data directory is empty. Put the directory back; if it is lost, run "quorate cluster replace ${name} ${name} --client ${client} --peer ${peer}" and start ${name} with a new file from "quorate invite"`,

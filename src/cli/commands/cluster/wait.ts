@@ -1,8 +1,14 @@
 import type { Command } from 'commander';
-import { callCommand, callSettings } from '../../call.js';
+import type { QuorateClient } from '../../../client/index.js';
+import { type CallSettings, callCommand, callSettings } from '../../call.js';
+import { CommandError } from '../../exit-codes.js';
+import type { Health } from '../../rolling/health.js';
 import { withObserver } from '../../rolling/observer.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
+
+/** So often it asks again who the members are: one that is being replaced never comes back. */
+const roundMs = 3_000;
 
 export function waitCommand(terminal: Terminal): Command {
   return callCommand('wait', 'wait until all members answer, follow one leader and have caught up')
@@ -16,12 +22,22 @@ Example:
     )
     .action((_options: object, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
-        const settings = callSettings(command, terminal);
-        const deadline = performance.now() + settings.timeoutMs;
-        const { members } = await client.cluster.members();
-        const { leader, views } = await withObserver(settings, members, (observer) => observer.healthy(deadline));
+        const { leader, views } = await healthy(client, callSettings(command, terminal));
         const names = views.map(({ name }) => name).sort();
         answer({ leader: leader?.name, members: names }, () => `healthy: ${names.join(', ')}; ${leader?.name} leads`);
       }),
     );
+}
+
+async function healthy(client: QuorateClient, settings: CallSettings): Promise<Health> {
+  const deadline = performance.now() + settings.timeoutMs;
+  for (;;) {
+    const { members } = await client.cluster.members({ timeoutMs: Math.max(roundMs, deadline - performance.now()) });
+    const roundEnd = Math.min(deadline, performance.now() + roundMs);
+    try {
+      return await withObserver(settings, members, (observer) => observer.healthy(roundEnd));
+    } catch (error) {
+      if (!(error instanceof CommandError) || performance.now() >= deadline) throw error;
+    }
+  }
 }
