@@ -20,6 +20,8 @@ export interface LoadReport {
 }
 
 const documents = 100;
+/** A load that has no processor for so long skips calls: making up for them would starve it further. The rate in its report shows that. */
+const mostLateMs = 100;
 
 export class SteadyLoad {
   private readonly namespace = `load-${randomUUID()}`;
@@ -106,9 +108,10 @@ export class SteadyLoad {
   private callEvery(intervalMs: number): void {
     this.begunAt = performance.now();
     this.lastPutAt = this.begunAt;
-    const dueAt = () => this.begunAt + this.calls * intervalMs;
+    let dueAt = this.begunAt;
     this.timer = setInterval(() => {
-      for (const now = performance.now(); dueAt() <= now; this.calls++) this.call(this.calls, dueAt());
+      const now = performance.now();
+      for (dueAt = Math.max(dueAt, now - mostLateMs); dueAt <= now; dueAt += intervalMs) this.call(this.calls++, dueAt);
     }, intervalMs);
   }
 

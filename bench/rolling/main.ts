@@ -86,10 +86,11 @@ async function underLoad(what: string, action: () => Promise<void>): Promise<voi
   } finally {
     const { calls, seconds, failures, missed, longestPauseMs, slowestCallMs } = await load.end();
     console.log(
-      `${what.padEnd(30)}${calls} calls in ${seconds.toFixed(1)} s, ${failures.length} failed, ${missed.length} missed; ` +
+      `${what.padEnd(30)}${calls} calls at ${Math.round(calls / seconds)}/s, ${failures.length} failed, ${missed.length} missed; ` +
         `longest pause ${Math.round(longestPauseMs)} ms, slowest call ${Math.round(slowestCallMs)} ms`,
     );
     for (const sentence of [...failures.slice(0, 5), ...missed.slice(0, 5)]) console.log(`  ${sentence}`);
+    if (calls < 0.98 * seconds * Number(values.rate)) console.log('  this machine is too busy to keep the rate');
     if (failures.length + missed.length > 0) process.exitCode = 1;
   }
 }
