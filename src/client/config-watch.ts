@@ -1,4 +1,5 @@
 /** How config documents are watched. */
+
 import {
   type ConfigChanges,
   type ConfigSnapshot,
@@ -8,8 +9,10 @@ import {
 } from '../proto/quorate.js';
 import type { Connection } from './connection.js';
 import { ConfigDocument } from './document.js';
+import { messageOf } from './errors.js';
 import type { ConfigChangesEvent } from './events.js';
 import { Follower, type WatchProtocol } from './follower.js';
+import { subscriberPrefix } from './subscriber-prefix.js';
 import type { ViewModel } from './view.js';
 
 /** A document (`key`), those under a `prefix`, or (with neither) all of a namespace. */
@@ -21,7 +24,37 @@ export interface ConfigSelection {
 
 export type ConfigFollower = Follower<WatchConfigRequestIn, WatchConfigResponse, ConfigDocument, ConfigChangesEvent>;
 
-export function configFollower(connection: Connection, selection: ConfigSelection): ConfigFollower {
+export type HeldBack = NonNullable<WatchConfigRequestIn['heldBack']>;
+
+/** What each request of a watch says of its program. */
+function newSubscriber(): { readonly subscriber: string; heldBack: HeldBack } {
+  return { subscriber: `${subscriberPrefix()}config`, heldBack: [] };
+}
+
+const holdBack = { method: configService.holdBack, convert: () => undefined };
+
+/** A follower whose program tells what it has not put into force. Best effort: it is for people, and the watch goes on whatever becomes of it. */
+export function reportingFollower(connection: Connection, selection: ConfigSelection) {
+  const subscriber = newSubscriber();
+  const source = configFollower(connection, selection, subscriber);
+  const report = (heldBack: HeldBack): void => {
+    if (JSON.stringify(heldBack) === JSON.stringify(subscriber.heldBack)) return;
+    subscriber.heldBack = heldBack;
+    if (!source.servedBy) return;
+    connection
+      .unary(holdBack, subscriber, {}, source.servedBy)
+      .catch((error: unknown) =>
+        connection.ring.log.debug({ error: messageOf(error) }, 'a member was not told what is held back'),
+      );
+  };
+  return { source, report };
+}
+
+export function configFollower(
+  connection: Connection,
+  selection: ConfigSelection,
+  subscriber = newSubscriber(),
+): ConfigFollower {
   const { namespace, key, prefix } = selection;
   const protocol: WatchProtocol<WatchConfigRequestIn, WatchConfigResponse, ConfigDocument, ConfigChangesEvent> = {
     method: configService.watch,
@@ -31,6 +64,7 @@ export function configFollower(connection: Connection, selection: ConfigSelectio
       // The two are one field on the wire: the key is the narrower wish.
       prefix: key === undefined ? prefix : undefined,
       afterRevision,
+      ...subscriber,
     }),
     items: (snapshot: ConfigSnapshot) => snapshot.documents.map((document) => new ConfigDocument(document)),
     changes: (revision, changes: ConfigChanges) => ({

@@ -15,7 +15,7 @@ import { type BindOptions, ConfigBinding } from './binding/binding.js';
 import type { Place } from './binding/document-tree.js';
 import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js';
 import { type Content, content, jsonContent, list, text, wrong } from './checks.js';
-import { type ConfigSelection, configFollower, configViewModel } from './config-watch.js';
+import { type ConfigSelection, configFollower, configViewModel, reportingFollower } from './config-watch.js';
 import type { Connection } from './connection.js';
 import { ConfigDocument, type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
 import type { ConfigChangesEvent, ConfigEvent, WatchOptions } from './events.js';
@@ -290,7 +290,8 @@ export class ConfigClient {
     if (typeof schema?.['~standard']?.validate !== 'function') throw wrong('schema', 'one of Standard Schema', schema);
     const place = placeOf(namespace, at);
     const typed = schema as StandardSchema<unknown, SchemaOutput<Schema>>;
-    return new ConfigBinding(configFollower(this.connection, place), place, typed, options, this.connection.ring.log);
+    const { source, report } = reportingFollower(this.connection, place);
+    return new ConfigBinding(source, place, typed, options, this.connection.ring.log, report);
   }
 }
 

@@ -124,6 +124,11 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.acknowledger = subscriber === undefined ? undefined : new Acknowledger(connection, subscriber);
   }
 
+  /** The member that serves it now, if any. */
+  get servedBy(): Endpoint | undefined {
+    return this.stream && this.endpoint;
+  }
+
   get drifts(): number {
     return this.driftCount;
   }

@@ -1,6 +1,5 @@
 /** Services and their instances: register, discover, follow. */
-import { randomBytes } from 'node:crypto';
-import { hostname } from 'node:os';
+
 import {
   type DeregisterResponse,
   type GetServiceResponse,
@@ -33,6 +32,7 @@ import { readMessage } from './read.js';
 import { Registration, type RegistrationOptions } from './registration.js';
 import { type RegistrySelection, registryFollower, registryViewModel } from './registry-watch.js';
 import { type ServiceInfo, type ServiceSettings, serviceInfoOf, settingsMessage } from './service.js';
+import { subscriberPrefix } from './subscriber-prefix.js';
 import { LiveView, type ViewOptions } from './view.js';
 import { Watch } from './watch.js';
 
@@ -242,12 +242,6 @@ export class RegistryClient {
     if (this.registrations.size === 0) return undefined;
     return Promise.all([...this.registrations].map((registration) => registration.close({ timeoutMs })));
   }
-}
-
-/** Tells people where a subscriber is; the random part differs between clients. */
-function subscriberPrefix(): string {
-  const host = hostname().replace(/[^A-Za-z0-9._-]/g, '-');
-  return `${host.slice(0, 64)}:${process.pid}:${randomBytes(4).toString('hex')}:`;
 }
 
 const revisionOf = (response: DeregisterResponse): { readonly revision: number } => ({

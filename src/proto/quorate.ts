@@ -26,6 +26,8 @@ import type * as GetServiceResponseType from './gen/quorate/v1/GetServiceRespons
 import type * as HealthCheckType from './gen/quorate/v1/HealthCheck.js';
 import type * as HistoryRequestType from './gen/quorate/v1/HistoryRequest.js';
 import type * as HistoryResponseType from './gen/quorate/v1/HistoryResponse.js';
+import type * as HoldBackRequestType from './gen/quorate/v1/HoldBackRequest.js';
+import type * as HoldBackResponseType from './gen/quorate/v1/HoldBackResponse.js';
 import type * as InstanceType from './gen/quorate/v1/Instance.js';
 import type * as InstanceRefType from './gen/quorate/v1/InstanceRef.js';
 import type * as InstanceSelectorType from './gen/quorate/v1/InstanceSelector.js';
@@ -218,6 +220,18 @@ export const WatchConfigResponse = message<
 >('quorate.v1.WatchConfigResponse');
 export type WatchConfigResponse = WatchConfigResponseType.WatchConfigResponse__Output;
 export type WatchConfigResponseIn = WatchConfigResponseType.WatchConfigResponse;
+export const HoldBackRequest = message<
+  HoldBackRequestType.HoldBackRequest,
+  HoldBackRequestType.HoldBackRequest__Output
+>('quorate.v1.HoldBackRequest');
+export type HoldBackRequest = HoldBackRequestType.HoldBackRequest__Output;
+export type HoldBackRequestIn = HoldBackRequestType.HoldBackRequest;
+export const HoldBackResponse = message<
+  HoldBackResponseType.HoldBackResponse,
+  HoldBackResponseType.HoldBackResponse__Output
+>('quorate.v1.HoldBackResponse');
+export type HoldBackResponse = HoldBackResponseType.HoldBackResponse__Output;
+export type HoldBackResponseIn = HoldBackResponseType.HoldBackResponse;
 export const ConfigSnapshot = message<ConfigSnapshotType.ConfigSnapshot, ConfigSnapshotType.ConfigSnapshot__Output>(
   'quorate.v1.ConfigSnapshot',
 );
@@ -473,6 +487,7 @@ export const configService = {
   publish: method('quorate.v1.ConfigService', 'Publish', PublishRequest, PublishResponse),
   history: method('quorate.v1.ConfigService', 'History', HistoryRequest, HistoryResponse),
   rollback: method('quorate.v1.ConfigService', 'Rollback', RollbackRequest, RollbackResponse),
+  holdBack: method('quorate.v1.ConfigService', 'HoldBack', HoldBackRequest, HoldBackResponse),
   watch: method('quorate.v1.ConfigService', 'Watch', WatchConfigRequest, WatchConfigResponse),
 } as const;
 

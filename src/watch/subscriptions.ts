@@ -15,13 +15,14 @@ export type Subject =
       readonly kind: 'documents';
       readonly namespace: string;
       readonly selects: (key: string) => boolean;
-      readonly heldBack: readonly HeldBack[];
+      heldBack: readonly HeldBack[];
     };
 
 export interface Subscription {
   readonly subject: Subject;
   /** Empty: it gave none. */
   readonly name: string;
+  readonly user: string | undefined;
   readonly address: string;
   readonly sinceMs: number;
   readonly position: WatchPosition;
@@ -29,14 +30,29 @@ export interface Subscription {
 
 export class Subscriptions implements Iterable<Subscription> {
   private readonly open = new Set<Subscription>();
-  /** How many there have been. */
-  begun = 0;
+  /** The newest of each name and user. */
+  private readonly named = new Map<string, Subject>();
+  /** Counts beginnings, and changes of what is held back. */
+  changes = 0;
 
   /** Returns what tells that it has ended. */
   add(subscription: Subscription): () => void {
-    this.begun++;
+    const { name, user = '', subject } = subscription;
+    const key = `${name} ${user}`;
+    this.changes++;
     this.open.add(subscription);
-    return () => void this.open.delete(subscription);
+    this.named.set(key, subject);
+    return () => {
+      this.open.delete(subscription);
+      if (this.named.get(key) === subject) this.named.delete(key);
+    };
+  }
+
+  holdBack(name: string, documents: readonly HeldBack[], user = ''): void {
+    const subject = this.named.get(`${name} ${user}`);
+    if (subject?.kind !== 'documents') return;
+    subject.heldBack = documents;
+    this.changes++;
   }
 
   [Symbol.iterator](): Iterator<Subscription> {

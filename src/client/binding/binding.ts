@@ -1,7 +1,9 @@
 /** Configuration as a typed value that keeps itself up to date. */
+
 import { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { milliseconds, text } from '../checks.js';
+import type { HeldBack } from '../config-watch.js';
 import { cancelled, messageOf } from '../errors.js';
 import type { ConfigEvent } from '../events.js';
 import type { WatchSource } from '../follower.js';
@@ -17,6 +19,7 @@ import {
   placeName,
   readTree,
 } from './document-tree.js';
+import { heldBackOf } from './held-back.js';
 import { LocalFile } from './local-file.js';
 import {
   changesTo,
@@ -97,6 +100,7 @@ export class ConfigBinding<Value> {
     private readonly schema: StandardSchema<unknown, Value>,
     private readonly options: BindOptions,
     private readonly log: Log,
+    private readonly report?: (heldBack: HeldBack) => void,
   ) {
     const { file, signal } = options;
     const onFailure = (message: string) => log.warn({ of: placeName(place) }, message);
@@ -283,6 +287,7 @@ export class ConfigBinding<Value> {
   }
 
   private onSettled({ value, issues }: Settled<Value, ConfigIssue>): void {
+    this.report?.(heldBackOf(this.place, this.publications, issues));
     const before = this.trouble;
     if (issues.length === 0) this.trouble = undefined;
     if (value) {

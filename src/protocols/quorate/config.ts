@@ -20,6 +20,7 @@ import { onList } from './config-list.js';
 import { onDelete, onPublish, onPut, onRollback } from './config-publish.js';
 import { documentOf, documentSize } from './document.js';
 import { onListNamespaces } from './namespaces.js';
+import { onHoldBack } from './subscribe.js';
 import { watchConfig } from './watch-config.js';
 
 export function serveConfig(table: Handlers): void {
@@ -32,6 +33,7 @@ export function serveConfig(table: Handlers): void {
   table.unary(configService.history, onHistory);
   table.unary(configService.rollback, onRollback);
   table.serverStream(configService.watch, watchConfig);
+  table.unary(configService.holdBack, onHoldBack);
 }
 
 export function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigResponseIn>): void {

@@ -3,9 +3,13 @@
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
+import { allNames, need } from '../../model/grant.js';
 import { checkConfigKey, checkLabel, checkNotNegative, checkSubscriber } from '../../model/validate.js';
+import type { HoldBackRequest, HoldBackResponseIn } from '../../proto/quorate.js';
+import { headerOf } from '../../server/header.js';
 import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
+import type { UnaryCall } from '../../server/unary-call.js';
 import type { HeldBack, Subject } from '../../watch/subscriptions.js';
 import type { WatchStream } from './watch-stream.js';
 
@@ -22,6 +26,7 @@ export function subscribe<Item, Content>(
   const unlist = subscribers.all.add({
     subject,
     name,
+    user: call.userName,
     address: call.origin.address,
     sinceMs: Date.now(),
     position: watch,
@@ -36,6 +41,14 @@ export function subscribe<Item, Content>(
       watch.cancel();
     },
   };
+}
+
+export function onHoldBack({ subscriber, heldBack }: HoldBackRequest, call: UnaryCall<HoldBackResponseIn>): void {
+  checkSubscriber(subscriber);
+  checkHeldBack(heldBack);
+  call.require(need.some({ kind: 'config', verb: 'read', ...allNames }));
+  call.replica.subscribers.all.holdBack(subscriber, heldBack, call.userName);
+  call.reply({ header: headerOf(call.replica, call.revision) });
 }
 
 /** @throws QuorateError INVALID_FIELD, INVALID_KEY */

@@ -41,6 +41,7 @@ export const nativeRows: readonly Row[] = [
   grpc(configService.watch, reads, document, { streams: true }),
   grpc(configService.watch, ['config read prod/*'], { namespace: 'prod' }, { streams: true }),
   grpc(configService.listNamespaces, 'a name', {}),
+  grpc(configService.holdBack, reads, { subscriber: 'web-1' }, { lists: true }),
   grpc(configService.put, writes, { ...document, value }),
   grpc(configService.delete, writes, document),
   grpc(configService.rollback, writes, { ...document, toVersion: 1 }),

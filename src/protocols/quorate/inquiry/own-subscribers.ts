@@ -36,7 +36,7 @@ export function ownSubscribersTag({ subscribers }: Host): string {
     open++;
     progress += position.news + subscribers.acknowledgedBy(name);
   }
-  return `${subscribers.all.begun} ${open} ${progress}`;
+  return `${subscribers.all.changes} ${open} ${progress}`;
 }
 
 function follows(subject: Subject, { kind, namespace, name }: Questions['subscribers']): boolean {

@@ -1,0 +1,21 @@
+import { limits } from '../../base/limits.js';
+import type { HeldBack } from '../config-watch.js';
+import type { ConfigIssue, Place } from './document-tree.js';
+import type { Publications } from './publications.js';
+
+/** What members are told of documents that are not in force. Each gets its own issues only: who may read it need not be allowed to read the others. */
+export function heldBackOf(
+  { namespace }: Place,
+  { heldKeys, inForce }: Publications,
+  issues: readonly ConfigIssue[],
+): HeldBack {
+  return heldKeys.slice(0, limits.heldBackDocuments).map((key) => {
+    const own = issues.filter(({ document }) => document === `${namespace}/${key}`);
+    const text = own
+      .map(({ path, message }) => (path.length > 0 ? `${path.join('.')}: ${message}` : message))
+      .join('; ');
+    const reason = (text || 'the configuration as a whole is not valid with it').slice(0, limits.labelLength);
+    // Half of a character would come out longer.
+    return { key, version: inForce?.get(key)?.version ?? 0, reason: reason.replace(/[\p{Cc}\p{Cs}]/gu, ' ') };
+  });
+}
