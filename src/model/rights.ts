@@ -60,6 +60,10 @@ export class Rights {
     return this.joined(other, (a, b) => a.intersection(b));
   }
 
+  equals(other: Rights): boolean {
+    return this.isAdmin === other.isAdmin && JSON.stringify([...this.sets]) === JSON.stringify([...other.sets]);
+  }
+
   allows(need: Need): boolean {
     if (this.isAdmin) return true;
     if (!('verb' in need)) return this.set(need.kind).has('');

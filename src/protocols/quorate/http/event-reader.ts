@@ -57,10 +57,9 @@ export class EventReader {
   }
 
   checkRights(): void {
-    const { rights } = this.call;
-    if (rights === this.rights) return;
-    this.rights = rights;
-    this.reset();
+    const before = this.rights;
+    this.rights = this.call.rights;
+    if (!this.rights.equals(before)) this.reset();
   }
 
   tell(news: News): void {

@@ -1,8 +1,8 @@
-import { QuorateError } from '../../../base/errors.js';
 import { configKey } from '../../../model/config-keys.js';
 import { need } from '../../../model/grant.js';
 import { checkConfigKey, checkNamespace } from '../../../model/validate.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
+import { notFound } from '../config.js';
 import { ConditionalRead, checkQuery } from './conditional-read.js';
 
 /** What may stand in a header. */
@@ -15,7 +15,7 @@ export function onDocument(call: HttpCall): void {
   checkConfigKey(key);
   checkQuery(call.query, []);
   call.require(need.document('read', namespace, key));
-  const missing = new QuorateError('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key}`, { namespace, key });
+  const missing = notFound(namespace, key);
   new ConditionalRead(call, { key: configKey(namespace, key), end: undefined }, missing, (machine, found) => {
     const document = machine.config(namespace, key);
     if (!document) return found(undefined);

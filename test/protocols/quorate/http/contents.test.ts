@@ -1,0 +1,111 @@
+import { describe, expect, it } from 'vitest';
+import { leaseService } from '../../../../src/proto/etcd.js';
+import { register } from '../../../support/registered.js';
+import { api, http, publish, put, replica, users, withMember } from './member.js';
+
+withMember();
+
+describe('documents', () => {
+  const route = '/documents/{namespace}/{key...}';
+  const name = { namespace: 'prod', key: 'db/url' };
+
+  it.each([{ text: '\ufeffä\r\n"' }, { text: '' }, { hex: 'fffe00' }])('keep their bytes: %j', async (value) => {
+    await http.call(`PUT ${route}`, { ...name, value });
+    expect((await http.call(`GET ${route}`, name)).value).toEqual(value);
+  });
+
+  it('are published once for a request id, and only over the version that is named', async () => {
+    const first = { ...name, value: { text: 'a' }, ifVersion: 0, requestId: 'r1' };
+    expect(await http.call(`PUT ${route}`, first)).toEqual(await http.call(`PUT ${route}`, first));
+    await expect(http.call(`PUT ${route}`, { ...first, requestId: 'r2' })).rejects.toMatchObject({ status: 412 });
+  });
+
+  it('are deleted and rolled back under the name of the user', async () => {
+    publish('prod', 'db/url');
+    const user = http.as(users.enable().with('config write prod').secret);
+    await user.call(`DELETE ${route}`, { ...name, comment: 'unused', author: 'somebody else' });
+    await user.call('POST /rollback/{namespace}/{key...}', { ...name, toVersion: 1, ifVersion: 0 });
+    expect((await user.call('GET /history/{namespace}/{key...}', name)).versions).toMatchObject([
+      { version: 3, size: 1 },
+      { deleted: true, author: 'user1', comment: 'unused' },
+      { version: 1 },
+    ]);
+  });
+
+  it('are listed page by page', async () => {
+    for (const namespace of ['a', 'b', 'c']) publish(namespace, 'x');
+    const first = await http.call('GET /documents', { limit: 2 });
+    const second = await http.call('GET /documents', { limit: 2, pageToken: first.nextPageToken });
+    expect([...first.documents, ...second.documents].map(({ namespace }) => namespace)).toEqual(['a', 'b', 'c']);
+    expect(second.nextPageToken).toBeUndefined();
+  });
+});
+
+describe('keys', () => {
+  it('are listed page by page, each once, however long they are', async () => {
+    const all = ['k', 'ka', `kb${'x'.repeat(30_000)}`, 'kä'];
+    for (const key of [...all, 'j', 'l']) put(key);
+    let page = await http.call('GET /keys', { prefix: 'k', limit: 1 });
+    expect(page.count).toBe(4);
+    const { keys } = page;
+    while (page.nextPageToken) {
+      page = await http.call('GET /keys', { prefix: 'k', limit: 1, pageToken: page.nextPageToken });
+      keys.push(...page.keys);
+    }
+    expect(keys.map(({ key }) => key)).toEqual(all.map((text) => ({ text })));
+  });
+
+  it('show their lease and earlier values, and lists cut values between characters', async () => {
+    await api.client.call(leaseService.leaseGrant, { ID: 255, TTL: 60 });
+    put('other');
+    put(Buffer.of(0xff), 'old');
+    put(Buffer.of(0xff), '€'.repeat(100), 'ff');
+    expect((await http.call('GET /keys', { leased: true })).keys).toMatchObject([
+      { key: { hex: 'ff' }, value: { text: '€'.repeat(85) }, cut: true, size: 300 },
+    ]);
+    const read = () => http.call('GET /key', { key: 'ff', hex: true });
+    expect(await read()).toMatchObject({
+      current: { cut: false, lease: { id: 'ff', ttlMs: 60_000 } },
+      earlier: [{ value: { text: 'old' } }],
+    });
+    replica.apply({ kind: 'compact', revision: replica.machine.revision });
+    expect((await read()).earlier).toEqual([]);
+  });
+});
+
+it('finds names of each kind, the nearest first', async () => {
+  for (let n = 1_500; n > 0; n--) put(`cart/${n}`);
+  register(replica, { service: 'cart' });
+  register(replica, { id: 'cart-1' });
+  publish('prod', 'Cart.json');
+  const { hits, more } = await http.call('GET /search', { q: 'CART' });
+  expect([hits.length, more]).toEqual([20, true]);
+  expect(hits.slice(0, 5)).toMatchObject([
+    { kind: 'service' },
+    { key: 'Cart.json' },
+    { id: 'cart-1' },
+    { key: { text: 'cart/1' } },
+    { key: { text: 'cart/2' } },
+  ]);
+});
+
+it('leaves out of every list what the caller may not read', async () => {
+  for (const namespace of ['hidden', 'open']) {
+    publish(namespace, 'a');
+    register(replica, { namespace });
+    put(`${namespace}/k`);
+  }
+  const user = http.as(
+    users.enable().with('config read open', 'service read open', 'key read open/*', 'key read /*').secret,
+  );
+  const lists = (['GET /services', 'GET /documents', 'GET /keys', 'GET /changes', 'GET /namespaces'] as const).map(
+    (name) => user.call(name, {}),
+  );
+  for (const answer of await Promise.all([...lists, user.call('GET /search', { q: 'en/' })])) {
+    expect(JSON.stringify(answer)).toContain('open');
+    expect(JSON.stringify(answer)).not.toContain('hidden');
+  }
+  expect((await user.call('GET /namespaces', {})).namespaces).toEqual([
+    { name: 'open', documents: 1, services: 1, instances: 1 },
+  ]);
+});

@@ -1,0 +1,96 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { limits } from '../../../../src/base/limits.js';
+import { EventStream } from '../../../../src/protocols/quorate/http/event-stream.js';
+import { deregister, register } from '../../../support/registered.js';
+import { api, compute, http, publish, replica, users, withMember } from './member.js';
+
+withMember();
+
+it('begins with a reset, tells many changes as one, and says why it ends', async () => {
+  register(replica, { service: 'old' });
+  const events = await http.events();
+  await Promise.all([events.next('reset'), events.next('heartbeat'), events.next('cluster')]);
+  for (const port of [1, 2, 3]) {
+    register(replica, { id: `i${port}`, port });
+    publish('prod', 'a');
+  }
+  deregister(replica, 'i1', 'old');
+  expect(await events.next('changes')).toMatchObject({
+    services: [{ ...compute, instances: 3 }],
+    removedServices: [{ service: 'old' }],
+    documents: [{ key: 'a', version: 3 }],
+  });
+  expect(events.lastId).toBe(String(replica.machine.revision));
+  await api.server.stop(0);
+  expect((await events.next('end')).reason).toBe('MEMBER_STOPPING');
+});
+
+it('resumes after the last id, and goes on with the others', async () => {
+  publish('prod', 'seen');
+  const id = String(replica.machine.revision);
+  publish('prod', 'missed');
+  const events = await http.with({ 'last-event-id': id }).events(1);
+  expect((await events.next('changes')).documents).toMatchObject([{ key: 'missed' }]);
+  publish('prod', 'later');
+  expect((await events.next('changes')).documents).toMatchObject([{ key: 'later' }]);
+  expect(events.has('reset')).toBe(false);
+});
+
+it.each(['1', '999', 'nonsense'])('resets when it cannot resume after %s', async (id) => {
+  for (const key of ['a', 'b', 'c']) publish('prod', key);
+  const { revision } = replica.machine;
+  replica.apply({ kind: 'compact', revision });
+  expect(await (await http.with({ 'last-event-id': id }).events()).next('reset')).toEqual({ revision });
+});
+
+it('resets once for floods of documents, and tells of services meanwhile', async () => {
+  const events = await http.events(replica.machine.revision);
+  const flood = () => {
+    for (let n = 0; n <= limits.eventDocuments; n++) publish('prod', `d${n}`);
+  };
+  flood();
+  const { revision } = await events.next('reset');
+  flood();
+  register(replica);
+  // Who resumes after it must still hear of the documents.
+  expect(await events.next('changes')).toMatchObject({ revision, services: [compute], documents: [] });
+  expect(events.has('reset')).toBe(false);
+});
+
+it('tells what the caller may read, and resets when that changes', async () => {
+  const { name, secret } = users.enable().with('config read open', 'config read hidden', 'service read open');
+  const events = await http.as(secret).events(replica.machine.revision);
+  users.revoke(name, 'config read hidden');
+  await events.next('reset');
+  users.with('admin');
+  for (const namespace of ['hidden', 'open']) {
+    publish(namespace, 'a');
+    register(replica, { namespace });
+    register(replica, { namespace, service: 'brief' });
+    deregister(replica, 'i1', 'brief', namespace);
+  }
+  const open = [{ namespace: 'open' }];
+  expect(await events.next('changes')).toMatchObject({ documents: open, services: open, removedServices: open });
+  expect(events.has('reset')).toBe(false);
+});
+
+it('writes nothing to a reader that does not read, and then the newest', async () => {
+  const write = vi.spyOn(EventStream.prototype, 'write');
+  onTestFinished(() => write.mockRestore());
+  const slow = await http.events();
+  slow.response.pause();
+  const [stream] = write.mock.contexts;
+  // Comments, which readers pass over, fill the buffers of the system sooner than changes would.
+  if (stream instanceof EventStream) stream.write(Buffer.alloc(2 ** 24, `:${' '.repeat(2 ** 16 - 2)}\n`));
+  const quick = await http.events();
+  for (const version of [1, 2, 3]) {
+    write.mockClear();
+    publish('prod', 'a');
+    expect((await quick.next('changes')).documents).toMatchObject([{ version }]);
+  }
+  expect(write.mock.contexts.includes(stream)).toBe(false);
+  slow.response.resume();
+  expect((await slow.next('changes', ({ documents }) => documents[0]?.version !== 1)).documents).toMatchObject([
+    { version: 3 },
+  ]);
+});
