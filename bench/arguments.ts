@@ -10,6 +10,8 @@ export interface Against {
   readonly worst: number;
   /** The members of this checkout have users. */
   readonly users?: boolean;
+  /** Streams of the console that the members of this checkout serve meanwhile. */
+  readonly pages?: number | undefined;
   /** Slices of each row that are not measured. */
   readonly warmUps?: number | undefined;
   /** Where all samples are written. */
@@ -56,6 +58,7 @@ npm run bench -- --against DIR [options]
   --minutes M        no round begins later (default 10); six are needed for a verdict
   --worst P          how many percent a row may be worse (default 3)
   --users            this checkout with users and the audit on, so that --against . --users tells what they cost
+  --pages N          this checkout with the event streams of N consoles open; not with --users or --tls
   --warm-up N        slices of each row before it is measured (default 1); with few, compiling the code is part of the cost
   --json FILE        where all samples are written
   --directory DIR    as above`;
@@ -78,6 +81,7 @@ export function parseBenchArguments(args: readonly string[]): BenchOptions {
       minutes: { type: 'string' },
       worst: { type: 'string' },
       users: { type: 'boolean' },
+      pages: { type: 'string' },
       'warm-up': { type: 'string' },
       json: { type: 'string' },
     },
@@ -94,7 +98,7 @@ export function parseBenchArguments(args: readonly string[]): BenchOptions {
   };
 }
 
-const ofComparison = ['minutes', 'worst', 'json', 'users', 'warm-up'] as const;
+const ofComparison = ['minutes', 'worst', 'json', 'users', 'pages', 'warm-up'] as const;
 const ofStores = ['quick', 'runs', 'seconds', 'store'] as const;
 
 function againstOf(values: Readonly<Partial<Record<string, string | boolean>>>): Against | undefined {
@@ -107,6 +111,7 @@ function againstOf(values: Readonly<Partial<Record<string, string | boolean>>>):
     minutes: positive('minutes', minutes) ?? 10,
     worst: positive('worst', worst) ?? 3,
     ...(values.users === true && { users: true }),
+    pages: positive('pages', values.pages),
     warmUps: positive('warm-up', values['warm-up']),
     file: typeof json === 'string' ? json : undefined,
   };

@@ -1,4 +1,5 @@
 /** `npm run bench -- --against DIR`: whether this checkout costs more than another one. */
+
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import os, { tmpdir } from 'node:os';
@@ -7,6 +8,7 @@ import type { StoreKind } from '../cluster/cluster.js';
 import { quorateWith } from '../cluster/quorate.js';
 import { Comparison } from './comparison.js';
 import { loads } from './loads.js';
+import { withOpenPages } from './open-pages.js';
 import { comparisonTable, verdictText } from './report.js';
 import { playRound, type Row } from './round.js';
 import { compareStarts, type StartRow, startRows } from './start.js';
@@ -29,6 +31,7 @@ export async function compareWith(
   const missing = old.missing();
   const rows = loads
     .filter(({ name }) => only.length === 0 || isNamed(name, only))
+    .map((load) => (against.pages ? withOpenPages(load, own, against.pages) : load))
     .map((load): Row => ({ load, comparison: new Comparison(load.name, load.about) }));
   const starts = startRows.filter(({ name, onRequest }) => (only.length === 0 ? !onRequest : isNamed(name, only)));
   if (missing !== undefined || rows.length + starts.length === 0) {
