@@ -1,9 +1,12 @@
 /** What the README and the pages show is what happens. */
+import { execFile, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { promisify } from 'node:util';
 import type { Command } from 'commander';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { routeNames } from '../../src/api/routes.js';
 import { program, run } from '../../src/cli/program.js';
 import { runWith } from '../../src/cli/root.js';
 import { loadSettings } from '../../src/settings/settings.js';
@@ -32,7 +35,7 @@ describe('examples', () => {
   const programs = ['README.md', 'docs/client.md', 'docs/config-bind.md', 'docs/calling-services.md'].map(
     (file) => new Page(file),
   );
-  const tours = ['README.md', 'docs/command.md', 'docs/http.md'].map((file) => new Page(file));
+  const tours = ['README.md', 'docs/command.md'].map((file) => new Page(file));
   let cluster: TestCluster;
   let project: UserProject;
   beforeAll(async () => {
@@ -64,11 +67,7 @@ describe('examples', () => {
 
   /** As the shell would, but for starting a process each time. */
   async function carryOut([name, ...words]: readonly string[]): Promise<string> {
-    if (name === 'curl') {
-      const response = await fetch((words[0] ?? '').replace('127.0.0.1:7101', cluster.endpoints[0] ?? ''));
-      expect(response.status, words[0]).toBe(200);
-      return response.text();
-    }
+    expect(name).toBe('quorate');
     const terminal = new FakeTerminal();
     terminal.environment.QUORATE_ENDPOINTS = cluster.endpoints.join(',');
     const line = words.map((word) => (word.endsWith('.snapshot') ? path.join(project.directory, word) : word));
@@ -83,6 +82,29 @@ describe('examples', () => {
     let printed = '';
     for (const call of calls) printed += await carryOut(call);
     for (const line of shell.split('\n')) if (!line.startsWith('$ ')) expect(printed).toContain(line);
+  });
+
+  it('of the HTTP API print with curl what the page shows, which names every route', async ({ skip }) => {
+    const page = new Page('docs/http-api.md');
+    const text = page.text.replace('GET /api/v1', 'GET ');
+    expect(routeNames.filter((name) => !text.includes(`\`${name.replace('...', '')}\``))).toEqual([]);
+    skip(spawnSync('curl', ['--version']).status !== 0, 'curl is not installed');
+    const cart = { namespace: 'market', service: 'cart', id: 'c1', address: '127.0.0.1', port: 8080 };
+    await cluster.client().registry.grant(cart, { ttlMs: 600_000 });
+    const options = {
+      cwd: project.directory,
+      env: { PATH: process.env.PATH, API: `http://${cluster.endpoints[0]}/api/v1` },
+    };
+    for (const step of page.blocks('console').join('').split(/^\$ /m).slice(1)) {
+      const [command, ...shown] = step.trimEnd().split('\n');
+      // The stream of events ends with curl's time limit.
+      const { stdout } = await promisify(execFile)('bash', ['-c', `${command} || [ $? = 28 ]`], options);
+      const pattern = shown
+        .join('\n')
+        .replace(/[[\]{}.]/g, '\\$&')
+        .replaceAll('…', '.*');
+      expect(stdout, command).toMatch(new RegExp(`^${pattern}$`, 's'));
+    }
   });
 
   it('of settings are taken', async () => {
