@@ -3,6 +3,7 @@ import type { AuditEntry } from '../../api/access.js';
 import { api } from '../data/api.js';
 import { usePages } from '../data/pages.js';
 import { useDebounced } from '../data/use-debounced.js';
+import { useSlowPoll } from '../data/use-slow-poll.js';
 import { navigate } from '../frame/router.js';
 import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
@@ -44,10 +45,11 @@ export function Audit() {
   };
   // A search may go through all files of all members, so only the newest lines are followed.
   const searches = who !== '' || prefix !== '' || filter.refused;
+  const isDue = useSlowPoll();
   const pages = usePages(
     (pageToken) => api('GET /audit', { ...filter, limit: 50, pageToken }),
     [who, prefix, kind],
-    (event, read) => event.name === 'heartbeat' && !searches && read.length === 1,
+    (event, read) => !searches && read.length === 1 && isDue(event),
   );
   const { data, more } = pages;
   const rows = useMemo(

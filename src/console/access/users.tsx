@@ -2,6 +2,7 @@ import type { Role, User } from '../../api/access.js';
 import { api } from '../data/api.js';
 import { readPages } from '../data/pages.js';
 import { useLive } from '../data/use-live.js';
+import { useSlowPoll } from '../data/use-slow-poll.js';
 import { hrefWith, setQuery } from '../frame/router.js';
 import { list } from '../text/words.js';
 import { Empty } from '../ui/empty.js';
@@ -25,7 +26,7 @@ const roleColumns: Column<Role>[] = [
 ];
 
 export function Users({ adding, onAdded }: { adding: boolean; onAdded: () => void }) {
-  const live = useLive(readUsersAndRoles, []);
+  const live = useLive(readUsersAndRoles, [], useSlowPoll());
   const { users, roles } = live.data ?? {};
   const wanted = useParameter('user');
   const chosen = users?.find(({ name }) => name === wanted);

@@ -34,8 +34,8 @@ export function RollbackDialog({ to, ...props }: Props & { to: Version }) {
       send={(fields) => api('POST /rollback/{namespace}/{key...}', { ...fields, toVersion: to.version })}
     >
       <p>
-        Its text becomes version {version + 1}. {audience(props.subscribers, 'it')} Version {version} stays in the
-        history.
+        Its text becomes version {version + 1}, and version {version} stays in the history.{' '}
+        {audience(props.subscribers, 'it')}
       </p>
       <Diff label="What the rollback changes" of={useChange(content, to.content)} />
     </NextVersion>

@@ -26,16 +26,14 @@ export function DocumentView({ name }: { name: DocumentName }) {
   const leaf = folders.pop() ?? '';
 
   const actions = newest && exists(newest) && view === '' && (
-    <>
-      <Button kind="bare" onClick={() => download(leaf, newest.content)}>
-        Download
-      </Button>
+    <div class="actions whole">
+      <Button onClick={() => download(leaf, newest.content)}>Download</Button>
       {mayPublish && (
         <Button kind="harm" writes onClick={() => setDeleting(newest)}>
           Delete
         </Button>
       )}
-    </>
+    </div>
   );
   const tabs = [
     { value: '', text: 'Document' },
@@ -49,13 +47,14 @@ export function DocumentView({ name }: { name: DocumentName }) {
   };
   return (
     <>
-      <Head title={fullName(name)} heading={leaf} crumbs={crumbsOf(folders)} actions={actions}>
+      <Head title={fullName(name)} heading={leaf} crumbs={crumbsOf(folders)}>
         {newest ? <Provenance of={newest} /> : versions.data && 'There is no such document yet.'}
       </Head>
       <ReadFailure what="this document" of={versions} />
       {versions.data && <Tabs label="Document" tabs={tabs} />}
       {newest && subscribers.data && <Refusals of={subscribers.data} version={newest.version} />}
       {versions.data ? body(versions.data) : !versions.error && <Loading what="the document" />}
+      {actions}
       {deleting && (
         <DeleteDialog newest={deleting} subscribers={subscribers.data} onClose={() => setDeleting(undefined)} />
       )}

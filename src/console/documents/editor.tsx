@@ -40,11 +40,13 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | un
         onInput={(text) => change({ content: withText(original, text) })}
       />
       <div class="under">
-        <span id={verdictId} role="status">
-          {verdict && <State tone={tones[verdict.state]}>{verdict.text}</State>}
+        <span class="standing">
+          <span id={verdictId} role="status">
+            {verdict && <State tone={tones[verdict.state]}>{verdict.text}</State>}
+          </span>
+          <span class="quiet">{isPublished ? 'as published' : `${changed}not published`}</span>
+          {content.text && formOf(content) !== formOf(noContent) && <span class="faint">{formOf(content)}</span>}
         </span>
-        <span class="quiet">{isPublished ? 'as published' : `${changed}not published`}</span>
-        {content.text && formOf(content) !== formOf(noContent) && <span class="faint">{formOf(content)}</span>}
         <span class="actions">
           <Undo draft={draft} isChanged={!isSame(before, content)} />
           <LoadFile onLoad={(file) => change({ content: file, original: file })} onProblem={setFileProblem} />

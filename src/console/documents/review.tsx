@@ -1,3 +1,4 @@
+import { useEffect, useRef } from 'preact/hooks';
 import type { Subscribers } from '../../api/subscribers.js';
 import type { Write } from '../data/use-write.js';
 import { hrefWith } from '../frame/router.js';
@@ -28,6 +29,11 @@ export function Review({ draft, verdict, subscribers, write, onPublish }: Props)
   const lines = exists(base) ? changedLines(change.edits) : 0;
   const whole = exists(base) ? 'The bytes change' : 'A new document';
   const version = (base?.version ?? 0) + 1;
+  // Past the tree, but not into the comment: an Enter that is kept down would publish.
+  const heading = useRef<HTMLHeadingElement>(null);
+  useEffect(() => {
+    if (!document.activeElement?.matches('input')) heading.current?.focus();
+  }, []);
   const submit = (event: Event) => {
     event.preventDefault();
     onPublish();
@@ -35,7 +41,9 @@ export function Review({ draft, verdict, subscribers, write, onPublish }: Props)
   return (
     <>
       <div class="title">
-        <h2>{lines > 0 ? count(lines, 'line changes', 'lines change') : whole}</h2>
+        <h2 ref={heading} tabIndex={-1}>
+          {lines > 0 ? count(lines, 'line changes', 'lines change') : whole}
+        </h2>
         <span class="quiet">{audience(subscribers, lines > 1 ? 'them' : 'it')}</span>
       </div>
       <Diff label="Changes" of={change} />

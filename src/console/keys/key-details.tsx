@@ -20,7 +20,7 @@ export function KeyDetails({ of }: { of: Bytes }) {
   const live: Live<Details> = useLive(() => api('GET /key', { key, hex, stale: true }), [key, hex], outdates);
   return (
     <Section title={readable(of)} class="key">
-      {live.error?.status === 404 ? (
+      {live.error?.reason === 'KEY_NOT_FOUND' ? (
         <p class="quiet">There is no such key now.</p>
       ) : (
         <ReadFailure what="this key" of={live} />

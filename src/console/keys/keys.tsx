@@ -1,8 +1,10 @@
-import { useMemo } from 'preact/hooks';
+import { useMemo, useRef } from 'preact/hooks';
 import type { KeyValue } from '../../api/keys.js';
 import { api } from '../data/api.js';
+import { cluster } from '../data/cluster.js';
 import { usePages } from '../data/pages.js';
 import { useSession } from '../data/session.js';
+import { useStore } from '../data/store.js';
 import { useDebounced } from '../data/use-debounced.js';
 import { hrefWith, setQuery, usePlace } from '../frame/router.js';
 import { readable } from '../text/bytes.js';
@@ -17,10 +19,10 @@ import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { KeyDetails } from './key-details.js';
 import { chosenKey, keyQuery } from './key-query.js';
+import { isBusy, isDue } from './pace.js';
 
-const limit = 250;
-/** Keys have no events, so what is shown is read again and again: no more pages than these. */
-const livePages = 4;
+/** Of 100 keys each. More than these are not read again unasked. */
+const livePages = 5;
 
 const columns: Column<KeyValue>[] = [
   {
@@ -52,15 +54,19 @@ export function Keys() {
   const prefix = useDebounced(useParameter('prefix'));
   const lease = useParameter('lease');
   const leased = lease === '' ? undefined : lease === 'with';
+  const heartbeats = useRef(0);
   const pages = usePages(
-    (pageToken) => api('GET /keys', { prefix, leased, limit, pageToken, stale: true }),
+    (pageToken) => api('GET /keys', { prefix, leased, pageToken, stale: true }),
     [prefix, leased],
     (event, read) =>
-      event.name === 'heartbeat' && read.length <= livePages && event.data.revision !== read[0]?.revision,
+      event.name === 'heartbeat' &&
+      read.length <= livePages &&
+      isDue(event.data.revision - (read[0]?.revision ?? 0), ++heartbeats.current),
   );
   const rows = useMemo(() => pages.data?.flatMap(({ keys }) => keys), [pages.data]);
   const [first] = pages.data ?? [];
-  const standsStill = (pages.data?.length ?? 0) > livePages;
+  const revision = useStore(cluster)?.revision ?? 0;
+  const standsStill = (pages.data?.length ?? 0) > livePages || isBusy(revision - (first?.revision ?? revision));
   return (
     <>
       <Head title="Keys">{admin ? 'Everything' : 'What you may read'} in the store, whichever protocol wrote it.</Head>

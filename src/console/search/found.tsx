@@ -1,11 +1,16 @@
 import type { ComponentChildren } from 'preact';
 import type { Hit } from '../../api/overview.js';
+import { nameOf, services } from '../data/services.js';
+import { useStore } from '../data/store.js';
 import { documentHref } from '../documents/names.js';
 import { href } from '../frame/router.js';
 import { keyQuery } from '../keys/key-query.js';
+import { addressOf, attentionOf } from '../services/states.js';
 import { readable } from '../text/bytes.js';
+import { count, number } from '../text/words.js';
 import type { IconName } from '../ui/icon.js';
 import { Name } from '../ui/name.js';
+import { State } from '../ui/state.js';
 
 export interface Found {
   readonly icon: IconName;
@@ -18,12 +23,17 @@ export function foundOf(hit: Hit): Found {
   switch (hit.kind) {
     case 'service': {
       const name = <Name namespace={hit.namespace} name={hit.service} />;
-      return { icon: 'services', name, what: 'service', to: href(['services', hit.namespace, hit.service]) };
+      return {
+        icon: 'services',
+        name,
+        what: <ServiceState name={nameOf(hit)} />,
+        to: href(['services', hit.namespace, hit.service]),
+      };
     }
     case 'instance': {
       const name = <Name namespace={hit.namespace} name={`${hit.service}/${hit.id}`} />;
       const to = href(['services', hit.namespace, hit.service, hit.id]);
-      return { icon: 'services', name, what: `instance at ${hit.address}`, to };
+      return { icon: 'services', name, what: `instance at ${addressOf(hit)}`, to };
     }
     case 'document': {
       const name = <Name namespace={hit.namespace} name={hit.key} />;
@@ -41,4 +51,12 @@ export function foundOf(hit: Hit): Found {
       };
     }
   }
+}
+
+function ServiceState({ name }: { name: string }) {
+  const service = useStore(services).data?.find((each) => nameOf(each) === name);
+  if (!service) return <>service</>;
+  const tone = attentionOf(service);
+  if (!tone) return <>{count(service.instances, 'instance')}</>;
+  return <State tone={tone}>{`${number(service.states.usable ?? 0)} of ${number(service.instances)} usable`}</State>;
 }

@@ -3,7 +3,7 @@ export function Name({ namespace, name }: { namespace: string; name: string }) {
   return (
     <>
       <span class="ns">{namespace}/</span>
-      {name}
+      {name.split('/').map((part, at) => (at === 0 ? part : ['/', <wbr key={at} />, part]))}
     </>
   );
 }
