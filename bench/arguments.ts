@@ -10,7 +10,7 @@ export interface Against {
   readonly worst: number;
   /** The members of this checkout have users. */
   readonly users?: boolean;
-  /** Streams of the console that the members of this checkout serve meanwhile. */
+  /** Pages of the console that are open on the members of this checkout. */
   readonly pages?: number | undefined;
   /** Slices of each row that are not measured. */
   readonly warmUps?: number | undefined;
@@ -58,7 +58,7 @@ npm run bench -- --against DIR [options]
   --minutes M        no round begins later (default 10); six are needed for a verdict
   --worst P          how many percent a row may be worse (default 3)
   --users            this checkout with users and the audit on, so that --against . --users tells what they cost
-  --pages N          this checkout with the event streams of N consoles open; not with --users or --tls
+  --pages N          this checkout with N pages of the console open, so that --against . --pages 100 tells what they cost
   --warm-up N        slices of each row before it is measured (default 1); with few, compiling the code is part of the cost
   --json FILE        where all samples are written
   --directory DIR    as above`;
@@ -89,8 +89,7 @@ export function parseBenchArguments(args: readonly string[]): BenchOptions {
   const { quick, list, help, tls, directory, store } = values;
   if (store !== undefined && store !== 'etcd' && store !== 'quorate')
     throw new Error(`--store is etcd or quorate, not ${store}`);
-  const runs = positive('runs', values.runs) ?? (quick ? 1 : 5);
-  if (!Number.isInteger(runs)) throw new Error('--runs is a whole number');
+  const runs = whole('runs', values.runs) ?? (quick ? 1 : 5);
   return {
     ...{ quick, list, help, tls, directory, store, runs, against: againstOf(values) },
     seconds: positive('seconds', values.seconds) ?? (quick ? 1.5 : 5),
@@ -111,7 +110,7 @@ function againstOf(values: Readonly<Partial<Record<string, string | boolean>>>):
     minutes: positive('minutes', minutes) ?? 10,
     worst: positive('worst', worst) ?? 3,
     ...(values.users === true && { users: true }),
-    pages: positive('pages', values.pages),
+    pages: whole('pages', values.pages),
     warmUps: positive('warm-up', values['warm-up']),
     file: typeof json === 'string' ? json : undefined,
   };
@@ -121,6 +120,12 @@ function positive(name: string, text: string | boolean | undefined): number | un
   if (text === undefined) return undefined;
   const value = Number(text);
   if (!(value > 0)) throw new Error(`--${name} is a number above 0, not ${text}`);
+  return value;
+}
+
+function whole(name: string, text: string | boolean | undefined): number | undefined {
+  const value = positive(name, text);
+  if (value !== undefined && !Number.isInteger(value)) throw new Error(`--${name} is a whole number`);
   return value;
 }
 

@@ -1,5 +1,4 @@
 /** `npm run bench -- --against DIR`: whether this checkout costs more than another one. */
-
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import os, { tmpdir } from 'node:os';
@@ -8,7 +7,6 @@ import type { StoreKind } from '../cluster/cluster.js';
 import { quorateWith } from '../cluster/quorate.js';
 import { Comparison } from './comparison.js';
 import { loads } from './loads.js';
-import { withOpenPages } from './open-pages.js';
 import { comparisonTable, verdictText } from './report.js';
 import { playRound, type Row } from './round.js';
 import { compareStarts, type StartRow, startRows } from './start.js';
@@ -27,11 +25,10 @@ export async function compareWith(
   { only, tls, directory = tmpdir() }: BenchOptions,
 ): Promise<number> {
   const old = quorateWith({ checkout: against.checkout });
-  const own = quorateWith({ encrypts: tls, hasUsers: against.users });
+  const own = { ...quorateWith({ encrypts: tls, hasUsers: against.users }), pages: against.pages };
   const missing = old.missing();
   const rows = loads
     .filter(({ name }) => only.length === 0 || isNamed(name, only))
-    .map((load) => (against.pages ? withOpenPages(load, own, against.pages) : load))
     .map((load): Row => ({ load, comparison: new Comparison(load.name, load.about) }));
   const starts = startRows.filter(({ name, onRequest }) => (only.length === 0 ? !onRequest : isNamed(name, only)));
   if (missing !== undefined || rows.length + starts.length === 0) {

@@ -1,4 +1,5 @@
 /** One round: a fresh cluster of either checkout, and both under the same loads in turns. */
+
 import { Cluster, type StoreKind } from '../cluster/cluster.js';
 import { runOnce } from '../loads/closed-loop.js';
 import { median } from '../loads/samples.js';
@@ -6,6 +7,7 @@ import { puts } from '../rows/calls.js';
 import { usage } from '../usage.js';
 import type { Comparison, Side } from './comparison.js';
 import type { Load, Session, Slice } from './loads.js';
+import { OpenPages } from './pages.js';
 
 /** Whose turn it is: whatever changes steadily meanwhile, on the machine or in the members, strikes both alike. */
 const turns = [0, 1, 1, 0] as const;
@@ -27,10 +29,12 @@ class Player {
     readonly cluster: Cluster,
     private readonly load: Load,
     private readonly session: Session,
+    private readonly pages: OpenPages,
   ) {}
 
   static async open(cluster: Cluster, load: Load): Promise<Player> {
-    const player = new Player(cluster, load, await load.open(cluster));
+    const session = await load.open(cluster);
+    const player = new Player(cluster, load, session, await OpenPages.open(cluster.addresses, cluster.kind.pages ?? 0));
     player.term = (await cluster.state()).term;
     return player;
   }
@@ -54,7 +58,7 @@ class Player {
 
   async failures(): Promise<string[]> {
     const { term } = await this.cluster.state();
-    const found = this.slices.flatMap(({ failures }) => failures);
+    const found = [...this.slices.flatMap(({ failures }) => failures), ...this.pages.failures];
     return term === this.term ? found : [...found, 'another leader was elected meanwhile'];
   }
 
@@ -70,6 +74,7 @@ class Player {
   }
 
   close(): Promise<void> {
+    this.pages.close();
     return this.session.close();
   }
 }

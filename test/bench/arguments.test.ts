@@ -31,6 +31,8 @@ describe('the arguments of the bench', () => {
     expect(parseBenchArguments(['--against', '/old', '--worst', '2']).against).toEqual({
       ...{ checkout: '/old', minutes: 10, worst: 2, file: undefined },
     });
+    expect(parseBenchArguments(['--against', '.', '--pages', '100']).against?.pages).toBe(100);
+    expect(() => parseBenchArguments(['--against', '.', '--pages', '1.5'])).toThrow('--pages is a whole number');
     expect(() => parseBenchArguments(['--worst', '2'])).toThrow('--worst needs --against');
     expect(() => parseBenchArguments(['--against', '/old', '--runs', '2'])).toThrow('--runs does not go with');
   });
