@@ -48,8 +48,10 @@ export class ClusterSurvey {
       const report = answers.get(member.name)?.report;
       return report ? this.answering(member, { ...report, atMs }, committed) : this.silent(member, atMs);
     });
-    this.before = members;
-    const alarms = new Map(heard.flatMap((each) => each.alarms).map((each) => [`${each.kind} ${each.member}`, each]));
+    this.before = members.sort((a, b) => (a.name < b.name ? -1 : 1));
+    const alarms = new Map(
+      heard.flatMap((each) => each.alarms).map((each) => [`${each.kind} ${each.member} ${each.message}`, each]),
+    );
     const { revision, compactedRevision, level } = replica.machine;
     const cluster = {
       name: this.name,
@@ -68,7 +70,8 @@ export class ClusterSurvey {
 
   private answering(member: MemberInfo, report: MemberReport, committed: number): Member {
     const lacks = Math.max(0, committed - report.appliedIndex);
-    const isBehind = report.recovering || lacks > toleratedEntries || report.appliedIndex < committedBy(this.before);
+    const earlier = this.before.filter((each) => (each.report?.atMs ?? 0) <= report.atMs - freshMs);
+    const isBehind = report.recovering || lacks > toleratedEntries || report.appliedIndex < committedBy(earlier);
     return {
       ...whoIs(member),
       state: isBehind ? 'behind' : 'upToDate',

@@ -1,4 +1,5 @@
 import { need } from '../../../model/grant.js';
+import { behind } from '../../../replica/recovery-watch.js';
 import { StreamingCall } from '../../../server/streaming-call.js';
 import type { EventFeed } from './event-feed.js';
 import { EventStream } from './event-stream.js';
@@ -15,6 +16,8 @@ export function eventRoutes(feed: EventFeed) {
       const call = new StreamingCall(calls, jsonDialect, caller, new EventStream(caller), noInput, path);
       call.run(() => {
         call.require(need.status);
+        // It would tell of old changes as new ones, by the rights of that time.
+        if (call.replica.isBehind) throw behind();
         return feed.add(call, lastId ? Number(lastId) : input.after);
       });
     },

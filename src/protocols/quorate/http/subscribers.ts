@@ -7,6 +7,7 @@ import type { Machine } from '../../../machine/machine.js';
 import { configKey } from '../../../model/config-keys.js';
 import { need } from '../../../model/grant.js';
 import { servicePrefix } from '../../../model/registry-keys.js';
+import { asItIs, type Call } from '../../../server/call.js';
 import type { Calls } from '../../../server/calls.js';
 import { type Heard, Inquirer } from '../inquiry/inquirer.js';
 import { laggingFirst } from '../inquiry/own-subscribers.js';
@@ -32,30 +33,35 @@ export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
     'GET /subscribers/services/{namespace}/{service}': json((input, call) => {
       requireService(call, input);
       const { namespace, service: name } = input;
-      const revision = call.machine.lastChange(prefixRange(servicePrefix(namespace, name)));
-      call.settle(lists.askAll({ kind: 'services', namespace, name, revision }).then(joined));
+      call.readAt(asItIs, (machine) => {
+        const revision = machine.lastChange(prefixRange(servicePrefix(namespace, name)));
+        call.settle(lists.askAll({ kind: 'services', namespace, name, revision }).then(joined));
+      });
     }),
     'GET /subscribers/documents/{namespace}/{key...}': json((input, call) => {
       requireDocument(call, input);
-      const { namespace, key: name } = input;
-      const newest = newestSummary(configKey(namespace, name), call.machine);
-      const versionOf = ({ current, revision, version }: Subscriber, machine: Machine): number | undefined => {
-        if (current) return newest?.version;
-        const isKept = revision > 0 && revision >= machine.compactedRevision && revision <= machine.revision;
-        return isKept ? machine.config(namespace, name, revision as Revision)?.version : version;
-      };
-      call.after(
-        lists.askAll({ kind: 'documents', namespace, name, revision: newest?.revision ?? 0 }).then(joined),
-        (all) =>
-          readEach(
-            call,
-            all.subscribers,
-            (each, machine) => ({ ...each, version: versionOf(each, machine) }),
-            (subscribers) => call.reply({ ...all, subscribers }),
-          ),
-      );
+      call.readAt(asItIs, () => answerOfDocument(call, input.namespace, input.key, lists));
     }),
   } satisfies Partial<RouteHandlers>;
+}
+
+function answerOfDocument(
+  call: Call<Subscribers>,
+  namespace: string,
+  name: string,
+  lists: Inquirer<'subscribers'>,
+): void {
+  const newest = newestSummary(configKey(namespace, name), call.machine);
+  const withVersion = (subscriber: Subscriber, machine: Machine): Subscriber => {
+    if (subscriber.current) return { ...subscriber, version: newest?.version };
+    const revision = subscriber.revision as Revision;
+    const isKept = revision > 0 && revision >= machine.compactedRevision && revision <= machine.revision;
+    return isKept ? { ...subscriber, version: machine.config(namespace, name, revision)?.version } : subscriber;
+  };
+  const heard = lists.askAll({ kind: 'documents', namespace, name, revision: newest?.revision ?? 0 });
+  call.after(heard.then(joined), (all) =>
+    readEach(call, all.subscribers, withVersion, (subscribers) => call.reply({ ...all, subscribers })),
+  );
 }
 
 function joined({ answers, silent }: Heard<'subscribers'>): Subscribers {

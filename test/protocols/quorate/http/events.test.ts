@@ -94,3 +94,8 @@ it('writes nothing to a reader that does not read, and then the newest', async (
     { version: 3 },
   ]);
 });
+
+it('is refused by a member that has lost its data and catches up', async () => {
+  replica.isBehind = true;
+  expect((await http.events()).response.statusCode).toBe(503);
+});

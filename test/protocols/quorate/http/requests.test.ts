@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { routeNames } from '../../../../src/api/routes.js';
+import { index } from '../../../../src/base/ids.js';
 import { authService } from '../../../../src/proto/auth.js';
 import { type Api, startApi } from '../../../server/api-client.js';
 import { HttpApi } from '../../../support/http-api.js';
@@ -55,13 +56,21 @@ it('asks the members once for many callers, and needs no majority', async () => 
   const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
   onTestFinished(() => clock.mockRestore());
   const [cluster] = await Promise.all([1, 2, 3].map(() => http.call('GET /cluster', {})));
-  clock.mockRestore();
   expect(cluster).toMatchObject({
     name: 'shop',
     hasQuorum: false,
     members: [{ state: 'upToDate' }, { state: 'silent' }, { state: 'silent' }],
   });
   expect(asked).toHaveBeenCalledOnce();
+});
+
+it.each([
+  [10, { state: 'upToDate', behind: 0 }],
+  [900, { state: 'behind', behind: 900 }],
+])('judges a member that lacks %i entries', async (lacks, judged) => {
+  const status = replica.status();
+  vi.spyOn(replica, 'status').mockReturnValue({ ...status, commitIndex: index(status.appliedIndex + lacks) });
+  expect((await http.call('GET /cluster', {})).members[0]).toMatchObject(judged);
 });
 
 describe('a login', () => {
