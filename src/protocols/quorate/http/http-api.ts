@@ -31,7 +31,7 @@ export function serveHttpApi(side: HttpSide, calls: Calls, instances: InstanceMi
     'GET /config/{namespace}/{key...}': { plain: onDocument },
     'GET /services/{namespace}/{service}': { plain: onService },
     ...clusterRoutes(survey),
-    ...overviewRoutes(catalogs),
+    ...overviewRoutes(calls, catalogs),
     ...searchRoutes(catalogs),
     ...eventRoutes(new EventFeed(calls, catalogs, survey)),
     ...serviceRoutes(catalogs),

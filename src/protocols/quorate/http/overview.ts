@@ -1,26 +1,23 @@
-import type { DocumentSummary } from '../../../api/documents.js';
 import type { Change } from '../../../api/overview.js';
-import type { Key } from '../../../base/ids.js';
-import { type InTurns, keysBelow, readEach, walkKeys } from '../../../instances/walk.js';
-import type { Machine } from '../../../machine/machine.js';
-import { CONFIG_ROOT } from '../../../model/config-keys.js';
+import { readEach } from '../../../instances/walk.js';
 import { need } from '../../../model/grant.js';
 import { configService } from '../../../proto/quorate.js';
-import type { Access } from '../../../server/access.js';
+import type { Calls } from '../../../server/calls.js';
 import { onListNamespaces } from '../namespaces.js';
 import type { SharedCatalog } from './catalog.js';
 import { newestSummary } from './documents.js';
 import { readOf, written } from './fields.js';
 import { lastEventOf } from './instance-state.js';
 import type { ListedService } from './listed-service.js';
+import { NewestDocuments, newest } from './newest-documents.js';
 import { json, native, type RouteHandlers } from './router.js';
 
-const mostChanges = 20;
 /** The same thing that happens to several instances within this time is one change. */
 const togetherMs = 60_000;
 const idsNamed = 3;
 
-export function overviewRoutes(catalogs: SharedCatalog) {
+export function overviewRoutes(calls: Calls, catalogs: SharedCatalog) {
+  const newestDocuments = new NewestDocuments(calls);
   return {
     'GET /namespaces': native(
       configService.listNamespaces,
@@ -40,19 +37,20 @@ export function overviewRoutes(catalogs: SharedCatalog) {
       call.require(need.status);
       catalogs.read(call, input, (catalog) => {
         const { revision } = catalog;
-        const services = catalog.shownTo(call.rights).filter(({ instances }) => instances.size > 0);
+        const { rights } = call;
+        const services = [...catalog.services.values()].filter(
+          (each) => each.instances.size > 0 && each.isShownTo(rights),
+        );
         const changes = newest(services).map(changeOf);
-        readNewestDocuments(call, (documents) => {
-          for (const document of documents) changes.push({ kind: 'document', ...document });
-          call.reply({ revision, changes: newest(changes) });
-        });
+        call.after(newestDocuments.shownTo(rights), (keys) =>
+          readEach(call, keys, newestSummary, (documents) => {
+            for (const document of documents) changes.push({ kind: 'document', ...document });
+            call.reply({ revision, changes: newest(changes) });
+          }),
+        );
       });
     }),
   } satisfies Partial<RouteHandlers>;
-}
-
-function newest<Item extends { readonly revision: number }>(items: readonly Item[]): Item[] {
-  return items.toSorted((a, b) => b.revision - a.revision).slice(0, mostChanges);
 }
 
 function changeOf({ name, instances }: ListedService): Change {
@@ -75,21 +73,4 @@ function changeOf({ name, instances }: ListedService): Change {
     count: alike.length,
     ids: alike.slice(0, idsNamed).map(({ own }) => own.id),
   };
-}
-
-function readNewestDocuments(call: Access & InTurns, done: (documents: DocumentSummary[]) => void): void {
-  let found: { readonly key: Key; readonly revision: number }[] = [];
-  const visit = (key: Key, machine: Machine): boolean => {
-    if (found.push({ key, revision: machine.lastChange({ key, end: undefined }) }) > 10 * mostChanges)
-      found = newest(found);
-    return true;
-  };
-  walkKeys(call, call.rights.readableKeys.intersection(keysBelow(CONFIG_ROOT)), visit, () =>
-    readEach(
-      call,
-      newest(found).map(({ key }) => key),
-      newestSummary,
-      done,
-    ),
-  );
 }

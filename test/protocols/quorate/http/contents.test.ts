@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { leaseService } from '../../../../src/proto/etcd.js';
 import { register } from '../../../support/registered.js';
 import { api, http, publish, put, replica, users, withMember } from './member.js';
@@ -30,6 +30,16 @@ describe('documents', () => {
       { deleted: true, author: 'user1', comment: 'unused' },
       { version: 1 },
     ]);
+  });
+
+  it('that changed last are looked for once, until one changes', async () => {
+    for (let n = 0; n < 300; n++) publish('prod', `d${n}`);
+    const walks = vi.spyOn(replica.machine, 'keysAt');
+    const latest = async () => (await http.call('GET /changes', {})).changes[0];
+    expect([await latest(), await latest()]).toMatchObject([{ key: 'd299' }, { key: 'd299' }]);
+    expect(walks).toHaveBeenCalledOnce();
+    publish('prod', 'd7');
+    expect(await latest()).toMatchObject({ key: 'd7' });
   });
 
   it('are listed page by page', async () => {
