@@ -1,12 +1,10 @@
 import { render } from 'preact';
-import { startStream } from './data/live.js';
 import { startSession } from './data/session.js';
 import { App } from './frame/app.js';
 import { startKeyboard } from './frame/keyboard.js';
 import { startRouter } from './frame/router.js';
 
 startSession();
-startStream();
 startRouter();
 startKeyboard();
 render(<App />, document.body);

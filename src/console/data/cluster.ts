@@ -1,4 +1,5 @@
 import type { Cluster } from '../../api/cluster.js';
+import { compare } from '../text/words.js';
 import { api } from './api.js';
 import { held, now, onEvent, writes } from './live.js';
 import { Store } from './store.js';
@@ -24,7 +25,7 @@ export function followCluster(): () => void {
   const heard = (next: Cluster) => {
     const sample = latest && sampleOf(latest, next);
     if (sample) samples = [...samples.slice(1 - keptSamples), sample];
-    latest = next;
+    latest = { ...next, members: next.members.toSorted((a, b) => compare(a.name, b.name)) };
     show();
   };
   // Only to have it sooner: if this fails, the stream brings it.

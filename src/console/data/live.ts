@@ -4,6 +4,8 @@ import { renewMs, type StreamEvent, silenceMs, type ToTab } from './stream-messa
 import { StreamPort } from './stream-port.js';
 
 const hiddenMs = 60_000;
+/** The first view goes before the start of a worker. Nothing is missed: the stream begins with a `reset`. */
+const firstViewMs = 250;
 
 /** The person holds the page still. */
 export const held = new Store(false);
@@ -37,18 +39,28 @@ export function reopenStream(): void {
   port?.send({ name: 'reopen' });
 }
 
-export function startStream(): void {
-  let leaving: ReturnType<typeof setTimeout> | undefined;
+/** @returns what ends it */
+export function followStream(): () => void {
   const look = () => {
-    clearTimeout(leaving);
+    clearTimeout(timer);
     // Streams of their own would soon take all of the browser's connections.
-    if (document.hidden) leaving = setTimeout(leave, port?.isShared ? hiddenMs : 0);
+    if (document.hidden) timer = setTimeout(leave, port?.isShared ? hiddenMs : 0);
     else follow();
   };
-  follow();
-  document.addEventListener('visibilitychange', look);
-  addEventListener('pageshow', look);
-  addEventListener('pagehide', leave);
+  let timer = setTimeout(look, firstViewMs);
+  const listening = new AbortController();
+  const { signal } = listening;
+  document.addEventListener('visibilitychange', look, { signal });
+  addEventListener('pageshow', ({ persisted }) => persisted && look(), { signal });
+  addEventListener('pagehide', leave, { signal });
+  return () => {
+    listening.abort();
+    clearTimeout(timer);
+    leave();
+    revision = undefined;
+    lostSince.set(undefined);
+    held.set(false);
+  };
 }
 
 function follow(): void {

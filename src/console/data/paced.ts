@@ -1,15 +1,21 @@
 import { held } from './live.js';
 
 const paceMs = 1000;
+const slowestMs = 8000;
 
 /** Work that changes what is shown: done as soon as it is due, but one at a time, once a second at most, and not while the page is held. */
 export class Paced {
   private due: 'soon' | 'now' | undefined;
   private running = false;
+  private restMs = paceMs;
   private resting: ReturnType<typeof setTimeout> | undefined;
   private readonly unsubscribe = held.subscribe(() => this.next());
 
-  constructor(private readonly work: () => void | Promise<void>) {}
+  /** @param backsOff it slows down while it is due again and again: for what costs a busy member more than it tells */
+  constructor(
+    private readonly work: () => Promise<void>,
+    private readonly backsOff: boolean,
+  ) {}
 
   soon(): void {
     this.due ??= 'soon';
@@ -33,8 +39,9 @@ export class Paced {
       if (this.resting !== undefined || held.value) return;
       this.resting = setTimeout(() => {
         this.resting = undefined;
+        this.restMs = this.backsOff && this.due ? Math.min(slowestMs, this.restMs * 1.5) : paceMs;
         this.next();
-      }, paceMs);
+      }, this.restMs);
     }
     void this.run();
   }

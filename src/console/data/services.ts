@@ -72,7 +72,8 @@ class ServiceList {
   /** Whether there is something new to show. */
   hear(event: StreamEvent): boolean {
     if (event.name === 'changes') this.note(event.data);
-    if (event.name === 'reset') {
+    // The stream mostly begins where the list was read. Who gets other rights gets another list.
+    if (event.name === 'reset' && event.data.revision !== this.revision) {
       this.resets++;
       this.news.clear();
     }

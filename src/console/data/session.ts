@@ -3,21 +3,38 @@ import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { Session } from '../../api/access.js';
 import { api } from './api.js';
-import { reopenStream, retryAt } from './live.js';
+import { followCluster } from './cluster.js';
+import { followStream, reopenStream, retryAt } from './live.js';
+import { followServices } from './services.js';
 import { LiveRead } from './use-live.js';
 
 export const session = new LiveRead(() => api('GET /session', {}));
 export const SessionContext = createContext<Session | undefined>(undefined);
 
+const otherTabs = new BroadcastChannel('session');
+
+/** Follows the cluster for as long as the caller may see it: before a login nothing is asked that would be refused. */
 export function startSession(): void {
+  const { reload } = session.state.value;
+  let followedAs: string | undefined;
+  let ends: (() => void)[] = [];
+  session.state.subscribe(({ data }) => {
+    const caller = JSON.stringify([data?.user, data?.may.status, data?.may.readServices]);
+    if (caller === followedAs) return;
+    followedAs = caller;
+    for (const end of ends) end();
+    ends = data?.may.status ? [followServices(data.may.readServices.length > 0), followCluster(), followStream()] : [];
+  });
   session.start(() => false);
+  otherTabs.onmessage = reload;
   // An EventSource does not tell why it was refused: the login may have ended.
-  retryAt.subscribe(session.state.value.reload);
+  retryAt.subscribe(reload);
 }
 
-/** After a login or logout. The other tabs hear of it by the stream. */
+/** After a login or logout. */
 export function sessionChanged(): void {
   session.state.value.reload();
+  otherTabs.postMessage('changed');
   reopenStream();
 }
 

@@ -23,19 +23,25 @@ export function useLive<T>(
   read: () => Promise<T>,
   inputs: readonly unknown[],
   outdates: (event: StreamEvent) => boolean = () => false,
+  { backsOff = false } = {},
 ): Live<T> {
   const latest = useRef({ read, outdates });
   latest.current = { read, outdates };
-  const live = useMemo(() => new LiveRead(() => latest.current.read()), inputs);
+  const live = useMemo(() => new LiveRead(() => latest.current.read(), { backsOff }), inputs);
   useLayoutEffect(() => live.start((event) => latest.current.outdates(event)), [live]);
   return useStore(live.state);
 }
 
 export class LiveRead<T> {
-  private readonly paced = new Paced(() => this.load());
+  private readonly paced: Paced;
   readonly state = new Store<Live<T>>({ data: undefined, error: undefined, reload: () => this.paced.now() });
 
-  constructor(private readonly read: () => Promise<T>) {}
+  constructor(
+    private readonly read: () => Promise<T>,
+    { backsOff = false } = {},
+  ) {
+    this.paced = new Paced(() => this.load(), backsOff);
+  }
 
   /** @returns what ends it */
   start(outdates: (event: StreamEvent) => boolean): () => void {

@@ -16,7 +16,13 @@ import { documentHref, fullName } from './names.js';
 const freshMs = 600_000;
 /** With no more documents than these all folders begin open. */
 const fewDocuments = 20;
-const { compare } = new Intl.Collator('en', { numeric: true });
+let collator: Intl.Collator | undefined;
+
+function compare(one: string, other: string): number {
+  // Making it takes 20 ms, which the first view of other areas should not pay.
+  collator ??= new Intl.Collator('en', { numeric: true });
+  return collator.compare(one, other);
+}
 
 interface Branch {
   /** What all its names begin with, such as "prod/checkout/". */

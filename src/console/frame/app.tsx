@@ -1,8 +1,7 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { cluster, followCluster } from '../data/cluster.js';
+import { cluster } from '../data/cluster.js';
 import { held, useNotLive } from '../data/live.js';
-import { followServices } from '../data/services.js';
 import { SessionContext, session, useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { Login } from '../login/login.js';
@@ -41,9 +40,6 @@ function Gate({ children }: { children: VNode }) {
 }
 
 function Frame() {
-  const readsServices = useSession().may.readServices.length > 0;
-  useLayoutEffect(followCluster, []);
-  useLayoutEffect(() => followServices(readsServices), [readsServices]);
   return (
     <>
       <a class="skip" href="#main">

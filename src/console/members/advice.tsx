@@ -110,8 +110,6 @@ function Replace({ member, cluster, when }: Props & { when: string }) {
             `${portOf(client)}`,
             '--peer-port',
             `${portOf(peer)}`,
-            '--members',
-            others,
           ]}
         />
       )}

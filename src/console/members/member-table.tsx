@@ -7,10 +7,13 @@ import { State } from '../ui/state.js';
 import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
-import { memberName, slowDiskText } from './verdict.js';
+import { memberName, quotaWarning, slowDiskText } from './verdict.js';
 
 export function MemberTable({ cluster, detail }: { cluster: Cluster | undefined; detail: 'least' | 'some' | 'all' }) {
-  const { name, role, state, applied, sync, disk, memory, address, version, uptime } = columnsOf(cluster);
+  const { name, role, state, applied, sync, disk, memory, address, version, uptime } = columnsOf(
+    cluster,
+    detail === 'all',
+  );
   const columns = {
     least: [name, role, state],
     some: [name, role, state, applied, disk, memory],
@@ -21,7 +24,7 @@ export function MemberTable({ cluster, detail }: { cluster: Cluster | undefined;
   );
 }
 
-function columnsOf(cluster: Cluster | undefined) {
+function columnsOf(cluster: Cluster | undefined, hasRoom: boolean) {
   const quota = cluster?.quotaBytes;
   return {
     name: {
@@ -30,7 +33,7 @@ function columnsOf(cluster: Cluster | undefined) {
       cell: (member) => <a href={href(['members', memberName(member)])}>{memberName(member)}</a>,
     },
     role: { title: 'Role', cell: (member) => <Role member={member} leader={cluster?.leader} /> },
-    state: { title: 'State', cell: (member) => <MemberState member={member} /> },
+    state: { title: 'State', cell: (member) => <MemberState member={member} led={cluster?.hasQuorum} /> },
     applied: { title: 'Applied', class: 'opt nowrap', cell: (member) => <Applied member={member} /> },
     sync: {
       title: 'Disk sync, 99 %',
@@ -47,6 +50,9 @@ function columnsOf(cluster: Cluster | undefined) {
       class: 'num opt',
       cell: reported(({ dataBytes }) => (
         <>
+          {hasRoom && quota !== undefined && (
+            <Meter share={dataBytes / quota} kind={dataBytes >= quotaWarning * quota ? 'roomy warn' : 'roomy'} />
+          )}
           {size(dataBytes)} {quota !== undefined && <span class="faint">of {size(quota)}</span>}
         </>
       )),
@@ -73,7 +79,13 @@ function Role({ member, leader }: { member: Member; leader: string | undefined }
   return member.name === leader ? <b>leader</b> : <span>{member.report?.role ?? 'voter'}</span>;
 }
 
-function MemberState({ member: { state, report, learner, silentSinceMs } }: { member: Member }) {
+function MemberState({
+  member: { state, report, learner, silentSinceMs },
+  led,
+}: {
+  member: Member;
+  led: boolean | undefined;
+}) {
   if (state === 'silent')
     return (
       <State tone="bad">
@@ -88,6 +100,8 @@ function MemberState({ member: { state, report, learner, silentSinceMs } }: { me
       </State>
     );
   if (report?.recovering) return <State tone="warn">recovering</State>;
+  // Without a leader nobody knows what the newest is.
+  if (!led) return <State tone="warn">no leader</State>;
   if (state === 'behind')
     return learner ? (
       <State tone="ok" icon="start">
@@ -97,6 +111,14 @@ function MemberState({ member: { state, report, learner, silentSinceMs } }: { me
       <State tone="warn">behind</State>
     );
   return <State tone="ok">{state === 'unknown' ? 'connected' : 'up to date'}</State>;
+}
+
+function Meter({ share, kind }: { share: number; kind: string }) {
+  return (
+    <span class={`meter ${kind}`} aria-hidden="true">
+      <i style={{ width: `${share * 100}%` }} />
+    </span>
+  );
 }
 
 function Applied({ member: { state, report, behind } }: { member: Member }) {
@@ -111,9 +133,7 @@ function Applied({ member: { state, report, behind } }: { member: Member }) {
   const share = behind === 0 ? 1 : Math.min(0.9, report.appliedIndex / (report.appliedIndex + behind));
   return (
     <>
-      <span class={behind > 0 ? 'meter warn' : 'meter'} aria-hidden="true">
-        <i style={{ width: `${share * 100}%` }} />
-      </span>
+      <Meter share={share} kind={behind > 0 ? 'warn' : ''} />
       {behind > 0 ? `${number(behind)} to go` : <span class="quiet">all</span>}
     </>
   );

@@ -3,6 +3,9 @@ import type { Cluster, Member } from '../../api/cluster.js';
 import { duration } from '../text/times.js';
 import { count, list, number } from '../text/words.js';
 
+/** The share of the quota from which members warn in their logs. */
+export const quotaWarning = 0.8;
+
 /** One that an etcd client added has no name until it starts. */
 export function memberName({ name, peerAddress }: Member): string {
   return name || peerAddress;

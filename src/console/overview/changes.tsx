@@ -26,7 +26,7 @@ interface Entry {
 
 export function useChanges(): Live<Entry[]> {
   const read = async () => (await api('GET /changes', { stale: true })).changes.slice(0, mostChanges).map(entryOf);
-  return useLive(read, [], (event) => event.name === 'changes');
+  return useLive(read, [], (event) => event.name === 'changes', { backsOff: true });
 }
 
 export function LatestChanges({ of }: { of: Live<Entry[]> }) {

@@ -14,6 +14,7 @@ import {
   memberHeading,
   memberName,
   quorumText,
+  quotaWarning,
   slowDiskText,
 } from '../members/verdict.js';
 import { attentionOf, callersText, rankOf, troubleText } from '../services/states.js';
@@ -31,9 +32,6 @@ export interface Need {
   readonly href: string;
   readonly action: string;
 }
-
-/** From where members warn in their logs. */
-const quotaWarning = 0.8;
 
 /** Undefined until both members and services are known. */
 export const needs = new Store<readonly Need[] | undefined>(undefined);
@@ -110,7 +108,7 @@ function ofService(service: Service): Need {
       <>
         {problem && (
           <>
-            {problem.id} since <Time at={problem.sinceMs} as="clock" />
+            Since <Time at={problem.sinceMs} as="clock" />
             {problem.reason && `, ${problem.reason}`}.{' '}
           </>
         )}

@@ -1,3 +1,4 @@
+import { useRef } from 'preact/hooks';
 import type { Cluster } from '../../api/cluster.js';
 import { cluster as clusterStore } from '../data/cluster.js';
 import { nameOf, type Service, services } from '../data/services.js';
@@ -27,6 +28,7 @@ export function Overview() {
   const needs = useStore(needsStore);
   const registry = useStore(services);
   const changes = useChanges();
+  const wasEmpty = useRef(false);
   if (!cluster || !needs)
     return (
       <>
@@ -36,10 +38,18 @@ export function Overview() {
     );
 
   const keys = cluster.members.find(({ name }) => name === cluster.servedBy)?.report?.keys;
-  if (needs.length === 0 && keys === 0 && !registry.data?.length && !changes.data?.length)
+  const isEmpty = keys === 0 && !registry.data?.length && !changes.data?.length;
+  // Who has taken the first step still needs the second.
+  wasEmpty.current = needs.length === 0 && (isEmpty || wasEmpty.current) && (registry.data?.length ?? 0) <= 1;
+  if (wasEmpty.current)
     return (
       <>
-        <Head title="Overview" heading="The cluster runs. There is nothing in it yet">
+        <Head
+          title="Overview"
+          heading={
+            isEmpty ? 'The cluster runs. There is nothing in it yet' : 'The cluster runs, and has its first data'
+          }
+        >
           {cluster.leader} leads. Type one of these in a shell, and watch it appear here.
         </Head>
         <div class="columns">

@@ -1,32 +1,41 @@
+import type { ServiceName } from '../../api/services.js';
 import { api } from '../data/api.js';
+import { nameOf, services } from '../data/services.js';
+import { useStore } from '../data/store.js';
 import { useLive } from '../data/use-live.js';
-import { documentHref } from '../documents/names.js';
+import { documentHref, fullName } from '../documents/names.js';
 import { duration } from '../text/times.js';
 import { quoted } from '../text/words.js';
-import { Notice } from '../ui/notice.js';
+import { Section } from '../ui/layout.js';
 
 const shortlyMs = 5 * 60_000;
 
 /** The last document of the namespace that changed shortly before a failure began. It tells the order of events, not a cause. */
-export function EarlierChange({ namespace, id, sinceMs }: { namespace: string; id: string; sinceMs: number }) {
+export function EarlierChange({ name, id, sinceMs }: { name: ServiceName; id: string; sinceMs: number }) {
   const { data } = useLive(
     () => api('GET /changes', { stale: true }),
     [],
     (event) => event.name === 'changes' && event.data.documents.length > 0,
+    { backsOff: true },
   );
+  const others = useStore(services).data?.filter(({ service }) => service !== name.service);
   const change = data?.changes
     .filter((each) => each.kind === 'document')
-    .find(
-      (each) =>
-        each.namespace === namespace && each.publishedAtMs <= sinceMs && sinceMs - each.publishedAtMs < shortlyMs,
-    );
+    .filter(
+      ({ namespace, publishedAtMs }) =>
+        namespace === name.namespace && publishedAtMs <= sinceMs && sinceMs - publishedAtMs < shortlyMs,
+    )
+    // One in the folder of another service is that one's.
+    .find((each) => !others?.some((other) => fullName(each).startsWith(`${nameOf(other)}/`)));
   if (!change) return null;
   return (
-    <Notice>
-      {namespace}/{change.key} was {change.deleted ? 'deleted' : 'published'} {duration(sinceMs - change.publishedAtMs)}{' '}
-      before {id} began to fail
-      {change.author && `, by ${change.author}`}
-      {quoted(change.comment)}. <a href={documentHref(change, { view: 'history' })}>See what changed</a>
-    </Notice>
+    <Section title="What changed shortly before" class="advice">
+      <p class="quiet">
+        {fullName(change)} was {change.deleted ? 'deleted' : 'published'} {duration(sinceMs - change.publishedAtMs)}{' '}
+        before {id} began to fail
+        {change.author && `, by ${change.author}`}
+        {quoted(change.comment)}. <a href={documentHref(change, { view: 'history' })}>See what changed</a>
+      </p>
+    </Section>
   );
 }

@@ -1,6 +1,7 @@
 import type { Drain, Instance, InstanceDetails, ServiceName } from '../../api/services.js';
 import type { Subscribers } from '../../api/subscribers.js';
 import { api } from '../data/api.js';
+import { now } from '../data/live.js';
 import { changesService, nameOf } from '../data/services.js';
 import { covers, useSession } from '../data/session.js';
 import { type Live, useLive } from '../data/use-live.js';
@@ -21,7 +22,9 @@ import { addressOf, callersText, eventText, looks } from './states.js';
 import { useSubscribers } from './subscribers.js';
 
 /** Leases and checks go on without a change in the store, so they have to be asked for. */
-const refreshMs = 9000;
+const refreshMs = 15_000;
+
+type Details = InstanceDetails & { readonly readAt: number };
 
 /** Why does it get no calls? */
 export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
@@ -62,32 +65,33 @@ export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
       {!data &&
         !gone &&
         (live.error ? <ReadFailure what="this instance" of={live} /> : <Loading what="the instance" />)}
-      {data?.instance.state === 'failing' && (
-        <EarlierChange namespace={name.namespace} id={id} sinceMs={data.instance.sinceMs} />
-      )}
+
       {data && (
         <div class="columns">
           <div>
             <Conditions details={data} />
             <History details={data} />
           </div>
-          <Registration details={data} />
+          <div>
+            <Registration details={data} />
+            {data.instance.state === 'failing' && <EarlierChange name={name} id={id} sinceMs={data.instance.sinceMs} />}
+          </div>
         </div>
       )}
     </>
   );
 }
 
-function useInstance(name: ServiceName, id: string): Live<InstanceDetails> {
-  const live: Live<InstanceDetails & { readAt: number }> = useLive(
+function useInstance(name: ServiceName, id: string): Live<Details> {
+  const live: Live<Details> = useLive(
     async () => ({
       ...(await api('GET /services/{namespace}/{service}/instances/{id}', { ...name, id, stale: true })),
-      readAt: Date.now(),
+      readAt: now.value,
     }),
     [nameOf(name), id],
     (event) =>
       changesService(event, name) ||
-      (!document.hidden && live.data !== undefined && Date.now() - live.data.readAt > refreshMs),
+      (!document.hidden && live.data !== undefined && Math.abs(now.value - live.data.readAt) > refreshMs),
   );
   return live;
 }
@@ -176,7 +180,7 @@ function History({ details: { history, instance } }: { details: InstanceDetails 
   );
 }
 
-function Registration({ details: { instance, lease } }: { details: InstanceDetails }) {
+function Registration({ details: { instance, lease, readAt } }: { details: Details }) {
   const lines = (entries: object, between: string) =>
     Object.keys(entries).length > 0 &&
     Object.entries(entries).map((entry) => <div key={entry[0]}>{entry.join(between)}</div>);
@@ -197,7 +201,8 @@ function Registration({ details: { instance, lease } }: { details: InstanceDetai
         <Fact name="Lease">
           {lease && (
             <>
-              <span class="mono">{lease.id}</span>, {duration(lease.remainingMs)} left
+              <span class="mono">{lease.id}</span>, {duration(lease.remainingMs)} left at{' '}
+              <Time at={readAt} as="clock" />
             </>
           )}
         </Fact>

@@ -151,7 +151,7 @@ function columnsOf({ namespace, service }: ServiceName): Column<Instance>[] {
     },
     { title: 'State', width: '34%', cell: stateOf },
     { title: 'Address', class: 'opt', cellClass: 'mono', cell: addressOf },
-    { title: 'Zone', width: '88px', cell: ({ zone }) => zone },
+    { title: 'Zone', class: 'spare', width: '88px', cell: ({ zone }) => zone },
     { title: 'Version', class: 'opt', cellClass: 'mono', width: '10%', cell: ({ version }) => version },
     { title: 'Weight', class: 'num opt snug', width: '72px', cell: ({ weight }) => number(weight) },
     {

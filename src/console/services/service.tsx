@@ -57,7 +57,7 @@ export function ServiceView({ name }: { name: ServiceName }) {
   return (
     <>
       {head}
-      {service?.problem && <EarlierChange namespace={name.namespace} {...service.problem} />}
+
       <Tabs label="Service" tabs={tabs} />
       {view === 'subscribers' ? (
         <SubscribersTab name={name} of={subscribers} />
@@ -66,6 +66,7 @@ export function ServiceView({ name }: { name: ServiceName }) {
       ) : (
         <InstancesTab name={name} service={service} instances={data?.instances} />
       )}
+      {!view && service?.problem && <EarlierChange name={name} {...service.problem} />}
     </>
   );
 }

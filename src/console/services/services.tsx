@@ -36,17 +36,17 @@ const columns: readonly Column<Service>[] = [
   { title: 'State', cell: (service) => <ServiceState service={service} /> },
   {
     title: 'Usable',
-    class: 'num',
-    width: '112px',
+    class: 'num spare',
+    width: '140px',
     cell: ({ states, instances }) => (
       <>
         {number(states.usable ?? 0)} <span class="faint">of {number(instances)}</span>
       </>
     ),
   },
-  { title: 'Instances', class: 'opt', width: '20%', cell: (service) => <Strip service={service} /> },
-  { title: 'Version', class: 'opt', cellClass: 'mono', width: '11%', cell: ({ versions }) => versions.join(', ') },
-  { title: 'Zones', class: 'opt snug', width: '8%', cell: ({ zones }) => zones.join(' ') },
+  { title: 'Instances', class: 'opt', width: '16%', cell: (service) => <Strip service={service} /> },
+  { title: 'Version', class: 'opt snug', cellClass: 'mono', width: '11%', cell: ({ versions }) => versions.join(', ') },
+  { title: 'Zones', class: 'opt roomy', width: '8%', cell: ({ zones }) => zones.join(' ') },
   {
     title: 'Subscribers',
     class: 'num opt snug',

@@ -110,11 +110,14 @@ export function troubleText(service: ServiceSummary): string {
 }
 
 /** What it means for callers that not all instances are usable. */
-export function callersText({ failOpen, called, subscribers }: Counted): string {
+export function callersText(service: Counted): string {
+  const { failOpen, called, subscribers } = service;
   if (failOpen)
     return called === 1
       ? 'No other is up, so callers still use it.'
       : `Fewer than half pass, so callers use all ${number(called)} that are up.`;
+  if (called > 0 && called + (service.states[worstState(service)] ?? 0) === service.instances)
+    return `Callers use the other ${called === 1 ? 'one' : number(called)}.`;
   if (called > 0) return `Callers use ${called === 1 ? 'the one that is' : `the ${number(called)} that are`} usable.`;
   return `${subscribers ? count(subscribers, 'subscriber has', 'subscribers have') : 'Callers have'} nobody to call.`;
 }

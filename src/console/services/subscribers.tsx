@@ -14,6 +14,7 @@ export function useSubscribers(name: ServiceName): Live<Subscribers> {
     () => api('GET /subscribers/services/{namespace}/{service}', name),
     [nameOf(name)],
     (event) => event.name === 'subscribers' || changesService(event, name),
+    { backsOff: true },
   );
 }
 

@@ -47,6 +47,10 @@ async function copy(element: HTMLElement): Promise<boolean> {
 
 /** A command of ours for the cluster that this page shows. */
 export function quorate(...words: string[]): string[] {
-  const isDefault = /^(127\.0\.0\.1|localhost):710[1-3]$/.test(location.host);
-  return ['quorate', ...words, ...(isDefault ? [] : ['--endpoints', location.host])];
+  const endpoint =
+    location.protocol === 'https:'
+      ? `https://${location.hostname}:${location.port || 443}`
+      : `${location.hostname}:${location.port || 80}`;
+  const isDefault = /^(127\.0\.0\.1|localhost):710[1-3]$/.test(endpoint);
+  return ['quorate', ...words, ...(isDefault ? [] : ['--endpoints', endpoint])];
 }

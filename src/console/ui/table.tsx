@@ -102,7 +102,8 @@ function Rows<Row>(props: Props<Row> & { rows: readonly Row[]; classOf: (row: Ro
         <tbody style={{ '--above': `${first * rowHeight}px`, '--below': `${(rows.length - end) * rowHeight}px` }}>
           {rows.slice(first, end).map((row, at) => (
             <tr
-              key={keyOf(row)}
+              // By place, so that a key press in the filter changes texts and builds no rows.
+              key={many ? first + at : keyOf(row)}
               class={props.classOf(row)}
               tabIndex={-1}
               data-index={first + at}
