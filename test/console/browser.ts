@@ -12,6 +12,9 @@ export const missingBrowser =
     ? 'THE CONSOLE IS NOT TRIED IN A BROWSER: Chromium is not installed (Debian: chromium), and CHROMIUM_PROGRAM names none'
     : undefined;
 
+/** A name of this machine under which a page is no secure context, as on another machine without TLS. */
+export const plainHost = 'quorate.internal';
+
 /** Chromium calls nobody by itself, and can look up no name but that of this machine. */
 const offline = [
   '--disable-background-networking',
@@ -20,7 +23,7 @@ const offline = [
   '--disable-quic',
   '--no-first-run',
   '--no-proxy-server',
-  '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost',
+  `--host-resolver-rules=MAP ${plainHost} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost`,
 ];
 
 /** Only for what hangs: on a busy machine everything takes many times as long. */

@@ -1,0 +1,103 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { TestCluster } from '../support/cluster.js';
+import { plainHost } from './browser.js';
+import { describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
+
+describeInBrowser('the console follows the cluster', (visit) => {
+  let cluster: TestCluster;
+  beforeAll(async () => {
+    cluster = await TestCluster.start({ timers: 'default' });
+  });
+  afterAll(() => cluster.stop());
+
+  const register = (service: string) =>
+    cluster
+      .client()
+      .registry.grant({ namespace: 'prod', service, id: 'a', address: '127.0.0.1', port: 1 }, { ttlMs: 3_600_000 });
+
+  it('in ten tabs without TLS, also when the first is closed, but not in one that is held', async () => {
+    await register('early');
+    const visitor = await visit([cluster.member('n1').client.replace('127.0.0.1', plainHost)]);
+    const first = await visitor.open('/services');
+    const held = await visitor.open('/services');
+    const others = await Promise.all(Array.from({ length: 8 }, () => visitor.open('/services')));
+    await Promise.all([first, held, ...others].map((tab) => sees(tab, 'early')));
+    expect(await first.evaluate('isSecureContext')).toBe(false);
+
+    await first.close();
+    await press(held, /^Live/);
+    await register('later');
+    await Promise.all(others.map((tab) => sees(tab, 'later')));
+    expect(await held.innerText('main')).not.toContain('later');
+    await press(held, /^Held/);
+    await sees(held, 'later');
+  });
+
+  it('without a SharedWorker, and resumes after its revision when the tab was hidden', async () => {
+    const visitor = await visit(cluster.endpoints);
+    await visitor.context.addInitScript('delete window.SharedWorker');
+    const page = await visitor.open('/services');
+    const hide = (hidden: boolean) =>
+      page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${hidden}, configurable: true });
+        document.dispatchEvent(new Event('visibilitychange'))`);
+    await sees(page, /No service|\d+ services?,/);
+    await register('seen');
+    await sees(page, 'seen');
+    await Promise.all([page.waitForEvent('requestfailed'), hide(true)]);
+    await register('missed');
+    await Promise.all([page.waitForRequest(/events\?after=\d+/), hide(false)]);
+    await sees(page, 'missed');
+  });
+
+  it('through the death of the leader and of the majority, and back', async () => {
+    const leader = await cluster.leader();
+    const [survivor = '', third = ''] = cluster.others(leader);
+    const visitor = await visit(cluster.endpoints);
+    const page = await visitor.open(`http://${cluster.member(survivor).client}/members`);
+    const orphan = await visitor.open(`http://${cluster.member(leader).client}/members`);
+    for (const each of [page, orphan]) await sees(each, 'All members are up to date');
+    await expectAccessible(page);
+
+    await cluster.kill(leader);
+    await sees(page.locator('h1'), `${leader} does not answer`);
+    await sees(page, `${survivor} and ${third} are a majority. If one more fails, nothing can be written.`);
+    await sees(page, `quorate cluster replace ${leader} n4`);
+    await sees(page.getByRole('row', { name: await cluster.leader() }), 'leader');
+    await register('meanwhile');
+    await expectAccessible(page);
+
+    await cluster.kill(third);
+    await sees(orphan, 'Not live');
+    await sees(orphan.getByRole('alert'), `No answer from ${leader} since`);
+    expect(await orphan.getByRole('link', { name: `Go on with ${survivor}` }).getAttribute('href')).toBe(page.url());
+    expect(await orphan.getByRole('button', { name: 'Hand leadership over' }).isDisabled()).toBe(true);
+    await expectAccessible(orphan);
+
+    await page.reload();
+    await sees(page.locator('h1'), 'Nothing can be written. Reads may be old');
+    await sees(page, /one of n\d and n\d must come back/);
+    await expectAccessible(page);
+    await page.keyboard.type('gs');
+    await sees(page.getByRole('alert'), 'Nothing can be written');
+    await sees(page, 'meanwhile');
+
+    for (const name of [leader, third]) cluster.boot(name);
+    await orphan.keyboard.type('gs');
+    await sees(orphan, 'meanwhile');
+    await sees(orphan, /^Live$/);
+    await page.keyboard.type('gm');
+    await sees(page, 'All members are up to date');
+  });
+
+  it('and hands leadership over', async () => {
+    const [, successor = ''] = cluster.others(await cluster.leader());
+    const page = await (await visit(cluster.endpoints)).open(`/members/${successor}`);
+    await sees(page, `${successor} is up to date`);
+    await expectAccessible(page);
+    await press(page, 'Hand leadership over');
+    await page.getByRole('combobox').selectOption(successor);
+    await press(page, `Hand over to ${successor}`);
+    await sees(page.getByRole('row', { name: successor }), 'leader');
+    expect(await cluster.leader()).toBe(successor);
+  });
+});

@@ -1,0 +1,211 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import type { InstanceData, QuorateClient } from '../../src/client/index.js';
+import { TestCluster } from '../support/cluster.js';
+import { freePorts } from '../support/ports.js';
+import { describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
+
+describeInBrowser('services in the console', (visit) => {
+  let cluster: TestCluster;
+  let client: QuorateClient;
+  let nextPort = 1;
+  beforeAll(async () => {
+    cluster = await TestCluster.start({ members: 1 });
+    client = cluster.client();
+  });
+  afterAll(() => cluster.stop());
+
+  const open = async (path: string) => (await visit(cluster.endpoints)).open(path);
+  const follow = (page: Page, name: string | RegExp) => page.getByRole('link', { name }).first().click();
+  const register = (service: string, id: string, more?: Partial<InstanceData>) =>
+    client.registry.grant(
+      { namespace: 'prod', service, id, address: '127.0.0.1', port: nextPort++, ...more },
+      { ttlMs: 3_600_000 },
+    );
+  const statuses = async (service: string) =>
+    (await client.registry.listInstances('prod', service)).map(({ status }) => status);
+
+  it('leads from the first steps to why an instance gets no calls, and shows it heal', async () => {
+    let status = 503;
+    const [port] = await freePorts(1);
+    const program = createServer((_, response) => response.writeHead(status).end()).listen(port, '127.0.0.1');
+    onTestFinished(() => void program.close());
+    await once(program, 'listening');
+
+    const page = await open('/');
+    await sees(page, `quorate config put prod/greeting hello --comment 'first words' --endpoints ${cluster.endpoints}`);
+    await expectAccessible(page);
+
+    const checks = [{ kind: 'http', port, path: '/ready', intervalMs: 500, rise: 1, fall: 1 } as const];
+    await client.config.put('prod/limits', '0');
+    for (const id of ['c-1', 'c-2']) await register('checkout', id, { version: '2.0' });
+    for (const id of ['c-3', 'c-4']) await register('checkout', id, { version: '2.1', checks });
+    await sees(page, 'prod/checkout: 2 of 4 instances fail their check');
+    await sees(page.getByRole('status'), 'prod/checkout needs attention.');
+    await expectAccessible(page);
+
+    await follow(page, 'See why');
+    await sees(page, '2 fail their check; all of them run 2.1, the others 2.0.');
+    await sees(page, /prod\/limits was published .* before/);
+    expect(await page.title()).toBe('prod/checkout · test');
+    expect(await page.locator('main:focus').count()).toBe(1);
+    await expectAccessible(page);
+
+    await follow(page, 'c-4');
+    await sees(page, 'c-4 gets no calls: its check fails');
+    expect(await page.innerText('.why li')).toMatch(/Its checks pass.*503.*What to do.*curl/s);
+    await expectAccessible(page);
+    status = 200;
+    await sees(page, 'c-4 gets calls');
+    await page.goBack();
+    await sees(page, 'All 4 instances are usable.');
+  });
+
+  it('drains until all have confirmed, and names who has not', async () => {
+    for (const id of ['i-1', 'i-2']) await register('images', id);
+    const quick = client.registry.view('prod', 'images', { subscriber: 'quick' });
+    // A watch confirms what its reader has dealt with.
+    const slow = client.registry.watch({ namespace: 'prod', services: ['images'], subscriber: 'slow' });
+    const events = slow[Symbol.asyncIterator]();
+    await Promise.all([quick.ready, events.next()]);
+
+    const page = await open('/services/prod/images?view=subscribers');
+    await sees(page.getByRole('row', { name: 'quick' }), 'the newest list');
+    await expectAccessible(page);
+    await follow(page, 'Instances');
+    await follow(page, 'i-1');
+    await press(page, 'Drain');
+    const dialog = page.getByRole('dialog');
+    await sees(dialog, '2 subscribers hear of it at once. 1 usable instance is left.');
+    await page.keyboard.press('Escape');
+    expect(await page.innerText('button:focus')).toBe('Drain');
+    expect(await statuses('images')).toEqual(['UP', 'UP']);
+
+    await press(page, 'Drain');
+    await dialog.getByLabel('Reason').fill('new disk');
+    await page.keyboard.press('Enter');
+    await sees(dialog, '1 of 2 subscribers has confirmed. Do not stop it yet.');
+    expect(await dialog.locator('dt').allInnerTexts()).toEqual(['slow']);
+    await expectAccessible(page);
+
+    await events.next();
+    const undone = events.next();
+    await sees(dialog, 'i-1 is drained: you can stop it now');
+    await press(dialog, 'Undo the drain');
+    await undone;
+    expect(await statuses('images')).toEqual(['UP', 'UP']);
+  });
+
+  it('takes out of service and deletes, and asks again with the same request when the answer is lost', async () => {
+    for (const id of ['m-1', 'm-2']) await register('mail', id);
+    const page = await open('/services/prod/mail');
+    const dialog = page.getByRole('dialog');
+    await sees(page, 'm-2');
+    await page.getByLabel('Select all').check();
+    await press(page, 'Take out of service');
+    await sees(dialog, 'prod/mail will have no usable instance.');
+    await press(dialog, 'Take out of service');
+    await sees(page, '2 are out of service');
+    await register('mail', 'm-1');
+    expect(await statuses('mail')).toEqual(['DOWN', 'DOWN']);
+
+    await follow(page, 'm-1');
+    await press(page, 'Delete');
+    await page.route('**/instances/m-1', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+    await press(dialog, 'Delete');
+    await sees(dialog, 'It is not known yet');
+    await press(dialog, 'Ask again');
+    await sees(page, '0 of 1 instance');
+  });
+
+  it('publishes settings, and overwrites neither an edit nor what somebody else published', async () => {
+    const page = await open('/services/prod/search?view=settings');
+    await press(page, 'Add a check');
+    await page.getByLabel('Every, s').fill('0.1');
+    await press(page, 'Publish version 1');
+    await sees(page, 'Nothing was changed');
+    await page.getByLabel('Every, s').fill('2.5');
+    await client.registry.putService('prod', 'search', { policy: 'pick_first' });
+    await sees(page, 'Somebody published version 1 meanwhile');
+    await expectAccessible(page);
+    await press(page, 'Keep my checks');
+    await page.keyboard.press('Control+Enter');
+    await sees(page, 'This is version 2.');
+    expect(await client.registry.getService('prod', 'search')).toMatchObject({
+      policy: 'pick_first',
+      checks: [{ kind: 'http', intervalMs: 2500 }],
+    });
+  });
+
+  it('shows markup as text', async () => {
+    const markup = '<img src=x onerror=alert(1)>';
+    await register('odd', 'o-1', { zone: markup, version: markup, metadata: { [markup]: markup } });
+    await client.registry.setStatus({ namespace: 'prod', service: 'odd', id: 'o-1' }, 'DOWN', {
+      operator: markup,
+      reason: markup,
+    });
+    const page = await open('/');
+    const expectText = async (where: string) => {
+      await sees(page.locator(where), markup);
+      expect(await page.locator('img').count()).toBe(0);
+    };
+    await expectText('.log');
+    for (const [link, where] of [
+      ['Services', 'td'],
+      ['odd', '.note'],
+      ['o-1', '.facts'],
+    ] as const) {
+      await follow(page, link);
+      await expectText(where);
+    }
+    await page.goto(`/members/${encodeURIComponent(markup)}`);
+    await expectText('h1');
+  });
+
+  it('keeps a long table short, still under the hand, and usable by keyboard', async () => {
+    await Promise.all(Array.from({ length: 250 }, (_, n) => register(`s-${100 + n}`, 'a', { namespace: 'many' })));
+    const page = await open('/services?namespace=many');
+    await page.locator('[aria-rowcount="251"]').waitFor();
+    expect(await page.locator('tbody tr').count()).toBeLessThan(40);
+    await expectAccessible(page);
+
+    await page.hover('tbody a');
+    await register('first', 'a', { namespace: 'many' });
+    await sees(page, '1 new');
+    expect(await page.innerText('tbody a')).toBe('many/s-100');
+    await page.mouse.move(0, 0);
+    await sees(page.locator('tr.new'), 'first');
+
+    await page.getByLabel('Filter by name').fill('s-2');
+    await page.focus('.many');
+    for (const key of ['End', 'ArrowUp', 'Enter']) await page.keyboard.press(key);
+    await sees(page.locator('h1'), 'many/s-298');
+    await page.goBack();
+    expect(await page.getByLabel('Filter by name').inputValue()).toBe('s-2');
+    await page.keyboard.type('gm');
+    await sees(page, 'n1 is the only member');
+  });
+
+  it('offers only what the caller may do', async () => {
+    await Promise.all(['mine', 'theirs', 'secret'].map((service) => register(service, 'x-1')));
+    await client.auth.addRole('team', ['service manage prod/mine', 'service read prod/theirs']);
+    await client.auth.addUser('ann', { password: 'a long password', roles: ['team'] });
+    await client.auth.enable('root', 'another long password');
+    const ann = await visit(cluster.endpoints);
+    await ann.context.request.post('/api/v1/session', { data: { user: 'ann', password: 'a long password' } });
+
+    const page = await ann.open('/services/prod/theirs/x-1');
+    await sees(page, 'x-1 gets calls');
+    expect(await page.locator('main button').count()).toBe(0);
+    expect(await page.locator('.areas a').allInnerTexts()).toEqual(['Overview', 'Services', 'Members']);
+    await follow(page, 'Services');
+    await sees(page, '2 services, 2 instances');
+    await follow(page, 'mine');
+    await follow(page, 'x-1');
+    await press(page, 'Drain');
+    await press(page.getByRole('dialog'), 'Drain');
+    await sees(page, 'ann started the drain');
+  });
+});

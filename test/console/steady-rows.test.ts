@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+import { SteadyRows } from '../../src/console/ui/steady-rows.js';
+
+/** A row is its key and a value. */
+const listOf = (...rows: string[]) => new SteadyRows(rows, (row) => row.charAt(0));
+
+it('changes values in place, whatever their new order is', () => {
+  const list = listOf('a1', 'b1', 'c1');
+  list.update(['c2', 'a1', 'b1'], false, 0);
+  expect(list.rows).toEqual(['a1', 'b1', 'c2']);
+});
+
+it('puts a new row where it belongs, and marks it for 4 s', () => {
+  const list = listOf('a1', 'c1');
+  const rows = ['a1', 'b1', 'c1'];
+  list.update(rows, false, 0);
+  expect([list.rows, list.isNew('a'), list.isNew('b'), list.settlesAt]).toEqual([rows, false, true, 4000]);
+  list.update(rows, false, 4000);
+  expect([list.isNew('b'), list.settlesAt]).toEqual([false, undefined]);
+});
+
+it('lets no row come or go until the hand is away', () => {
+  const list = listOf('b1', 'c1');
+  const rows = ['a1', 'c2', 'd1'];
+  list.update(rows, true, 0);
+  expect(list).toMatchObject({ rows: ['b1', 'c2'], waiting: 2, gone: new Set('b') });
+  list.update(rows, false, 1);
+  expect(list).toMatchObject({ rows, waiting: 0, gone: new Set() });
+});

@@ -1,0 +1,100 @@
+/** What the console says of states that are hard to bring about in a browser. */
+import { execFileSync } from 'node:child_process';
+import { expect, it } from 'vitest';
+import type { Cluster, Member } from '../../src/api/cluster.js';
+import { shellWord } from '../../src/base/shell-word.js';
+import { successorOf } from '../../src/console/members/successor.js';
+import { alarmsOf, catchUpText, clusterHeading, marginText, quorumText } from '../../src/console/members/verdict.js';
+import { marksOf } from '../../src/console/services/states.js';
+import { ago } from '../../src/console/text/times.js';
+
+function member(id: number, state: Member['state'] = 'upToDate'): Member {
+  const addresses = { clientAddress: `127.0.0.1:710${id}`, peerAddress: `127.0.0.1:720${id}` };
+  return { id, name: `n${id}`, ...addresses, learner: false, state, behind: 18_204, connection: 'open' };
+}
+
+function clusterOf(states: readonly Member['state'][]): Cluster {
+  const majority = Math.floor(states.length / 2) + 1;
+  const spare = states.filter((state) => state !== 'silent').length - majority;
+  const members = states.map((state, at) => member(at + 1, state));
+  return {
+    name: 'shop',
+    servedBy: 'n1',
+    atMs: 0,
+    revision: 1,
+    compactedRevision: 0,
+    level: 2,
+    alarms: [],
+    members,
+    voters: states.length,
+    majority,
+    hasQuorum: spare >= 0,
+    canLose: Math.max(0, spare),
+  };
+}
+
+it.each([
+  [['upToDate'], /^n1 is the only member.*If it fails, nothing can be written/],
+  [['upToDate', 'upToDate'], /2 are needed. If one fails/],
+  [['upToDate', 'upToDate', 'behind'], /^n3 is 18,204 entries behind.*survives the loss of one\.$/],
+  [['upToDate', 'unknown', 'unknown'], /^All members are connected/],
+  [['upToDate', 'behind', 'upToDate', 'upToDate', 'silent'], /^n5 does not answer.*loss of one more/],
+  [['upToDate', 'silent'], /^Nothing can be written.*: n2 must come back/],
+  [['upToDate', 'silent', 'silent', 'silent', 'silent'], /2 of n2, n3, n4 and n5 must come back/],
+] as const)('says of members that are %j whether the cluster is safe', (states, expected) => {
+  expect([clusterHeading, quorumText, marginText].map((text) => text(clusterOf(states))).join(' ')).toMatch(expected);
+});
+
+it('promises no end of a lag that does not shrink', () => {
+  expect(catchUpText(member(3, 'behind'), 450)).toContain('about 41 s to go');
+  expect(catchUpText(member(3, 'behind'), -20)).toContain('does not gain');
+  expect(catchUpText(member(3, 'behind'), undefined)).toBe('');
+});
+
+it('makes one matter of alarms with one message', () => {
+  const alarms = ['n1', 'n2'].map((name) => ({ kind: 'nospace', member: name, sinceMs: 1, message: 'full' }));
+  expect(alarmsOf({ ...clusterOf(['upToDate']), alarms })).toMatchObject([{ title: 'Alarm “nospace” on n1 and n2' }]);
+});
+
+it('proposes a successor whose name and addresses are free', () => {
+  const members = [1, 2, 3].map((id) => member(id));
+  expect(successorOf(member(2), members, '127.0.0.1')).toEqual({
+    name: 'n4',
+    client: '127.0.0.1:7104',
+    peer: '127.0.0.1:7204',
+  });
+  expect(successorOf(member(1), members, 'fd00::4').client).toBe('[fd00::4]:7101');
+});
+
+it('has 60 marks at most, and never rounds the bad ones away', () => {
+  expect(Object.fromEntries(marksOf({ instances: 12, states: { usable: 9, failing: 3 } }))).toEqual({
+    failing: 3,
+    usable: 9,
+  });
+  const states = { usable: 9998, failing: 1, draining: 1 };
+  expect(Object.fromEntries(marksOf({ instances: 10_000, states }))).toEqual({ failing: 1, draining: 1, usable: 58 });
+});
+
+it('tells how long ago up to a day, then the date', () => {
+  const now = new Date(2026, 0, 2, 12).getTime();
+  const said = [-1, 4, 23 * 60, 24 * 60, 48 * 60].map((minutes) => ago(now - minutes * 60_000, now));
+  expect(said).toEqual(['just now', '4 min ago', '23 h ago', '1 Jan', '31 Dec 2025']);
+});
+
+it('quotes the words of a command so that a shell passes them on as they are', () => {
+  const words = [
+    'prod/web',
+    "it's",
+    '$(echo a)',
+    '`echo b`',
+    'a b;c',
+    '*',
+    '~',
+    '',
+    '[::1]:80',
+    '/ready?a=1&b',
+    'a\nb',
+  ];
+  const printed = execFileSync('sh', ['-c', `printf '%s|' ${words.map(shellWord).join(' ')}`], { encoding: 'utf8' });
+  expect(printed).toBe(`${words.join('|')}|`);
+});

@@ -1,0 +1,51 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { type Api, startApi } from '../../server/api-client.js';
+
+let api: Api;
+beforeAll(async () => {
+  api = await startApi();
+});
+afterAll(() => api.stop());
+
+const get = (path: string, headers = {}) => fetch(`http://127.0.0.1:${api.server.port}${path}`, { headers });
+
+it.each(['/', '/services/', '/services/prod/web/w1', '/config/prod/a/b.json?view=history', '/keys', '/members/n3'])(
+  'serves the page at %s, for no frame and with nothing inline',
+  async (path) => {
+    const response = await get(path);
+    expect(await response.text()).toContain('<title>Quorate</title>');
+    expect(response.headers.get('cache-control')).toBe('no-cache');
+    const policy = response.headers.get('content-security-policy');
+    expect(policy).toMatch(/default-src 'none'.*frame-ancestors 'none'/);
+    expect(policy).not.toContain('unsafe');
+  },
+);
+
+it('serves all that the page names, to be kept for good', async () => {
+  const paths = [...(await (await get('/')).text()).matchAll(/(?:src|href)="(.*?)"/g)].map(([, path]) => `${path}`);
+  expect(paths.length).toBeGreaterThanOrEqual(4);
+  for (const path of paths) expect((await get(path)).headers.get('cache-control'), path).toContain('immutable');
+});
+
+it.each([
+  ['br, GZIP;q=0.5', 'gzip'],
+  ['gzip;q=0', null],
+  ['identity', null],
+])('answers who accepts %s with the encoding %s', async (accepted, encoding) => {
+  const response = await get('/', { 'accept-encoding': accepted });
+  expect(response.headers.get('content-encoding')).toBe(encoding);
+  expect(await response.text()).toContain('</html>');
+});
+
+it('does not send the page to who has it', async () => {
+  const etag = (await get('/')).headers.get('etag');
+  expect((await get('/members', { 'if-none-match': etag })).status).toBe(304);
+  expect((await get('/members', { 'if-none-match': '"older"' })).status).toBe(200);
+});
+
+it.each(['/prod', '/assets/main.js', '/assets/..%2F..%2Fpackage.json', '/services/%ff'])(
+  'has nothing at %s',
+  async (path) => {
+    expect((await get(path)).status).toBe(404);
+  },
+);
