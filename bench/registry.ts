@@ -10,6 +10,7 @@ import { InstanceStatus } from '../src/proto/gen/quorate/v1/InstanceStatus.js';
 import { registryService } from '../src/proto/quorate.js';
 import { TestCluster } from '../test/support/cluster.js';
 import { until } from '../test/support/until.js';
+import { inParallel } from './in-parallel.js';
 import { Connections, call, type HeartbeatCounts, Owner, repeated, watchService } from './registry-callers.js';
 import { usage } from './usage.js';
 
@@ -33,15 +34,6 @@ const seconds = Number(values.seconds);
 const audience = 5;
 const namespace = 'bench';
 const serviceName = (n: number): string => `service-${n}`;
-
-/** Runs the task for 0 to count - 1, so many at once. */
-async function inParallel(count: number, atOnce: number, task: (n: number) => Promise<void>): Promise<void> {
-  let next = 0;
-  const work = async (): Promise<void> => {
-    while (next < count) await task(next++);
-  };
-  await Promise.all(Array.from({ length: atOnce }, work));
-}
 
 /** A machine that does other things as well may need longer than a test waits. */
 const patienceMs = 120_000;

@@ -1,0 +1,32 @@
+import { readdirSync, statSync } from 'node:fs';
+import { packageFile } from '../../src/base/package.js';
+import { median } from '../loads/samples.js';
+import { type Figures, type World, whenPainted } from './world.js';
+
+const loads = 7;
+
+export async function* size(): Figures {
+  const names = readdirSync(packageFile('dist/console')).filter((name) => name.endsWith('.gz'));
+  const bytes = names.reduce((sum, name) => sum + statSync(packageFile(`dist/console/${name}`)).size, 0);
+  yield { name: 'size', value: bytes / 1000, limit: 150, unit: 'KB', note: `all ${names.length} files, gzip` };
+}
+
+/** From the start of the navigation to the frame that has the data. */
+export async function* firstView(world: World): Figures {
+  for (const path of ['/', '/services']) {
+    const times: number[] = [];
+    for (let load = 0; load < loads; load++) {
+      const page = await world.newPage();
+      // The start of a window and its process is the browser's time, not the page's.
+      await page.goto('/livez', { waitUntil: 'networkidle' });
+      await page.addInitScript(
+        `window.shown = ${whenPainted('document.querySelector("tbody a")', 'performance.now()')}`,
+      );
+      await page.goto(path);
+      times.push(await page.evaluate<number>('shown'));
+      await world.closePages();
+    }
+    const note = `median of ${loads} with an empty cache; longest ${Math.max(...times).toFixed(0)}`;
+    yield { name: `first view of ${path}`, value: median(times), limit: 300, unit: 'ms', note };
+  }
+}

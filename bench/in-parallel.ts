@@ -1,0 +1,8 @@
+/** Runs the task for 0 to count - 1, so many at once. */
+export async function inParallel(count: number, atOnce: number, task: (n: number) => Promise<void>): Promise<void> {
+  let next = 0;
+  const work = async (): Promise<void> => {
+    while (next < count) await task(next++);
+  };
+  await Promise.all(Array.from({ length: atOnce }, work));
+}
