@@ -94,6 +94,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'client',
     'settings',
     'certs',
+    'tls',
     'log',
     'storage',
     'snapshot',

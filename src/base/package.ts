@@ -9,7 +9,14 @@ export function packageFile(name: string): string {
   return fileURLToPath(new URL(name, root));
 }
 
+function manifest(): { readonly version: string; readonly engines: { readonly node: string } } {
+  return JSON.parse(readFileSync(packageFile('package.json'), 'utf8'));
+}
+
 export function packageVersion(): string {
-  const manifest: unknown = JSON.parse(readFileSync(packageFile('package.json'), 'utf8'));
-  return typeof manifest === 'object' && manifest && 'version' in manifest ? String(manifest.version) : 'unknown';
+  return manifest().version;
+}
+
+export function leastNodeVersion(): string {
+  return manifest().engines.node.replace('>=', '');
 }

@@ -3,10 +3,12 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { Command, Option } from 'commander';
+import { present } from '../base/assert.js';
+import { load } from '../base/load.js';
 import type { Credentials } from '../client/credentials.js';
 import { parseEndpoint, wantTls } from '../client/endpoint-list.js';
 import { type TlsOptions, tlsFromEnvironment, tlsVariables } from '../client/tls.js';
-import { loadSettings } from '../settings/settings.js';
+import type { Outline } from '../settings/outline.js';
 import { askPassword, credentialsOf } from './credentials.js';
 import { CommandError, CommandExit } from './exit-codes.js';
 import { duration, endpoints, filePath } from './parse.js';
@@ -14,7 +16,7 @@ import type { Terminal } from './terminal.js';
 
 const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
 const defaultTimeoutMs = 10_000;
-const settingsFile = 'cluster.yml';
+export const defaultSettingsFile = 'cluster.yml';
 const sharedOptions: ReadonlySet<string> = new Set([
   'endpoints',
   'cacert',
@@ -25,7 +27,12 @@ const sharedOptions: ReadonlySet<string> = new Set([
   'tokenFile',
   'timeout',
   'json',
+  'output',
+  'settings',
 ]);
+
+/** How answers are printed for programs. Undefined: as text for people. */
+export type Format = 'json' | 'yaml' | undefined;
 
 /** Where a cluster is, and how to talk to it. */
 export interface Servers extends Credentials {
@@ -41,7 +48,9 @@ export interface CallSettings extends Servers {
   /** Variables by which other programs find the same certificates. */
   readonly tlsEnvironment: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
-  readonly json: boolean;
+  readonly format: Format;
+  /** Undefined: the cluster was named by its endpoints. ./cluster.yml need not exist. */
+  readonly settingsFile: string | undefined;
 }
 
 /** A leaf or group of the command tree that talks to a cluster. */
@@ -49,14 +58,34 @@ export function callCommand(name: string, description: string): Command {
   return addCallOptions(new Command(name).description(description));
 }
 
+const offline = new WeakSet<Command>();
+
+/** One that needs no cluster, but has always taken the options of a call, like the others of its group. */
+export function offlineCommand(name: string, description: string): Command {
+  const command = callCommand(name, description);
+  offline.add(command);
+  return command;
+}
+
 /** A leaf or group that needs no cluster. */
 export function localCommand(name: string, description: string): Command {
-  return new Command(name).description(description).option('--json', 'print JSON for programs');
+  return addCommonOptions(new Command(name).description(description));
+}
+
+function addCommonOptions(command: Command): Command {
+  return command
+    .addOption(
+      shared('--settings <file>', `settings file of the cluster (default: ${defaultSettingsFile})`).argParser(filePath),
+    )
+    .addOption(
+      shared('-o, --output <format>', 'how to print the answer').choices(['table', 'json', 'yaml']).conflicts('json'),
+    )
+    .addOption(shared('--json', 'short for -o json'));
 }
 
 /** They work before and after the names of subcommands. */
 export function addCallOptions(command: Command): Command {
-  return command
+  return addCommonOptions(command)
     .addOption(shared('--endpoints <list>', 'client addresses of members: host:port,host:port').argParser(endpoints))
     .addOption(shared('--cacert <file>', 'certificate of the CA: encrypts').argParser(filePath))
     .addOption(shared('--cert <file>', 'own certificate, where members ask for one').argParser(filePath))
@@ -68,8 +97,7 @@ export function addCallOptions(command: Command): Command {
       shared('--timeout <duration>', `how long a call may take (default: ${defaultTimeoutMs / 1000}s)`).argParser(
         duration,
       ),
-    )
-    .addOption(shared('--json', 'print JSON for programs'));
+    );
 }
 
 /** Whether a command was given an option of its own, not only those of every call. */
@@ -81,16 +109,23 @@ function shared(flags: string, description: string): Option {
   return new Option(flags, description).helpGroup('Options of every call:');
 }
 
-const credentials = new WeakMap<Command, Credentials>();
+const prepared = new WeakMap<Command, { readonly cluster: Named; readonly credentials: Credentials }>();
 
-/** Before a command runs, so that a password is asked for once, however many connections it makes. */
-export function findCredentials(command: Command, terminal: Terminal): Promise<void> | undefined {
-  if (!command.options.some(({ long }) => long === '--endpoints')) return undefined;
-  const found = credentialsOf(givenCredentials(command), terminal);
-  credentials.set(command, found);
-  const { user } = found;
-  if (!user || found.password || found.passwordFile) return undefined;
-  return askPassword(user, terminal).then((password) => void credentials.set(command, { user, password }));
+/** Before a command runs, so that settings are read and a password is asked for once, however many connections it makes. */
+export async function prepareCall(command: Command, terminal: Terminal, mode?: 'never ask'): Promise<void> {
+  const settings = given(command, 'settings');
+  if (settings !== undefined) command.setOptionValue('settings', settings);
+  if (!command.options.some(({ long }) => long === '--endpoints') || offline.has(command)) return;
+  let credentials = credentialsOf(givenCredentials(command), terminal);
+  const cluster = await namedCluster(command, terminal);
+  const { user, password, passwordFile } = credentials;
+  if (user && !password && !passwordFile && mode !== 'never ask')
+    credentials = { user, password: await askPassword(user, terminal) };
+  prepared.set(command, { cluster, credentials });
+}
+
+export function settingsFileOf(command: Command): string {
+  return given(command, 'settings')?.toString() ?? defaultSettingsFile;
 }
 
 /** What the command line says, without the environment. */
@@ -101,26 +136,29 @@ export function givenCredentials(command: Command): Credentials {
   return { user, passwordFile, tokenFile };
 }
 
-/** Resolves the shared options of the command that runs: the innermost that were given, then the environment, then ./cluster.yml, then the usual three. */
+/** Resolves the shared options of the command that runs: the innermost that were given (--endpoints before --settings), then the environment, then ./cluster.yml, then the usual three. */
 export function callSettings(command: Command, terminal: Terminal): CallSettings {
-  const list = given(command, 'endpoints');
   const timeoutMs = given(command, 'timeout');
-  const cluster: Named = Array.isArray(list) ? { endpoints: list.map(String) } : standardCluster(terminal);
+  const { cluster, credentials } = present(prepared.get(command), 'the call is prepared');
   const tlsEnvironment = tlsFiles(command, terminal, cluster);
   const isEncrypted = wantTls(cluster.endpoints) || Object.keys(tlsEnvironment).length > 0;
   return {
-    ...credentials.get(command),
+    ...credentials,
+    settingsFile: cluster.settingsFile,
     endpoints: cluster.endpoints.map(parseEndpoint),
     tls: isEncrypted ? tlsFromEnvironment(tlsEnvironment) : undefined,
     tlsEnvironment,
     timeoutMs: typeof timeoutMs === 'number' ? timeoutMs : defaultTimeoutMs,
-    json: wantsJson(command),
+    format: formatOf(command),
   };
 }
 
-/** Whether a program reads the answer. For commands that need no cluster: they ask nobody where it is. */
-export function wantsJson(command: Command): boolean {
-  return given(command, 'json') === true;
+/** As the innermost command says that was given one of the two options. */
+export function formatOf(command: Command): Format {
+  const { json, output } = command.opts<{ json?: boolean; output?: Format | 'table' }>();
+  if (json) return 'json';
+  if (output) return output === 'table' ? undefined : output;
+  return command.parent ? formatOf(command.parent) : undefined;
 }
 
 function given(command: Command, option: string): unknown {
@@ -131,10 +169,8 @@ function given(command: Command, option: string): unknown {
   return undefined;
 }
 
-interface Named {
-  readonly endpoints: readonly string[];
-  /** The file of the CA that the settings trust. */
-  readonly ca?: string | undefined;
+interface Named extends Outline {
+  readonly settingsFile?: string;
 }
 
 /** By variable: the files that were given, or else those of the environment, or the settings. */
@@ -149,7 +185,11 @@ function tlsFiles(command: Command, terminal: Terminal, { ca }: Named): Record<s
   return files;
 }
 
-function standardCluster(terminal: Terminal): Named {
+async function namedCluster(command: Command, terminal: Terminal): Promise<Named> {
+  const list = given(command, 'endpoints');
+  const settings = given(command, 'settings') === undefined ? undefined : await clusterIn(settingsFileOf(command));
+  if (Array.isArray(list)) return { endpoints: list.map(String), ca: settings?.ca };
+  if (settings) return settings;
   const fromEnvironment = terminal.environment.QUORATE_ENDPOINTS;
   if (fromEnvironment) {
     try {
@@ -158,14 +198,29 @@ function standardCluster(terminal: Terminal): Named {
       throw new CommandError(`QUORATE_ENDPOINTS is wrong: ${(error as Error).message}`, CommandExit.USAGE);
     }
   }
-  if (!existsSync(settingsFile)) return { endpoints: defaultEndpoints };
-  const { members, tls } = loadSettings(settingsFile);
-  const list = members.map((member) => member.clientAddress);
-  return { endpoints: list, ca: tls?.caFile };
+  if (existsSync(defaultSettingsFile)) return clusterIn(defaultSettingsFile);
+  return { endpoints: defaultEndpoints, settingsFile: defaultSettingsFile };
 }
 
-/** One JSON document for programs, or text for people. */
-export function answer(terminal: Terminal, json: boolean, document: object, text: () => string): void {
-  if (json) terminal.write(`${JSON.stringify(document, undefined, terminal.interactive ? 2 : undefined)}\n`);
-  else terminal.write(`${text()}\n`);
+async function clusterIn(settingsFile: string): Promise<Named> {
+  const { outlineOf } = await import('../settings/outline.js');
+  return { ...(await outlineOf(settingsFile)), settingsFile };
+}
+
+/** One document for programs, or text for people. */
+export function answer(terminal: Terminal, format: Format, document: object, text: () => string): void {
+  if (format === 'json')
+    terminal.write(`${JSON.stringify(document, undefined, terminal.interactive ? 2 : undefined)}\n`);
+  else terminal.write(`${format ? yamlOf(document) : text()}\n`);
+}
+
+/** One of a stream: a line of JSON, or a document of YAML. */
+export function eventText(format: NonNullable<Format>, event: object): string {
+  return format === 'json' ? JSON.stringify(event) : `---\n${yamlOf(event)}`;
+}
+
+/** The same data as JSON has, also for readers of YAML 1.1, to which a bare `no` is false. */
+function yamlOf(document: object): string {
+  const { stringify } = load('yaml') as typeof import('yaml');
+  return stringify(JSON.parse(JSON.stringify(document)), { compat: 'yaml-1.1', lineWidth: 0 }).slice(0, -1);
 }

@@ -79,6 +79,20 @@ const hints = new Map([
   ['PERMISSION_DENIED', '; "quorate whoami" shows your grants, and an administrator adds one with "quorate grant"'],
 ]);
 
+const nextSteps = new Map([
+  ['UNREACHABLE', '"quorate up" runs a cluster in this folder; "quorate doctor" looks for what is wrong'],
+  ['NO_QUORUM', '"quorate status" shows which members are missing'],
+  ['CONFIG_NOT_FOUND', '"quorate config namespaces" and "quorate config ls NAMESPACE" show what there is'],
+  ['VERSION_NOT_FOUND', '"quorate config history DOCUMENT" shows the versions'],
+  ['VERSION_MISMATCH', '"quorate config diff DOCUMENT" shows the last change'],
+  ['INSTANCE_NOT_FOUND', '"quorate service instances NAMESPACE/SERVICE" shows the ids'],
+]);
+
+/** A command that helps on from a failure. */
+export function nextStep(error: unknown): string | undefined {
+  return error instanceof QuorateError ? nextSteps.get(error.reason) : undefined;
+}
+
 /** One line for people: what failed, and the reason that programs know it by. */
 export function errorLine(error: unknown): string {
   if (error instanceof QuorateError)

@@ -1,12 +1,14 @@
 /** What command lines say of an instance. */
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import type { Address } from '../base/address.js';
 import type { InstanceData } from '../client/instance.js';
 import { type CheckOptions, checksOf } from './check-options.js';
-import { pair, positive } from './parse.js';
+import { pair, port as portNumber, positive } from './parse.js';
 
 export interface InstanceOptions extends CheckOptions {
   readonly id?: string;
+  /** Without a number: the instance's own port. */
+  readonly portName?: readonly (readonly [name: string, port?: number])[];
   readonly weight?: number;
   readonly zone?: string;
   readonly version?: string;
@@ -15,10 +17,22 @@ export interface InstanceOptions extends CheckOptions {
 
 export function addInstanceOptions(command: Command): Command {
   return command
+    .option(
+      '--port-name <name[=port]>',
+      'a name for its port, or a further port such as metrics=9090 (may be repeated)',
+      namedPort,
+    )
     .option('--weight <n>', 'share of the load, 1 to 10000 (default: 100)', positive)
     .option('--zone <zone>', 'where it runs')
     .option('--version <text>', 'what it runs')
     .option('--meta <name=value>', 'metadata (may be repeated)', pair);
+}
+
+function namedPort(text: string, previous: InstanceOptions['portName'] = []): InstanceOptions['portName'] {
+  const [, name, port] = /^([a-z0-9-]+)(?:=(.*))?$/.exec(text) ?? [];
+  if (!name) throw new InvalidArgumentError('Give a name of a-z, 0-9 and -, such as http or metrics=9090.');
+  if (previous.some(([other]) => other === name)) throw new InvalidArgumentError('Two ports cannot have one name.');
+  return [...previous, port === undefined ? [name] : [name, portNumber(port)]];
 }
 
 /** @throws CommandError for options of checks that fit no check */
@@ -33,6 +47,9 @@ export function instanceData(
     id: options.id ?? `${host.replaceAll(/[^A-Za-z0-9.]+/g, '-').replace(/^-+/, '')}-${port}`,
     address: host,
     port,
+    ...(options.portName && {
+      ports: Object.fromEntries(options.portName.map(([name, number = port]) => [name, number])),
+    }),
     ...(options.weight === undefined ? {} : { weight: options.weight }),
     ...(options.zone === undefined ? {} : { zone: options.zone }),
     ...(options.version === undefined ? {} : { version: options.version }),

@@ -3,6 +3,9 @@ import { isDenial, type QuorateError } from '../base/errors.js';
 import { type ClusterMember, connect, type MemberStatus, type QuorateClient } from '../client/index.js';
 import type { Servers } from './call.js';
 
+/** A member that lives answers at once; only the state hash of a large state takes longer. */
+export const probeMs = 2_000;
+
 /** A member, and what it said if it answered. */
 export interface MemberView {
   /** Empty: it was never started, and is known by its peer address alone. */
@@ -12,6 +15,8 @@ export interface MemberView {
   readonly learner?: boolean;
   /** Why it did not answer, if it was asked. */
   readonly failure?: string;
+  /** How far its clock is at least ahead of this machine's; negative: behind. */
+  readonly clockOffsetMs?: number | undefined;
   /** It lives, but does not tell this caller. */
   readonly denial?: QuorateError | undefined;
 }
@@ -19,7 +24,7 @@ export interface MemberView {
 /** Asks every endpoint, and if one answers, every further member of its cluster. @throws QuorateError when all that answer deny it */
 export async function memberViews(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
   const { endpoints } = servers;
-  const asked = await ask(servers, timeoutMs, hash);
+  const asked = await askMembers(servers, timeoutMs, hash);
   const answering = asked.filter(({ status }) => status).map(({ address }) => address);
   const denial = asked.find((view) => view.denial)?.denial;
   if (answering.length === 0 && denial) throw denial;
@@ -27,7 +32,7 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
   const members = await knownMembers({ ...servers, endpoints: answering }, timeoutMs);
   const started = members.filter(({ name }) => name !== '');
   const further = started.map(({ clientAddress }) => clientAddress).filter((address) => !endpoints.includes(address));
-  const others = await ask({ ...servers, endpoints: further }, timeoutMs, hash);
+  const others = await askMembers({ ...servers, endpoints: further }, timeoutMs, hash);
   const views = new Map([...asked, ...others].map((view) => [view.address, view]));
   const named = started.map(({ name, learner, clientAddress: address }) => ({
     status: undefined,
@@ -47,15 +52,17 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
   return [...named, ...rest, ...unstarted];
 }
 
-async function ask(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
+/** The endpoints alone, each by itself. */
+export async function askMembers(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
   const { endpoints: addresses } = servers;
   if (addresses.length === 0) return [];
   return withConnection(servers, (client) =>
     Promise.all(
       addresses.map(async (address) => {
+        const askedAt = Date.now();
         const asked = client.cluster.status({ endpoint: address, timeoutMs, withStateHash: hash });
         return asked.then(
-          (status) => ({ address, name: status.name, status }),
+          (status) => ({ address, name: status.name, status, clockOffsetMs: clockOffset(status, askedAt) }),
           (error: QuorateError) => ({
             address,
             name: undefined,
@@ -66,6 +73,19 @@ async function ask(servers: Servers, timeoutMs: number, hash: boolean): Promise<
         );
       }),
     ),
+  );
+}
+
+/** It read its clock between the question and now, so only what lies outside of that time is certain. */
+function clockOffset({ wallClockMs }: MemberStatus, askedAt: number): number | undefined {
+  return wallClockMs === 0 ? undefined : wallClockMs - Math.min(Math.max(wallClockMs, askedAt), Date.now());
+}
+
+/** n2 before n10, and those without a name last. */
+export function inOrder(members: readonly MemberView[]): MemberView[] {
+  const { compare } = new Intl.Collator('en', { numeric: true });
+  return members.toSorted(
+    (a, b) => Number(!a.name) - Number(!b.name) || compare(a.name ?? a.address, b.name ?? b.address),
   );
 }
 

@@ -47,6 +47,21 @@ export function documentPrefix(text: string): DocumentName {
   return slash < 0 ? { namespace: text, key: '' } : { namespace: text.slice(0, slash), key: text.slice(slash + 1) };
 }
 
+/** A prefix of whole parts: `prod/db` is `prod/db/`, and does not have `prod/dbx`. */
+export function documentFolder(text: string): DocumentName {
+  return documentPrefix(text.endsWith('/') ? text : `${text}/`);
+}
+
+export function namespaceName(text: string): string {
+  if (text === '' || text.includes('/')) throw new InvalidArgumentError('Name a namespace, such as prod.');
+  return text;
+}
+
+/** A namespace, and any of its services: `prod`, `prod/compute`. */
+export function servicesOf(text: string): string[] {
+  return text.split('/');
+}
+
 /** `prod/compute`. */
 export function serviceName(text: string): ServiceName {
   const [namespace, service, ...rest] = text.split('/');
@@ -61,6 +76,13 @@ export function instanceName(text: string): InstanceName {
   if (!namespace || !service || !id || rest.length > 0)
     throw new InvalidArgumentError('An instance is named namespace/service/id, such as prod/compute/i1.');
   return { namespace, service, id };
+}
+
+export function serviceOrInstance(text: string): ServiceName | InstanceName {
+  const parts = text.split('/').length;
+  if (parts === 2) return serviceName(text);
+  if (parts === 3) return instanceName(text);
+  throw new InvalidArgumentError('Name a service or an instance, such as prod/compute or prod/compute/i1.');
 }
 
 /** `host:port`; an IPv6 host stands in brackets. */

@@ -5,9 +5,12 @@ import type { Subcommands } from './subcommands.js';
 import type { Terminal } from './terminal.js';
 
 const commands: Subcommands = {
+  init: async () => (await import('./commands/init.js')).initCommand,
   up: async () => (await import('./commands/up.js')).upCommand,
   member: async () => (await import('./commands/member.js')).memberCommand,
   status: async () => (await import('./commands/status.js')).statusCommand,
+  doctor: async () => (await import('./commands/doctor.js')).doctorCommand,
+  ui: async () => (await import('./commands/ui.js')).uiCommand,
   config: async () => (await import('./commands/config/index.js')).configCommands,
   service: async () => (await import('./commands/service/index.js')).serviceCommands,
   run: async () => (await import('./commands/run.js')).runCommand,
@@ -27,7 +30,7 @@ const commands: Subcommands = {
   data: async () => (await import('./commands/data/index.js')).dataCommands,
   import: async () => (await import('./commands/import.js')).importCommand,
   export: async () => (await import('./commands/export.js')).exportCommand,
-  completion: async () => (await import('./commands/completion.js')).completionCommand,
+  completion: async () => (await import('./commands/completion.js')).completionCommand.bind(undefined, program),
   'exit-codes': async () => (await import('./commands/exit-codes.js')).exitCodesCommand,
 };
 
@@ -38,5 +41,5 @@ export async function run(line: readonly string[], terminal: Terminal): Promise<
 
 /** The tree of commands: as much as the line needs, or all of it. */
 export function program(terminal: Terminal, line: readonly string[] = []): Promise<Command> {
-  return rootCommand(terminal, commands, line[0] === 'completion' ? [] : line);
+  return rootCommand(terminal, commands, line);
 }

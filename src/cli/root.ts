@@ -1,28 +1,67 @@
 /** What all command lines have in common: options, help, and how a failure becomes one line and an exit code. */
-
 import { Command, CommanderError } from 'commander';
 import { packageVersion } from '../base/package.js';
-import { addCallOptions, findCredentials } from './call.js';
-import { CommandExit, errorLine, exitCodeHelp, exitCodeOf, ProgramExit } from './exit-codes.js';
-import { loadSubcommands, type Subcommands, withSubcommands } from './subcommands.js';
-import type { Terminal } from './terminal.js';
+import { addCallOptions, prepareCall } from './call.js';
+import { CommandExit, errorLine, exitCodeHelp, exitCodeOf, nextStep, ProgramExit } from './exit-codes.js';
+import { withHints } from './hints.js';
+import {
+  afterOptions,
+  aliases,
+  loadSubcommands,
+  type Subcommands,
+  subcommand,
+  tree,
+  withSubcommands,
+} from './subcommands.js';
+import { hint, type Terminal } from './terminal.js';
+
+class WrongLine extends Error {
+  constructor(
+    complaint: string,
+    readonly command: Command,
+  ) {
+    super(complaint);
+  }
+}
 
 /**
  * Runs one command line.
  *
- * @param arguments_ without node and the script
+ * @param line without node and the script
  * @returns the exit code; what went wrong has been said on standard error
  */
-export async function runWith(root: Command, arguments_: readonly string[], terminal: Terminal): Promise<number> {
+export async function runWith(root: Command, line: readonly string[], terminal: Terminal): Promise<number> {
   try {
-    await root.parseAsync([...arguments_], { from: 'user' });
+    await root.parseAsync(withHelpFlag(root, line), { from: 'user' });
     return CommandExit.OK;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? CommandExit.OK : CommandExit.USAGE;
     if (error instanceof ProgramExit) return error.exitCode;
+    if (error instanceof WrongLine) {
+      await loadSubcommands(root, [], terminal);
+      terminal.complain(withHints(error.message, error.command));
+      return CommandExit.USAGE;
+    }
     terminal.complain(errorLine(error));
+    const next = nextStep(error);
+    if (next) hint(terminal, next);
     return exitCodeOf(error);
   }
+}
+
+/** Commander's `help` knows one level: `help config put` becomes `config put --help`. An unknown name ends the line, and gets its hint. */
+function withHelpFlag(root: Command, line: readonly string[]): readonly string[] {
+  const [first, ...rest] = afterOptions(root, line);
+  if (first !== 'help') return line;
+  const names: string[] = [];
+  let command: Command | undefined = root;
+  for (const name of rest) {
+    if (command.commands.length === 0 || name.startsWith('-')) break;
+    names.push(name);
+    command = subcommand(command, name);
+    if (!command) return names;
+  }
+  return [...names, '--help'];
 }
 
 /** The command `quorate` with those of its commands that the line needs. */
@@ -34,49 +73,38 @@ export async function rootCommand(
   const root = addCallOptions(new Command('quorate'))
     .description('A strongly consistent store for service registration and dynamic configuration')
     .version(packageVersion())
-    .hook('preAction', (_root, command) => findCredentials(command, terminal))
+    .hook('preAction', (_root, command) => prepareCall(command, terminal))
     .addHelpText(
       'after',
-      `
-Examples:
-  quorate up                                     run the cluster of ./cluster.yml
+      () => `
+The cluster is that of --endpoints, --settings, QUORATE_ENDPOINTS or ./cluster.yml, in this order, or else
+127.0.0.1:7101 to 7103. Where users are on, QUORATE_USER with QUORATE_PASSWORD or QUORATE_PASSWORD_FILE, or
+QUORATE_TOKEN or QUORATE_TOKEN_FILE, stand in for the options.
+
+${exitCodeHelp()}
+
+First steps:
+  quorate up                                     run a cluster in this folder; go on in another terminal
   quorate config put prod/db/url postgres://db   publish a document
   quorate config get prod/db/url                 print it
-  quorate status                                 show all members
-
-QUORATE_ENDPOINTS stands in for --endpoints. Without either, the client addresses of ./cluster.yml are used, or where
-there is no such file 127.0.0.1:7101 to 7103. Where users are on, QUORATE_USER with QUORATE_PASSWORD or
-QUORATE_PASSWORD_FILE, or QUORATE_TOKEN or QUORATE_TOKEN_FILE, stand in for the options.
-
-${exitCodeHelp()}`,
+  quorate config watch prod                      follow changes
+  quorate help config watch                      read about a command`,
     );
   await loadSubcommands(withSubcommands(root, commands), line, terminal);
   for (const command of tree(root)) {
+    const alias = aliases[command.name()];
+    if (alias) command.alias(alias);
     command
-      .exitOverride()
+      .exitOverride((error) => {
+        throw error.message.startsWith('error: ') ? new WrongLine(error.message, command) : error;
+      })
       .enablePositionalOptions()
       .configureOutput({
         writeOut: (text) => terminal.write(text),
         writeErr: (text) => terminal.complain(text.trimEnd()),
-        outputError: (text, write) => write(withFileHint(withoutValue(text))),
+        outputError: () => {},
       })
-      .configureHelp({ sortSubcommands: false });
+      .configureHelp({ subcommandTerm: (each) => [each.name(), ...each.aliases()].join(', ') });
   }
   return root;
-}
-
-/** Who guesses `--password=…` must not find it in the log of a job. */
-function withoutValue(complaint: string): string {
-  return complaint.replace(/(unknown option '--[\w-]*(?:password|token))=.*'/s, "$1'");
-}
-
-function withFileHint(complaint: string): string {
-  return complaint.replace(
-    /unknown option '--(?:password|token)'/,
-    '$&: other users can see arguments, so secrets come from files; see --help',
-  );
-}
-
-function tree(command: Command): Command[] {
-  return [command, ...command.commands.flatMap(tree)];
 }

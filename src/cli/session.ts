@@ -1,40 +1,79 @@
 /** A command's connection to the cluster. */
 
 import type { Command } from 'commander';
+import { QuorateError } from '../base/errors.js';
+import { QuorateClient } from '../client/client.js';
+import { Connection } from '../client/connection.js';
 import { reasonOf } from '../client/errors.js';
-import { connect, type QuorateClient, QuorateError } from '../client/index.js';
-import { answer, callSettings, type Servers } from './call.js';
+import { answer, type CallSettings, callSettings, type Format, type Servers } from './call.js';
+import { escapeControls } from './table.js';
 import type { Terminal } from './terminal.js';
 
 export interface Session {
   readonly client: QuorateClient;
-  readonly json: boolean;
+  readonly format: Format;
   /** For authors and operators: who is logged in, or else the user of the system. */
   ownName(): Promise<string>;
-  /** Prints the result: JSON for programs, text for people. */
+  /** Once. The first change does it by itself; call it before a question, and before writes in bulk. */
+  tellCluster(): Promise<void>;
+  /** Prints the result: data for programs, text for people. */
   answer(document: object, text: () => string): void;
 }
 
 /** Connects, does the work, closes. */
-export async function withClient(
+export async function withClient<T>(
   command: Command,
   terminal: Terminal,
-  work: (session: Session) => Promise<void>,
-): Promise<void> {
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
   const settings = callSettings(command, terminal);
-  const { endpoints, json } = settings;
-  const client = connect(settings);
+  const { endpoints, format } = settings;
+  const connection = new Connection(settings);
+  const client = new QuorateClient(connection);
+  let told: Promise<void> | undefined;
+  const tellOnce = () => (told ??= tellCluster(client, settings, terminal));
+  // Not afterwards: the change may end the login.
+  connection.beforeWrite = () => void tellOnce();
   try {
-    await work({
+    return await work({
+      tellCluster: tellOnce,
       client,
-      json,
+      format,
       ownName: async () => (await loginName(client, settings)) ?? terminal.user(),
-      answer: (document, text) => answer(terminal, json, document, text),
+      answer: (document, text) => answer(terminal, format, document, text),
     });
   } catch (error) {
-    throw error instanceof QuorateError && error.reason === 'UNREACHABLE' ? unreachable(error, endpoints) : error;
+    throw error instanceof QuorateError && error.reason === 'UNREACHABLE'
+      ? unreachable(error.message, endpoints)
+      : error;
   } finally {
+    await told;
     await client.close();
+  }
+}
+
+/** A person should notice a change to the wrong cluster. Scripts get nothing that they did not get before. Never fails. */
+export async function tellCluster(
+  client: QuorateClient,
+  { endpoints, format }: CallSettings,
+  terminal: Terminal,
+): Promise<void> {
+  if (!terminal.interactive || format) return;
+  const cluster = await whichCluster(client).catch(() => undefined);
+  if (cluster)
+    terminal.complain(
+      `${['cluster', escapeControls(cluster.name || cluster.id)].join(' ').trim()} at ${endpoints.join(',')}`,
+    );
+}
+
+/** Both are empty if the caller may not know: some may write without a name. */
+export async function whichCluster(client: QuorateClient): Promise<{ readonly id: string; readonly name: string }> {
+  try {
+    const { id, name } = await client.cluster.identity();
+    return { id: id.toString(16), name };
+  } catch (error) {
+    if (reasonOf(error) !== 'LOGIN_REQUIRED') throw error;
+    return { id: '', name: '' };
   }
 }
 
@@ -55,9 +94,9 @@ export function causeIn(message: string): string {
 }
 
 /** The client's sentence has the last member that was tried and what gRPC said of it; a person wants to know where to look and what to do. */
-function unreachable(error: QuorateError, endpoints: readonly string[]): QuorateError {
+export function unreachable(message: string, endpoints: readonly string[]): QuorateError {
   return new QuorateError(
     'UNREACHABLE',
-    `no member answers at ${endpoints.join(', ')} (${causeIn(error.message)}): start the cluster, or name its members with --endpoints`,
+    `no member answers at ${endpoints.join(', ')} (${causeIn(message)}): start the cluster, or name its members with --endpoints`,
   );
 }

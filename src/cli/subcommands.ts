@@ -5,28 +5,50 @@ import type { Terminal } from './terminal.js';
 /** By name, in the order of the help: what loads each command. */
 export type Subcommands = Readonly<Record<string, () => Promise<(terminal: Terminal) => Command>>>;
 
-const unloaded = new WeakMap<Command, Subcommands>();
+/** In every group that has such a command. */
+export const aliases: Readonly<Record<string, string>> = {
+  list: 'ls',
+  get: 'cat',
+  delete: 'rm',
+  remove: 'rm',
+  deregister: 'rm',
+};
+
+const declared = new WeakMap<Command, Subcommands>();
 
 export function withSubcommands(group: Command, subcommands: Subcommands): Command {
-  unloaded.set(group, subcommands);
+  declared.set(group, subcommands);
   return group;
 }
 
 /** Adds the command that the words name. Where they name none, all are added: help and hints tell of them. */
 export async function loadSubcommands(group: Command, words: readonly string[], terminal: Terminal): Promise<void> {
-  const all = Object.entries(unloaded.get(group) ?? {});
-  const [first, ...rest] = afterOptions(group, words);
-  const named = all.find(([name]) => name === first);
-  for (const [, load] of named ? [named] : all) {
-    const command = (await load())(terminal);
-    group.enablePositionalOptions().addCommand(command);
+  const all = Object.entries(declared.get(group) ?? {});
+  const [first = '', ...rest] = afterOptions(group, words);
+  const named = all.find(([name]) => name === first || aliases[name] === first);
+  for (const [name, load] of named ? [named] : all) {
+    const command = subcommand(group, name) ?? (await load())(terminal);
+    if (!command.parent) group.enablePositionalOptions().addCommand(command);
     await loadSubcommands(command, named ? rest : [], terminal);
   }
 }
 
 /** From the first word on that is neither an option of the command nor the value of one. */
-function afterOptions(command: Command, words: readonly string[]): readonly string[] {
+export function afterOptions(command: Command, words: readonly string[]): readonly string[] {
   const [flag, value] = words[0]?.split('=') ?? [];
   const option = flag && command.options.find(({ long, short }) => flag === long || flag === short);
   return option ? afterOptions(command, words.slice(option.required && value === undefined ? 2 : 1)) : words;
+}
+
+export function subcommand(group: Command, word = ''): Command | undefined {
+  return group.commands.find((command) => command.name() === word || command.aliases().includes(word));
+}
+
+export function tree(command: Command): Command[] {
+  return [command, ...command.commands.flatMap(tree)];
+}
+
+/** "quorate config put" */
+export function pathOf(command: Command): string {
+  return command.parent ? `${pathOf(command.parent)} ${command.name()}` : command.name();
 }

@@ -60,3 +60,8 @@ export function size(bytes: number): string {
 export function time(ms: number): string {
   return ms > 0 ? new Date(ms).toISOString().slice(0, 19).replace('T', ' ') : '';
 }
+
+/** "1 file", "2 files". */
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}

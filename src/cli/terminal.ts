@@ -1,7 +1,6 @@
 /** What a command sees of the process around it; tests give their own. */
 import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { buffer } from 'node:stream/consumers';
 import { firstEndSignal } from '../base/end-signals.js';
 
 export interface Terminal {
@@ -33,6 +32,11 @@ export interface Terminal {
   interrupted(onSentHangup?: () => void): AbortSignal;
 }
 
+/** What to do next, for a person alone. */
+export function hint(terminal: Terminal, text: string): void {
+  if (terminal.interactive) terminal.complain(`hint: ${text}`);
+}
+
 /** The real one. */
 export function processTerminal(): Terminal {
   let interrupt: AbortController | undefined;
@@ -49,7 +53,7 @@ export function processTerminal(): Terminal {
     write: (text) => void process.stdout.write(text),
     complain: (line) => void process.stderr.write(`${line}\n`),
     interactive,
-    colours: interactive && !process.env.NO_COLOR,
+    colours: interactive && !process.env.NO_COLOR && process.env.TERM !== 'dumb',
     drawable: interactive && process.env.TERM !== 'dumb',
     size: () => ({ columns: process.stdout.columns || 80, rows: process.stdout.rows || 24 }),
     onResize(listener) {
@@ -59,7 +63,7 @@ export function processTerminal(): Terminal {
     environment: process.env,
     user: userName,
     ask: async (question, echo) => (await import('./prompt.js')).prompt(question, echo),
-    readInput: () => buffer(process.stdin),
+    readInput: async () => (await import('node:stream/consumers')).buffer(process.stdin),
     openInput: () => process.stdin,
     readFile: (file) => readFileSync(file),
     interrupted(onSentHangup) {

@@ -67,6 +67,11 @@ export class ClusterClient {
     return this.connection.unary(procedures.members, {}, options);
   }
 
+  /** Which cluster this is. The name is empty if the member that answers does not know it. */
+  identity(options?: CallOptions): Promise<{ readonly id: number; readonly name: string }> {
+    return this.connection.unary(procedures.identity, {}, options);
+  }
+
   /**
    * Hands leadership to a member, or to the most up-to-date one.
    * @throws QuorateError TRANSFER_FAILED, MEMBER_NOT_FOUND
@@ -212,6 +217,10 @@ const procedures = {
       members: members.map(clusterMember),
       leaderId,
     }),
+  },
+  identity: {
+    method: clusterService.listMembers,
+    convert: ({ header, clusterName }: ListMembersResponse) => ({ id: header?.clusterId ?? 0, name: clusterName }),
   },
   transferLeadership: {
     method: clusterService.transferLeadership,

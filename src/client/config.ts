@@ -7,6 +7,7 @@ import {
   type GetConfigResponse,
   type HistoryResponse,
   type ListConfigResponse,
+  type ListNamespacesResponse,
   type PublishResponse,
   type PutConfigResponse,
   type RollbackResponse,
@@ -86,6 +87,12 @@ export interface ConfigPage {
   readonly nextPageToken: string | undefined;
   /** All pages show the state of the first page's revision. */
   readonly revision: number;
+}
+
+export interface NamespaceSummary {
+  readonly name: string;
+  readonly documents: number;
+  readonly services: number;
 }
 
 export interface HistoryOptions extends ReadOptions {
@@ -204,6 +211,11 @@ export class ConfigClient {
       requestId: this.connection.nextRequestId(),
     };
     return this.connection.unary(procedures.publish, request, options);
+  }
+
+  /** Those with documents or services that the caller may read, by name. */
+  async namespaces(options?: ReadOptions): Promise<readonly NamespaceSummary[]> {
+    return this.connection.unary(procedures.namespaces, { read: readMessage(options) }, options);
   }
 
   /** All documents of a namespace (or those under a prefix) in key order, as of one revision; pages are fetched as needed. */
@@ -339,6 +351,11 @@ const procedures = {
     },
   },
   list: { method: configService.list, convert: pageOf },
+  namespaces: {
+    method: configService.listNamespaces,
+    convert: ({ namespaces }: ListNamespacesResponse) =>
+      namespaces.map(({ name, documents, services }) => ({ name, documents, services })),
+  },
   put: { method: configService.put, convert: publishedOf },
   delete: { method: configService.delete, convert: publishedOf },
   publish: { method: configService.publish, convert: publicationOf },

@@ -42,6 +42,8 @@ export class Connection {
   readonly identity: Identity;
   /** Time for one call unless it says otherwise. */
   readonly timeoutMs: number;
+  /** Called before each unary call that changes something. */
+  beforeWrite: (() => void) | undefined;
   private readonly waiting: WaitingCalls;
   private readonly adopted = new Set<Closable>();
   private readonly requestPrefix = `${randomBytes(9).toString('base64url')}-`;
@@ -103,6 +105,7 @@ export class Connection {
       const timeoutMs = milliseconds(options.timeoutMs ?? this.timeoutMs, 'timeoutMs');
       const call = new ClientCall(this.ring, this.waiting, this.identity, procedure, resolve, reject);
       const writes = procedure.writes ?? 'requestId' in request;
+      if (writes) this.beforeWrite?.();
       call.start(encodeRequest(procedure.method.request, request), timeoutMs, signal, only, writes);
     });
   }

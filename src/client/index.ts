@@ -54,6 +54,7 @@ export type {
   ListOptions,
   ListPageOptions,
   MutationOptions,
+  NamespaceSummary,
   PublishChange,
   Published,
   PublishOptions,

@@ -50,6 +50,8 @@ export interface ClientPortOptions {
   readonly replica: Replica;
   /** Of the product, for Status. */
   readonly version: string;
+  /** Undefined: a member that joined without settings knows only the id. */
+  readonly clusterName?: string | undefined;
   readonly log: Log;
   /** Of the whole process; by default as many as come. */
   readonly connections?: Connections;
@@ -66,7 +68,6 @@ export interface ClientPortOptions {
   readonly eureka?: EurekaSettings;
   /** host:port of a port without TLS for probes; undefined: there is none. */
   readonly probes?: string | undefined;
-  readonly clusterName?: string;
   /** That of the member; by default one of its own. */
   readonly instances?: InstanceMirror;
   /** Those that the member runs. */
@@ -139,7 +140,7 @@ export class ClientPort {
     const table = new HandlerTable(this.server, this.calls);
     serveConfig(table);
     serveRegistry(table, replica);
-    serveCluster(table, replica);
+    serveCluster(table, replica, options.clusterName ?? '', tls?.credentials);
     serveBulk(table);
     serveAudit(table, this.calls.audit);
     serveUsers(table, this.calls.anonymous);

@@ -110,20 +110,20 @@ describe('shared options', () => {
     status?.action((_name, _options, self: Command) => {
       seen = callSettings(self, terminal);
     });
-    root.parse(line, { from: 'user' });
+    await root.parseAsync(line, { from: 'user' });
     return seen;
   }
 
   it('count before and after the command; the innermost wins', async () => {
     const line = ['--endpoints', 'a:1', '--timeout', '3s', 'config', '--json', 'get', 'a/b', '--endpoints', 'b:2,c:3'];
-    expect(await settingsOf(line)).toMatchObject({ endpoints: ['b:2', 'c:3'], timeoutMs: 3_000, json: true });
+    expect(await settingsOf(line)).toMatchObject({ endpoints: ['b:2', 'c:3'], timeoutMs: 3_000, format: 'json' });
   });
 
   it('come from the environment, and endpoints in the end from ./cluster.yml', async () => {
     expect(await settingsOf(['config', 'get', 'a/b'], { QUORATE_ENDPOINTS: 'e:1' })).toMatchObject({
       endpoints: ['e:1'],
       timeoutMs: 10_000,
-      json: false,
+      format: undefined,
     });
     expect((await settingsOf(['config', 'get', 'a/b']))?.endpoints).toEqual([
       '127.0.0.1:7101',

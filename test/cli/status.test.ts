@@ -35,6 +35,12 @@ function member(name: string, leader: string, term = 3): MemberView {
     knownLevel: 2,
     dataBytes: 1_000,
     quotaBytes: 0,
+    wallClockMs: 0,
+    syncMeanMs: 0,
+    openFilesLimit: 0,
+    memoryLimitBytes: 0,
+    certificateEndMs: 0,
+    caEndMs: 0,
     quotaMember: '',
   };
   return { address: `127.0.0.1:${name.slice(1)}`, name, status };

@@ -17,7 +17,7 @@ import { callsIn } from './shell.js';
 import { UserProject } from './user-project.js';
 
 // The files and passwords that examples name are the reader's.
-vi.mock('../../src/cli/call.js', async (original) => ({ ...(await original<object>()), findCredentials() {} }));
+vi.mock('../../src/cli/call.js', async (original) => ({ ...(await original<object>()), prepareCall() {} }));
 
 /** What pages take for granted before their examples, and leave to the reader after them. */
 const around: Readonly<Record<string, readonly [string, string]>> = {

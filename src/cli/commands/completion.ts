@@ -1,51 +1,40 @@
 import { Argument, Command } from 'commander';
+import { offersFor } from '../completion/offers.js';
+import { scripts } from '../completion/scripts.js';
 import type { Terminal } from '../terminal.js';
 
-export function completionCommand(terminal: Terminal): Command {
+type Program = (terminal: Terminal, line: readonly string[]) => Promise<Command>;
+
+export function completionCommand(program: Program, terminal: Terminal): Command {
   return new Command('completion')
-    .description('print a script that completes commands and options')
-    .addArgument(new Argument('<shell>', 'name of the shell').choices(['bash']))
+    .description('print a script that completes commands, options and the names of documents and services')
+    .addArgument(new Argument('<shell>', 'name of the shell').choices(Object.keys(scripts)))
+    .argument('[words...]', 'for the script: print what the last of these may become')
     .addHelpText(
       'after',
       `
-Example:
-  source <(quorate completion bash)`,
+Put the line for your shell into ~/.bashrc, ~/.zshrc or ~/.config/fish/config.fish. Names come from the cluster that the
+command would call; a password is never asked for.
+
+Examples:
+  source <(quorate completion bash)
+  source <(quorate completion zsh)
+  quorate completion fish | source`,
     )
-    .action((_shell: string, _options: object, self: Command) => terminal.write(bashScript(self.parent ?? self)));
+    .action(async (shell: keyof typeof scripts, given: string[]) => {
+      const words = shell === 'bash' ? rejoined(given) : given;
+      const root = await program(terminal, words.slice(0, -1));
+      if (words.length === 0) terminal.write(scripts[shell](root));
+      else for (const offer of await offersFor(root, words, terminal)) terminal.write(`${offer}\n`);
+    });
 }
 
-/** A static script: for each command path, the words that may follow. */
-export function bashScript(root: Command): string {
-  const cases = paths(root, '').map(
-    ({ path, command }) => `    '${path}') words='${[...names(command), ...flags(command)].join(' ')}' ;;`,
-  );
-  return `_quorate() {
-  local path='' words='' i
-  for ((i = 1; i < COMP_CWORD; i++)); do
-    case "$path \${COMP_WORDS[i]}" in
-${paths(root, '')
-  .filter(({ path }) => path !== '')
-  .map(({ path }) => `      '${path}') path='${path}' ;;`)
-  .join('\n')}
-    esac
-  done
-  case "$path" in
-${cases.join('\n')}
-  esac
-  COMPREPLY=($(compgen -W "$words" -- "\${COMP_WORDS[COMP_CWORD]}"))
-}
-complete -o default -F _quorate quorate
-`;
-}
-
-function paths(command: Command, path: string): { path: string; command: Command }[] {
-  return [{ path, command }, ...command.commands.flatMap((child) => paths(child, `${path} ${child.name()}`))];
-}
-
-function names(command: Command): string[] {
-  return command.commands.map((child) => child.name());
-}
-
-function flags(command: Command): string[] {
-  return [...command.options.map((option) => option.long ?? ''), '--help'];
+/** Bash cuts `--endpoints=host:7101` into five words, and leaves quotes on. */
+function rejoined(words: string[]): string[] {
+  if (words.length === 0) return words;
+  return words
+    .join('\0')
+    .replace(/\0([:=@]+)(?:\0|$)/g, '$1')
+    .split('\0')
+    .map((word) => word.replace(/^(['"])(.*)\1$/, '$2'));
 }

@@ -43,7 +43,12 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
       `keys under ${reservedRoot} are the cluster's own: documents are exported with --documents`,
       CommandExit.USAGE,
     );
-  const { timeoutMs, ...servers } = callSettings(command, terminal);
+  const { timeoutMs, format, ...servers } = callSettings(command, terminal);
+  if (format === 'yaml')
+    throw new CommandError(
+      'an export is lines of JSON; "quorate config list --values -o yaml" prints documents as YAML',
+      CommandExit.USAGE,
+    );
   const cluster = new EtcdServer('the cluster', servers, timeoutMs);
   const client = connect({ ...servers, timeoutMs });
   const withKeys = prefix !== undefined || documents === undefined;

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { parseEndpoint, wantTls } from '../../client/endpoint-list.js';
 import { connect } from '../../client/index.js';
 import { readPem } from '../../client/tls.js';
+import type { Format } from '../call.js';
 import { answer, type CallSettings, callCommand, callSettings, type Servers } from '../call.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { type Check, check } from '../import/check.js';
@@ -18,8 +19,9 @@ import { countKeys } from '../import/pages.js';
 import { ProgressBar } from '../import/progress.js';
 import { type ImportedUsers, UsersImport } from '../import/users.js';
 import { importLines } from '../lines/import-lines.js';
+import { withConnection } from '../member-views.js';
 import { endpoints, filePath } from '../parse.js';
-import { withClient } from '../session.js';
+import { tellCluster, withClient } from '../session.js';
 import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
@@ -90,9 +92,10 @@ Examples:
   quorate import --from-etcd 10.0.0.1:2379 --prefix /service/ --follow
   quorate import --from-consul 127.0.0.1:8500 --follow`,
     )
-    .action((file: string | undefined, options: ImportOptions, self: Command) => {
+    .action(async (file: string | undefined, options: ImportOptions, self: Command) => {
       if (file !== undefined) return importFile(file, options, self, terminal);
       const settings = callSettings(self, terminal);
+      if (terminal.interactive) await withConnection(settings, (client) => tellCluster(client, settings, terminal));
       return options.fromConsul === undefined
         ? runImport(ofEtcd(options), settings, terminal)
         : importConsul(ofConsul(options, options.fromConsul), settings, terminal);
@@ -139,9 +142,10 @@ function importFile(file: string, options: ImportOptions, self: Command, termina
       CommandExit.USAGE,
     );
   const { timeoutMs } = callSettings(self, terminal);
-  return withClient(self, terminal, async (session) =>
-    importLines(session, file, { author: author ?? (await session.ownName()), comment }, timeoutMs, terminal),
-  );
+  return withClient(self, terminal, async (session) => {
+    await session.tellCluster();
+    await importLines(session, file, { author: author ?? (await session.ownName()), comment }, timeoutMs, terminal);
+  });
 }
 
 async function runImport(options: EtcdOptions, settings: CallSettings, terminal: Terminal): Promise<void> {
@@ -164,7 +168,7 @@ async function runImport(options: EtcdOptions, settings: CallSettings, terminal:
     const keepAlive = options.follow === true;
     const leases = new Leases(etcd, cluster, state, keepAlive);
     if (keepAlive) void leases.keepUp(leasesEnd.signal);
-    await new Import({ etcd, cluster, client, range, state, leases }, options, settings.json, terminal).run();
+    await new Import({ etcd, cluster, client, range, state, leases }, options, settings.format, terminal).run();
   } catch (error) {
     throw error instanceof Refused ? new CommandError(error.message) : error;
   } finally {
@@ -194,10 +198,10 @@ class Import {
   constructor(
     private readonly parties: CopyParties,
     private readonly options: EtcdOptions,
-    private readonly json: boolean,
+    private readonly format: Format,
     private readonly terminal: Terminal,
   ) {
-    this.bar = new ProgressBar(terminal, json);
+    this.bar = new ProgressBar(terminal, format !== undefined);
     this.interrupted = terminal.interrupted();
   }
 
@@ -292,7 +296,7 @@ class Import {
   }
 
   private report(result: Check): void {
-    const { copied, skipped, json, terminal } = this;
+    const { copied, skipped, format, terminal } = this;
     const { file, leases } = this.parties.state;
     const same = result.missing === 0 && result.different === 0;
     const { examples, ...counts } = result;
@@ -309,7 +313,7 @@ class Import {
       state: file,
       auth: this.auth,
     };
-    answer(terminal, json, document, () => {
+    answer(terminal, format, document, () => {
       const lines = [`copied: ${copied.puts} keys, ${granted} leases; deleted: ${copied.deletes} keys`];
       if (renamed > 0) lines.push(`${renamed} leases have another id than at the etcd, because theirs was taken`);
       if (result.ended > 0) lines.push(`not compared: ${result.ended} keys whose lease has ended meanwhile`);

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { formatAddress } from '../../base/address.js';
 import { replaceFile } from '../../base/replace-file.js';
 import { joinFileText } from '../../settings/join-file.js';
-import { answer, localCommand, wantsJson } from '../call.js';
+import { answer, formatOf, localCommand } from '../call.js';
 import { endpoints, filePath, port } from '../parse.js';
 import type { Terminal } from '../terminal.js';
 import { host, type LastingOptions, nodeName, openAuthority, withDays } from './certs/folder.js';
@@ -67,7 +67,7 @@ Examples:
       await replaceFile(file, joinFileText(content));
       await folder.invite({ name, client });
       const founds = members.length === 0;
-      answer(terminal, wantsJson(command), { file, member: name, founds }, () =>
+      answer(terminal, formatOf(command), { file, member: name, founds }, () =>
         [
           `${file}  ${founds ? `founds cluster ${authority.cluster}` : `joins by ${content.members.join(', ')}`}${isRenewed ? '; replaces the file that was there' : ''}`,
           `next: copy it to ${address}, and start there: quorate member --join-file ${name}.join`,

@@ -1,6 +1,6 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
 import { connect, type InstanceData } from '../../client/index.js';
-import { callCommand, callSettings } from '../call.js';
+import { callCommand, callSettings, eventText } from '../call.js';
 import { addCheckOptions } from '../check-options.js';
 import { ProgramExit } from '../exit-codes.js';
 import { addInstanceOptions, type InstanceOptions, instanceData } from '../instance-options.js';
@@ -11,6 +11,7 @@ import { Program } from '../run/program.js';
 import { killAfterMs, type RunEvent, runRegistered } from '../run/runner.js';
 import { Signals } from '../run/signals.js';
 import { startChecks } from '../run/start-check.js';
+import { tellCluster } from '../session.js';
 import type { Terminal } from '../terminal.js';
 
 interface Options extends InstanceOptions {
@@ -71,18 +72,19 @@ Examples:
 
 async function run(file: string, arguments_: string[], options: Options, self: Command, terminal: Terminal) {
   const settings = callSettings(self, terminal);
-  const { endpoints, tls, tlsEnvironment, json } = settings;
+  const { endpoints, tls, tlsEnvironment, format } = settings;
   const instance = await describe(options, endpoints);
   const { namespace, service, id } = instance;
   const name = `${namespace}/${service}/${id}`;
   const say = (event: RunEvent, sentence: string) =>
-    terminal.complain(json ? JSON.stringify({ event, instance: name, text: sentence }) : `${name}: ${sentence}`);
+    terminal.complain(format ? eventText(format, { event, instance: name, text: sentence }) : `${name}: ${sentence}`);
   if (process.pid === 1)
     say(
       'trouble',
       'this is process 1 of a container and cannot clear away processes that the program leaves behind: start the container with an init (docker run --init)',
     );
   const client = connect(settings);
+  void tellCluster(client, settings, terminal);
   // Before the program is there: a signal in between would leave it behind.
   let program: Program | undefined;
   const signals = new Signals((signal) => program?.signal(signal));

@@ -1,18 +1,22 @@
-import type { Command } from 'commander';
-import { answer, callCommand, callSettings } from '../call.js';
+import { setTimeout as pause } from 'node:timers/promises';
+import { type Command, Option } from 'commander';
+import { answer, callCommand, callSettings, eventText, type Format, type Servers } from '../call.js';
+import { type Colour, paint, paintRows } from '../colours.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
-import { leaderOf, type MemberView, memberViews } from '../member-views.js';
+import { Screen } from '../live/screen.js';
+import { fitted } from '../live/text-width.js';
+import { inOrder, leaderOf, type MemberView, memberViews, probeMs } from '../member-views.js';
 import { loggedIn } from '../one-login.js';
 import { causeIn } from '../session.js';
-import { type Cell, size, table } from '../table.js';
+import { type Cell, size, table, time } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
-/** A member that lives answers at once; only the state hash of a large state takes longer. */
-const probeMs = 2_000;
+const watchEveryMs = 1_000;
 
 export function statusCommand(terminal: Terminal): Command {
   return callCommand('status', 'show the state of every member')
     .option('--hash', 'also compute the hash of the state of each member (reads all of it)')
+    .addOption(new Option('-w, --watch', 'ask every second until Ctrl-C').conflicts('hash'))
     .addHelpText(
       'after',
       `
@@ -20,19 +24,18 @@ The exit code is 0 when a majority of the members names the same leader, otherwi
 
 Examples:
   quorate status
+  quorate status --watch
   quorate status --hash --timeout 60s
   quorate status --json | jq -r '.members[] | select(.role == "LEADER").name'`,
     )
-    .action(async (options: { hash?: boolean }, command: Command) => {
-      const { timeoutMs, json, ...given } = callSettings(command, terminal);
+    .action(async (options: { hash?: boolean; watch?: boolean }, command: Command) => {
+      const { timeoutMs, format, ...given } = callSettings(command, terminal);
       const servers = await loggedIn(given, timeoutMs);
+      if (options.watch) return watch(servers, Math.min(timeoutMs, probeMs), format, terminal);
       const hash = options.hash === true;
       const members = await memberViews(servers, hash ? timeoutMs : Math.min(timeoutMs, probeMs), hash);
       const leader = leaderOf(members);
-      const alarms = alarmsOf(members);
-      answer(terminal, json, { leader: leader ?? null, members: members.map(memberJson), alarms }, () =>
-        [statusTable(members, hash), ...alarmLines(alarms), ...spaceNote(members), ...levelNote(members)].join('\n'),
-      );
+      answer(terminal, format, statusJson(members), () => statusLines(members, hash, terminal).join('\n'));
       if (leader === undefined) {
         const cause = members.some(({ status }) => status)
           ? undefined
@@ -44,6 +47,60 @@ Examples:
         throw new CommandError(sentence, CommandExit.UNAVAILABLE);
       }
     });
+}
+
+/** On a terminal one table that keeps itself up to date, elsewhere one after the other. */
+async function watch(servers: Servers, timeoutMs: number, format: Format, terminal: Terminal): Promise<void> {
+  const signal = terminal.interrupted();
+  let members = await memberViews(servers, timeoutMs, false);
+  const lines = (columns?: number) => [
+    `${time(Date.now())} UTC, ${leaderOf(members) ?? 'nobody'} leads`,
+    ...statusLines(members, false, terminal, columns),
+  ];
+  const screen = terminal.drawable && !format ? new Screen(terminal, ({ columns }) => lines(columns)) : undefined;
+  try {
+    for (;;) {
+      if (screen) screen.change();
+      else terminal.write(`${format ? eventText(format, statusJson(members)) : `${lines().join('\n')}\n`}\n`);
+      await pause(watchEveryMs, undefined, { signal }).catch(() => {});
+      if (signal.aborted) return;
+      members = await askAgain(servers, members, timeoutMs);
+    }
+  } finally {
+    screen?.close();
+  }
+}
+
+/** Also those who answered last time: the member that was named may be the one that dies. */
+async function askAgain(servers: Servers, before: readonly MemberView[], timeoutMs: number): Promise<MemberView[]> {
+  const alive = before.filter(({ status }) => status);
+  const known = (alive.length > 0 ? alive : before).flatMap(({ address }) => address || []);
+  const members = await memberViews(
+    { ...servers, endpoints: [...new Set([...servers.endpoints, ...known])] },
+    timeoutMs,
+    false,
+  );
+  return members.some(({ status }) => status) ? members : before.map((member) => ({ ...member, status: undefined }));
+}
+
+function statusJson(members: readonly MemberView[]): object {
+  return { leader: leaderOf(members) ?? null, members: members.map(memberJson), alarms: alarmsOf(members) };
+}
+
+function statusLines(all: readonly MemberView[], hash: boolean, { colours }: Terminal, columns?: number): string[] {
+  const members = inOrder(all);
+  const cut = (line: string) => (columns === undefined ? line : fitted(line, columns));
+  return [
+    ...paintRows(statusTable(members, hash).replace(/.+/g, cut), members.map(colourOf), colours),
+    ...alarmLines(alarmsOf(members)).map((line) => paint(cut(line), 'red', colours)),
+    ...[...spaceNote(members), ...levelNote(members)].map((line) => paint(cut(line), 'yellow', colours)),
+  ];
+}
+
+function colourOf({ status }: MemberView): Colour | undefined {
+  if (!status) return 'red';
+  if (status.role === 'LEADER') return 'green';
+  return status.recovering || status.leaderId === 0 ? 'yellow' : undefined;
 }
 
 interface AlarmView {

@@ -1,10 +1,16 @@
+import { existsSync } from 'node:fs';
 import { Command } from 'commander';
-import { loadSettings } from '../../settings/settings.js';
+import { shellWord } from '../../base/shell-word.js';
+import { loadSettings, type Settings } from '../../settings/settings.js';
+import { defaultSettingsFile } from '../call.js';
+import { consoleAddress } from '../console-address.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
+import { settingsText, usualSettings, writeSettings } from '../first-settings.js';
 import { filePath } from '../parse.js';
-import type { Terminal } from '../terminal.js';
+import { aborted } from '../run/signals.js';
+import { hint, type Terminal } from '../terminal.js';
 import { Fleet } from '../up/fleet.js';
-import { ready } from '../up/readiness.js';
+import { type Ready, ready } from '../up/readiness.js';
 import { refuseTakenAddresses } from '../up/taken-address.js';
 
 /** A member that has not stopped by then is killed: before Docker, which gives ten seconds, kills all of them. */
@@ -13,12 +19,13 @@ const graceMs = 9_500;
 export function upCommand(terminal: Terminal): Command {
   return new Command('up')
     .description('run all members of a settings file on this machine until Ctrl-C')
-    .option('--settings <file>', 'settings file', filePath, 'cluster.yml')
+    .option('--settings <file>', 'settings file (default: cluster.yml, which is written if there is none)', filePath)
     .addHelpText(
       'after',
       `
-When the cluster answers, one line says so:
+When the cluster answers, one line says so, and the next where its web page is:
   ready: leader n2, endpoints 127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103
+  console: http://127.0.0.1:7101/
 
 A member that dies is reported and not started again; start it by hand with \`quorate member --name …\`.
 
@@ -26,12 +33,17 @@ Examples:
   quorate up
   quorate up --settings staging.yml`,
     )
-    .action((options: { settings: string }) => up(options.settings, terminal));
+    .action((options: { settings?: string }) => up(options.settings, terminal));
 }
 
-async function up(settingsFile: string, terminal: Terminal): Promise<void> {
+async function up(named: string | undefined, terminal: Terminal): Promise<void> {
   const interrupted = terminal.interrupted(() => {});
-  const settings = loadSettings(settingsFile);
+  const file = named ?? defaultSettingsFile;
+  if (named === undefined && !existsSync(file)) {
+    writeSettings(file, settingsText(usualSettings));
+    terminal.complain(`wrote ${file}: three members on this machine, with their data in ./data`);
+  }
+  const settings = loadSettings(file);
   await refuseTakenAddresses(settings.members);
   if (interrupted.aborted) return;
   const fleet = new Fleet(settings, terminal);
@@ -42,7 +54,7 @@ async function up(settingsFile: string, terminal: Terminal): Promise<void> {
     AbortSignal.any([interrupted, stopped.signal]),
   ).then((seen) => {
     fleet.markReady();
-    if (seen) terminal.write(`ready: leader ${seen.leader}, endpoints ${seen.endpoints.join(',')}\n`);
+    if (seen) announce(seen, settings, named, terminal);
   });
   await Promise.race([fleet.over, aborted(interrupted)]);
   stopped.abort();
@@ -60,9 +72,19 @@ async function up(settingsFile: string, terminal: Terminal): Promise<void> {
   );
 }
 
-function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    else signal.addEventListener('abort', () => resolve(), { once: true });
-  });
+function announce(
+  { leader, endpoints }: Ready,
+  { tls }: Settings,
+  named: string | undefined,
+  terminal: Terminal,
+): void {
+  const address = consoleAddress(endpoints[0] ?? '', tls !== undefined);
+  terminal.write(`ready: leader ${leader}, endpoints ${endpoints.join(',')}\nconsole: ${address}\n`);
+  const quorate = `${terminal.environment.npm_command ? 'npx ' : ''}quorate${named === undefined ? '' : ` --settings ${shellWord(named)}`}`;
+  hint(
+    terminal,
+    `Ctrl-C stops the cluster. In another terminal, in this folder, try
+  ${quorate} config put prod/greeting hello
+  ${quorate} ui`,
+  );
 }

@@ -17,14 +17,14 @@ export interface Label {
 
 /** @throws CommandError when a line is wrong, or the cluster refused some */
 export async function importLines(
-  { client, json, answer }: Session,
+  { client, format, answer }: Session,
   file: string,
   label: Label,
   timeoutMs: number,
   terminal: Terminal,
 ): Promise<void> {
   const refusals: BulkRefusal[] = [];
-  const bar = new ProgressBar(terminal, json);
+  const bar = new ProgressBar(terminal, format !== undefined);
   const bulk = client.bulk({
     ...label,
     timeoutMs,

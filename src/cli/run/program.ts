@@ -30,7 +30,7 @@ export class Program {
         this.over = true;
         // A shell does not pass on what ends it, and what it has started would stay behind.
         if (this.ending) this.signalGroup(this.ending);
-        resolve(code ?? 128 + (signal ? constants.signals[signal] : 0));
+        resolve(shellExitCode(code, signal));
       });
     });
   }
@@ -69,6 +69,10 @@ export class Program {
       if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
     }
   }
+}
+
+export function shellExitCode(code: number | null, signal: NodeJS.Signals | null): number {
+  return code ?? 128 + (signal ? constants.signals[signal] : 0);
 }
 
 export function cannotStart(file: string, error: NodeJS.ErrnoException): CommandError {

@@ -6,7 +6,7 @@ import { heapOfEach } from '../../base/memory.js';
 import type { ReadyAnswer } from '../../base/parent-channel.js';
 import type { Settings } from '../../settings/settings.js';
 import type { Terminal } from '../terminal.js';
-import { readable } from './log-line.js';
+import { errorSentence, readable } from './log-line.js';
 import { type Exit, MemberProcess } from './member-process.js';
 import { prefixOf } from './prefix.js';
 
@@ -29,6 +29,8 @@ export class Fleet {
     this.members = names.map((name, position) => {
       const prefix = prefixOf(names, position, terminal.colours);
       const member = new MemberProcess(name, settings.file, heap, (line) => {
+        // Members that stop together tell of losing each other. A log that is kept has that; a person needs only errors.
+        if (this.stopping && terminal.interactive && errorSentence(line) === undefined) return;
         for (const shown of translate(line).split('\n')) terminal.write(`${prefix}${shown}\n`);
       });
       terminal.write(`${prefix}started as process ${member.pid ?? 'unknown'}\n`);

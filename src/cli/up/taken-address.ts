@@ -16,7 +16,7 @@ export async function refuseTakenAddresses(members: readonly MemberSettings[]): 
       ['client', clientAddress],
       ['peer', peerAddress],
     ] as const) {
-      if (!(await isTaken(address))) continue;
+      if ((await listenFailure(address)) !== 'EADDRINUSE') continue;
       throw new FatalError(
         `the ${field} address ${address} of ${name} is taken by another process: stop that process (does this cluster run already?) or change "${field}" in the settings`,
         ExitCode.PORT,
@@ -25,12 +25,13 @@ export async function refuseTakenAddresses(members: readonly MemberSettings[]): 
   }
 }
 
-function isTaken(text: string): Promise<boolean> {
+/** The system's code for why nobody can listen there; undefined: one can. */
+export function listenFailure(text: string): Promise<string | undefined> {
   const address = parseAddress(text);
-  if (!address) return Promise.resolve(false);
+  if (!address) return Promise.resolve('EINVAL');
   return new Promise((resolve) => {
     const server = createServer();
-    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'EADDRINUSE'));
-    server.listen(address.port, address.host, () => server.close(() => resolve(false)));
+    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code));
+    server.listen(address.port, address.host, () => server.close(() => resolve(undefined)));
   });
 }

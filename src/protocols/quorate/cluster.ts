@@ -1,8 +1,11 @@
 /** `quorate.v1.ClusterService`. */
+
 import { unreachable } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
+import { memoryThere } from '../../base/memory.js';
+import { openFilesLimit } from '../../base/open-files.js';
 import { SharedWork } from '../../base/shared-work.js';
 import { need } from '../../model/grant.js';
 import { checkRequestId, checkRevision, shown } from '../../model/validate.js';
@@ -10,7 +13,6 @@ import {
   type CompactRequest,
   type CompactResponseIn,
   clusterService,
-  type ListMembersRequest,
   type ListMembersResponseIn,
   type StatusResponseIn,
   type TransferLeadershipRequest,
@@ -24,16 +26,27 @@ import type { Access, Member } from '../../server/access.js';
 import { type Handlers, needing } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
+import type { Credentials } from '../../tls/credentials.js';
 import { memberView, serveMembers } from './members.js';
 import { streamSnapshot } from './snapshot.js';
 
-export function serveCluster(table: Handlers, replica: Replica): void {
+export function serveCluster(
+  table: Handlers,
+  replica: Replica,
+  clusterName: string,
+  credentials: Credentials | undefined,
+): void {
   const hashed = new SharedWork(() => stateHash(replica));
   table.unary(clusterService.status, ({ withStateHash }, call) => {
     call.require(withStateHash ? need.members : need.status);
-    call.settle(statusOf(call, withStateHash ? hashed : undefined));
+    call.settle(
+      statusOf(call, withStateHash ? hashed : undefined).then((status) => ({
+        ...status,
+        ...surroundings(replica, credentials),
+      })),
+    );
   });
-  table.unary(clusterService.listMembers, onListMembers);
+  table.unary(clusterService.listMembers, (_request, call) => onListMembers(clusterName, call));
   table.unary(clusterService.transferLeadership, needing(need.members, onTransferLeadership));
   serveMembers(table);
   table.unary(clusterService.upgrade, needing(need.members, onUpgrade));
@@ -87,6 +100,20 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
   };
 }
 
+/** What `quorate doctor` judges. */
+function surroundings(replica: Replica, credentials: Credentials | undefined): StatusResponseIn {
+  const { sync } = replica.load().stages;
+  const files = openFilesLimit();
+  return {
+    wallClockMs: Date.now(),
+    syncMeanMs: sync.count === 0 ? 0 : sync.sumMs / sync.count,
+    openFilesLimit: Number.isSafeInteger(files) ? files : 0,
+    memoryLimitBytes: memoryThere(),
+    certificateEndMs: credentials?.ends.member,
+    caEndMs: credentials?.ends.ca,
+  };
+}
+
 interface StateHash {
   readonly hash: string;
   readonly index: number;
@@ -120,11 +147,12 @@ export function memberName(replica: Member, id: MemberId | undefined): string {
   return replica.members.find((member) => member.id === id)?.name ?? '';
 }
 
-function onListMembers(_request: ListMembersRequest, call: UnaryCall<ListMembersResponseIn>): void {
+function onListMembers(clusterName: string, call: UnaryCall<ListMembersResponseIn>): void {
   call.require(need.status);
   const { replica } = call;
   call.reply({
     header: headerOf(replica, call.revision),
+    clusterName,
     members: replica.members.map(memberView),
     leaderId: replica.status().leader ?? 0,
   });

@@ -21,7 +21,7 @@ const serversOf = ({ api }: ConsulApi) => ({ endpoints: [`127.0.0.1:${api.server
 const run = (options: { prefix?: string; follow?: boolean } = {}) =>
   importConsul(
     { servers: serversOf(consul), prefix: '', follow: false, ...options },
-    { ...serversOf(cluster), tlsEnvironment: {}, timeoutMs: 5_000, json: true },
+    { ...serversOf(cluster), tlsEnvironment: {}, timeoutMs: 5_000, format: 'json', settingsFile: undefined },
     terminal,
   );
 const keysOf = async (side: ConsulApi) =>

@@ -34,10 +34,10 @@ Examples:
       const entries = all.slice(-limit);
       const more = all.length > limit;
       if (answers.length > 0)
-        answer(terminal, settings.json, { entries, more, silent }, () =>
+        answer(terminal, settings.format, { entries, more, silent }, () =>
           entries.length === 0 ? 'no entries' : table(header, entries.map(rowOf)),
         );
-      if (more && !settings.json) terminal.complain(`these are the newest ${limit}; --limit shows more`);
+      if (more && !settings.format) terminal.complain(`these are the newest ${limit}; --limit shows more`);
       failIfSilent(silent);
     });
 }

@@ -23,7 +23,7 @@ Examples:
       const settings = callSettings(command, terminal);
       const { since } = command.optsWithGlobals<AuditOptions>();
       const { answers, silent } = await askAll(settings, terminal, (client, at) => client.audit.verify(at, { since }));
-      if (answers.length > 0) answer(terminal, settings.json, { members: answers, silent }, () => report(answers));
+      if (answers.length > 0) answer(terminal, settings.format, { members: answers, silent }, () => report(answers));
       const damaged = answers.filter(({ findings }) => findings.length > 0).map(({ member }) => member);
       if (damaged.length > 0) throw new CommandError(`the audit of ${damaged.join(', ')} is not as it was written`);
       failIfSilent(silent);

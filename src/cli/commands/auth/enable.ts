@@ -29,7 +29,7 @@ Examples:
   quorate auth enable ann --yes --new-password-file ann.password`,
     )
     .action((user: string, options: Options, command: Command) =>
-      withClient(command, terminal, async ({ client, json, answer }) => {
+      withClient(command, terminal, async ({ client, format, answer }) => {
         checkLoginName(user);
         const { enabled } = await client.auth.whoAmI();
         if (enabled && !options.dryRun)
@@ -39,7 +39,7 @@ Examples:
           );
         const report = await anonymousReport(client, callSettings(command, terminal));
         if (options.dryRun) return answer({ enabled, ...report }, () => reportText(report));
-        if (!json) terminal.write(`${reportText(report)}\n\n`);
+        if (!format) terminal.write(`${reportText(report)}\n\n`);
         else if (!options.yes) terminal.complain(reportText(report));
         if (!options.yes && !(await confirmed('Turn users on?', terminal)))
           throw new CommandError('there is no terminal to ask whether to go on: give --yes', CommandExit.USAGE);

@@ -5,7 +5,7 @@ import { loadSettings } from '../../../settings/settings.js';
 import { askForReset, findListening } from '../../auth/local-member.js';
 import { authName, checkLoginName, lines } from '../../auth/names.js';
 import { type NewPasswordOptions, newPassword, newPasswordOption } from '../../auth/questions.js';
-import { answer, localCommand, wantsJson } from '../../call.js';
+import { answer, formatOf, localCommand } from '../../call.js';
 import { CommandError } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
@@ -18,7 +18,6 @@ interface Options extends NewPasswordOptions {
 export function resetCommand(terminal: Terminal): Command {
   return localCommand('reset', 'when locked out: give an administrator a new password, on the machine of a member')
     .argument('[name]', 'of the user, who is made if need be and gets the role root', authName, 'root')
-    .option('--settings <file>', 'settings file of the member (default: cluster.yml)', filePath)
     .addOption(
       new Option('--data <directory>', 'its data directory, or the one above (default without settings: data)')
         .argParser(filePath)
@@ -43,7 +42,7 @@ Examples:
       const member = await askForReset(directory, user, await newPassword(user, options, terminal));
       answer(
         terminal,
-        wantsJson(command),
+        formatOf(command),
         { user, member, directory },
         lines(`user ${user}: has the new password and the role root, by member ${member} (${directory})`),
       );

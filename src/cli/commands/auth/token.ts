@@ -5,7 +5,7 @@ import { isTokenSecret } from '../../../base/token-secret.js';
 import { messageOf } from '../../../client/errors.js';
 import type { QuorateClient } from '../../../client/index.js';
 import { authName, lines, repeated } from '../../auth/names.js';
-import { callCommand, wantsJson } from '../../call.js';
+import { callCommand, formatOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { duration, filePath } from '../../parse.js';
 import { withClient } from '../../session.js';
@@ -54,7 +54,7 @@ Examples:
         const { secret, ...token } = await client.auth.createToken(name, { user, grants, ttlMs });
         const made = `token ${name} of ${user}: ends ${time(token.expiresAt.getTime())} UTC`;
         if (out === undefined || out === '-') {
-          if (!wantsJson(command)) terminal.complain(`${escapeControls(made)}; it is shown only now`);
+          if (!formatOf(command)) terminal.complain(`${escapeControls(made)}; it is shown only now`);
           return answer({ ...token, secret }, () => secret);
         }
         await replaceFile(out, `${secret}\n`).catch(async (error: unknown) => {

@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import { clusterNameIn } from '../../../settings/cluster-name.js';
-import { answer, localCommand, wantsJson } from '../../call.js';
+import { answer, formatOf, localCommand, settingsFileOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { Terminal } from '../../terminal.js';
 import { type FolderOptions, nodeName, openFolder, withFolder } from './folder.js';
 
 export function authorityCommand(terminal: Terminal): Command {
   return withFolder(localCommand('ca', 'make the CA of a cluster, which signs all other certificates'))
-    .option('--cluster <name>', 'name of the cluster (default: that of ./cluster.yml, or else quorate)', nodeName)
+    .option('--cluster <name>', 'name of the cluster (default: that of the settings, or else quorate)', nodeName)
     .addHelpText(
       'after',
       `
@@ -24,10 +24,10 @@ Examples:
           `there is a CA in ${options.dir} already: replace it with "quorate certs rotate-ca", or name another folder with --dir`,
           CommandExit.PRECONDITION,
         );
-      const cluster = options.cluster ?? clusterNameIn('cluster.yml') ?? 'quorate';
+      const cluster = options.cluster ?? clusterNameIn(settingsFileOf(command)) ?? 'quorate';
       await folder.found(cluster);
       const [key, cert] = [folder.file('ca.key'), folder.file('ca.crt')];
-      answer(terminal, wantsJson(command), { cluster, cert, key }, () =>
+      answer(terminal, formatOf(command), { cluster, cert, key }, () =>
         [
           `${cert}  the certificate of the CA of ${cluster}: programs trust members by it`,
           `${key}  signs certificates; keep it secret`,

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { CertificatePaths } from '../../../certs/folder.js';
-import { answer, localCommand, wantsJson } from '../../call.js';
+import { answer, formatOf, localCommand } from '../../call.js';
 import type { Terminal } from '../../terminal.js';
 import { hosts, type LastingOptions, memberName, nodeName, openAuthority, withDays } from './folder.js';
 
@@ -41,5 +41,5 @@ Examples:
 }
 
 function tell(files: CertificatePaths, command: Command, terminal: Terminal): void {
-  answer(terminal, wantsJson(command), files, () => `${files.cert}\n${files.key}`);
+  answer(terminal, formatOf(command), files, () => `${files.cert}\n${files.key}`);
 }

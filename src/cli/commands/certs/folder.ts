@@ -1,8 +1,11 @@
 /** What the commands around certificates share. The library that makes them is loaded with the first use: no other command pays for it. */
+
 import { isIPv6 } from 'node:net';
+import path from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { isHost } from '../../../base/address.js';
 import type { CertificateFolder } from '../../../certs/folder.js';
+import { settingsFileOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath, positive } from '../../parse.js';
 
@@ -15,7 +18,11 @@ export interface LastingOptions extends FolderOptions {
 }
 
 export function withFolder(command: Command): Command {
-  return command.option('--dir <directory>', 'folder of the CA', filePath, 'certs');
+  return command
+    .option('--dir <directory>', 'folder of the CA (default: certs, beside the settings file)', filePath)
+    .hook('preAction', (self) => {
+      self.opts().dir ??= path.join(path.dirname(settingsFileOf(self)), 'certs');
+    });
 }
 
 export function withDays(command: Command): Command {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { answer, localCommand, wantsJson } from '../../call.js';
+import { answer, formatOf, localCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { Terminal } from '../../terminal.js';
 import { type FolderOptions, openAuthority, withFolder } from './folder.js';
@@ -29,7 +29,7 @@ Example:
         );
       await (options.finish ? folder.endChange() : folder.beginChange());
       const trusted = folder.file('ca.crt');
-      answer(terminal, wantsJson(command), { ca: trusted, authorities: options.finish ? 1 : 2 }, () =>
+      answer(terminal, formatOf(command), { ca: trusted, authorities: options.finish ? 1 : 2 }, () =>
         options.finish
           ? `${trusted} has only the new CA: give it to all members and programs`
           : `${trusted} has both CAs, and the new one signs: now make new certificates for all members and for programs that have one, give it to all programs, and end with "quorate certs rotate-ca --finish"`,

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Command } from 'commander';
 import type { Inspected } from '../../../certs/inspect.js';
-import { answer, localCommand, wantsJson } from '../../call.js';
+import { answer, formatOf, localCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -25,7 +25,7 @@ Examples:
       const { inspect } = await import('../../../certs/inspect.js');
       const trusted = existsSync(folder.file('ca.crt')) ? folder.trusted : undefined;
       const found = (files.length > 0 ? files : certificatesOf(options.dir)).map((file) => inspect(file, trusted));
-      answer(terminal, wantsJson(command), { certificates: found }, () => textOf(found));
+      answer(terminal, formatOf(command), { certificates: found }, () => textOf(found));
       if (found.some(({ problems }) => problems.length > 0))
         throw new CommandError('not all of these certificates are good', CommandExit.PRECONDITION);
     });

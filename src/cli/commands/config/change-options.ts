@@ -10,8 +10,17 @@ export interface ChangeOptions {
 }
 
 export function addChangeOptions(command: Command): Command {
+  return addAuthorOptions(
+    command.option(
+      '--if-version <n>',
+      'only if this is the current version; 0: only if there is no such document',
+      count,
+    ),
+  );
+}
+
+export function addAuthorOptions(command: Command): Command {
   return command
-    .option('--if-version <n>', 'only if this is the current version; 0: only if there is no such document', count)
     .option('--author <name>', 'who makes the change (default: the user)')
     .option('--comment <text>', 'why');
 }

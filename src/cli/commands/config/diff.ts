@@ -1,9 +1,8 @@
-import { isUtf8 } from 'node:buffer';
 import { Argument, type Command } from 'commander';
-import { lineDiff, lines, unified } from '../../../base/line-diff.js';
 import type { ConfigDocument } from '../../../client/document.js';
 import type { QuorateClient } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
+import { difference, diffText } from '../../diff-text.js';
 import { documentJson } from '../../document-shape.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
@@ -36,18 +35,15 @@ Examples:
     .action((name: DocumentName, options: DiffOptions, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         const [from, to] = await sides(client, name, options);
-        const text = isUtf8(bytesOf(from)) && isUtf8(bytesOf(to));
-        const differ = Buffer.compare(bytesOf(from), bytesOf(to)) !== 0;
-        const diff = text ? lineDiff(linesOf(from), linesOf(to)) : [];
+        const found = difference(from?.value, to?.value);
         answer(
           {
             from: from ? documentJson(from) : null,
             to: to ? documentJson(to) : null,
-            differ,
-            binary: !text,
-            lines: diff.map(({ kind, line }) => ({ kind, line })),
+            ...found,
+            lines: found.lines.map(({ kind, line }) => ({ kind, line })),
           },
-          () => [`--- ${title(name, from)}`, `+++ ${title(name, to)}`, ...body(differ, text, diff)].join('\n'),
+          () => [`--- ${title(name, from)}`, `+++ ${title(name, to)}`, diffText(found, terminal)].join('\n'),
         );
       }),
     );
@@ -72,23 +68,8 @@ async function version(client: QuorateClient, name: DocumentName, wanted: number
   return document;
 }
 
-function bytesOf(side: Side): Uint8Array {
-  return side?.value ?? new Uint8Array();
-}
-
-function linesOf(side: Side): string[] {
-  return lines(Buffer.from(bytesOf(side)).toString('utf8'));
-}
-
 function title(name: DocumentName, side: Side): string {
   if (!side) return `${name.namespace}/${name.key} (nothing)`;
   const author = side.author === '' ? '' : ` ${side.author}`;
   return `${side.name} version ${side.version}${side.deleted ? ' (deleted)' : ''} ${time(side.publishedAtMs)}${author}`;
-}
-
-function body(differ: boolean, text: boolean, diff: Parameters<typeof unified>[0]): string[] {
-  if (!differ) return ['(no difference)'];
-  if (!text) return ['(binary values differ)'];
-  const hunks = unified(diff);
-  return hunks.length > 0 ? hunks : ['(only the newline at the end differs)'];
 }

@@ -19,10 +19,10 @@ Examples:
   quorate config get prod/db/url --version 3 --json`,
     )
     .action((name: DocumentName, options: { version?: number }, command: Command) =>
-      withClient(command, terminal, async ({ client, json, answer }) => {
+      withClient(command, terminal, async ({ client, format, answer }) => {
         const document = await client.config.get(name, options);
         if (!document) throw notFound(name, options.version);
-        if (json) return answer(documentWithValueJson(document), String);
+        if (format) return answer(documentWithValueJson(document), String);
         terminal.write(document.value);
         // A person's prompt should begin on its own line; programs get the bytes and nothing else.
         if (terminal.interactive && document.value.at(-1) !== 10) terminal.write('\n');

@@ -7,11 +7,16 @@ export function configCommands(): Command {
   return withSubcommands(callCommand('config', 'read, publish and follow config documents'), {
     get: async () => (await import('./get.js')).getCommand,
     put: async () => (await import('./put.js')).putCommand,
+    edit: async () => (await import('./edit.js')).editCommand,
     delete: async () => (await import('./delete.js')).deleteCommand,
     list: async () => (await import('./list.js')).listCommand,
+    namespaces: async () => (await import('./namespaces.js')).namespacesCommand,
     history: async () => (await import('./history.js')).historyCommand,
     diff: async () => (await import('./diff.js')).diffCommand,
     rollback: async () => (await import('./rollback.js')).rollbackCommand,
     watch: async () => (await import('./watch.js')).watchCommand,
+    pull: async () => (await import('./pull.js')).pullCommand,
+    push: async () => (await import('./push.js')).pushCommand,
+    env: async () => (await import('./env.js')).envCommand,
   });
 }

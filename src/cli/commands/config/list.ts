@@ -5,7 +5,7 @@ import { documentJson, documentWithValueJson, publication } from '../../document
 import { type DocumentName, documentPrefix } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
-import type { Terminal } from '../../terminal.js';
+import { hint, type Terminal } from '../../terminal.js';
 
 export function listCommand(terminal: Terminal): Command {
   return callCommand('list', 'list the documents of a namespace')
@@ -19,8 +19,8 @@ Examples:
   quorate config list prod/db/ --json --values`,
     )
     .action((prefix: DocumentName, options: { values?: boolean }, command: Command) =>
-      withClient(command, terminal, async ({ client, json, answer }) => {
-        const withValues = json && options.values === true;
+      withClient(command, terminal, async ({ client, format, answer }) => {
+        const withValues = format !== undefined && options.values === true;
         const documents: ConfigDocument[] = [];
         const all = client.config.list(prefix.namespace, { prefix: prefix.key, keysOnly: !withValues });
         for await (const document of all) documents.push(document);
@@ -35,6 +35,7 @@ Examples:
             ]),
           ),
         );
+        if (documents.length === 0) hint(terminal, '"quorate config namespaces" shows where there are documents');
       }),
     );
 }

@@ -4,7 +4,7 @@ import { callCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { type DocumentName, documentName, filePath } from '../../parse.js';
 import { withClient } from '../../session.js';
-import type { Terminal } from '../../terminal.js';
+import { hint, type Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 
 interface PutOptions extends ChangeOptions {
@@ -42,12 +42,17 @@ Examples:
       const bytes = options.toUtf8 ? converted(given) : given;
       const strange = noText.test(options.contentType ?? '') ? undefined : strangeEncoding(bytes);
       if (strange !== undefined) terminal.complain(`warning: the value ${strange}; --to-utf8 converts it`);
-      await withClient(self, terminal, async ({ client, ownName, answer }) => {
+      await withClient(self, terminal, async ({ client, format, ownName, answer }) => {
         const published = await client.config.put(name, bytes, {
           ...(await changeOptions(options, ownName)),
           ...(options.contentType === undefined ? {} : { contentType: options.contentType }),
         });
         answer({ ...name, ...published }, () => `${name.namespace}/${name.key}: version ${published.version}`);
+        if (published.version === 1 && !format)
+          hint(
+            terminal,
+            `"quorate config watch ${name.namespace}" follows changes; "quorate help config watch" shows how a program does`,
+          );
       });
     });
 }

@@ -1,7 +1,7 @@
 import { Argument, type Command } from 'commander';
 import type { ConfigDocument } from '../../../client/document.js';
 import type { ConfigEvent } from '../../../client/events.js';
-import { callCommand } from '../../call.js';
+import { callCommand, eventText } from '../../call.js';
 import { documentWithValueJson, valuePreview } from '../../document-shape.js';
 import { follow } from '../../follow.js';
 import { count, type DocumentName, documentPrefix } from '../../parse.js';
@@ -24,13 +24,20 @@ export function watchCommand(terminal: Terminal): Command {
       `
 One line per document: revision, name, version, author, value. With --json one event per line.
 
+A program of your own follows them with this package (docs/client.md in it has more):
+  import { connect } from 'quorate';
+  const quorate = connect({ endpoints: '127.0.0.1:7101' });
+  for await (const event of quorate.config.watch({ namespace: 'prod' }))
+    for (const document of event.items ?? []) console.log(document.name, document.text());
+Any other program gets them at its start from "quorate config env".
+
 Examples:
   quorate config watch prod/db/url
   quorate config watch prod/db/ --prefix
   quorate config watch prod --json`,
     )
     .action((name: DocumentName, options: WatchOptions, command: Command) =>
-      withClient(command, terminal, async ({ client, json }) => {
+      withClient(command, terminal, async ({ client, format }) => {
         const signal = terminal.interrupted();
         const selection = options.prefix ? { prefix: name.key } : name.key === '' ? {} : { key: name.key };
         const events = client.config.watch({
@@ -40,7 +47,7 @@ Examples:
           ...(options.after === undefined ? {} : { afterRevision: options.after }),
         });
         for await (const event of follow(events, terminal)) {
-          if (json) terminal.write(`${JSON.stringify(eventJson(event))}\n`);
+          if (format) terminal.write(`${eventText(format, eventJson(event))}\n`);
           else for (const line of eventLines(event)) terminal.write(`${line}\n`);
         }
       }),

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { answer, localCommand, wantsJson } from '../../call.js';
+import { answer, formatOf, localCommand } from '../../call.js';
 import type { Terminal } from '../../terminal.js';
 
 export function acceptLossCommand(terminal: Terminal): Command {
@@ -18,7 +18,7 @@ Example:
     .action(async (directory: string, _options: object, command: Command) => {
       const { acceptLoss } = await import('../../../storage/lost-data.js');
       const loss = await acceptLoss(directory);
-      answer(terminal, wantsJson(command), { directory, accepted: loss !== undefined, loss: loss?.what ?? null }, () =>
+      answer(terminal, formatOf(command), { directory, accepted: loss !== undefined, loss: loss?.what ?? null }, () =>
         loss
           ? `${directory}: ${loss.what}; its member goes on without that`
           : `${directory} lacks nothing that its member knows of: nothing was changed`,

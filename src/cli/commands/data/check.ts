@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { ExitCode } from '../../../base/errors.js';
 import type { Checked } from '../../../rescue/check.js';
-import { answer, localCommand, wantsJson } from '../../call.js';
+import { answer, formatOf, localCommand } from '../../call.js';
 import { CommandError } from '../../exit-codes.js';
 import { size, table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -23,12 +23,10 @@ Examples:
       const { checkDirectory } = await import('../../../rescue/check.js');
       const checked = await checkDirectory(directory);
       const next = wayOn(directory, checked);
-      answer(terminal, wantsJson(command), checkedJson(directory, checked, next), () =>
-        checkedText(directory, checked),
-      );
+      answer(terminal, formatOf(command), checkedJson(directory, checked, next), () => checkedText(directory, checked));
       if (checked.problems.length > 0)
         throw new CommandError(`data directory ${directory} is damaged: ${next}`, ExitCode.DATA);
-      if (!wantsJson(command)) terminal.write(`${next}\n`);
+      if (!formatOf(command)) terminal.write(`${next}\n`);
     });
 }
 

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { packageVersion } from '../../../base/package.js';
 import { losses } from '../../../rescue/losses.js';
 import type { Rescued } from '../../../rescue/rescue.js';
-import { answer, localCommand, wantsJson } from '../../call.js';
+import { answer, formatOf, localCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
 import { size } from '../../table.js';
@@ -33,7 +33,7 @@ Examples:
         );
       const { rescue } = await import('../../../rescue/rescue.js');
       const rescued = await rescue(directory, file, packageVersion());
-      answer(terminal, wantsJson(command), rescuedJson(file, rescued), () => rescuedText(file, rescued));
+      answer(terminal, formatOf(command), rescuedJson(file, rescued), () => rescuedText(file, rescued));
     });
 }
 

@@ -1,12 +1,13 @@
-import { Argument, type Command, InvalidArgumentError } from 'commander';
+import { Argument, type Command } from 'commander';
 import { callCommand } from '../../call.js';
+import { namespaceName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 export function listCommand(terminal: Terminal): Command {
   return callCommand('list', 'list the services of a namespace that have instances')
-    .addArgument(new Argument('<namespace>', 'such as prod').argParser(namespace))
+    .addArgument(new Argument('<namespace>', 'such as prod').argParser(namespaceName))
     .addHelpText(
       'after',
       `
@@ -24,9 +25,4 @@ Example:
         );
       }),
     );
-}
-
-function namespace(text: string): string {
-  if (text === '' || text.includes('/')) throw new InvalidArgumentError('Name a namespace, such as prod.');
-  return text;
 }

@@ -39,10 +39,11 @@ export function registerCommand(terminal: Terminal): Command {
 Examples:
   quorate service register prod/compute 10.0.0.5:8080
   quorate service register prod/compute 10.0.0.5:8080 --id i1 --zone eu-1 --meta lane=blue
+  quorate service register prod/web 10.0.0.6:80 --port-name http --port-name metrics=9090
   quorate service register prod/batch 10.0.0.7:9000 --ttl 1h --detach`,
     )
     .action((name: ServiceName, at: Address, options: RegisterOptions, self: Command) =>
-      withClient(self, terminal, async ({ client, json, answer }) => {
+      withClient(self, terminal, async ({ client, format, answer }) => {
         const instance = {
           ...instanceData(name, at, options),
           ...(options.status === undefined ? {} : { status: options.status }),
@@ -72,7 +73,7 @@ Examples:
         if (registration.replaced)
           throw new CommandError(`${full}: a newer registration has taken the instance over`, CommandExit.FAILED);
         await registration.close();
-        if (!json) terminal.write(`${full}: deregistered\n`);
+        if (!format) terminal.write(`${full}: deregistered\n`);
       }),
     );
 }

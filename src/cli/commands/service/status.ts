@@ -1,10 +1,10 @@
-import { Argument, type Command, InvalidArgumentError } from 'commander';
+import { Argument, type Command } from 'commander';
 import { formatDuration } from '../../../base/duration.js';
 import type { InstanceStatus, ServiceInfo } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { checkText } from '../../check-options.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
-import { type InstanceName, instanceName, type ServiceName, serviceName } from '../../parse.js';
+import { type InstanceName, type ServiceName, serviceOrInstance } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -99,11 +99,4 @@ function counts(by: Readonly<Record<string, number>>): string {
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, count]) => `${count} ${name}`)
     .join(', ');
-}
-
-function serviceOrInstance(text: string): ServiceName | InstanceName {
-  const parts = text.split('/').length;
-  if (parts === 2) return serviceName(text);
-  if (parts === 3) return instanceName(text);
-  throw new InvalidArgumentError('Name a service or an instance, such as prod/compute or prod/compute/i1.');
 }

@@ -2,13 +2,13 @@ import { Argument, type Command } from 'commander';
 import { formatAddress } from '../../../base/address.js';
 import type { RegistryEvent } from '../../../client/events.js';
 import type { Instance } from '../../../client/instance.js';
-import { callCommand } from '../../call.js';
+import { callCommand, eventText } from '../../call.js';
 import { follow } from '../../follow.js';
 import { whyNotWell } from '../../instance-shape.js';
 import { Board } from '../../live/board.js';
 import { frame } from '../../live/frame.js';
 import { Screen } from '../../live/screen.js';
-import { count } from '../../parse.js';
+import { count, servicesOf } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -21,7 +21,9 @@ interface WatchOptions extends SelectorOptions {
 
 export function watchCommand(terminal: Terminal): Command {
   const command = callCommand('watch', 'follow the instances of services until Ctrl-C')
-    .addArgument(new Argument('<namespace>', 'such as prod; prod/compute is short for prod compute'))
+    .addArgument(
+      new Argument('<namespace>', 'such as prod; prod/compute is short for prod compute').argParser(servicesOf),
+    )
     .addArgument(new Argument('[services...]', 'all services of the namespace when none is named'))
     .option('--after <revision>', 'begin with the changes after this revision instead of the current state', count)
     .option('--lines', 'one line per change, also on a terminal');
@@ -39,11 +41,10 @@ Examples:
   quorate service watch prod compute billing --status UP --json
   quorate service watch prod/compute --health FAILING --where "!canary"`,
     )
-    .action((scope: string, more: string[], options: WatchOptions, self: Command) =>
-      withClient(self, terminal, async ({ client, json }) => {
-        const [namespace = '', ...first] = scope.split('/');
+    .action(([namespace = '', ...first]: string[], more: string[], options: WatchOptions, self: Command) =>
+      withClient(self, terminal, async ({ client, format }) => {
         const services = [...first.filter((name) => name !== ''), ...more];
-        const live = terminal.drawable && !json && !options.lines && options.after === undefined;
+        const live = terminal.drawable && !format && !options.lines && options.after === undefined;
         const events = client.registry.watch({
           namespace,
           services,
@@ -54,7 +55,7 @@ Examples:
         });
         if (live) return await showLive(events, terminal, namespace, services);
         for await (const event of follow(events, terminal)) {
-          if (json) terminal.write(`${JSON.stringify(event)}\n`);
+          if (format) terminal.write(`${eventText(format, event)}\n`);
           else for (const line of eventLines(event)) terminal.write(`${line}\n`);
         }
       }),

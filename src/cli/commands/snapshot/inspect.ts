@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
-import { answer, callCommand, wantsJson } from '../../call.js';
+import { answer, formatOf, offlineCommand } from '../../call.js';
 import { filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
 import { summaryJson, summaryText } from './summary.js';
 
 export function inspectCommand(terminal: Terminal): Command {
-  return callCommand('inspect', 'verify a snapshot and show what is in it')
+  return offlineCommand('inspect', 'verify a snapshot and show what is in it')
     .argument(
       '<file>',
       'saved by "quorate snapshot save", or by "etcdctl snapshot save" from a cluster of Quorate',
@@ -22,6 +22,6 @@ Example:
     .action(async (file: string, _options: object, command: Command) => {
       const { inspectSnapshot } = await import('../../../snapshot/inspect.js');
       const summary = await inspectSnapshot(file);
-      answer(terminal, wantsJson(command), summaryJson(file, summary), () => summaryText(file, summary));
+      answer(terminal, formatOf(command), summaryJson(file, summary), () => summaryText(file, summary));
     });
 }

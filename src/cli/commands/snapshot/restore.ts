@@ -3,22 +3,20 @@ import { heapOfEach, mostDataOf } from '../../../base/memory.js';
 import { joinSettings } from '../../../settings/join.js';
 import { invitationIn } from '../../../settings/join-file.js';
 import { loadSettings, type Settings } from '../../../settings/settings.js';
-import { answer, callCommand, wantsJson } from '../../call.js';
+import { answer, formatOf, offlineCommand, settingsFileOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
 
 interface RestoreCommandOptions {
-  readonly settings: string;
   readonly joinFile?: string;
   readonly name?: string;
   readonly data?: string;
 }
 
 export function restoreCommand(terminal: Terminal): Command {
-  return callCommand('restore', 'make the data directories of a new cluster from a snapshot')
+  return offlineCommand('restore', 'make the data directories of a new cluster from a snapshot')
     .argument('<file>', 'the snapshot', filePath)
-    .option('--settings <file>', 'settings of the new cluster', filePath, 'cluster.yml')
     .option('--join-file <file>', 'instead of settings: the file of "quorate invite" that founds it', filePath)
     .option('--name <name>', 'make only the directory of this member (default: of all)')
     .option('--data <directory>', 'where the directories are made (default: as the settings say)', filePath)
@@ -35,9 +33,9 @@ Examples:
   quorate snapshot restore backup.snapshot --settings cluster.yml --name n1
   quorate up`,
     )
-    .action(async (file: string, { settings, joinFile, name, data }: RestoreCommandOptions, command: Command) => {
+    .action(async (file: string, { joinFile, name, data }: RestoreCommandOptions, command: Command) => {
       const { restoreSnapshot } = await import('../../../snapshot/restore.js');
-      const loaded = joinFile === undefined ? loadSettings(settings) : foundedBy(joinFile);
+      const loaded = joinFile === undefined ? loadSettings(settingsFileOf(command)) : foundedBy(joinFile);
       const { summary, directories } = await restoreSnapshot({
         file,
         settings: loaded,
@@ -49,7 +47,7 @@ Examples:
       });
       const { revision } = summary.state;
       const document = { cluster: loaded.clusterName, clusterId: loaded.clusterId, revision, directories };
-      answer(terminal, wantsJson(command), document, () =>
+      answer(terminal, formatOf(command), document, () =>
         [
           ...directories.map((made) => `${made.name}: ${made.directory}`),
           `cluster "${loaded.clusterName}" begins at revision ${revision} with ${summary.keys} keys`,

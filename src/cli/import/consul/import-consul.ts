@@ -27,7 +27,7 @@ export async function importConsul(options: ConsulOptions, settings: CallSetting
   const keys = new ConsulKeys(consul, cluster, prefix);
   const catalogue = new ConsulCatalogue(consul, cluster);
   const copied = { keys: { puts: 0, deletes: 0 }, services: { puts: 0, deletes: 0 } };
-  const bar = new ProgressBar(terminal, settings.json);
+  const bar = new ProgressBar(terminal, settings.format !== undefined);
   await keys.copy(copied.keys, 0);
   if (keys.leftOut > 0) terminal.complain(`left out: ${keys.leftOut} keys that begin with "/"`);
   // Who asks for a part of the keys wants no services.
@@ -60,7 +60,7 @@ export async function importConsul(options: ConsulOptions, settings: CallSetting
   const { keys: all, differing } = await keys.differing();
   const same = differing.length === 0;
   const document = { same, keys: all, differing: differing.length, copied };
-  answer(terminal, settings.json, document, () =>
+  answer(terminal, settings.format, document, () =>
     same ? `checked: ${all} keys are equal` : `checked: ${all - differing.length} of ${all} keys are equal`,
   );
   if (same) return;

@@ -1,0 +1,12 @@
+const codes = { bold: 1, red: 31, green: 32, yellow: 33, cyan: 36 } as const;
+
+export type Colour = keyof typeof codes;
+
+export function paint(text: string, colour: Colour | undefined, colours: boolean): string {
+  return colours && colour ? `\u001b[${codes[colour]}m${text}\u001b[0m` : text;
+}
+
+/** Colours the rows of a table, after its columns are laid out. */
+export function paintRows(table: string, ofRows: readonly (Colour | undefined)[], colours: boolean): string[] {
+  return table.split('\n').map((line, i) => paint(line, i === 0 ? 'bold' : ofRows[i - 1], colours));
+}

@@ -1,0 +1,130 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import type { Command } from 'commander';
+import { readPeopleText, strangeEncoding } from '../../../base/people-text.js';
+import type { ConfigDocument } from '../../../client/index.js';
+import { callCommand } from '../../call.js';
+import { difference, diffText } from '../../diff-text.js';
+import { CommandError } from '../../exit-codes.js';
+import { type DocumentName, documentName } from '../../parse.js';
+import { runInForeground } from '../../run/foreground.js';
+import { asMeant, contentTypeOf } from '../../saved-text.js';
+import { type Session, withClient } from '../../session.js';
+import { escapeControls } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+import { addAuthorOptions, type ChangeOptions, changeOptions } from './change-options.js';
+
+interface EditOptions extends ChangeOptions {
+  readonly contentType?: string;
+}
+
+interface Draft {
+  readonly name: DocumentName;
+  readonly before: ConfigDocument | undefined;
+  readonly contentType: string;
+  readonly file: string;
+}
+
+export function editCommand(terminal: Terminal): Command {
+  const command = callCommand('edit', 'change a document in your editor, or write a new one')
+    .argument('<document>', 'namespace/key', documentName)
+    .option('--content-type <type>', 'such as application/json (default: as before)');
+  return addAuthorOptions(command)
+    .addHelpText(
+      'after',
+      `
+The editor is $VISUAL, $EDITOR or vi. When it ends, the difference is shown and a comment is asked for. If somebody else
+has changed the document meanwhile, nothing is published (exit code 4) and your text is kept in a file.
+
+Examples:
+  quorate config edit prod/db/url
+  EDITOR="code --wait" quorate config edit prod/app.json --comment "raise limits"`,
+    )
+    .action((name: DocumentName, options: EditOptions, self: Command) =>
+      withClient(self, terminal, async (session) => {
+        const draft = newDraft(name, await session.client.config.get(name), options);
+        const discard = () => rmSync(path.dirname(draft.file), { recursive: true, force: true });
+        try {
+          await publish(draft, await edit(draft, terminal), options, session, terminal);
+          discard();
+        } catch (error) {
+          if (changedValue(draft)) terminal.complain(`your text is kept in ${draft.file}`);
+          else discard();
+          throw error;
+        }
+      }),
+    );
+}
+
+/** In a folder that only the user can open, and named so that the editor knows the syntax. */
+function newDraft(name: DocumentName, before: ConfigDocument | undefined, options: EditOptions): Draft {
+  const contentType = options.contentType ?? before?.contentType ?? contentTypeOf(name.key);
+  const syntax = /json|yaml/.exec(contentType)?.[0];
+  const ending = syntax && contentTypeOf(name.key) === '' ? `.${syntax}` : '';
+  const fileName = `${name.namespace}-${name.key}`.replace(/[^\w.]/g, '-').slice(-100) + ending;
+  const file = path.join(mkdtempSync(path.join(tmpdir(), 'quorate-edit-')), fileName);
+  writeFileSync(file, before?.value ?? '', { mode: 0o600 });
+  return { name, before, contentType, file };
+}
+
+function changedValue({ file, before }: Draft): Uint8Array | undefined {
+  if (!existsSync(file)) return undefined;
+  const old = before?.value ?? new Uint8Array();
+  const value = asMeant(readFileSync(file), old);
+  return Buffer.compare(value, old) === 0 ? undefined : value;
+}
+
+async function edit(draft: Draft, terminal: Terminal): Promise<Uint8Array | undefined> {
+  for (;;) {
+    await runEditor(draft.file, terminal);
+    const value = changedValue(draft);
+    const problem = value && syntaxProblem(value, draft.contentType);
+    if (!problem) return value;
+    const again = await terminal.ask(`${problem}\nEdit again? [Y/n] `, 'shown');
+    if (again === undefined || /^n/i.test(again.trim())) throw new CommandError(`${problem}; nothing was changed`);
+  }
+}
+
+function syntaxProblem(value: Uint8Array, contentType: string): string | undefined {
+  try {
+    if (/[/+]json\s*(?:;|$)/i.test(contentType)) JSON.parse(readPeopleText(value).text);
+    return undefined;
+  } catch (error) {
+    return `this is not JSON: ${escapeControls((error as Error).message)}`;
+  }
+}
+
+async function runEditor(file: string, { environment, interactive }: Terminal): Promise<void> {
+  const isWindows = process.platform === 'win32';
+  const editor = environment.VISUAL || environment.EDITOR || (interactive && (isWindows ? 'notepad' : 'vi'));
+  if (!editor) throw new CommandError('there is no terminal for an editor: set EDITOR, or use "quorate config put"');
+  // As with Git, the variable is a command line of the user's own. The file's name is no part of it.
+  const code = isWindows
+    ? await runInForeground('cmd', ['/c', ...editor.split(' '), file], environment)
+    : await runInForeground('/bin/sh', ['-c', `exec ${editor} "$1"`, 'sh', file], environment);
+  if (code !== 0)
+    throw new CommandError(
+      `the editor ${editor} ended with ${code}, so nothing was changed; VISUAL or EDITOR names another`,
+    );
+}
+
+async function publish(
+  { name, before, contentType }: Draft,
+  value: Uint8Array | undefined,
+  options: EditOptions,
+  session: Session,
+  terminal: Terminal,
+): Promise<void> {
+  const title = `${name.namespace}/${name.key}`;
+  const ifVersion = before?.version ?? 0;
+  if (!value) return session.answer({ ...name, version: ifVersion, changed: false }, () => `${title}: not changed`);
+  await session.tellCluster();
+  if (!session.format) terminal.write(`${diffText(difference(before?.value, value), terminal)}\n`);
+  const strange = strangeEncoding(value);
+  if (strange !== undefined) terminal.complain(`warning: the value ${strange}`);
+  const comment = options.comment ?? (await terminal.ask('Comment (Enter publishes, Ctrl-C does not): ', 'shown'));
+  const said = await changeOptions({ ...options, comment, ifVersion }, session.ownName);
+  const published = await session.client.config.put(name, value, { ...said, contentType });
+  session.answer({ ...name, ...published, changed: true }, () => `${title}: version ${published.version}`);
+}

@@ -1,0 +1,70 @@
+import type { Command } from 'commander';
+import { readPeopleText } from '../../../base/people-text.js';
+import { shellWord } from '../../../base/shell-word.js';
+import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
+import { answer, callCommand, formatOf } from '../../call.js';
+import { shown } from '../../diff-text.js';
+import { CommandError, CommandExit, ProgramExit } from '../../exit-codes.js';
+import { type DocumentName, documentFolder } from '../../parse.js';
+import { runInForeground } from '../../run/foreground.js';
+import { bareLine } from '../../saved-text.js';
+import { withClient } from '../../session.js';
+import type { Terminal } from '../../terminal.js';
+
+/** Linux starts no program with a longer `NAME=value` (MAX_ARG_STRLEN). */
+const mostVariableBytes = 128 * 1024 - 1;
+
+export function envCommand(terminal: Terminal): Command {
+  return callCommand('env', 'run a program with documents as its environment variables')
+    .usage('[options] <prefix> [-- program [arguments...]]')
+    .argument('<prefix>', 'namespace or namespace/prefix', documentFolder)
+    .argument('[program...]', 'and its arguments, after --; without one the variables are printed for a shell')
+    .addHelpText(
+      'after',
+      `
+The document db/url below the prefix becomes DB_URL; two that give one name are refused. They are read once, at one
+revision, and replace inherited variables, PATH too. The exit code is the program's.
+
+Examples:
+  quorate config env prod -- node server.js
+  eval "$(quorate config env prod/web)"`,
+    )
+    .action(async (prefix: DocumentName, [program, ...words]: string[], _options: object, self: Command) => {
+      const variables = await withClient(self, terminal, ({ client }) => variablesBelow(client.config, prefix));
+      if (program !== undefined)
+        throw new ProgramExit(await runInForeground(program, words, { ...terminal.environment, ...variables }));
+      answer(terminal, formatOf(self), variables, () =>
+        Object.entries(variables)
+          .map(([name, value]) => shown(`export ${name}=${shellWord(value)}`, terminal))
+          .join('\n'),
+      );
+    });
+}
+
+async function variablesBelow(config: ConfigClient, { namespace, key }: DocumentName): Promise<Record<string, string>> {
+  const found = new Map<string, ConfigDocument>();
+  for await (const document of config.list(namespace, { prefix: key })) {
+    const name = document.key
+      .slice(key.length)
+      .toUpperCase()
+      .replace(/\W|^(?=\d|$)/g, '_');
+    const other = found.get(name);
+    if (other) throw new CommandError(`${other.name} and ${document.name} both give ${name}: rename one of them`);
+    found.set(name, document);
+  }
+  if (found.size === 0)
+    throw new CommandError(
+      `there are no documents below ${namespace}/${key}; see "quorate config list ${namespace}"`,
+      CommandExit.NOT_FOUND,
+    );
+  return Object.fromEntries([...found].map(([name, document]) => [name, textOf(name, document)]));
+}
+
+function textOf(variable: string, { name, value }: ConfigDocument): string {
+  const refused = (why: string) => new CommandError(`${name} cannot be a variable: it ${why}`);
+  const { text, problem } = readPeopleText(value);
+  if (problem !== undefined) throw refused(problem);
+  if (text.includes('\0')) throw refused('has a zero byte');
+  if (Buffer.byteLength(`${variable}=${text}`) > mostVariableBytes) throw refused('is larger than 128 KiB');
+  return bareLine(text);
+}

@@ -1,0 +1,30 @@
+import type { Command } from 'commander';
+import { callCommand } from '../../call.js';
+import { withClient } from '../../session.js';
+import { table } from '../../table.js';
+import { hint, type Terminal } from '../../terminal.js';
+
+export function namespacesCommand(terminal: Terminal): Command {
+  return callCommand('namespaces', 'list the namespaces that have documents or services')
+    .addHelpText(
+      'after',
+      `
+A namespace is not made or deleted: it is there while something is in it. Only what you may read is counted.
+
+Example:
+  quorate config namespaces`,
+    )
+    .action((_options: object, self: Command) =>
+      withClient(self, terminal, async ({ client, answer }) => {
+        const namespaces = await client.config.namespaces();
+        answer({ namespaces }, () =>
+          table(
+            ['NAMESPACE', 'DOCUMENTS', 'SERVICES'],
+            namespaces.map(({ name, documents, services }) => [name, documents, services]),
+          ),
+        );
+        if (namespaces.length === 0)
+          hint(terminal, 'the first document makes one: quorate config put prod/db/url postgres://db');
+      }),
+    );
+}

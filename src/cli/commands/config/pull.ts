@@ -1,0 +1,76 @@
+import type { Command } from 'commander';
+import { callCommand } from '../../call.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import { agree, writeBase } from '../../folder/base.js';
+import { type Change, changeJson, changeLine, takesEffect, warn, withFolderArguments } from '../../folder/changes.js';
+import { type Comparison, compare, type Differing } from '../../folder/comparison.js';
+import type { DocumentName } from '../../parse.js';
+import { withClient } from '../../session.js';
+import { counted } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+interface PullOptions {
+  readonly delete?: boolean;
+  readonly dryRun?: boolean;
+}
+
+export function pullCommand(terminal: Terminal): Command {
+  return withFolderArguments(callCommand('pull', 'write documents into a folder, a file each'))
+    .option('--delete', 'also delete the files of documents that were deleted')
+    .addHelpText(
+      'after',
+      `
+A file that you have changed is never overwritten; if its document has changed too, the exit code is 4. To drop your
+change, delete the file and pull again. "quorate config push" publishes it.
+
+Examples:
+  quorate config pull conf prod
+  quorate config pull everything --delete`,
+    )
+    .action((directory: string, prefix: DocumentName | undefined, options: PullOptions, self: Command) =>
+      withClient(self, terminal, async ({ client, format, answer }) => {
+        const comparison = await compare(client, directory, prefix);
+        warn([...comparison.folder.faults, ...comparison.warnings], terminal);
+        const changes = comparison.differing.map((each) => ({ ...each, ...decide(each, options) }));
+        if (!format) for (const change of changes) terminal.write(`${changeLine(change, terminal)}\n`);
+        const due = changes.filter(takesEffect);
+        if (!options.dryRun) await carryOut(due, comparison, directory);
+        answer(
+          { changes: changes.map(changeJson), applied: !options.dryRun },
+          () => `${directory}: ${counted(due.length, 'file')} ${options.dryRun ? 'would change' : 'changed'}`,
+        );
+        const conflicts = changes.filter(({ action }) => action === 'conflict').length;
+        if (conflicts > 0)
+          throw new CommandError(
+            `${counted(conflicts, 'document')} changed on both sides: move your file away, pull again, and merge the two`,
+            CommandExit.PRECONDITION,
+          );
+      }),
+    );
+}
+
+function decide(
+  { file, document, fileChanged, documentChanged }: Differing,
+  options: PullOptions,
+): Omit<Change, 'name'> {
+  if (!file) return { action: 'add' };
+  if (!documentChanged) return { action: 'keep', note: 'not pushed yet' };
+  if (fileChanged) return { action: 'conflict', note: 'your file stays' };
+  if (document) return { action: 'change' };
+  return options.delete
+    ? { action: 'delete' }
+    : { action: 'keep', note: 'deleted in the cluster; --delete deletes the file' };
+}
+
+async function carryOut(due: readonly Differing[], { folder, base }: Comparison, directory: string): Promise<void> {
+  try {
+    // Backwards, `a/b` comes before `a`: the folder gets the plain name.
+    for (const { name, document } of due.toReversed()) {
+      if (document) await folder.write(name, document.value);
+      else folder.remove(name);
+      agree(base, name, document?.sha256);
+    }
+  } finally {
+    await writeBase(directory, base);
+  }
+}

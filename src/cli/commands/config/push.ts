@@ -1,0 +1,164 @@
+import { existsSync } from 'node:fs';
+import type { Command } from 'commander';
+import { limits } from '../../../base/limits.js';
+import { strangeEncoding } from '../../../base/people-text.js';
+import type { PublishChange } from '../../../client/index.js';
+import { confirmed } from '../../auth/questions.js';
+import { callCommand } from '../../call.js';
+import { difference, diffText } from '../../diff-text.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import { agree, type Base, writeBase } from '../../folder/base.js';
+import { type Change, changeJson, changeLine, takesEffect, warn, withFolderArguments } from '../../folder/changes.js';
+import { type CompareOptions, compare, type Differing, sha256 } from '../../folder/comparison.js';
+import type { Folder } from '../../folder/folder.js';
+import type { DocumentName } from '../../parse.js';
+import { asMeant, contentTypeOf } from '../../saved-text.js';
+import { type Session, withClient } from '../../session.js';
+import { counted } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+import { addAuthorOptions, type ChangeOptions, changeOptions } from './change-options.js';
+
+interface PushOptions extends ChangeOptions, CompareOptions {
+  readonly delete?: boolean;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  readonly diff?: boolean;
+}
+
+interface Pushed extends Change, Differing {
+  readonly value?: Uint8Array;
+}
+
+export function pushCommand(terminal: Terminal): Command {
+  const command = withFolderArguments(callCommand('push', 'publish the files of a folder that have changed'))
+    .option('--delete', 'also delete the documents whose files were deleted')
+    .option('--diff', 'show the lines that change (default: at a terminal, and with --dry-run)')
+    .option('--yes', 'do not ask at a terminal')
+    .option('--force', 'the folder wins, whatever has changed since the pull and wherever it was pulled from')
+    .option('--verbatim', 'keep what editors add: byte order marks, UTF-16, CRLF, a newline after a single line');
+  return addAuthorOptions(command)
+    .addHelpText(
+      'after',
+      `
+It first shows what would change. If one of those documents has changed in the cluster since the pull, nothing is
+published and the exit code is 4. Hidden files, backups of editors and links are left out.
+
+Examples:
+  quorate config push conf --comment "raise limits"
+  quorate config push new-files staging/web --dry-run`,
+    )
+    .action((directory: string, prefix: DocumentName | undefined, options: PushOptions, self: Command) => {
+      if (!existsSync(directory))
+        throw new CommandError(`there is no folder ${directory}: "quorate config pull" makes one`, CommandExit.USAGE);
+      return withClient(self, terminal, (session) => push(directory, prefix, options, session, terminal));
+    });
+}
+
+async function push(
+  directory: string,
+  prefix: DocumentName | undefined,
+  options: PushOptions,
+  session: Session,
+  terminal: Terminal,
+): Promise<void> {
+  const { folder, base, differing, warnings } = await compare(session.client, directory, prefix, options);
+  warn([...folder.faults, ...warnings], terminal);
+  refuseFaults(folder, base);
+  const changes = differing
+    .filter(({ fileChanged }) => fileChanged || options.force)
+    .map((each) => ({ ...each, ...decide(each, options) }));
+  const due = changes.filter(takesEffect);
+  const conflicts = changes.filter(({ action }) => action === 'conflict').length;
+  await session.tellCluster();
+  if (!session.format) show(changes, options, terminal);
+  const applied = !options.dryRun && conflicts === 0;
+  if (applied) {
+    if (due.length > 0 && !options.yes) await confirmed(`Publish ${counted(due.length, 'change')}?`, terminal);
+    await publish(due, base, options, session, terminal).finally(() =>
+      // A folder that is read-only, as in a pipeline, is no reason to say that the push has failed.
+      writeBase(directory, base).catch((error: Error) => warn([`the push is not noted: ${error.message}`], terminal)),
+    );
+  }
+  session.answer({ changes: changes.map(changeJson), applied }, () =>
+    conflicts > 0
+      ? 'nothing published'
+      : `${counted(due.length, 'change')} ${applied ? 'published' : 'would be published'}`,
+  );
+  if (conflicts > 0)
+    throw new CommandError(
+      `${counted(conflicts, 'document')} changed in the cluster since the pull: move your file away, pull, and merge the two; or overwrite with --force`,
+      CommandExit.PRECONDITION,
+    );
+}
+
+function refuseFaults({ faults, files, skipped }: Folder, { prefix }: Base): void {
+  if (faults.length > 0)
+    throw new CommandError(
+      `nothing was published: rename or remove the ${counted(faults.length, 'file')} named above`,
+      CommandExit.USAGE,
+    );
+  if (prefix === '' && files.size === 0 && skipped.length > 0)
+    throw new CommandError('name the namespace of these files after the folder, such as prod', CommandExit.USAGE);
+}
+
+function decide({ file, document, documentChanged }: Differing, options: PushOptions): Omit<Pushed, keyof Differing> {
+  if (!file && !options.delete) return { action: 'keep', note: 'it has no file; --delete deletes it' };
+  if (documentChanged && !options.force)
+    return {
+      action: 'conflict',
+      note: document ? `the cluster has version ${document.version}` : 'deleted in the cluster',
+    };
+  if (!file) return { action: 'delete' };
+  const value = options.verbatim ? file : asMeant(file, document?.value);
+  const note =
+    Buffer.compare(value, file) === 0 ? strangeEncoding(value) : 'without what the editor added; see --verbatim';
+  return { action: document ? 'change' : 'add', value, note };
+}
+
+/** Values may be secret, so the log of a job has them only on request. */
+function show(changes: readonly Pushed[], { diff, dryRun }: PushOptions, terminal: Terminal): void {
+  for (const change of changes) {
+    terminal.write(`${changeLine(change, terminal)}\n`);
+    if (change.action === 'change' && (diff || dryRun || terminal.interactive))
+      terminal.write(`${diffText(difference(change.document?.value, change.value), terminal)}\n`);
+  }
+}
+
+async function publish(
+  due: readonly Pushed[],
+  base: Base,
+  options: PushOptions,
+  { client, ownName }: Session,
+  terminal: Terminal,
+): Promise<void> {
+  const said = await changeOptions(options, ownName);
+  const batches = inBatches(due);
+  for (const [i, batch] of batches.entries()) {
+    await client.config.publish(batch.map(publishChange), said);
+    for (const { name, value } of batch) agree(base, name, value && sha256(value));
+    if (batches.length > 1)
+      terminal.complain(`published part ${i + 1} of ${batches.length}, up to ${batch.at(-1)?.name}`);
+  }
+}
+
+function publishChange({ name, document, value }: Pushed): PublishChange {
+  const ifVersion = document?.version ?? 0;
+  if (!value) return { name, ifVersion, delete: true };
+  return { name, ifVersion, put: value, contentType: document?.contentType ?? contentTypeOf(name) };
+}
+
+/** As few as the limits of a publication allow: each is one revision. */
+function inBatches(changes: readonly Pushed[]): Pushed[][] {
+  const batches: Pushed[][] = [];
+  let room = 0;
+  for (const change of changes) {
+    const bytes = change.name.length + (change.value?.length ?? 0);
+    if (bytes > room || batches.at(-1)?.length === limits.changesPerPublish) {
+      batches.push([]);
+      room = limits.configValueBytes;
+    }
+    batches.at(-1)?.push(change);
+    room -= bytes;
+  }
+  return batches;
+}

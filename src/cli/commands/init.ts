@@ -1,0 +1,40 @@
+import type { Command } from 'commander';
+import { shellWord } from '../../base/shell-word.js';
+import { answer, defaultSettingsFile, formatOf, localCommand, settingsFileOf } from '../call.js';
+import { CommandError, CommandExit } from '../exit-codes.js';
+import { type FirstSettings, peerPortOffset, settingsText, usualSettings, writeSettings } from '../first-settings.js';
+import { port, positive } from '../parse.js';
+import { counted } from '../table.js';
+import type { Terminal } from '../terminal.js';
+import { nodeName } from './certs/folder.js';
+
+export function initCommand(terminal: Terminal): Command {
+  return localCommand('init', 'write a cluster.yml for members on this machine, with every setting explained')
+    .option('--cluster <name>', 'name of the cluster', nodeName, usualSettings.cluster)
+    .option('--members <n>', 'how many, 1 to 7', positive, usualSettings.members)
+    .option('--port <port>', `the first client port; peer ports are ${peerPortOffset} higher`, port, usualSettings.port)
+    .addHelpText(
+      'after',
+      `
+A file that is there is never overwritten. For members on several machines see "quorate help invite".
+
+Examples:
+  quorate init
+  quorate init --cluster staging --members 1 --port 8101 --settings staging.yml`,
+    )
+    .action((options: FirstSettings, self: Command) => {
+      const { cluster, members } = options;
+      if (members > 7) throw new CommandError('a cluster has at most 7 members', CommandExit.USAGE);
+      if (options.port + peerPortOffset + members > 65_536)
+        throw new CommandError('--port leaves no room for the peer ports above it', CommandExit.USAGE);
+      const file = settingsFileOf(self);
+      writeSettings(file, settingsText(options));
+      const named = file === defaultSettingsFile ? '' : ` --settings ${shellWord(file)}`;
+      answer(
+        terminal,
+        formatOf(self),
+        { file, cluster, members },
+        () => `${file}: cluster ${cluster} with ${counted(members, 'member')}\nnext: quorate up${named}`,
+      );
+    });
+}

@@ -1,0 +1,51 @@
+import { spawn } from 'node:child_process';
+import type { Command } from 'commander';
+import { answer, callCommand, callSettings } from '../call.js';
+import { consoleAddress } from '../console-address.js';
+import { askMembers, probeMs } from '../member-views.js';
+import { loggedIn } from '../one-login.js';
+import { unreachable } from '../session.js';
+import type { Terminal } from '../terminal.js';
+
+/** An opener that fails does so at once; a browser goes on running. */
+const openingMs = 1_000;
+const openers: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer' };
+
+export function uiCommand(terminal: Terminal): Command {
+  return callCommand('ui', 'open the console in a browser')
+    .option('--no-open', 'only print its address')
+    .addHelpText(
+      'after',
+      `
+It takes the first member that answers. BROWSER names another program than the system's choice.
+
+Examples:
+  quorate ui
+  quorate ui --no-open --endpoints https://10.0.0.1:7101`,
+    )
+    .action(async ({ open }: { open: boolean }, self: Command) => {
+      const { format, timeoutMs, ...servers } = callSettings(self, terminal);
+      const asked = await askMembers(await loggedIn(servers, timeoutMs), Math.min(timeoutMs, probeMs), false);
+      // The console has a login of its own.
+      const member =
+        asked.find(({ status }) => status?.leaderId) ?? asked.find(({ status, denial }) => status || denial);
+      if (!member) throw unreachable(asked[0]?.failure ?? '', servers.endpoints);
+      const url = consoleAddress(member.address, servers.tls !== undefined);
+      answer(terminal, format, { url }, () => url);
+      if (open && !(await opened(url, terminal.environment)))
+        terminal.complain('no browser could be started: open this address in one, or set BROWSER');
+    });
+}
+
+function opened(url: string, env: Terminal['environment']): Promise<boolean> {
+  const opener = env.BROWSER || (openers[process.platform] ?? 'xdg-open');
+  const child = spawn(opener, [url], { env, stdio: 'ignore', detached: true });
+  child.unref();
+  let timer: NodeJS.Timeout;
+  return new Promise<boolean>((resolve) => {
+    timer = setTimeout(resolve, openingMs, true);
+    child.once('error', () => resolve(false));
+    // Explorer ends with 1 whatever happens.
+    child.once('exit', (code) => resolve(code === 0 || opener === openers.win32));
+  }).finally(() => clearTimeout(timer));
+}

@@ -1,0 +1,40 @@
+/** How two values differ, for people. */
+import { isUtf8 } from 'node:buffer';
+import { asBuffer } from '../base/bytes.js';
+import { type DiffLine, lineDiff, lines, unified } from '../base/line-diff.js';
+import { type Colour, paint } from './colours.js';
+import { escapeControls } from './table.js';
+import type { Terminal } from './terminal.js';
+
+export interface Difference {
+  readonly differ: boolean;
+  readonly binary: boolean;
+  readonly lines: readonly DiffLine[];
+}
+
+const nothing: Uint8Array = new Uint8Array();
+const colourOf: Readonly<Record<string, Colour>> = { '+': 'green', '-': 'red', '@': 'cyan' };
+
+export function difference(before = nothing, after = nothing): Difference {
+  const binary = !isUtf8(before) || !isUtf8(after);
+  const linesOf = (value: Uint8Array) => lines(asBuffer(value).toString());
+  return {
+    differ: Buffer.compare(before, after) !== 0,
+    binary,
+    lines: binary ? [] : lineDiff(linesOf(before), linesOf(after)),
+  };
+}
+
+export function diffText(found: Difference, terminal: Terminal): string {
+  if (!found.differ) return '(no difference)';
+  if (found.binary) return '(binary values differ)';
+  const hunks = unified(found.lines).map((line) =>
+    paint(shown(line, terminal), colourOf[line.charAt(0)], terminal.colours),
+  );
+  return hunks.join('\n') || '(only the newline at the end differs)';
+}
+
+/** A pipe gets the line as it is, for `patch`; a terminal must not be steered by it. */
+export function shown(line: string, { interactive }: Terminal): string {
+  return interactive ? line.split('\t').map(escapeControls).join('\t') : line;
+}

@@ -1,0 +1,135 @@
+/** Judges running members by what they say of themselves. Version 0.1.0 says less, and what it leaves out is 0. */
+import { packageVersion } from '../../base/package.js';
+import type { MemberStatus } from '../../client/index.js';
+import { alarmsOf, levelNote } from '../commands/status.js';
+import { inOrder, leaderOf, type MemberView } from '../member-views.js';
+import { causeIn } from '../session.js';
+import {
+  type Finding,
+  finding,
+  judgeCertificate,
+  judgeFiles,
+  judgeMemory,
+  judgePlain,
+  judgeSync,
+  stateOf,
+} from './findings.js';
+
+/** Many heartbeats, even with slow timers. */
+const silenceMs = 10_000;
+
+export function examineCluster(members: readonly MemberView[]): Finding[] {
+  const leader = leaderOf(members);
+  const answering = members.flatMap(({ status }) => status ?? []);
+  const found = `${answering.length} of ${members.length} answer, ${leader ?? 'none'} leads`;
+  return [
+    finding(
+      'members',
+      'cluster',
+      stateOf(false, !leader),
+      found,
+      'more than half of them must run and reach each other',
+    ),
+    ...alarmsOf(members).map(({ member, kind, message }) =>
+      finding('members', member, 'failure', `alarm ${kind}`, message),
+    ),
+    ...judgeVersions(members, answering),
+    ...inOrder(members).flatMap((view) => (view.status ? examineMember(view, view.status) : [judgeSilent(view)])),
+  ];
+}
+
+function judgeVersions(members: readonly MemberView[], answering: readonly MemberStatus[]): Finding[] {
+  if (answering.length === 0) return [];
+  const own = packageVersion();
+  const others = answering.filter(({ serverVersion }) => serverVersion !== own);
+  const found =
+    others.length === 0
+      ? `members and command have ${own}`
+      : `${others.map(({ name, serverVersion }) => `${name} has ${serverVersion}`).join(', ')}, this command ${own}`;
+  return [
+    finding(
+      'versions',
+      'cluster',
+      stateOf(others.length > 0),
+      found,
+      'update what is older, one member at a time (docs/upgrading.md)',
+    ),
+    ...levelNote(members).map((note) => finding('versions', 'cluster', 'warning', 'an upgrade is not finished', note)),
+  ];
+}
+
+function judgeSilent({ name, address, failure }: MemberView): Finding {
+  if (address === '')
+    return finding(
+      'members',
+      'cluster',
+      'warning',
+      'a member was added and never started',
+      'start it, or "quorate cluster remove" it',
+    );
+  const cause = causeIn(failure ?? '');
+  if (/certificate|SSL|TLS/.test(cause))
+    return finding(
+      'certificates',
+      name ?? address,
+      'failure',
+      cause,
+      'check --cacert, --cert and --key; "quorate certs show" tells what is wrong with a file',
+    );
+  return finding(
+    'ports',
+    name ?? address,
+    'failure',
+    `${address} does not answer (${cause})`,
+    'start the member, or open this port in the firewall',
+  );
+}
+
+function examineMember({ address, clockOffsetMs }: MemberView, status: MemberStatus): Finding[] {
+  const { name, syncMeanMs, openFilesLimit, memoryLimitBytes, quotaBytes, certificateEndMs, caEndMs } = status;
+  const isCutOff = status.leaderId === 0 || status.leaderContactAgeMs > silenceMs;
+  const ports = `answers at ${address} ${isCutOff ? 'but hears of no leader' : 'and knows the leader'}`;
+  const isPlain = clockOffsetMs !== undefined && certificateEndMs === 0;
+  return [
+    finding(
+      'ports',
+      name,
+      stateOf(false, isCutOff),
+      ports,
+      'the members must reach each other\'s peer ports, which "quorate cluster members" lists',
+    ),
+    syncMeanMs > 0 && judgeSync(name, syncMeanMs),
+    clockOffsetMs !== undefined && judgeClock(name, clockOffsetMs),
+    openFilesLimit > 0 && judgeFiles(name, openFilesLimit),
+    memoryLimitBytes > 0 &&
+      judgeMemory(
+        name,
+        'the process takes',
+        status.memoryBytes,
+        memoryLimitBytes,
+        'give its machine or container more memory',
+      ),
+    quotaBytes > 0 &&
+      status.quotaMember === name &&
+      judgeMemory(
+        name,
+        'the data take',
+        status.dataBytes,
+        quotaBytes,
+        'delete some and run "quorate cluster compact", or raise "quota"',
+      ),
+    certificateEndMs > 0 && judgeCertificate(name, 'member', certificateEndMs),
+    caEndMs > 0 && judgeCertificate(name, 'ca', caEndMs),
+    isPlain && judgePlain(name, address),
+  ].filter((each) => each !== false);
+}
+
+function judgeClock(of: string, offsetMs: number): Finding {
+  const ms = Math.abs(offsetMs);
+  const found =
+    ms < 100
+      ? 'agrees with this machine'
+      : `${(ms / 1000).toFixed(1)} s ${offsetMs > 0 ? 'ahead of' : 'behind'} this machine`;
+  const advice = 'tokens, certificates and the audit go by it: run NTP on both (timedatectl set-ntp true)';
+  return finding('clock', of, stateOf(ms > 1_000, ms > 60_000), found, advice);
+}

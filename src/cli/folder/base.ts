@@ -1,0 +1,49 @@
+/** What folder and cluster last agreed on. It tells which side has changed a document since, as the base of a merge does. */
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import * as z from 'zod';
+import { readPeopleText } from '../../base/people-text.js';
+import { replaceFile } from '../../base/replace-file.js';
+import { CommandError, CommandExit } from '../exit-codes.js';
+
+export interface Base {
+  /** Either may be empty: not known. */
+  readonly cluster: { readonly id: string; readonly name: string };
+  readonly prefix: string;
+  /** SHA-256 of the values, by name. */
+  readonly documents: Map<string, string>;
+}
+
+const fileName = '.quorate.json';
+const schema = z.object({
+  cluster: z.object({ id: z.string(), name: z.string() }),
+  prefix: z.string().regex(/^$|^[^/].*\/$/),
+  documents: z.record(z.string(), z.string()).transform((all) => new Map(Object.entries(all))),
+});
+
+export function readBase(directory: string): Base | undefined {
+  const file = path.join(directory, fileName);
+  if (!existsSync(file)) return undefined;
+  const { text } = readPeopleText(readFileSync(file));
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    throw new CommandError(
+      `${file} is damaged: delete it and pull again, which keeps the files that differ`,
+      CommandExit.USAGE,
+    );
+  }
+}
+
+/** In order and a line each, for those who keep the folder in Git. */
+export async function writeBase(directory: string, base: Base): Promise<void> {
+  const documents = Object.fromEntries([...base.documents].sort(([a], [b]) => (a < b ? -1 : 1)));
+  mkdirSync(directory, { recursive: true });
+  await replaceFile(path.join(directory, fileName), `${JSON.stringify({ ...base, documents }, undefined, 2)}\n`);
+}
+
+/** Notes that both sides have this value, or none. */
+export function agree({ documents }: Base, name: string, sha256: string | undefined): void {
+  if (sha256 === undefined) documents.delete(name);
+  else documents.set(name, sha256);
+}

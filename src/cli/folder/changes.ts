@@ -1,0 +1,41 @@
+/** What pull and push do to one side, as it is shown. */
+import type { Command } from 'commander';
+import { paint } from '../colours.js';
+import { documentFolder, filePath } from '../parse.js';
+import { escapeControls } from '../table.js';
+import type { Terminal } from '../terminal.js';
+
+const colourOf = { add: 'green', change: 'cyan', delete: 'red', keep: undefined, conflict: 'yellow' } as const;
+
+export interface Change {
+  readonly name: string;
+  readonly action: keyof typeof colourOf;
+  readonly note?: string | undefined;
+}
+
+export function withFolderArguments(command: Command): Command {
+  return command
+    .argument('<directory>', 'the folder', filePath)
+    .argument(
+      '[prefix]',
+      'namespace or namespace/prefix that it stands for (default: as last time, or else it has a folder for each namespace)',
+      documentFolder,
+    )
+    .option('--dry-run', 'only show what would change');
+}
+
+export function takesEffect({ action }: Change): boolean {
+  return action !== 'keep' && action !== 'conflict';
+}
+
+export function changeLine({ name, action, note }: Change, { colours }: Terminal): string {
+  return `${paint(action.padEnd(8), colourOf[action], colours)}  ${name}${note ? `  (${note})` : ''}`;
+}
+
+export function changeJson({ name, action, note }: Change): object {
+  return { name, action, note };
+}
+
+export function warn(sentences: readonly string[], terminal: Terminal): void {
+  for (const sentence of sentences) terminal.complain(`warning: ${escapeControls(sentence)}`);
+}

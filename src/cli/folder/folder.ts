@@ -1,0 +1,96 @@
+/** The files of a folder as documents. Links in it are never followed, neither to read nor to write. */
+import { type Dirent, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { limits } from '../../base/limits.js';
+import { replaceFile } from '../../base/replace-file.js';
+import { messageOf } from '../../client/errors.js';
+import { checkConfigKey, checkNamespace } from '../../model/validate.js';
+import { documentPrefix } from '../parse.js';
+import { FileNames, fitsInPath, isClutter, nameOfFile } from './file-names.js';
+
+export class Folder {
+  /** Paths within the folder, by the names of their documents. */
+  readonly files = new Map<string, string>();
+  /** A sentence for each thing that is not meant as a document. */
+  readonly skipped: string[] = [];
+  /** And for each that seems to be, but cannot be one. */
+  readonly faults: string[] = [];
+  /** Names at which, and below which, the folder says nothing: such documents are not missing. */
+  private readonly blocked = new Set<string>();
+  private readonly names = new FileNames();
+
+  /** @param prefix of the names of all its documents: empty, or with a slash at its end */
+  constructor(
+    private readonly directory: string,
+    private readonly prefix: string,
+  ) {
+    if (existsSync(directory)) this.scan('');
+  }
+
+  canHold(name: string): boolean {
+    if (this.files.has(name)) return true;
+    const parts = name.split('/');
+    return (
+      fitsInPath(name.slice(this.prefix.length)) &&
+      !parts.some((_, i) => this.blocked.has(parts.slice(0, i + 1).join('/')))
+    );
+  }
+
+  read(name: string): Uint8Array | undefined {
+    const file = this.files.get(name);
+    return file === undefined ? undefined : readFileSync(this.at(file));
+  }
+
+  async write(name: string, value: Uint8Array): Promise<void> {
+    const file = this.at(this.files.get(name) ?? this.names.choose(name.slice(this.prefix.length)));
+    mkdirSync(path.dirname(file), { recursive: true });
+    await replaceFile(file, value);
+  }
+
+  remove(name: string): void {
+    const file = this.files.get(name);
+    if (file !== undefined) rmSync(this.at(file));
+  }
+
+  private at(file: string): string {
+    return path.join(this.directory, file);
+  }
+
+  private scan(folder: string): void {
+    for (const entry of readdirSync(this.at(folder), { withFileTypes: true })) {
+      if (isClutter(entry.name)) continue;
+      const file = `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`;
+      this.names.add(file);
+      if (entry.isDirectory()) this.scan(file);
+      else this.take(file, entry);
+    }
+  }
+
+  private take(file: string, entry: Dirent): void {
+    const name = this.prefix + nameOfFile(file);
+    if (!entry.isFile()) {
+      this.blocked.add(name);
+      this.skipped.push(`${this.at(file)} is left out: it is ${entry.isSymbolicLink() ? 'a link' : 'no regular file'}`);
+    } else if (!name.includes('/')) {
+      this.skipped.push(`${this.at(file)} is left out: it is in no namespace's folder`);
+    } else {
+      try {
+        this.check(name, file);
+        this.files.set(name, file);
+      } catch (error) {
+        this.blocked.add(name);
+        this.faults.push(`${this.at(file)} cannot be a document: ${messageOf(error)}`);
+      }
+    }
+  }
+
+  private check(name: string, file: string): void {
+    const { namespace, key } = documentPrefix(name);
+    checkNamespace(namespace);
+    checkConfigKey(key);
+    const twin = this.files.get(name);
+    if (twin !== undefined) throw new Error(`${this.at(twin)} is ${name} already`);
+    if (statSync(this.at(file)).size > limits.configValueBytes)
+      throw new Error(`it has more than ${limits.configValueBytes} bytes`);
+  }
+}

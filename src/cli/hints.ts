@@ -1,0 +1,68 @@
+/** What to say when a command line is wrong. Commander finds slips of the finger among the commands of one group; this finds the rest. */
+import type { Command } from 'commander';
+import { pathOf, tree } from './subcommands.js';
+
+/** What other tools call it. */
+const otherWords: Readonly<Record<string, readonly string[]>> = {
+  up: ['start', 'serve', 'server', 'agent', 'dev'],
+  ui: ['console', 'dashboard', 'web', 'open'],
+  config: ['kv', 'document', 'documents'],
+  status: ['info', 'health', 'ps'],
+  snapshot: ['backup'],
+  get: ['show', 'read'],
+  put: ['set', 'add', 'create', 'write', 'publish'],
+  push: ['apply', 'sync', 'upload'],
+  delete: ['del', 'remove'],
+  remove: ['delete'],
+  revoke: ['delete', 'remove'],
+  add: ['create', 'new'],
+  create: ['add', 'new'],
+  history: ['log', 'versions'],
+  rollback: ['undo', 'revert'],
+  watch: ['follow', 'tail'],
+  namespaces: ['ns'],
+  register: ['add', 'create'],
+  deregister: ['delete', 'remove'],
+  members: ['list', 'ls'],
+};
+
+/** Commander's complaint, without secrets and with what to try next. */
+export function withHints(complaint: string, command: Command): string {
+  const safe = withFileHint(withoutValue(complaint)).trimEnd();
+  const [stray] = /unknown command|Expected 0 arguments/.test(complaint) ? command.args : [];
+  const meant =
+    stray === undefined
+      ? []
+      : commandsCalled(stray, command)
+          .slice(0, 4)
+          .map((each) => `"${pathOf(each)}"`);
+  const said = meant.length === 0 ? safe : `${safe.split('\n')[0]}\n(Did you mean ${meant.join(' or ')}?)`;
+  const help = pathOf(command).replace('quorate', 'quorate help');
+  if (command.commands.length > 0) return `${said}\n"${help}" lists the commands.`;
+  return `${said}\nUsage: ${pathOf(command)} ${command.usage()}\n"${help}" has the options and examples.`;
+}
+
+/** Within the command if there are any, else further up. */
+function commandsCalled(word: string, within: Command): Command[] {
+  const isNamed = (command: Command) => [command.name(), ...command.aliases()].includes(word);
+  const isMeant = (command: Command) => isNamed(command) || otherWords[command.name()]?.includes(word);
+  const found = [within.commands, tree(within).slice(1)]
+    .map((all) => all.filter(isMeant))
+    .find(({ length }) => length > 0);
+  if (found || !within.parent) return found ?? [];
+  // `quorate member add` is what etcdctl has taught people.
+  const cluster = within.name() === 'member' && within.parent.commands.find((each) => each.name() === 'cluster');
+  return commandsCalled(word, cluster || within.parent);
+}
+
+/** Who guesses `--password=…` must not find it in the log of a job. */
+function withoutValue(complaint: string): string {
+  return complaint.replace(/(unknown option '--[\w-]*(?:password|token))=.*'/s, "$1'");
+}
+
+function withFileHint(complaint: string): string {
+  return complaint.replace(
+    /unknown option '--(?:password|token)'/,
+    '$&: other users can see arguments, so secrets come from files; see --help',
+  );
+}
