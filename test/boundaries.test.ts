@@ -86,7 +86,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   snapshot: ['base', 'proto', 'model', 'raft', 'machine', 'settings', 'storage', 'replica'],
   rescue: ['base', 'proto', 'model', 'raft', 'machine', 'storage', 'replica', 'snapshot'],
   console: ['api', 'base'],
-  client: ['base', 'proto'],
+  client: ['base', 'grpc', 'proto'],
   cli: [
     'base',
     'proto',
@@ -94,6 +94,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'client',
     'settings',
     'certs',
+    'grpc',
     'tls',
     'log',
     'storage',

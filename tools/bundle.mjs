@@ -5,18 +5,21 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
+import { build, transform } from 'esbuild';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const parts = path.join(root, 'dist/bin');
 /** So long members may still load parts that a later build has no more. */
 const keptMs = 86_400_000;
+/** What CommonJS packages ask for at run time. */
+const requireBanner =
+  "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);";
 
 async function bundle() {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: {
-      'cli/main': 'src/cli/start.ts',
+      'bin/start': 'src/cli/start.ts',
       'bin/reading-thread': 'src/storage/files/reading-thread.ts',
     },
     outdir: 'dist',
@@ -30,22 +33,79 @@ async function bundle() {
     sourcesContent: false,
     // It finds its compiled part by its own place.
     external: ['level'],
-    // What CommonJS packages ask for at run time.
-    banner: {
-      js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
-    },
+    banner: { js: requireBanner },
     metafile: true,
     logLevel: 'warning',
     write: false,
   });
+  // Like the other parts it gets its hash into its name.
+  const entry = outputFiles.find((file) => file.path === path.join(parts, 'start.js'));
+  entry.path = path.join(parts, `start-${Buffer.from(entry.hash, 'base64').toString('hex')}.js`);
+  const scripts = await Promise.all(
+    outputFiles.filter((file) => /(?<!reading-thread)\.js$/.test(file.path)).map(asScript),
+  );
   mkdirSync(parts, { recursive: true });
   const licenses = { path: path.join(parts, 'LICENSES.txt'), contents: licensesOf(Object.keys(metafile.inputs)) };
-  const made = new Map([...outputFiles, licenses].map((file) => [file.path, Buffer.from(file.contents)]));
+  const made = new Map(
+    [...outputFiles, licenses, ...scripts, ...(await launchers(entry))].map((file) => [
+      file.path,
+      Buffer.from(file.contents),
+    ]),
+  );
   for (const [file, contents] of made) replace(file, contents);
   for (const name of readdirSync(parts)) {
     const file = path.join(parts, name);
     if (!made.has(file) && statSync(file).mtimeMs < Date.now() - keptMs) rmSync(file);
   }
+}
+
+/** esbuild would give each part helpers of its own for this, and define each name twice. */
+function exportsOf(names) {
+  const getters = names.split(',').map((each) => {
+    const [local, exported = local] = each.trim().split(' as ');
+    return `get ${exported}() { return ${local}; }`;
+  });
+  return `module.exports = { __esModule: true, ${getters.join(', ')} };`;
+}
+
+/** A part as the launcher takes it: a function that fills `module.exports`. */
+async function asScript(part) {
+  const { code } = await transform(
+    part.text.replace(requireBanner, '').replace(/^export \{([^}]*)\};$/m, (_, names) => exportsOf(names)),
+    {
+      format: 'cjs',
+      target: 'node20',
+      supported: { 'dynamic-import': false },
+      define: { 'import.meta.url': 'scriptUrl' },
+      minify: true,
+      lineLimit: 200,
+      legalComments: 'none',
+      logLevel: 'error',
+    },
+  );
+  return {
+    path: part.path.replace(/js$/, 'cjs'),
+    contents: `(function (module, require, scriptUrl) {'use strict';${code}})\n`,
+  };
+}
+
+async function launchers(entry) {
+  const { outputFiles } = await build({
+    absWorkingDir: root,
+    entryPoints: ['src/cli/launch/launcher.ts'],
+    outfile: 'dist/bin/quorate.cjs',
+    bundle: true,
+    platform: 'node',
+    target: 'node20',
+    external: ['./start-*'],
+    define: { firstPart: JSON.stringify(`./${path.basename(entry.path)}`), 'import.meta.url': 'scriptUrl' },
+    banner: { js: "'use strict';\nconst scriptUrl = require('node:url').pathToFileURL(__filename).href;" },
+    write: false,
+  });
+  // Units and scripts name this one, which is an ES module by its place, and so a little slower to start.
+  const main =
+    "#!/usr/bin/env node\nimport { createRequire } from 'node:module';\ncreateRequire(import.meta.url)('../bin/quorate.cjs');\n";
+  return [...outputFiles, { path: path.join(root, 'dist/cli/main.js'), contents: main }];
 }
 
 /** In one step, and only when something changes: members and commands run from here. */

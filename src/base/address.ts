@@ -37,7 +37,8 @@ export function isHost(host: string): boolean {
 
 /** "host:port", with brackets around an IPv6 host. */
 export function formatAddress({ host, port }: Address): string {
-  return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
+  // The first use of isIPv6 compiles a pattern for milliseconds.
+  return host.includes(':') && isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /** Whether only this machine can reach the host: 127.0.0.0/8, ::1, localhost. */

@@ -29,7 +29,10 @@ const otherWords: Readonly<Record<string, readonly string[]>> = {
 /** Commander's complaint, without secrets and with what to try next. */
 export function withHints(complaint: string, command: Command): string {
   const safe = withFileHint(withoutValue(complaint)).trimEnd();
-  const [stray] = /unknown command|Expected 0 arguments/.test(complaint) ? command.args : [];
+  const [stray] =
+    /unknown command|required option|too many arguments/.test(complaint) && command.registeredArguments.length === 0
+      ? command.args
+      : [];
   const meant =
     stray === undefined
       ? []

@@ -1,7 +1,9 @@
 /** What all members of a cluster say of themselves. */
+
 import { isDenial, type QuorateError } from '../base/errors.js';
-import { type ClusterMember, connect, type MemberStatus, type QuorateClient } from '../client/index.js';
+import type { ClusterMember, MemberStatus, QuorateClient } from '../client/index.js';
 import type { Servers } from './call.js';
+import { connect } from './connect/connect.js';
 
 /** A member that lives answers at once; only the state hash of a large state takes longer. */
 export const probeMs = 2_000;

@@ -1,9 +1,11 @@
 /** One login for a command that asks each member by itself: or a mistyped password would count as many wrong ones. */
+
 import { isDenial } from '../base/errors.js';
 import { Connection } from '../client/connection.js';
 import { Secret } from '../client/credentials.js';
 import { reasonOf } from '../client/errors.js';
 import type { Servers } from './call.js';
+import { lightTransport } from './connect/light-transport.js';
 
 /** Time for a hash, and for a member without a quorum to give up catching up. */
 const loginMs = 3_000;
@@ -17,7 +19,7 @@ export async function loggedIn(servers: Servers, timeoutMs: number): Promise<Ser
   const password = Secret.of(servers);
   if (!user || !password) return servers;
   const nameless = { endpoints, tls, anonymous: true };
-  const connection = new Connection(nameless, { membersMs: Number.POSITIVE_INFINITY });
+  const connection = new Connection(nameless, lightTransport, { membersMs: Number.POSITIVE_INFINITY });
   const options = { timeoutMs: Math.min(timeoutMs, loginMs) };
   try {
     for (const address of endpoints) {

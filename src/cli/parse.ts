@@ -70,6 +70,13 @@ export function serviceName(text: string): ServiceName {
   return { namespace, service };
 }
 
+/** `compute` or `prod/compute`. */
+export function shortServiceName(text: string): { readonly namespace?: string; readonly service: string } {
+  if (text.includes('/')) return serviceName(text);
+  if (text === '') throw new InvalidArgumentError('A service is named name or namespace/name, such as prod/compute.');
+  return { service: text };
+}
+
 /** `prod/compute/i1`. */
 export function instanceName(text: string): InstanceName {
   const [namespace, service, id, ...rest] = text.split('/');

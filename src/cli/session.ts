@@ -2,10 +2,10 @@
 
 import type { Command } from 'commander';
 import { QuorateError } from '../base/errors.js';
-import { QuorateClient } from '../client/client.js';
-import { Connection } from '../client/connection.js';
+import type { QuorateClient } from '../client/client.js';
 import { reasonOf } from '../client/errors.js';
 import { answer, type CallSettings, callSettings, type Format, type Servers } from './call.js';
+import { connect } from './connect/connect.js';
 import { escapeControls } from './table.js';
 import type { Terminal } from './terminal.js';
 
@@ -28,12 +28,10 @@ export async function withClient<T>(
 ): Promise<T> {
   const settings = callSettings(command, terminal);
   const { endpoints, format } = settings;
-  const connection = new Connection(settings);
-  const client = new QuorateClient(connection);
   let told: Promise<void> | undefined;
-  const tellOnce = () => (told ??= tellCluster(client, settings, terminal));
+  const tellOnce = (): Promise<void> => (told ??= tellCluster(client, settings, terminal));
   // Not afterwards: the change may end the login.
-  connection.beforeWrite = () => void tellOnce();
+  const client = connect(settings, () => void tellOnce());
   try {
     return await work({
       tellCluster: tellOnce,
@@ -90,7 +88,7 @@ async function loginName(client: QuorateClient, { user, token, tokenFile, tls }:
 
 /** What the system said, where gRPC tells of it among other things. */
 export function causeIn(message: string): string {
-  return /Last error: (?:Error: )?(.+?)\. Resolution note/.exec(message)?.[1] ?? message;
+  return /Last error: (?:Error: )?(.+?)(?:\. Resolution note|$)/s.exec(message)?.[1] ?? message;
 }
 
 /** The client's sentence has the last member that was tried and what gRPC said of it; a person wants to know where to look and what to do. */

@@ -1,5 +1,4 @@
-#!/usr/bin/env node
-/** The command's first lines. The build makes `dist/cli/main.js` of them, and puts all that they load into a few files beside it (tools/bundle.mjs). */
+/** The command's first lines. The build puts them and all that they load into `dist/bin` (tools/bundle.mjs). */
 import { firstEndSignal, listenForEnd } from '../base/end-signals.js';
 
 const line = process.argv.slice(2);
@@ -10,6 +9,13 @@ if (line[0] === 'member' || line[0] === 'up')
     () => {},
   );
 else listenForEnd();
-const { processTerminal } = await import('./terminal.js');
-const { run } = await import('./program.js');
-process.exitCode = await run(line, processTerminal());
+
+async function start(): Promise<void> {
+  const { processTerminal } = await import('./terminal.js');
+  const { run } = await import('./program.js');
+  process.exitCode = await run(line, processTerminal());
+}
+
+// As after a top-level await, which a script cannot have: a command that is left waiting for nothing has not succeeded.
+process.exitCode = 13;
+void start();

@@ -1,14 +1,15 @@
 /** One logical call: its attempts on one member after the other, and on a second one when the first hangs. */
 
-import type { ClientUnaryCall, Metadata } from '@grpc/grpc-js';
 import { isDenial, QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
+import type { SentMetadata } from '../grpc/call-headers.js';
 import type { Method } from '../proto/schema.js';
 import type { Backoff } from './backoff.js';
 import type { Endpoint } from './endpoint.js';
 import { cancelled, deniedInDoubt, type Failure, failureOf, leavesDoubt, renamedInDoubt } from './errors.js';
 import { type Identity, nameless } from './identity.js';
 import type { Answer, Ring } from './ring.js';
+import type { Cancellable } from './transport.js';
 import type { WaitingCall, WaitingCalls } from './waiting.js';
 
 /** A method as the client calls it. */
@@ -30,8 +31,8 @@ interface Attempt {
   readonly endpoint: Endpoint;
   /** performance.now() milliseconds. */
   readonly begun: number;
-  readonly shown: Metadata;
-  call: ClientUnaryCall | undefined;
+  readonly shown: SentMetadata;
+  call: Cancellable | undefined;
 }
 
 export class ClientCall<Res extends Answer, Result> implements WaitingCall {
@@ -141,7 +142,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     const travelMs = Math.min(this.timeoutMs / 3, (1_000 * this.request.length) / limits.slowestLineBytes);
     this.hedgeAt = now + travelMs + (this.procedure.hedgeAfterMs ?? this.ring.tuning.hedgeAfterMs);
     const deadline = Date.now() + Math.max(1, this.deadline - now);
-    attempt.call = endpoint.unary(this.procedure.method, this.request, shown, deadline, (error, response) => {
+    attempt.call = endpoint.transport.unary(this.procedure.method, this.request, shown, deadline, (error, response) => {
       if (this.done) return;
       if (error) this.onFailure(attempt, failureOf(error, endpoint.address));
       else if (response) this.onResponse(attempt, response);

@@ -1,54 +1,10 @@
-/** The client as a whole. */
-
-import { AuditClient } from './audit.js';
-import { AuthClient } from './auth.js';
-import { BulkWriter } from './bulk/bulk-writer.js';
-import type { BulkOptions } from './bulk/options.js';
-import { ClusterClient } from './cluster.js';
-import { ConfigClient } from './config.js';
+/** How programs come by a client. */
 import { Connection } from './connection.js';
+import { grpcJsTransport } from './grpc-js-transport.js';
 import type { ConnectOptions, Tuning } from './options.js';
-import { RegistryClient } from './registry.js';
+import { QuorateClient } from './quorate-client.js';
 
-export class QuorateClient {
-  readonly config: ConfigClient;
-  readonly registry: RegistryClient;
-  readonly cluster: ClusterClient;
-  readonly auth: AuthClient;
-  readonly audit: AuditClient;
-  private closing: Promise<void> | undefined;
-
-  /** Made by connect(). */
-  constructor(private readonly connection: Connection) {
-    this.config = new ConfigClient(connection);
-    this.registry = new RegistryClient(connection);
-    this.cluster = new ClusterClient(connection);
-    this.audit = new AuditClient(connection);
-    this.auth = new AuthClient(connection);
-  }
-
-  /** Many small writes, acknowledged in order. */
-  bulk(options?: BulkOptions): BulkWriter {
-    return new BulkWriter(this.connection, options);
-  }
-
-  /**
-   * Closes registrations (which removes their instances, for two seconds at most), then ends every call, watch, timer and connection, so
-   * that the process can exit. Never fails.
-   */
-  close(): Promise<void> {
-    this.closing ??= this.shutDown();
-    return this.closing;
-  }
-
-  private async shutDown(): Promise<void> {
-    // Without registrations and views everything has ended when close() returns.
-    const registrations = this.registry.closeRegistrations(this.connection.ring.tuning.closeMs);
-    if (registrations !== undefined) await registrations;
-    const partings = this.connection.close();
-    if (partings !== undefined) await partings;
-  }
-}
+export { QuorateClient };
 
 /**
  * Makes a client of a cluster. Nothing is sent before the first call.
@@ -60,5 +16,5 @@ export function connect(options: ConnectOptions): QuorateClient {
 
 /** connect() at another pace. @internal */
 export function connectWith(options: ConnectOptions, tuning: Partial<Tuning>): QuorateClient {
-  return new QuorateClient(new Connection(options, tuning));
+  return new QuorateClient(new Connection(options, grpcJsTransport, tuning));
 }

@@ -155,7 +155,7 @@ export class ClusterClient {
     const { identity } = this.connection;
     if (identity.hasSecret) await this.members(options);
     const endpoint = this.connection.ring.preferred;
-    const stream = endpoint.serverStream(clusterService.snapshot, {}, identity.metadata);
+    const stream = endpoint.transport.serverStream(clusterService.snapshot, {}, identity.metadata);
     const stop = { close: () => stream.cancel() };
     this.connection.adopt(stop);
     options?.signal?.addEventListener('abort', stop.close);
@@ -168,17 +168,19 @@ export class ClusterClient {
       throw new QuorateError('UNREACHABLE', `${endpoint.address}: the image ended early`);
     } catch (error) {
       if (options?.signal?.aborted || this.connection.closed) throw cancelled('the snapshot was aborted');
-      throw isServiceError(error) ? failureOf(error, endpoint.address).error : error;
+      throw isCallFailure(error) ? failureOf(error, endpoint.address).error : error;
     } finally {
       options?.signal?.removeEventListener('abort', stop.close);
       this.connection.release(stop);
+      // Nobody reads any more that it was cancelled.
+      stream.on('error', () => {});
       stream.cancel();
     }
   }
 }
 
-function isServiceError(error: unknown): error is Parameters<typeof failureOf>[0] {
-  return error instanceof Error && 'metadata' in error && 'code' in error && 'details' in error;
+function isCallFailure(error: unknown): error is Parameters<typeof failureOf>[0] {
+  return error instanceof Object && 'metadata' in error && 'code' in error && 'details' in error;
 }
 
 function clusterMember({ id, name, clientAddress, peerAddress, learner }: Member): ClusterMember {
@@ -191,6 +193,16 @@ function added({ member }: Answer & { readonly member: Member | null }): Cluster
   return clusterMember(member);
 }
 
+/** What version 0.1.0 does not send. */
+const unknownSurroundings: Partial<StatusResponse> = {
+  wallClockMs: 0,
+  syncMeanMs: 0,
+  openFilesLimit: 0,
+  memoryLimitBytes: 0,
+  certificateEndMs: 0,
+  caEndMs: 0,
+};
+
 const procedures = {
   add: { method: clusterService.addMember, writes: true, convert: added },
   promote: { method: clusterService.promoteMember, writes: true, convert: () => undefined },
@@ -200,6 +212,7 @@ const procedures = {
     method: clusterService.status,
     convert({ header, ...status }: StatusResponse): MemberStatus {
       return {
+        ...unknownSurroundings,
         ...status,
         // Version 0.1.0 knows nothing of levels.
         level: status.level || since.first,

@@ -16,7 +16,8 @@ import { opaque } from './opaque.js';
 import { type CallOptions, type ConnectOptions, defaultTuning, type Tuning } from './options.js';
 import { encodeRequest } from './request.js';
 import { type Answer, Ring } from './ring.js';
-import { secureChannel, tlsFromEnvironment } from './tls.js';
+import { secureContext, tlsFromEnvironment } from './tls.js';
+import type { OpenTransport } from './transport.js';
 import { WaitingCalls } from './waiting.js';
 
 /** Something that lives until the client is closed, such as a watch. */
@@ -46,7 +47,7 @@ export class Connection {
   beforeWrite: (() => void) | undefined;
   private readonly waiting: WaitingCalls;
   private readonly adopted = new Set<Closable>();
-  private readonly requestPrefix = `${randomBytes(9).toString('base64url')}-`;
+  private requestPrefix: string | undefined;
   private requests = 0;
   private isClosed = false;
   private asking = false;
@@ -54,7 +55,7 @@ export class Connection {
   private askMembersAt = 0;
 
   /** @throws QuorateError INVALID_FIELD for endpoints that are none, TypeError for what cannot be options */
-  constructor(options: ConnectOptions, tuning: Partial<Tuning> = {}) {
+  constructor(options: ConnectOptions, open: OpenTransport, tuning: Partial<Tuning> = {}) {
     const fullTuning = { ...defaultTuning, ...tuning };
     const log = options?.log ?? silentLog;
     const addresses = parseEndpoints(options?.endpoints);
@@ -62,8 +63,15 @@ export class Connection {
     const tls = options.tls ?? (wantTls(options.endpoints) ? tlsFromEnvironment(process.env) : undefined);
     const random = options.random ?? Math.random;
     // What is wrong with it is said at once.
-    secureChannel('', tls);
-    this.ring = new Ring(addresses, tls, fullTuning, log, random, () => this.askMembers());
+    secureContext(tls);
+    this.ring = new Ring(
+      addresses,
+      (address) => open(address, tls, fullTuning),
+      fullTuning,
+      log,
+      random,
+      () => this.askMembers(),
+    );
     this.timeoutMs = milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs');
     this.waiting = opaque(new WaitingCalls(fullTuning.sweepMs));
     this.identity = new Identity(
@@ -79,6 +87,7 @@ export class Connection {
 
   /** A new id for a mutation: the members apply it once however often it is sent. */
   nextRequestId(): string {
+    this.requestPrefix ??= `${randomBytes(9).toString('base64url')}-`;
     this.requests++;
     return this.requestPrefix + this.requests.toString(36);
   }
@@ -139,12 +148,16 @@ export class Connection {
     const giveUp = () => {
       this.asking = false;
     };
-    new ClientCall(this.ring, this.waiting, this.identity, listMembers, learn, giveUp).start(
-      listMembers.method.request.encode({}),
-      this.timeoutMs,
-      undefined,
-      undefined,
-    );
+    // A client that was made for one call is closed by then.
+    setImmediate(() => {
+      if (this.isClosed) return;
+      new ClientCall(this.ring, this.waiting, this.identity, listMembers, learn, giveUp).start(
+        listMembers.method.request.encode({}),
+        this.timeoutMs,
+        undefined,
+        undefined,
+      );
+    });
   }
 
   /** Takes in something that is to be closed with the client. False: the client is closed already. */

@@ -1,7 +1,8 @@
 /** Turns what gRPC says about a failed call into a QuorateError and into what to do next. */
-import { type ServiceError, status } from '@grpc/grpc-js';
-import { isDenial, QuorateError, type Reason, reasons } from '../base/errors.js';
+
+import { Code, isDenial, QuorateError, type Reason, reasons } from '../base/errors.js';
 import { ErrorInfo, RetryInfo, Status } from '../proto/rpc.js';
+import type { CallFailure } from './transport.js';
 
 export interface Failure {
   readonly error: QuorateError;
@@ -20,29 +21,29 @@ const retryInfoType = 'type.googleapis.com/google.rpc.RetryInfo';
 const longestRetryMs = 60_000;
 
 /** Reads the rich details of a failed call; a failure without them was made by the transport. */
-export function failureOf(failed: ServiceError, address: string): Failure {
+export function failureOf(failed: CallFailure, address: string): Failure {
   const rich = richDetails(failed);
   if (rich?.error) {
     const { error, retryAfterMs } = rich;
     return { error, retry: retryOf(error.reason, failed.code), retryAfterMs };
   }
-  const text = `${address}: ${failed.details || failed.message}`;
+  const text = `${address}: ${failed.details || `${failed.code} ${nameOf(failed.code)}`}`;
   switch (failed.code) {
     // A connection that goes away under a call shows as UNAVAILABLE or, depending on the moment, as CANCELLED.
-    case status.UNAVAILABLE:
-    case status.CANCELLED:
+    case Code.UNAVAILABLE:
+    case Code.CANCELLED:
       return { error: new QuorateError('UNREACHABLE', text), retry: 'elsewhere' };
-    case status.RESOURCE_EXHAUSTED:
+    case Code.RESOURCE_EXHAUSTED:
       // gRPC itself refuses a message over the size limit, with this code and no details; repeating it does not help.
       if (/ larger /.test(failed.details))
         return { error: new QuorateError('REQUEST_TOO_LARGE', text), retry: 'never' };
       return { error: new QuorateError('OVERLOADED', text), retry: 'later', retryAfterMs: rich?.retryAfterMs };
-    case status.DEADLINE_EXCEEDED:
+    case Code.DEADLINE_EXCEEDED:
       return { error: new QuorateError('DEADLINE_EXCEEDED', text), retry: 'never' };
-    case status.UNIMPLEMENTED:
+    case Code.UNIMPLEMENTED:
       return { error: new QuorateError('UNIMPLEMENTED', text + otherPort(failed.details)), retry: 'never' };
-    case status.INTERNAL:
-    case status.UNKNOWN:
+    case Code.INTERNAL:
+    case Code.UNKNOWN:
       return { error: unknown(failed.code, text), retry: 'once' };
     default:
       return { error: unknown(failed.code, text), retry: 'never' };
@@ -59,8 +60,8 @@ function otherPort(details: string): string {
 }
 
 /** UNAVAILABLE always means: not here, not now; a newer member may say so with a reason that this version does not know. */
-function retryOf(reason: Reason, code: status): Failure['retry'] {
-  if (code === status.UNAVAILABLE) return 'elsewhere';
+function retryOf(reason: Reason, code: number): Failure['retry'] {
+  if (code === Code.UNAVAILABLE) return 'elsewhere';
   return reason === 'OVERLOADED' ? 'later' : 'never';
 }
 
@@ -69,7 +70,7 @@ interface RichDetails {
   retryAfterMs?: number;
 }
 
-function richDetails(failed: ServiceError): RichDetails | undefined {
+function richDetails(failed: CallFailure): RichDetails | undefined {
   const details = failed.metadata?.get('grpc-status-details-bin')[0];
   if (!(details instanceof Buffer)) return undefined;
   const rich: RichDetails = {};
@@ -85,7 +86,7 @@ function richDetails(failed: ServiceError): RichDetails | undefined {
   return rich;
 }
 
-function errorOf(failed: ServiceError, info: ErrorInfo): QuorateError | undefined {
+function errorOf(failed: CallFailure, info: ErrorInfo): QuorateError | undefined {
   if (info.domain !== 'quorate') return undefined;
   const metadata = { ...info.metadata };
   if (isReason(info.reason)) return new QuorateError(info.reason, failed.details, metadata);
@@ -102,7 +103,13 @@ export function isReason(reason: string): reason is Reason {
 }
 
 function unknown(code: number, text: string, metadata: Record<string, string> = {}): QuorateError {
-  return new QuorateError('UNKNOWN', text, { ...metadata, code: status[code] ?? String(code) });
+  return new QuorateError('UNKNOWN', text, { ...metadata, code: nameOf(code) });
+}
+
+/** With the two that no reason of ours has. */
+function nameOf(code: number): string {
+  const all = Object.entries({ ...Code, ALREADY_EXISTS: 6, DATA_LOSS: 15 });
+  return all.find(([, value]) => value === code)?.[0] ?? String(code);
 }
 
 /** The caller ended the call, or the client was closed. */
@@ -127,7 +134,7 @@ export function isDenied({ error, retry }: Failure): boolean {
 
 /** Of a failure after which a write is sent again: whether that attempt may have been applied, or still be. */
 export function leavesDoubt({ reason, message }: QuorateError): boolean {
-  // Only by its words does grpc-js tell that nothing was sent.
+  // Only by its words does a transport tell that nothing was sent.
   if (reason === 'UNREACHABLE') return !/No connection established|Name resolution failed/.test(message);
   return reason !== 'OVERLOADED' && reason !== 'MEMBER_STARTING' && reason !== 'MEMBER_DIFFERS';
 }

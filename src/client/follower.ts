@@ -3,7 +3,6 @@
  * repeated however often a stream breaks.
  */
 
-import type { ClientReadableStream } from '@grpc/grpc-js';
 import { QuorateError } from '../base/errors.js';
 import type { Progress, ResponseHeader } from '../proto/quorate.js';
 import type { Method } from '../proto/schema.js';
@@ -15,6 +14,7 @@ import { type Failure, failureOf, isDenied } from './errors.js';
 import type { ProgressEvent, SnapshotEvent } from './events.js';
 import { encodeRequest } from './request.js';
 import { StreamLogin } from './stream-login.js';
+import type { ResponseStream } from './transport.js';
 
 export interface ChangesEvent {
   readonly kind: 'changes';
@@ -81,7 +81,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
 {
   private sink: WatchSink<WatchEvent<Item, Changes>> | undefined;
   private endpoint: Endpoint;
-  private stream: ClientReadableStream<Res> | undefined;
+  private stream: ResponseStream<Res> | undefined;
   /** Everything up to here was passed on; undefined: a snapshot is needed. */
   private revision: number | undefined;
   /** A snapshot was passed on before. */
@@ -177,7 +177,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     const { protocol } = this;
     const metadata = this.login.metadata((failure) => this.afterLogin(failure));
     if (!metadata) return;
-    const stream = this.endpoint.serverStream(protocol.method, protocol.request(this.revision), metadata);
+    const stream = this.endpoint.transport.serverStream(protocol.method, protocol.request(this.revision), metadata);
     this.stream = stream;
     this.openedAt = performance.now();
     this.heardAt = this.openedAt;
@@ -185,7 +185,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     stream.on('data', (response: Res) => {
       if (this.stream === stream) this.onResponse(response);
     });
-    stream.on('error', (error: Parameters<typeof failureOf>[0]) => {
+    stream.on('error', (error) => {
       if (this.stream === stream) this.onFailure(failureOf(error, this.endpoint.address));
     });
     stream.on('end', () => {

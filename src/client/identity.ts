@@ -1,9 +1,9 @@
 /** What a client shows with its calls, and how it comes by something new when that is refused. */
 
-import { Metadata } from '@grpc/grpc-js';
 import { isDenial, QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
+import type { SentMetadata } from '../grpc/call-headers.js';
 import { type Credentials, credentialVariables, Secret } from './credentials.js';
 import type { Endpoint } from './endpoint.js';
 import { type Failure, messageOf } from './errors.js';
@@ -12,8 +12,7 @@ import { opaque } from './opaque.js';
 /** Gives a session. @param only ask this endpoint alone, once */
 export type Login = (user: string, password: string, only: Endpoint | undefined) => Promise<string>;
 
-/** grpc-js copies the metadata of every call, so that all calls may share one. */
-export const nameless = new Metadata();
+export const nameless: SentMetadata = {};
 
 /** A wrong password is tried again, since its user may be made later; but after a wait that doubles. */
 const firstWaitMs = 5_000;
@@ -69,7 +68,7 @@ export class Identity {
   }
 
   /** Whether a call that was denied may fare better once more, after pending(). */
-  renew({ reason }: QuorateError, shown: Metadata): boolean {
+  renew({ reason }: QuorateError, shown: SentMetadata): boolean {
     if (!this.secret || reason === 'LOGIN_FAILED' || reason === 'LOGIN_DELAYED') return false;
     if (this.user === undefined) {
       if (shown === this.metadata && this.reload()) this.metadata = bearer(this.secret.reveal());
@@ -80,7 +79,7 @@ export class Identity {
     return true;
   }
 
-  private show(metadata: Metadata): undefined {
+  private show(metadata: SentMetadata): undefined {
     this.metadata = metadata;
     this.loginAt = Date.now() + 0.99 * limits.sessionMs;
     this.barred = undefined;
@@ -121,8 +120,6 @@ function passes({ reason, metadata }: QuorateError): boolean {
   return reason !== 'REQUEST_TOO_LARGE' && metadata.code !== 'UNAUTHENTICATED';
 }
 
-function bearer(secret: string): Metadata {
-  const metadata = opaque(new Metadata());
-  metadata.set('authorization', `Bearer ${secret}`);
-  return metadata;
+function bearer(secret: string): SentMetadata {
+  return opaque({ authorization: `Bearer ${secret}` });
 }

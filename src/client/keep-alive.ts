@@ -1,6 +1,5 @@
 /** Renews all leases of a client over one stream, on whichever member answers. */
 
-import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { type KeepAliveRequestIn, type KeepAliveResponse, registryService } from '../proto/quorate.js';
 import type { Backoff } from './backoff.js';
 import type { Closable, Connection } from './connection.js';
@@ -8,6 +7,7 @@ import type { Endpoint } from './endpoint.js';
 import { type Failure, failureOf, isDenied } from './errors.js';
 import type { InstanceRef } from './instance.js';
 import { StreamLogin } from './stream-login.js';
+import type { DuplexStream } from './transport.js';
 
 interface KeptLease {
   ttlMs: number;
@@ -21,7 +21,7 @@ interface KeptLease {
 /** The lease is gone, or a newer registration has the instance. */
 export type Ended = 'lost' | 'replaced';
 
-type Stream = ClientDuplexStream<KeepAliveRequestIn, KeepAliveResponse>;
+type Stream = DuplexStream<KeepAliveRequestIn, KeepAliveResponse>;
 
 export class KeepAlives implements Closable {
   private readonly leases = new Map<string, KeptLease>();
@@ -98,13 +98,13 @@ export class KeepAlives implements Closable {
   private open(): Stream | undefined {
     const metadata = this.login.metadata((failure) => (failure ? this.onFailure(failure) : this.schedule()));
     if (!metadata) return undefined;
-    const stream = this.endpoint.duplexStream(registryService.keepAlive, metadata);
+    const stream = this.endpoint.transport.duplexStream(registryService.keepAlive, metadata);
     this.stream = stream;
     // The listeners stay when the stream is dropped: a cancelled stream still emits an error.
     stream.on('data', (response: KeepAliveResponse) => {
       if (this.stream === stream) this.onResponse(response);
     });
-    stream.on('error', (error: Parameters<typeof failureOf>[0]) => {
+    stream.on('error', (error) => {
       if (this.stream === stream) this.onFailure(failureOf(error, this.endpoint.address));
     });
     stream.on('end', () => {

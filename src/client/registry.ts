@@ -102,7 +102,7 @@ export type RegistryView = LiveView<Instance, RegistryChangesEvent>;
 export class RegistryClient {
   private readonly keepAlives: KeepAlives;
   private readonly registrations = new Set<Registration>();
-  private readonly subscriberPrefix = subscriberPrefix();
+  private subscriberPrefix: string | undefined;
   private subscribers = 0;
 
   /** Made by connect(). */
@@ -233,6 +233,7 @@ export class RegistryClient {
   }
 
   private nextSubscriber(): string {
+    this.subscriberPrefix ??= subscriberPrefix();
     this.subscribers++;
     return `${this.subscriberPrefix}${this.subscribers}`;
   }

@@ -1,11 +1,12 @@
 /** The endpoints of a client in a ring: which one to ask, and which one next. */
+
 import type { Log } from '../base/log.js';
 import type { Random } from '../base/random.js';
 import type { ResponseHeader } from '../proto/quorate.js';
 import { Backoff } from './backoff.js';
 import { Endpoint } from './endpoint.js';
 import type { Tuning } from './options.js';
-import type { TlsOptions } from './tls.js';
+import type { Transport } from './transport.js';
 
 /** What all answers have. */
 export interface Answer {
@@ -25,14 +26,14 @@ export class Ring {
   /** @param addresses at least one */
   constructor(
     addresses: readonly string[],
-    private readonly tls: TlsOptions | undefined,
+    private readonly open: (address: string) => Transport,
     readonly tuning: Tuning,
     readonly log: Log,
     readonly random: Random,
     /** The members are no longer those that the ring knows. */
     private readonly onOtherMembers: () => void,
   ) {
-    this.endpoints = addresses.map((address, position) => new Endpoint(address, position, tls, tuning));
+    this.endpoints = addresses.map((address, position) => new Endpoint(address, position, open));
     this.given = new Set(addresses);
     // Clients that begin at random spread over the members.
     this.position = Math.floor(random() * addresses.length);
@@ -61,8 +62,7 @@ export class Ring {
     const kept = this.endpoints.filter(({ address }) => this.given.has(address) || addresses.includes(address));
     this.retired.push(...this.endpoints.filter((endpoint) => !kept.includes(endpoint)));
     for (const address of addresses)
-      if (!kept.some((endpoint) => endpoint.address === address))
-        kept.push(new Endpoint(address, 0, this.tls, this.tuning));
+      if (!kept.some((endpoint) => endpoint.address === address)) kept.push(new Endpoint(address, 0, this.open));
     this.endpoints = kept;
     for (const [position, endpoint] of kept.entries()) endpoint.position = position;
     this.position = Math.max(0, kept.indexOf(preferred));

@@ -1,6 +1,7 @@
 /** What a stream that is opened again and again has to do with logins. */
-import type { Metadata } from '@grpc/grpc-js';
+
 import type { QuorateError } from '../base/errors.js';
+import type { SentMetadata } from '../grpc/call-headers.js';
 import type { Connection } from './connection.js';
 import type { Failure } from './errors.js';
 import { nameless } from './identity.js';
@@ -25,7 +26,7 @@ export class StreamLogin {
   }
 
   /** What to open the stream with. Undefined: not yet, and `then` is called when the login is over. */
-  metadata(then: (failure: Failure | undefined) => void): Metadata | undefined {
+  metadata(then: (failure: Failure | undefined) => void): SentMetadata | undefined {
     if (this.wait) return undefined;
     const { identity } = this.connection;
     const pending = identity.pending();

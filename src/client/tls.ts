@@ -1,8 +1,6 @@
 /** How a client encrypts: what its options say, or else files that the environment names. */
 import { readFileSync } from 'node:fs';
-import { isIP } from 'node:net';
-import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import { type ChannelCredentials, type ChannelOptions, credentials } from '@grpc/grpc-js';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { QuorateError } from '../base/errors.js';
 import { wrong } from './checks.js';
 
@@ -37,41 +35,28 @@ export function readPem(file: string, name: string): Buffer {
   }
 }
 
-/** What a channel to one address is made with. */
-export interface ChannelSecurity {
-  readonly credentials: ChannelCredentials;
-  readonly options: ChannelOptions;
-}
-
 /**
- * @param address "host:port"
  * @param tls undefined: nothing is encrypted
  * @throws QuorateError INVALID_FIELD for what is no certificate or no key
  */
-export function secureChannel(address: string, tls: TlsOptions | undefined): ChannelSecurity {
-  if (tls === undefined) return { credentials: credentials.createInsecure(), options: {} };
+export function secureContext(tls: TlsOptions | undefined): SecureContext | undefined {
+  if (tls === undefined) return undefined;
   if (typeof tls !== 'object' || tls === null) throw wrong('tls', 'an object with ca, cert and key', tls);
   if ((tls.cert === undefined) !== (tls.key === undefined))
     throw new QuorateError('INVALID_FIELD', 'tls needs both cert and key, or neither');
-  const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
-  const isName = isIP(host) === 0;
-  const verify = isName
-    ? {}
-    : { checkServerIdentity: (_name: string, shown: PeerCertificate) => checkServerIdentity(host, shown) };
   try {
-    return {
-      credentials: credentials.createSsl(pem(tls.ca), pem(tls.key), pem(tls.cert), verify),
-      options: isName ? {} : noServerName,
-    };
+    return createSecureContext({ ca: pem(tls.ca), key: pem(tls.key), cert: pem(tls.cert) });
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     throw new QuorateError('INVALID_FIELD', `tls holds something else than certificates and a key in PEM form: ${why}`);
   }
 }
 
-/** grpc-js would send an address as the name of the server, which RFC 6066 §3 forbids, and Node.js warns of that. */
-const noServerName: ChannelOptions = { 'grpc.ssl_target_name_override': 'quorate' };
+/** Of "host:port", without the brackets of IPv6. */
+export function hostOf(address: string): string {
+  return address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
+}
 
-function pem(text: string | Uint8Array | undefined): Buffer | null {
-  return text === undefined ? null : Buffer.from(text);
+export function pem(text: string | Uint8Array | undefined): Buffer | undefined {
+  return text === undefined ? undefined : Buffer.from(text);
 }

@@ -2,14 +2,14 @@
  * A call of gRPC that sends any number of messages, on a connection of its own, as the members of a cluster keep it open to each other: a message costs a
  * frame in a buffer, and a turn's messages one write. What is answered is how the call was taken and how it ended.
  */
+
 import type { Socket } from 'node:net';
-import { percentDecoded } from './answer.js';
+import { type CallEnd, endIn, ownEnd, requestHead, textOf } from './call-headers.js';
 import { ErrorCode, maxWindow, Setting } from './frames.js';
 import { CallMetadata } from './head.js';
-import { contentType, literal, literalOf, literals } from './header-writer.js';
 import { SendQueue, sendFrame, sendWhole } from './send-queue.js';
 import { defaultWindow, protocolError, Session, type SessionOptions } from './session.js';
-import { INTERNAL, UNAVAILABLE, UNKNOWN } from './status.js';
+import { INTERNAL, UNAVAILABLE } from './status.js';
 
 export interface ClientStreamOptions extends SessionOptions {
   /** `/package.Service/Method` */
@@ -29,17 +29,7 @@ export interface ClientStreamEvents {
   onEnded(end: CallEnd): void;
 }
 
-export interface CallEnd {
-  readonly code: number;
-  readonly details: string;
-  readonly metadata: CallMetadata;
-}
-
 const id = 1;
-/** `:method: POST`, `:scheme: http` */
-const post = Buffer.of(0x83, 0x86);
-const authorityIndex = 1;
-const pathIndex = 4;
 const checkEveryMs = 1_000;
 
 export class ClientStream extends Session {
@@ -62,7 +52,7 @@ export class ClientStream extends Session {
     socket.on('error', (error) => {
       this.failure = error.message;
     });
-    this.output.headers(0, id, headOf(options));
+    this.output.headers(0, id, requestHead(options, options.path, options.metadata));
     this.timer = setInterval(() => this.checkAlive(performance.now()), Math.min(checkEveryMs, options.keepaliveTimeMs));
     socket.once('close', () => clearInterval(this.timer));
   }
@@ -101,10 +91,10 @@ export class ClientStream extends Session {
     return sent;
   }
 
-  private finish(code: number, details: string, metadata: CallMetadata = new CallMetadata([])): void {
+  private finish(end: CallEnd): void {
     if (this.over) return;
     this.cancel();
-    this.events.onEnded({ code, details, metadata });
+    this.events.onEnded(end);
   }
 
   // ---- from the server ----
@@ -112,13 +102,9 @@ export class ClientStream extends Session {
   protected onBlock(stream: number, ended: boolean, block: Buffer): void {
     if (stream !== id) throw protocolError(`stream ${stream} is not open`);
     const headers = new CallMetadata(this.decoder.decode(block));
-    const status = textOf(headers, 'grpc-status');
-    const httpStatus = textOf(headers, ':status');
-    if (ended && status !== undefined)
-      this.finish(codeOf(status), percentDecoded(textOf(headers, 'grpc-message') ?? ''), headers);
-    else if (ended || (httpStatus !== '200' && !httpStatus?.startsWith('1')))
-      this.finish(UNKNOWN, `the answer is none of gRPC: HTTP status ${httpStatus}`);
-    else if (httpStatus === '200') {
+    const end = endIn(headers, ended);
+    if (end) this.finish(end);
+    else if (textOf(headers, ':status') === '200') {
       if (this.accepted) throw protocolError('headers in the middle of an answer');
       this.accepted = true;
       this.events.onAccepted(headers);
@@ -129,12 +115,14 @@ export class ClientStream extends Session {
     if (stream !== id) throw protocolError(`stream ${stream} is not open`);
     this.answerBytes += taken;
     if (ended || this.answerBytes > this.options.windowBytes)
-      this.finish(INTERNAL, ended ? 'the answer ended without a status' : 'the answer is too long');
+      this.finish(ownEnd(INTERNAL, ended ? 'the answer ended without a status' : 'the answer is too long'));
   }
 
   protected onReset(stream: number, code: number): void {
     if (stream !== id) throw protocolError(`stream ${stream} is not open`);
-    this.finish(code === ErrorCode.REFUSED_STREAM ? UNAVAILABLE : INTERNAL, `the call was reset with code ${code}`);
+    this.finish(
+      ownEnd(code === ErrorCode.REFUSED_STREAM ? UNAVAILABLE : INTERNAL, `the call was reset with code ${code}`),
+    );
   }
 
   protected onWindow(stream: number, bytes: number): void {
@@ -156,30 +144,10 @@ export class ClientStream extends Session {
 
   /** A call that was taken goes on. */
   protected onGoAway(lastStream: number): void {
-    if (lastStream < id) this.finish(UNAVAILABLE, 'the other side takes no more calls');
+    if (lastStream < id) this.finish(ownEnd(UNAVAILABLE, 'the other side takes no more calls'));
   }
 
   protected onClosed(why: string): void {
-    this.finish(UNAVAILABLE, this.failure ?? why);
+    this.finish(ownEnd(UNAVAILABLE, this.failure ?? why));
   }
-}
-
-function headOf({ path, authority, metadata }: ClientStreamOptions): Buffer {
-  return Buffer.concat([
-    post,
-    literalOf(pathIndex, path),
-    literalOf(authorityIndex, authority),
-    contentType,
-    literal('te', 'trailers'),
-    literals(metadata),
-  ]);
-}
-
-function textOf(headers: CallMetadata, name: string): string | undefined {
-  const [value] = headers.get(name);
-  return typeof value === 'string' ? value : undefined;
-}
-
-function codeOf(status: string): number {
-  return /^\d{1,9}$/.test(status) ? Number(status) : UNKNOWN;
 }

@@ -17,7 +17,7 @@ const endOfString = 256;
 /**
  * The code as a tree: node n has its two successors at 2n and 2n + 1; one that is negative is a leaf, the byte -1 - it.
  */
-const tree = buildTree();
+let tree: Int16Array | undefined;
 
 function buildTree(): Int16Array {
   const nodes = new Int16Array(2 * lengths.length);
@@ -44,6 +44,7 @@ function buildTree(): Int16Array {
 
 /** Decodes a string into latin1 characters. Undefined: these are no such bytes. */
 export function decodeHuffman(bytes: Buffer): string | undefined {
+  tree ??= buildTree();
   let text = '';
   let node = 0;
   let depth = 0;

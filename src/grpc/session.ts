@@ -46,7 +46,10 @@ export abstract class Session {
   protected closed = false;
   private readonly frames: FrameReader;
   private receiveWindow = defaultWindow;
-  private settled = false;
+  /** The first settings have come. */
+  protected settled = false;
+  /** Streams that the other side takes at once. */
+  protected peerStreams = Number.POSITIVE_INFINITY;
   /** A header block of which more is to come. */
   private headers:
     | { readonly stream: number; readonly flags: number; readonly parts: Buffer[]; bytes: number }
@@ -97,6 +100,8 @@ export abstract class Session {
   protected abstract onGoAway(lastStream: number): void;
   /** Nothing more comes, and nothing more can be sent. */
   protected abstract onClosed(why: string): void;
+  /** Settings have come. */
+  protected onSettled(): void {}
 
   // ---- its life ----
 
@@ -255,6 +260,7 @@ export abstract class Session {
     this.output.frame(FrameType.SETTINGS, Flag.ACK, 0, nothing);
     const more = this.peerWindow - peerWindow;
     if (more !== 0) this.onPeerWindow(more);
+    this.onSettled();
   }
 
   private onSetting(setting: number, value: number): void {
@@ -263,6 +269,8 @@ export abstract class Session {
       this.peerWindow = value;
     } else if (setting === Setting.MAX_FRAME_SIZE) {
       if (value < defaultFrameBytes || value > 0xff_ffff) throw protocolError(`frames of ${value} bytes`);
+    } else if (setting === Setting.MAX_CONCURRENT_STREAMS) {
+      this.peerStreams = value;
     } else if (setting === Setting.HEADER_TABLE_SIZE) {
       this.output.table.set(value);
     } else if (setting === Setting.ENABLE_PUSH && value > 1) throw protocolError(`push set to ${value}`);

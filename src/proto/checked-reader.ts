@@ -1,5 +1,5 @@
 /** What the readers of all messages have in common: they refuse what is cut off, where protobufjs would make something of it. */
-import protobuf from 'protobufjs';
+import protobuf from 'protobufjs/light.js';
 import { DecodeError } from './decode-error.js';
 
 export abstract class CheckedReader extends protobuf.BufferReader {

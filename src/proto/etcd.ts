@@ -1,5 +1,7 @@
 /** Messages and methods of the etcd v3 API (`proto/etcd`). 64-bit numbers are decimal texts; fields have the names of the wire format. */
+
 import { DecimalReader } from './decimal-reader.js';
+import { definitions } from './gen/etcd-definitions.js';
 import type * as AlarmRequestType from './gen/etcdserverpb/AlarmRequest.js';
 import type * as AlarmResponseType from './gen/etcdserverpb/AlarmResponse.js';
 import type * as AuthDisableRequestType from './gen/etcdserverpb/AuthDisableRequest.js';
@@ -105,11 +107,8 @@ import type * as UnlockRequestType from './gen/v3lockpb/UnlockRequest.js';
 import type * as UnlockResponseType from './gen/v3lockpb/UnlockResponse.js';
 import { type Message, type Method, Schema } from './schema.js';
 
-/** All files of the etcd API. */
-export const etcdProtoFiles = ['etcd/rpc.proto', 'etcd/lock.proto', 'etcd/election.proto'];
-
 /** Also for the JSON gateway, which finds by it what each field is. */
-export const etcdSchema = new Schema({ files: etcdProtoFiles, reader: DecimalReader, zero: '0', keepCase: true });
+export const etcdSchema = new Schema({ definitions, reader: DecimalReader, zero: '0' });
 
 function message<In extends object, Out extends object>(name: string): Message<In, Out> {
   return etcdSchema.message(name);

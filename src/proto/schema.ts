@@ -1,9 +1,8 @@
 /**
- * The one place that turns messages into bytes and back. Types are generated from `proto/` (npm run gen); the coders are compiled by
- * protobufjs at start. Hot calls use them directly: no proto-loader conversion of objects.
+ * The one place that turns messages into bytes and back. Types and definitions are generated from `proto/` (npm run gen); protobufjs
+ * compiles a coder when it is first used. Hot calls use them directly: no proto-loader conversion of objects.
  */
-import path from 'node:path';
-import protobuf from 'protobufjs';
+import protobuf from 'protobufjs/light.js';
 import { AssertionFailure } from '../base/assert.js';
 import { asBuffer } from '../base/bytes.js';
 import { packageFile } from '../base/package.js';
@@ -43,38 +42,66 @@ export interface Field {
   readonly shape: 'one' | 'list' | 'map';
 }
 
+/** What tools/definitions.mjs makes of .proto files. */
+interface Definitions {
+  /** JSON of a Definition, by the full names of outermost messages and enums. */
+  readonly types: Readonly<Record<string, string>>;
+  /** By path. */
+  readonly methods: Readonly<
+    Record<string, { request: string; response: string; requestStream: boolean; responseStream: boolean }>
+  >;
+}
+
+interface Definition {
+  readonly json: protobuf.IType | protobuf.IEnum;
+  readonly uses: readonly string[];
+}
+
 export interface SchemaOptions {
-  /** Relative to `proto/`. */
-  readonly files: readonly string[];
+  readonly definitions: Definitions;
   readonly reader: new (bytes: Buffer) => protobuf.Reader;
   /** What a decoded message shows for an absent 64-bit number. */
   readonly zero: number | string;
-  /** Fields keep the names of the .proto files; else they are in camel case. */
-  readonly keepCase: boolean;
 }
 
 /** The messages and services of some .proto files. */
 export class Schema {
-  readonly root = new protobuf.Root();
+  private readonly root = new protobuf.Root();
+  private readonly defined = new Set<string>();
 
-  constructor(private readonly options: SchemaOptions) {
-    const { files, keepCase } = options;
-    this.root.resolvePath = (_origin, target) => (path.isAbsolute(target) ? target : path.join(protoDirectory, target));
-    this.root.loadSync([...files], { keepCase });
-    this.root.resolveAll();
-    this.setDefaults(this.root);
+  constructor(private readonly options: SchemaOptions) {}
+
+  type(name: string): protobuf.Type {
+    const added = this.define(name);
+    if (added.length > 0) this.root.resolveAll();
+    this.prepare(added);
+    return this.root.lookupType(`.${name}`);
+  }
+
+  /** Adds a type and all that it uses, as far as they are not there. */
+  private define(name: string): protobuf.ReflectionObject[] {
+    const text = this.options.definitions.types[name];
+    if (text === undefined || this.defined.has(name)) return [];
+    this.defined.add(name);
+    const { json, uses }: Definition = JSON.parse(text);
+    const dot = name.lastIndexOf('.');
+    const own = name.slice(dot + 1);
+    const type = 'values' in json ? protobuf.Enum.fromJSON(own, json) : protobuf.Type.fromJSON(own, json);
+    this.root.define(name.slice(0, dot)).add(type);
+    return [type, ...uses.flatMap((used) => this.define(used))];
   }
 
   message<In extends object, Out extends object>(name: string): Message<In, Out> {
-    const type = this.root.lookupType(name);
+    let known: protobuf.Type | undefined;
+    const type = () => (known ??= this.type(name));
     const { reader: Reader } = this.options;
     return {
       name,
-      encode: (value) => type.encode(value).finish() as Buffer,
+      encode: (value) => type().encode(value).finish() as Buffer,
       decode(bytes) {
         const buffer = asBuffer(bytes);
         try {
-          return type.decode(new Reader(buffer)) as object as Out;
+          return type().decode(new Reader(buffer)) as object as Out;
         } catch (error) {
           if (error instanceof DecodeError) throw error;
           throw new DecodeError(`not a ${name}: ${error instanceof Error ? error.message : String(error)}`);
@@ -84,7 +111,7 @@ export class Schema {
   }
 
   fields(name: string): readonly Field[] {
-    return this.root.lookupType(name).fieldsArray.map(({ name, type, resolvedType, repeated, map }) => ({
+    return this.type(name).fieldsArray.map(({ name, type, resolvedType, repeated, map }) => ({
       name,
       type,
       message: resolvedType instanceof protobuf.Type ? resolvedType.fullName.slice(1) : undefined,
@@ -98,31 +125,29 @@ export class Schema {
     request: Message<Req, ReqOut>,
     response: Message<Res, ResOut>,
   ): Method<Req, ReqOut, Res, ResOut> {
-    const found = this.root.lookupService(service).methods[name];
+    const path = `/${service}/${name}`;
+    const found = this.options.definitions.methods[path];
     if (!found) throw new AssertionFailure(`${service} has no method ${name}`);
-    found.resolve();
-    if (
-      found.resolvedRequestType?.fullName !== `.${request.name}` ||
-      found.resolvedResponseType?.fullName !== `.${response.name}`
-    )
+    if (found.request !== request.name || found.response !== response.name)
       throw new AssertionFailure(`${service}.${name} has other message types`);
     return {
       service,
-      path: `/${service}/${name}`,
-      requestStream: found.requestStream ?? false,
-      responseStream: found.responseStream ?? false,
+      path,
+      requestStream: found.requestStream,
+      responseStream: found.responseStream,
       request,
       response,
     };
   }
 
   /**
-   * What a decoded message shows for an absent field, as the generated types say: zero for an int64 (protobufjs would show a Long), an empty Buffer for
+   * Sets what a decoded message shows for an absent field, as the generated types say: zero for an int64 (protobufjs would show a Long), an empty Buffer for
    * bytes (protobufjs would show an array), and undefined for a field with presence (protobufjs would show the type's default).
    */
-  private setDefaults(namespace: protobuf.NamespaceBase): void {
-    for (const nested of namespace.nestedArray) {
+  private prepare(types: readonly protobuf.ReflectionObject[]): void {
+    for (const nested of types) {
       if (nested instanceof protobuf.Type) {
+        compileOnUse(nested);
         const prototype = nested.ctor.prototype as Record<string, unknown>;
         for (const field of nested.fieldsArray) {
           if (field.partOf) prototype[field.name] = undefined;
@@ -130,7 +155,15 @@ export class Schema {
           else if (field.type === 'bytes' && !field.repeated) prototype[field.name] = noBytes;
         }
       }
-      if (nested instanceof protobuf.Namespace) this.setDefaults(nested);
+      if (nested instanceof protobuf.Namespace) this.prepare(nested.nestedArray);
     }
   }
+}
+
+/** Left alone, protobufjs compiles five functions of a type as soon as one is called, and three of them are never needed. */
+function compileOnUse(type: protobuf.Type): void {
+  const { Reader, Writer, util } = protobuf;
+  const scope = { Reader, Writer, util, types: type.fieldsArray.map(({ resolvedType }) => resolvedType) };
+  type.encode = (...given) => Object.assign(type, { encode: protobuf.encoder(type)(scope) }).encode(...given);
+  type.decode = (...given) => Object.assign(type, { decode: protobuf.decoder(type)(scope) }).decode(...given);
 }

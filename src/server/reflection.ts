@@ -1,4 +1,5 @@
 /** Server reflection (v1 and v1alpha): generic tools such as grpcurl learn the API from the running member. */
+
 import path from 'node:path';
 import { load } from '../base/load.js';
 import type { Requests, StreamCall } from '../grpc/call.js';
@@ -6,6 +7,7 @@ import type { GrpcServer } from '../grpc/server.js';
 import { INVALID_ARGUMENT, NOT_FOUND, OK } from '../grpc/status.js';
 import { DecodeError } from '../proto/decode-error.js';
 import { DescriptorSet } from '../proto/descriptor-set.js';
+import { definitions } from '../proto/gen/reflection-definitions.js';
 import { NumberReader } from '../proto/number-reader.js';
 import { type Message, protoDirectory, Schema } from '../proto/schema.js';
 
@@ -50,8 +52,7 @@ class Reflection {
 
   constructor() {
     // Both versions say the same.
-    const files = ['grpc/reflection/v1/reflection.proto'];
-    const schema = new Schema({ files, reader: NumberReader, zero: 0, keepCase: false });
+    const schema = new Schema({ definitions, reader: NumberReader, zero: 0 });
     this.request = schema.message('grpc.reflection.v1.ServerReflectionRequest');
     this.response = schema.message('grpc.reflection.v1.ServerReflectionResponse');
   }

@@ -4,8 +4,6 @@ import { readPeoplePath } from '../base/people-path.js';
 import type { CredentialSource } from '../tls/credentials.js';
 import { memberPlaceholder } from '../tls/member-names.js';
 
-export const defaultCaFile = 'certs/ca.crt';
-
 /** With {member} for the name of a member. */
 export interface CredentialFiles {
   readonly cert: string;

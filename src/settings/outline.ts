@@ -1,11 +1,7 @@
-/** What a client needs of a settings file. To load the schema that checks all of it takes longer than a call to the cluster. */
-import { readFileSync } from 'node:fs';
+/** What a client needs of a settings file. To parse and check one takes longer than a call to the cluster, so that is done once for each content. */
+import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { parse } from 'yaml';
-import { formatAddress, parseAddress } from '../base/address.js';
-import { present } from '../base/assert.js';
-import { readPeopleText } from '../base/people-text.js';
-import { credentialFile, defaultCaFile } from './credential-files.js';
+import { readCache, writeCache } from '../base/cache-file.js';
 
 export interface Outline {
   /** Client addresses. */
@@ -14,23 +10,29 @@ export interface Outline {
   readonly ca?: string | undefined;
 }
 
-interface Unchecked {
-  readonly members: readonly { readonly client: string }[];
-  readonly tls?: { readonly ca?: string };
-}
+const cacheName = 'settings.json';
+const mostKept = 8;
 
 /** @throws FatalError SETTINGS */
 export async function outlineOf(file: string): Promise<Outline> {
+  const key = keyOf(file);
+  const kept = readCache(cacheName, (text) => new Map<string, Outline>(JSON.parse(text)));
+  const known = key && kept?.get(key);
+  if (known) return known;
+  const { members, tls } = (await import('./settings.js')).loadSettings(file);
+  const outline = { endpoints: members.map(({ clientAddress }) => clientAddress), ca: tls?.caFile };
+  if (key && key === keyOf(file))
+    writeCache(cacheName, () => JSON.stringify([...(kept ?? []), [key, outline]].slice(-mostKept)));
+  return outline;
+}
+
+/** All that an outline depends on. Undefined for a pipe, which can be read only once, and for what loadSettings will complain of. */
+function keyOf(file: string): string | undefined {
   try {
-    const { members, tls }: Unchecked = parse(readPeopleText(readFileSync(file)).text, { logLevel: 'error' });
-    present(members[0], 'there is a member');
-    return {
-      endpoints: members.map(({ client }) => formatAddress(present(parseAddress(client), 'it is an address'))),
-      ca: tls === undefined ? undefined : credentialFile(tls.ca ?? defaultCaFile, path.dirname(path.resolve(file)), ''),
-    };
-  } catch (error) {
-    // The schema tells what is wrong, and in which line.
-    (await import('./settings.js')).loadSettings(file);
-    throw error;
+    return statSync(file).isFile()
+      ? [path.resolve(file), process.env.HOME, readFileSync(file, 'latin1')].join('\0')
+      : undefined;
+  } catch {
+    return undefined;
   }
 }

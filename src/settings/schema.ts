@@ -1,5 +1,4 @@
 /** The shape of cluster.yml. Texts complete the sentence "<file>:<line>:<column>: <field> …". */
-
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import { type Address, formatAddress, isHost, isLoopback, isUnspecified, parseAddress } from '../base/address.js';
@@ -7,7 +6,6 @@ import { present } from '../base/assert.js';
 import { durationHelp, formatDuration, parseDuration } from '../base/duration.js';
 import { limits } from '../base/limits.js';
 import { memberPlaceholder } from '../tls/member-names.js';
-import { defaultCaFile } from './credential-files.js';
 import { parseSize, sizeHelp } from './size.js';
 
 type Issues = Pick<z.RefinementCtx, 'addIssue'>;
@@ -155,7 +153,7 @@ const addresses = z.string({ error: 'must be an address; put it in quotes' }).re
 const tls = section({
   cert: file('a certificate').default(`certs/${memberPlaceholder}.crt`),
   key: file('a key').default(`certs/${memberPlaceholder}.key`),
-  ca: file('the certificate of the CA').default(defaultCaFile),
+  ca: file('the certificate of the CA').default('certs/ca.crt'),
   clients: choice(['none', 'optional', 'required']).default('none'),
   plain: z
     .array(addresses, { error: (issue) => (issue.input === undefined ? undefined : 'must be a list of addresses') })

@@ -6,8 +6,8 @@ import { buffer } from 'node:stream/consumers';
 import type { Terminal } from '../../src/cli/terminal.js';
 
 export class FakeTerminal implements Terminal {
-  readonly interactive: boolean = false;
-  readonly colours = false;
+  interactive = false;
+  colours = false;
   drawable = false;
   readonly environment: Record<string, string> = {};
   readonly errors: string[] = [];

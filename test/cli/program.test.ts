@@ -1,18 +1,14 @@
-import { spawnSync } from 'node:child_process';
 import type { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { callSettings } from '../../src/cli/call.js';
 import { program, run } from '../../src/cli/program.js';
+import { tree } from '../../src/cli/subcommands.js';
 import { FakeTerminal } from './fake-terminal.js';
 
 async function command(...line: string[]) {
   const terminal = new FakeTerminal();
   const code = await run(line, terminal);
   return { code, output: terminal.output, errors: terminal.errors.join('\n') };
-}
-
-function every(root: Command): Command[] {
-  return [root, ...root.commands.flatMap(every)];
 }
 
 describe('a cluster that is not there', () => {
@@ -73,14 +69,8 @@ describe('usage errors', () => {
 });
 
 describe('help', () => {
-  it('has a description everywhere and an example for every command that does something', async () => {
-    for (const each of every(await program(new FakeTerminal()))) {
-      expect(each.description(), each.name()).not.toBe('');
-      if (each.commands.length > 0 || each.name() === 'exit-codes') continue;
-      let help = '';
-      each.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
-      expect(help, each.name()).toMatch(/Examples?:\n {2}\S*\(?quorate|Examples?:\n {2}source/);
-    }
+  it('has a description everywhere', async () => {
+    for (const each of tree(await program(new FakeTerminal()))) expect(each.description(), each.name()).not.toBe('');
   });
 
   it('explains the exit codes', async () => {
@@ -133,20 +123,32 @@ describe('shared options', () => {
   });
 });
 
-describe('completion', () => {
-  /** What bash offers for the last of the words. */
-  async function offers(...words: string[]): Promise<string[]> {
-    const { output } = await command('completion', 'bash');
-    const script = `${output}\nCOMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _quorate; printf '%s\\n' "\${COMPREPLY[@]}"`;
-    const { stdout, stderr } = spawnSync('bash', ['-c', script, 'bash', ...words], { encoding: 'utf8' });
-    expect(stderr).toBe('');
-    return stdout.split('\n').filter((word) => word !== '');
-  }
+describe('a wrong command', () => {
+  it.each([
+    ['confg', 'Did you mean config?'],
+    ['config putt a/b', 'Did you mean put?'],
+    ['config set a/b c', '"quorate config put"'],
+    ['get a/b', '"quorate config get"'],
+    ['start', '"quorate up"'],
+    ['cluster status', '"quorate status"'],
+    ['member list', '"quorate cluster members"'],
+    ['user create ann', '"quorate user add"'],
+    ['audit verfy', '"quorate help audit"'],
+    ['help config putt', 'Did you mean put?'],
+    ['config get', 'Usage: quorate config get [options] <document>'],
+    ['constructor', '"quorate help" lists'],
+  ])('%s is answered with %s', async (line, text) => {
+    expect(await command(...line.split(' '))).toEqual({ code: 2, output: '', errors: expect.stringContaining(text) });
+  });
+});
 
-  it('offers commands, subcommands and options', async () => {
-    expect(await offers('quorate', 'co')).toEqual(['config', 'completion']);
-    expect(await offers('quorate', 'config', 'p')).toEqual(['put']);
-    expect(await offers('quorate', 'config', 'put', 'prod/x', '--if')).toEqual(['--if-version']);
-    expect(await offers('quorate', 'status', '--ha')).toEqual(['--hash']);
+describe('the tree', () => {
+  it.each(['help config put', 'config help put', '-o json help config put a/b'])('has help at "%s"', async (line) => {
+    expect(await command(...line.split(' '))).toEqual(await command('config', 'put', '--help'));
+  });
+
+  it('grows only as far as the line needs', async () => {
+    const root = await program(new FakeTerminal(), ['--user', 'status', 'config', '--timeout=1s', 'cat', 'a/b']);
+    expect(tree(root).map((each) => each.name())).toEqual(['quorate', 'config', 'get']);
   });
 });

@@ -1,5 +1,7 @@
 /** What the README and the pages show is what happens. */
+
 import { execFile, spawnSync } from 'node:child_process';
+
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,6 +13,7 @@ import { program, run } from '../../src/cli/program.js';
 import { runWith } from '../../src/cli/root.js';
 import { loadSettings } from '../../src/settings/settings.js';
 import { FakeTerminal } from '../cli/fake-terminal.js';
+import { helpExamples } from '../cli/help-examples.js';
 import { TestCluster } from '../support/cluster.js';
 import { Page, root } from './page.js';
 import { callsIn } from './shell.js';
@@ -118,7 +121,7 @@ describe('examples', () => {
 /** Takes a command line apart with nothing behind it. */
 async function understand(line: readonly string[]): Promise<(number | string)[]> {
   const idle = (command: Command): void => {
-    if (command.commands.length === 0) command.action(() => {});
+    if (command.commands.length === 0 || command.name() === 'audit') command.action(() => {});
     command.commands.forEach(idle);
   };
   const terminal = new FakeTerminal();
@@ -126,6 +129,11 @@ async function understand(line: readonly string[]): Promise<(number | string)[]>
   idle(quorate);
   return [await runWith(quorate, line, terminal), ...terminal.errors];
 }
+
+it('the help shows only command lines that the command takes', async () => {
+  for (const line of [...(await helpExamples()).values()].flat())
+    expect(await understand(line), line.join(' ')).toEqual([0]);
+});
 
 describe('every page', () => {
   const pages = Page.all();

@@ -1,6 +1,6 @@
 /** Calls of etcd's API as a plain gRPC client makes them: the message that came back, or code and text. */
 import { Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
-import { secureChannel } from '../../src/client/tls.js';
+import { secureChannel } from '../../src/client/grpc-js-transport.js';
 import type { Message, Method } from '../../src/proto/schema.js';
 
 const callMs = 15_000;

@@ -1,9 +1,11 @@
 /** The client's one call, against servers that others have written, our own, and ones that misbehave. */
+
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Metadata, Server, ServerCredentials, type ServerReadableStream, type sendUnaryData } from '@grpc/grpc-js';
 import { afterEach, describe, expect, test } from 'vitest';
-import { type CallEnd, ClientStream, type ClientStreamOptions } from '../../src/grpc/client-stream.js';
+import type { CallEnd } from '../../src/grpc/call-headers.js';
+import { ClientStream, type ClientStreamOptions } from '../../src/grpc/client-stream.js';
 import { ErrorCode, Flag, FrameType, Setting } from '../../src/grpc/frames.js';
 import { INTERNAL, UNAVAILABLE, UNKNOWN } from '../../src/grpc/status.js';
 import { TestGrpcServer } from '../support/grpc-server.js';

@@ -1,4 +1,5 @@
-import { type QuorateClient, QuorateError, type RoleInfo } from '../../client/index.js';
+import { QuorateError } from '../../base/errors.js';
+import type { QuorateClient, RoleInfo } from '../../client/index.js';
 
 /** They count whether they were made or not. */
 const builtIn: readonly RoleInfo[] = [

@@ -1,10 +1,11 @@
-import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
-import { connect, type InstanceData } from '../../client/index.js';
+import { Argument, type Command, Option } from 'commander';
+import type { InstanceData } from '../../client/index.js';
 import { callCommand, callSettings, eventText } from '../call.js';
 import { addCheckOptions } from '../check-options.js';
+import { connect } from '../connect/connect.js';
 import { ProgramExit } from '../exit-codes.js';
 import { addInstanceOptions, type InstanceOptions, instanceData } from '../instance-options.js';
-import { duration, port, serviceName } from '../parse.js';
+import { duration, port, shortServiceName } from '../parse.js';
 import { inheritedCredentials } from '../run/inherited.js';
 import { freePort, ownAddress } from '../run/own-address.js';
 import { Program } from '../run/program.js';
@@ -27,7 +28,7 @@ interface Options extends InstanceOptions {
 export function runCommand(terminal: Terminal): Command {
   const basics = callCommand('run', 'run a program in any language as an instance of a service')
     .addArgument(new Argument('<program...>', 'the program and its arguments'))
-    .requiredOption('--service <name>', 'service that it is an instance of: name, or namespace/name', service)
+    .requiredOption('--service <name>', 'service that it is an instance of: name, or namespace/name', shortServiceName)
     .addOption(new Option('--namespace <name>', 'namespace of the service').env('QUORATE_NAMESPACE').default('default'))
     .requiredOption('--port <port>', 'port that it listens on; auto finds a free one', portOrAuto)
     .option('--address <host>', 'host that consumers call (default: the address that leads to the cluster)')
@@ -122,11 +123,6 @@ async function describe(options: Options, endpoints: readonly string[]): Promise
 }
 
 /** `compute`, or `prod/compute`. */
-function service(text: string): Options['service'] {
-  if (text.includes('/')) return serviceName(text);
-  if (text === '') throw new InvalidArgumentError('A service is named name or namespace/name, such as prod/compute.');
-  return { service: text };
-}
 
 function portOrAuto(text: string): number | 'auto' {
   return text === 'auto' ? text : port(text);

@@ -12,6 +12,7 @@ import {
   serviceName,
   serviceOrInstance,
   servicesOf,
+  shortServiceName,
 } from '../parse.js';
 import { subcommand } from '../subcommands.js';
 import type { Terminal } from '../terminal.js';
@@ -28,6 +29,7 @@ const finders = new Map<unknown, Finder>([
   [documentFolder, async (client, begun) => (await documents(client, begun)).filter((name) => name.endsWith('/'))],
   [namespaceName, registered(1)],
   [serviceName, registered(2)],
+  [shortServiceName, registered(2)],
   [servicesOf, registered(2)],
   [serviceOrInstance, registered(2, 3)],
   [instanceName, registered(3)],

@@ -2,7 +2,7 @@
 import { type ChannelOptions, Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { Code } from '../../base/errors.js';
 import { Secret } from '../../client/credentials.js';
-import { secureChannel } from '../../client/tls.js';
+import { secureChannel } from '../../client/grpc-js-transport.js';
 import { authService } from '../../proto/etcd.js';
 import type { Method } from '../../proto/schema.js';
 import type { Servers } from '../call.js';

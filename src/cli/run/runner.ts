@@ -1,7 +1,8 @@
 /** The story of `quorate run`: start the program, register it when it works, drain and deregister it before it ends. */
 
 import { formatDuration } from '../../base/duration.js';
-import { type InstanceData, type QuorateClient, QuorateError } from '../../client/index.js';
+import { QuorateError } from '../../base/errors.js';
+import type { InstanceData, QuorateClient } from '../../client/index.js';
 import type { Registration, RegistrationState } from '../../client/registration.js';
 import type { Check } from '../../health/check.js';
 import { drainedText, leftText } from '../drained.js';

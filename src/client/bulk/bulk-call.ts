@@ -1,6 +1,5 @@
 /** The call of a bulk writer: sends packets, in order, to whichever member takes them, and again after it broke, until their answers have come. */
 
-import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { type BulkRefusal, BulkWriteRequest, type BulkWriteResponse, bulkService } from '../../proto/bulk.js';
 import { bulkActions } from '../../proto/bulk-fields.js';
@@ -11,6 +10,7 @@ import type { Endpoint } from '../endpoint.js';
 import { deniedInDoubt, type Failure, failureOf, isDenied, renamedInDoubt } from '../errors.js';
 import { nameless } from '../identity.js';
 import { StreamLogin } from '../stream-login.js';
+import type { DuplexStream } from '../transport.js';
 import { Packets } from './packets.js';
 
 /** Messages on their way; members remember the answers of some more. */
@@ -23,7 +23,7 @@ const asIs: Message<Buffer, object> = {
 };
 const method = { ...bulkService.write, request: asIs };
 
-type Stream = ClientDuplexStream<Buffer, BulkWriteResponse>;
+type Stream = DuplexStream<Buffer, BulkWriteResponse>;
 
 export interface BulkListener {
   /** All up to this number are committed or refused. */
@@ -133,13 +133,13 @@ export class BulkCall {
       this.end(renamedInDoubt());
       return undefined;
     }
-    const stream: Stream = this.endpoint.duplexStream(method, metadata);
+    const stream: Stream = this.endpoint.transport.duplexStream(method, metadata);
     this.stream = stream;
     // The listeners stay when the stream is dropped: a cancelled stream still emits an error.
     stream.on('data', (response: BulkWriteResponse) => {
       if (this.stream === stream) this.onResponse(response);
     });
-    stream.on('error', (error: Parameters<typeof failureOf>[0]) => {
+    stream.on('error', (error) => {
       if (this.stream === stream) this.onBroken(failureOf(error, this.endpoint.address));
     });
     stream.on('end', () => {

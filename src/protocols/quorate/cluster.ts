@@ -109,8 +109,8 @@ function surroundings(replica: Replica, credentials: Credentials | undefined): S
     syncMeanMs: sync.count === 0 ? 0 : sync.sumMs / sync.count,
     openFilesLimit: Number.isSafeInteger(files) ? files : 0,
     memoryLimitBytes: memoryThere(),
-    certificateEndMs: credentials?.ends.member,
-    caEndMs: credentials?.ends.ca,
+    certificateEndMs: credentials?.ends.member ?? 0,
+    caEndMs: credentials?.ends.ca ?? 0,
   };
 }
 

@@ -1,6 +1,6 @@
 /** Each member has the audit of its own callers, so an answer is whole only if all give theirs. */
-import { Code, isDenial } from '../../../base/errors.js';
-import { type QuorateClient, QuorateError } from '../../../client/index.js';
+import { Code, isDenial, QuorateError } from '../../../base/errors.js';
+import type { QuorateClient } from '../../../client/index.js';
 import type { CallSettings } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { memberViews, withConnection } from '../../member-views.js';

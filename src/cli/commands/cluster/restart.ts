@@ -40,7 +40,7 @@ Examples:
         const { members } = await session.client.cluster.members();
         const chosen = chosenOf(members, options.only);
         checkLines(program, chosen);
-await session.tellCluster();
+        await session.tellCluster();
         const needed = members.filter((member) => !member.learner || chosen.includes(member));
         await withObserver(settings, needed, async (observer) => {
           const { leader } = await observer.healthy(performance.now() + settings.timeoutMs);

@@ -1,4 +1,4 @@
-import { QuorateError } from '../../../client/index.js';
+import { QuorateError } from '../../../base/errors.js';
 import type { Terminal } from '../../terminal.js';
 
 /** Sets a status as an operator; who may only register the service sets it as its owner would. */

@@ -29,9 +29,9 @@ had. Directories that are there must be empty. Make the directories of all membe
 on each, before the first one starts. With --join-file only the first member is restored, and the others join it.
 
 Examples:
-  quorate snapshot restore backup.snapshot --settings cluster.yml
-  quorate snapshot restore backup.snapshot --settings cluster.yml --name n1
-  quorate up`,
+  quorate snapshot restore backup.snapshot --settings new.yml
+  quorate snapshot restore backup.snapshot --settings new.yml --name n1
+  quorate up --settings new.yml`,
     )
     .action(async (file: string, { joinFile, name, data }: RestoreCommandOptions, command: Command) => {
       const { restoreSnapshot } = await import('../../../snapshot/restore.js');

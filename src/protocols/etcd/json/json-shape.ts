@@ -36,7 +36,7 @@ const shapes = new Map<protobuf.Type, MessageShape>();
 
 /** @param name with its package, such as `etcdserverpb.PutRequest` */
 export function shapeOf(name: string): MessageShape {
-  return shapeOfType(etcdSchema.root.lookupType(name));
+  return shapeOfType(etcdSchema.type(name));
 }
 
 function shapeOfType(type: protobuf.Type): MessageShape {

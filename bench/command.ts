@@ -1,0 +1,61 @@
+/** Processor time of a command beside that of `node -e 0`. They take turns, so that a machine's moods fall on all alike. */
+import { execFileSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { packageFile } from '../src/base/package.js';
+import { table } from '../src/cli/table.js';
+import { TestCluster } from '../test/support/cluster.js';
+
+const { values } = parseArgs({ options: { runs: { type: 'string', default: '41' } } });
+const mostTimes = 2.5;
+
+/** User and system time of all threads, as the shell is told it. Without this process's variables: NODE_EXTRA_CA_CERTS alone would make the baseline much longer. */
+function cpuMs(line: readonly string[], cwd: string): number {
+  const script = 'TIMEFORMAT=" %3U %3S"; { time "$@" 2>&4; } 4>&2 2>&1';
+  const printed = execFileSync('bash', ['-c', script, 'bash', process.execPath, ...line], {
+    cwd,
+    env: { PATH: process.env.PATH },
+    encoding: 'utf8',
+  });
+  const [user = Number.NaN, system = Number.NaN] = printed.trim().split(/\s/).slice(-2).map(Number);
+  return 1_000 * (user + system);
+}
+
+const median = (all: readonly number[]) => all.toSorted((a, b) => a - b)[all.length >> 1] ?? Number.NaN;
+
+const cluster = await TestCluster.start({ timers: 'default' });
+try {
+  await cluster.client().config.put('prod/db/url', 'postgres://db');
+  const quorate = packageFile('dist/bin/quorate.cjs');
+  const get = ['config', 'get', 'prod/db/url'];
+  const rows = [
+    { name: 'node -e 0', line: ['-e', '0'] },
+    { name: 'config get, by ./cluster.yml', line: [quorate, ...get], isBound: true },
+    {
+      name: 'config get, by --endpoints',
+      line: [quorate, ...get, '--endpoints', cluster.endpoints.join()],
+      isBound: true,
+    },
+    { name: 'config get, through dist/cli/main.js', line: [packageFile('dist/cli/main.js'), ...get] },
+    { name: 'config put', line: [quorate, 'config', 'put', 'prod/other', 'x'] },
+    { name: 'status', line: [quorate, 'status'] },
+  ].map((row) => ({ ...row, taken: [] as number[] }));
+  rmSync(packageFile('dist/.cache'), { recursive: true, force: true });
+  const first = { name: 'config get, the first time', taken: [cpuMs([quorate, ...get], cluster.directory)] };
+  for (let run = 0; run < Number(values.runs); run++)
+    for (const { line, taken } of rows) taken.push(cpuMs(line, cluster.directory));
+  const times = (taken: readonly number[]) => median(taken) / median(rows[0]?.taken ?? []);
+  console.log(
+    table(
+      ['COMMAND', 'MEDIAN MS', 'TIMES'],
+      [...rows, first].map(({ name, taken }) => [name, Math.round(median(taken)), times(taken).toFixed(2)]),
+    ),
+  );
+  const isMet = rows.every(({ isBound, taken }) => !isBound || times(taken) <= mostTimes);
+  console.log(
+    `quorate config get takes ${isMet ? 'at most' : 'MORE than'} ${mostTimes} times the processor time of node -e 0`,
+  );
+  process.exitCode = isMet ? 0 : 1;
+} finally {
+  await cluster.stop();
+}

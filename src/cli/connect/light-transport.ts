@@ -1,0 +1,52 @@
+/** The command's calls go over the members' own HTTP/2; client/transport.ts says why. Like the library's, they heed no proxy variables. */
+import { connect, isIP, type Socket } from 'node:net';
+import { connect as connectTls, type SecureContext } from 'node:tls';
+import { limits } from '../../base/limits.js';
+import { hostOf, secureContext } from '../../client/tls.js';
+import type { OpenTransport } from '../../client/transport.js';
+import { Channel } from '../../grpc/channel.js';
+import { MessageStream } from './message-stream.js';
+
+const connectMs = 20_000;
+
+export const lightTransport: OpenTransport = (address, tls, tuning) => {
+  const context = secureContext(tls);
+  const channel = new Channel({
+    authority: address,
+    isEncrypted: tls !== undefined,
+    dial: () => dial(address, context),
+    messageBytes: limits.clientMessageBytes,
+    windowBytes: limits.clientWindowBytes,
+    connectMs,
+    reconnectStartMs: tuning.reconnectStartMs,
+    reconnectCapMs: tuning.reconnectCapMs,
+    keepaliveTimeMs: tuning.pingMs,
+    keepaliveTimeoutMs: tuning.pingAnswerMs,
+    slowPeerMs: 0,
+    onBug: (thrown) =>
+      queueMicrotask(() => {
+        throw thrown;
+      }),
+  });
+  return {
+    unary: (method, request, metadata, deadline, done) =>
+      new MessageStream(channel, method, { metadata, timeoutMs: Math.max(1, deadline - Date.now()) })
+        .send(request)
+        .answer(done),
+    serverStream: (method, request, metadata) => new MessageStream(channel, method, { metadata }).send(request),
+    duplexStream: (method, metadata) => new MessageStream(channel, method, { metadata }),
+    close: () => channel.close(),
+  };
+};
+
+/** Node gives each address of a name 250 ms, which is too little between continents. */
+const addressMs = 1_000;
+
+function dial(address: string, context: SecureContext | undefined): Socket {
+  const host = hostOf(address);
+  const target = { host, port: Number(address.split(':').at(-1)), autoSelectFamilyAttemptTimeout: addressMs };
+  if (!context) return connect(target);
+  // An address may not be sent as the name of the server (RFC 6066 §3). The certificate is checked against it all the same.
+  const servername = isIP(host) === 0 ? host : undefined;
+  return connectTls({ ...target, secureContext: context, servername, ALPNProtocols: ['h2'] });
+}

@@ -1,0 +1,78 @@
+/** The parts of the bundle that a command has used, with what V8 has compiled of them, in one file: a line of JSON, then code and source of each. */
+import { fstatSync, readFileSync, readSync } from 'node:fs';
+import { Script } from 'node:vm';
+import { openCache, writeCache } from '../../base/cache-file.js';
+
+interface Head {
+  readonly stamp: string;
+  readonly lengths: readonly (readonly [name: string, code: number, all: number])[];
+}
+
+interface Part {
+  readonly code: Buffer;
+  readonly source: string;
+}
+
+const mostHeadBytes = 32 * 1024;
+
+export class CodeCache {
+  /** What reads each part. Its code is good until the next one is read. */
+  private readonly parts = new Map<string, () => Part>();
+  private readonly scripts: Script[] = [];
+
+  /** @param stamp changes with the bundle and with Node.js */
+  constructor(
+    private readonly name: string,
+    private readonly stamp: string,
+  ) {
+    try {
+      this.index(openCache(name));
+    } catch {
+      this.parts.clear();
+    }
+  }
+
+  compile(name: string, filename: string): Script {
+    const known = this.parts.get(name)?.();
+    const source = known?.source ?? readFileSync(filename, 'utf8');
+    const script = new Script(source, { filename, cachedData: known?.code });
+    this.scripts.push(script);
+    this.parts.set(name, () => ({ source, code: script.createCachedData() }));
+    return script;
+  }
+
+  /** Call it at the end, since V8 compiles a function when it first runs. */
+  save(): void {
+    if (this.scripts.every(({ cachedDataRejected }) => cachedDataRejected === false)) return;
+    writeCache(this.name, () => {
+      const parts = [...this.parts].map(([name, read]) => {
+        const { code, source } = read();
+        return { name, codeBytes: code.length, bytes: Buffer.concat([code, Buffer.from(source)]) };
+      });
+      const head: Head = {
+        stamp: this.stamp,
+        lengths: parts.map(({ name, codeBytes, bytes }) => [name, codeBytes, bytes.length]),
+      };
+      return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), ...parts.map(({ bytes }) => bytes)]);
+    });
+  }
+
+  /** The file stays open, so it does not matter if another run replaces it. */
+  private index(file: number): void {
+    const { size } = fstatSync(file);
+    // All parts go through its beginning: memory costs time when it is first touched.
+    const room = Buffer.allocUnsafeSlow(size);
+    const read = (at: number, length: number) => room.subarray(0, readSync(file, room, 0, length, at));
+    let end = read(0, Math.min(size, mostHeadBytes)).indexOf('\n') + 1;
+    const { stamp, lengths }: Head = JSON.parse(room.toString('utf8', 0, end));
+    for (const [name, code, all] of lengths) {
+      const at = end;
+      end += all;
+      this.parts.set(name, () => {
+        const bytes = read(at, all);
+        return { code: bytes.subarray(0, code), source: bytes.toString('utf8', code) };
+      });
+    }
+    if (stamp !== this.stamp || end !== size) this.parts.clear();
+  }
+}

@@ -1,0 +1,102 @@
+/** The headers that a caller sends, and what it makes of those that come back. */
+import { percentDecoded } from './answer.js';
+import { ErrorCode } from './frames.js';
+import { CallMetadata } from './head.js';
+import { contentType, literal, literalOf, literals } from './header-writer.js';
+import {
+  CANCELLED,
+  INTERNAL,
+  PERMISSION_DENIED,
+  RESOURCE_EXHAUSTED,
+  UNAUTHENTICATED,
+  UNAVAILABLE,
+  UNIMPLEMENTED,
+  UNKNOWN,
+} from './status.js';
+
+/** Sent along with a call: printable ASCII. */
+export type SentMetadata = Readonly<Record<string, string>>;
+
+export interface CallEnd {
+  readonly code: number;
+  readonly details: string;
+  readonly metadata: CallMetadata;
+}
+
+export interface Origin {
+  /** "host:port" */
+  readonly authority: string;
+  readonly isEncrypted?: boolean;
+}
+
+/** In the static table of HPACK. */
+const indexed = { post: 0x83, http: 0x86, https: 0x87 };
+const authorityIndex = 1;
+const pathIndex = 4;
+const trailers = literal('te', 'trailers');
+
+/** @param path `/package.Service/Method` */
+export function requestHead({ authority, isEncrypted }: Origin, path: string, metadata: SentMetadata): Buffer {
+  return Buffer.concat([
+    Buffer.of(indexed.post, isEncrypted ? indexed.https : indexed.http),
+    literalOf(pathIndex, path),
+    literalOf(authorityIndex, authority),
+    contentType,
+    trailers,
+    literals(metadata),
+  ]);
+}
+
+/** It has eight digits at most. */
+export function timeoutText(ms: number): string {
+  const whole = Math.max(1, Math.ceil(ms));
+  return whole < 1e8 ? `${whole}m` : `${Math.ceil(whole / 1_000)}S`;
+}
+
+/** An end that the server has not put into words. */
+export function ownEnd(code: number, details: string): CallEnd {
+  return { code, details, metadata: new CallMetadata([]) };
+}
+
+/** What proxies answer (gRPC, "HTTP to gRPC Status Code Mapping"). */
+export const ofProxies: Readonly<Record<number, number>> = {
+  400: INTERNAL,
+  401: UNAUTHENTICATED,
+  403: PERMISSION_DENIED,
+  404: UNIMPLEMENTED,
+  429: UNAVAILABLE,
+  502: UNAVAILABLE,
+  503: UNAVAILABLE,
+  504: UNAVAILABLE,
+};
+
+/** Undefined: the answer goes on after these headers. */
+export function endIn(
+  metadata: CallMetadata,
+  isLast: boolean,
+  ofHttpStatus: typeof ofProxies = {},
+): CallEnd | undefined {
+  const status = textOf(metadata, 'grpc-status');
+  if (isLast && status !== undefined) {
+    const code = /^\d{1,9}$/.test(status) ? Number(status) : UNKNOWN;
+    return { code, details: percentDecoded(textOf(metadata, 'grpc-message') ?? ''), metadata };
+  }
+  const http = textOf(metadata, ':status');
+  if (!isLast && (http === '200' || http?.startsWith('1'))) return undefined;
+  return ownEnd(ofHttpStatus[Number(http)] ?? UNKNOWN, `the answer is none of gRPC: HTTP status ${http}`);
+}
+
+const ofReset: Readonly<Record<number, number>> = {
+  [ErrorCode.REFUSED_STREAM]: UNAVAILABLE,
+  [ErrorCode.CANCEL]: CANCELLED,
+  [ErrorCode.ENHANCE_YOUR_CALM]: RESOURCE_EXHAUSTED,
+};
+
+export function endByReset(code: number): CallEnd {
+  return ownEnd(ofReset[code] ?? INTERNAL, `the call was reset with code ${code}`);
+}
+
+export function textOf(headers: CallMetadata, name: string): string | undefined {
+  const [value] = headers.get(name);
+  return typeof value === 'string' ? value : undefined;
+}

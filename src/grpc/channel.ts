@@ -1,0 +1,101 @@
+/** Calls to one server: connects when there is one, and again when the connection is gone. It repeats nothing. */
+import type { Socket } from 'node:net';
+import { type Origin, ownEnd } from './call-headers.js';
+import { ClientConnection } from './client-connection.js';
+import { type CallEvents, type CallLimits, type CallRequest, OutgoingCall } from './outgoing-call.js';
+import type { SessionOptions } from './session.js';
+import { UNAVAILABLE } from './status.js';
+
+export interface ChannelOptions extends SessionOptions, CallLimits, Origin {
+  dial(): Socket;
+  /** Until the server has sent its settings. */
+  readonly connectMs: number;
+  /** After a failure to connect, calls fail at once for a time that doubles. */
+  readonly reconnectStartMs: number;
+  readonly reconnectCapMs: number;
+}
+
+/** Begins the details of a call of which nothing was sent, as with grpc-js. */
+const notConnected = 'No connection established. Last error: ';
+
+export class Channel {
+  private readonly calls = new Set<OutgoingCall>();
+  /** Those without a stream, oldest first. */
+  private readonly waiting = new Set<OutgoingCall>();
+  private connection: ClientConnection | undefined;
+  private connecting: NodeJS.Timeout | undefined;
+  private failed: { readonly why: string; readonly at: number; readonly waitMs: number } | undefined;
+
+  constructor(private readonly options: ChannelOptions) {}
+
+  call(request: CallRequest, events: CallEvents): OutgoingCall {
+    const call = new OutgoingCall(request, this.options, events, this.forget);
+    this.calls.add(call);
+    this.waiting.add(call);
+    this.connection?.socket.ref();
+    this.advance();
+    return call;
+  }
+
+  /** Cancels all calls. */
+  close(): void {
+    this.waiting.clear();
+    for (const call of this.calls) call.cancel();
+    this.connection?.retire('the channel was closed');
+  }
+
+  private readonly forget = (call: OutgoingCall): void => {
+    this.calls.delete(call);
+    this.waiting.delete(call);
+    // Only calls keep the process alive.
+    if (this.calls.size === 0) this.connection?.socket.unref();
+  };
+
+  private advance(): void {
+    if (this.waiting.size === 0) return;
+    if (!this.connection) this.connect();
+    for (const call of this.waiting) {
+      if (!this.connection?.takesCall) return;
+      this.waiting.delete(call);
+      this.connection.begin(call);
+    }
+  }
+
+  private connect(): void {
+    const { options, failed } = this;
+    if (failed && performance.now() < failed.at + failed.waitMs) {
+      // Not in this turn: a caller that asks again at once would starve the event loop.
+      const refused = [...this.waiting];
+      this.waiting.clear();
+      setImmediate(() => {
+        for (const call of refused) call.finish(ownEnd(UNAVAILABLE, notConnected + failed.why));
+      });
+      return;
+    }
+    const connection = new ClientConnection(options.dial(), options, {
+      onRoom: () => this.onRoom(),
+      onRetired: (why) => this.onRetired(connection, why),
+    });
+    this.connection = connection;
+    this.connecting = setTimeout(
+      () => connection.retire(`no answer within ${options.connectMs} ms`),
+      options.connectMs,
+    ).unref();
+  }
+
+  private onRoom(): void {
+    if (!this.connection?.takesCall) return;
+    clearTimeout(this.connecting);
+    this.advance();
+  }
+
+  private onRetired({ wasUsed }: ClientConnection, why: string): void {
+    const { reconnectStartMs, reconnectCapMs } = this.options;
+    const waitMs = this.failed ? Math.min(2 * this.failed.waitMs, reconnectCapMs) : reconnectStartMs;
+    clearTimeout(this.connecting);
+    this.connection = undefined;
+    this.failed = wasUsed ? undefined : { why, at: performance.now(), waitMs };
+    if (wasUsed) this.advance();
+    else for (const call of this.waiting) call.finish(ownEnd(UNAVAILABLE, notConnected + why));
+  }
+}

@@ -1,0 +1,185 @@
+/** One call as its caller has it, with any number of messages in either direction. It may be written to before it has a connection. */
+import { type CallEnd, type Origin, ownEnd, requestHead, type SentMetadata, timeoutText } from './call-headers.js';
+import { ErrorCode, Flag, FrameType, maxWindow } from './frames.js';
+import { MessageError, MessageReader } from './message-reader.js';
+import { type SendingHost, SendQueue, sendFrame } from './send-queue.js';
+import { protocolError } from './session.js';
+import { CANCELLED, DEADLINE_EXCEEDED, INTERNAL, OK } from './status.js';
+
+export interface CallRequest {
+  readonly path: string;
+  readonly metadata: SentMetadata;
+  readonly timeoutMs?: number;
+}
+
+export interface CallEvents {
+  /** A view of what came with it: who keeps it copies it. */
+  onMessage(message: Buffer): void;
+  /** Once, and never from within a method of the call or its channel. After all messages if the code is OK, else at once. */
+  onEnded(end: CallEnd): void;
+}
+
+export interface CallLimits {
+  /** Longest message that is taken. */
+  readonly messageBytes: number;
+  readonly windowBytes: number;
+}
+
+export interface CallHost extends SendingHost {
+  wantTurn(call: OutgoingCall): void;
+  remove(call: OutgoingCall): void;
+}
+
+const longestTimerMs = 2 ** 31 - 1;
+const nothing = Buffer.alloc(0);
+
+export class OutgoingCall {
+  id = 0;
+  sendWindow = 0;
+  /** While its stream is open. */
+  private host: CallHost | undefined;
+  private readonly queue = new SendQueue();
+  private readonly reader: MessageReader;
+  private readonly timer: NodeJS.Timeout | undefined;
+  private readonly deadline: number | undefined;
+  private sending: 'open' | 'ending' | 'ended' = 'open';
+  /** Of our window, and not given back yet. */
+  private taken = 0;
+  private paused = false;
+  /** A good end that waits for messages to be read. */
+  private ending: CallEnd | undefined;
+  private over = false;
+
+  constructor(
+    private readonly request: CallRequest,
+    private readonly limits: CallLimits,
+    private readonly events: CallEvents,
+    private readonly onOver: (call: OutgoingCall) => void,
+  ) {
+    this.reader = new MessageReader(limits.messageBytes, 'identity');
+    const { timeoutMs } = request;
+    if (timeoutMs === undefined || timeoutMs > longestTimerMs) return;
+    this.deadline = performance.now() + timeoutMs;
+    this.timer = setTimeout(
+      () => this.finish(ownEnd(DEADLINE_EXCEEDED, 'the deadline has passed')),
+      Math.ceil(timeoutMs),
+    );
+  }
+
+  /** The message must not change any more. */
+  write(message: Buffer): void {
+    if (this.over || this.sending !== 'open') return;
+    this.queue.push(message);
+    this.send();
+  }
+
+  end(): void {
+    if (this.sending === 'open') this.sending = 'ending';
+    this.send();
+  }
+
+  /** The server can send a window more, and must wait then. */
+  pause(): void {
+    this.paused = true;
+  }
+
+  resume(): void {
+    if (this.paused) process.nextTick(() => this.deliver());
+    this.paused = false;
+  }
+
+  cancel(): void {
+    this.finish(ownEnd(CANCELLED, 'the call was cancelled'));
+  }
+
+  finish(end: CallEnd): void {
+    if (this.over) return;
+    this.over = true;
+    clearTimeout(this.timer);
+    this.leave(true);
+    this.onOver(this);
+    process.nextTick(() => this.events.onEnded(end));
+  }
+
+  // ---- for its connection ----
+
+  begin(host: CallHost, origin: Origin, id: number, window: number): void {
+    const { path, metadata } = this.request;
+    const timeout =
+      this.deadline === undefined ? undefined : { 'grpc-timeout': timeoutText(this.deadline - performance.now()) };
+    this.host = host;
+    this.id = id;
+    host.output.headers(0, id, requestHead(origin, path, { ...metadata, ...timeout }));
+    this.addWindow(window);
+  }
+
+  addWindow(bytes: number): void {
+    this.sendWindow += bytes;
+    if (this.sendWindow > maxWindow) throw protocolError('a window that is too large');
+    this.send();
+  }
+
+  takeTurn(): void {
+    if (this.host && sendFrame(this.host, this, this.queue)) this.send();
+  }
+
+  onData(content: Buffer, taken: number): void {
+    this.taken += taken;
+    if (this.taken > this.limits.windowBytes) throw protocolError('more data than the window has room for');
+    this.reader.push(content);
+    this.deliver();
+  }
+
+  /** The server has said its last word. */
+  onEnd(end: CallEnd): void {
+    this.leave(this.sending !== 'ended');
+    if (end.code !== OK) this.finish(end);
+    this.ending = end;
+    this.deliver();
+  }
+
+  /** The stream is gone, and nothing may be said on it. */
+  onGone(end: CallEnd): void {
+    this.leave(false);
+    this.finish(end);
+  }
+
+  private send(): void {
+    if (!this.host) return;
+    if (this.queue.bytes > 0) {
+      if (this.sendWindow > 0) this.host.wantTurn(this);
+    } else if (this.sending === 'ending') {
+      this.sending = 'ended';
+      this.host.output.frame(FrameType.DATA, Flag.END_STREAM, this.id, nothing);
+    }
+  }
+
+  private deliver(): void {
+    for (let message = this.next(); message; message = this.next()) this.events.onMessage(message);
+    if (this.paused || this.over) return;
+    if (this.ending)
+      this.finish(this.reader.bytes === 0 ? this.ending : ownEnd(INTERNAL, 'the answer ends within a message'));
+    else if (this.taken * 2 >= this.limits.windowBytes) {
+      this.host?.output.windowUpdate(this.id, this.taken);
+      this.taken = 0;
+    }
+  }
+
+  private next(): Buffer | undefined {
+    try {
+      return this.paused || this.over ? undefined : this.reader.next();
+    } catch (error) {
+      if (!(error instanceof MessageError)) throw error;
+      this.finish(ownEnd(error.code, error.message));
+      return undefined;
+    }
+  }
+
+  private leave(withReset: boolean): void {
+    const { host } = this;
+    this.host = undefined;
+    this.queue.clear();
+    if (withReset) host?.output.reset(this.id, ErrorCode.CANCEL);
+    host?.remove(this);
+  }
+}

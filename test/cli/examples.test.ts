@@ -1,0 +1,134 @@
+/** The first example in the help of every command runs, against a real cluster. Only addresses, ports and a path are replaced. test/docs parses the others. */
+import { mkdirSync } from 'node:fs';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { run } from '../../src/cli/program.js';
+import { wordsOf } from '../compat/cli/command-line.js';
+import { TestCluster } from '../support/cluster.js';
+import { start } from '../support/command.js';
+import { freePorts } from '../support/ports.js';
+import { until } from '../support/until.js';
+import { FakeTerminal } from './fake-terminal.js';
+import { helpExamples } from './help-examples.js';
+import { save } from './workplace.js';
+
+const examples = await helpExamples();
+const home = process.cwd();
+const replaced = new Map<string, string>();
+let cluster: TestCluster;
+let up: ReturnType<typeof begin> | undefined;
+
+function begin(words: readonly string[]) {
+  const terminal = new FakeTerminal();
+  Object.assign(terminal.environment, { PATH: process.env.PATH, EDITOR: 'cp server.js', BROWSER: 'true' });
+  terminal.ask = async (question) => (question.includes('[y/N]') ? 'y' : 'a long password');
+  const ended = run(
+    words.map((word) => replaced.get(word) ?? word),
+    terminal,
+  );
+  return { terminal, ended };
+}
+
+async function toItsEnd(words: readonly string[]): Promise<string> {
+  const { terminal, ended } = begin(words);
+  expect(await ended, `${terminal.output}${terminal.errors.join('\n')}`).toBe(0);
+  return terminal.output;
+}
+
+type Way = (words: readonly string[]) => Promise<unknown>;
+
+const untilCtrlC: Way = async (words) => {
+  const { terminal, ended } = begin(words);
+  await until('it prints', () => terminal.output || terminal.errors[0]);
+  terminal.press();
+  expect([await ended, ...terminal.errors]).toEqual([0]);
+};
+
+const after =
+  (...lines: string[]): Way =>
+  async (words) => {
+    for (const line of lines) await toItsEnd(wordsOf(line));
+    await toItsEnd(words);
+  };
+
+/** For what is refused until a member has caught up. */
+const whenReady: Way = (words) => until('it is taken', async () => (await begin(words).ended) === 0 || undefined);
+
+const inTurn = (...names: string[]) => Object.fromEntries(names.map((name) => [name, toItsEnd]));
+
+const beginning: Record<string, Way> = {
+  async init(words) {
+    mkdirSync('empty');
+    process.chdir('empty');
+    await toItsEnd(words).finally(() => process.chdir('..'));
+  },
+  async up(words) {
+    up = begin(words);
+    await until('it is ready', () => up?.terminal.output.match(/^console: http:\/\/127\.0\.0\.1:\d+\/$/m) ?? undefined);
+  },
+  ...inTurn('cluster wait', 'config put', 'config edit', 'config pull'),
+  'config rollback': after('config put prod/db/url 3'),
+  'config diff': after('config put prod/app.json {}'),
+  'config watch': untilCtrlC,
+  'service register': untilCtrlC,
+  'service instances': after('service register prod/compute 10.0.0.5:8080 --id i1 --ttl 1h --detach'),
+  'service watch': untilCtrlC,
+  export: async (words) => save('everything.jsonl', await toItsEnd(words)),
+  ...inTurn('snapshot save', 'certs ca', 'role add', 'grant', 'user add'),
+  'token create': after('user add ci --role web --no-password'),
+  'snapshot restore': after('init --cluster new --members 1 --settings new/new.yml'),
+};
+
+const ending: Record<string, Way> = {
+  ...inTurn('config delete', 'service deregister'),
+  'auth reset': (words) => toItsEnd(['auth', 'enable']).then(() => whenReady(words)),
+  ...inTurn('user passwd', 'auth disable', 'token revoke', 'revoke', 'user revoke', 'user delete', 'role delete'),
+  'cluster replace': whenReady,
+  'cluster add': after('cluster remove n4'),
+  'cluster promote'(words) {
+    cluster.boot('n4');
+    return whenReady(words);
+  },
+  'cluster remove': whenReady,
+  async 'data check'(words) {
+    up?.terminal.press();
+    expect(await up?.ended).toBe(0);
+    await toItsEnd(words);
+  },
+  ...inTurn('data rescue', 'data accept-loss'),
+  async member(words) {
+    const member = start(cluster, ...words);
+    await until('it answers', () => cluster.pinned('n1').cluster.status()).finally(() => member.signal('SIGTERM'));
+    expect((await member.ended()).code).toBe(0);
+  },
+};
+
+/** A command that needs nothing special needs no entry. */
+const others = [...examples.keys()].filter((name) => !(name in beginning || name in ending));
+
+beforeAll(async () => {
+  cluster = await TestCluster.prepare();
+  process.chdir(cluster.directory);
+  save('server.js', '// Ends at once.');
+  mkdirSync('new');
+  const [port] = await freePorts(1);
+  const { client, peer } = await cluster.newcomer('n4');
+  replaced
+    .set('127.0.0.1:7104', client)
+    .set('127.0.0.1:7204', peer)
+    .set('10.0.0.5:8080', `127.0.0.1:${port}`)
+    .set('5000', `${port}`)
+    .set('new.yml', 'new/new.yml');
+});
+
+afterAll(async () => {
+  up?.terminal.press();
+  await up?.ended;
+  process.chdir(home);
+  await cluster.stop();
+});
+
+it.each(Object.entries({ ...beginning, ...inTurn(...others), ...ending }))('quorate %s', async (name, way) => {
+  const example = examples.get(name)?.find((words) => `${words.join(' ')} `.startsWith(`${name} `));
+  expect(example, 'its help ends with an example').toBeDefined();
+  await way(example ?? []);
+});

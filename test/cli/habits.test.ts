@@ -1,0 +1,183 @@
+/** What holds for all commands, and those for operators. */
+import { execFile } from 'node:child_process';
+import { cpSync, readFileSync, statSync, truncateSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { packageFile } from '../../src/base/package.js';
+import { examineCluster } from '../../src/cli/doctor/cluster.js';
+import { inOrder, memberViews } from '../../src/cli/member-views.js';
+import type { MemberStatus } from '../../src/client/index.js';
+import { freePorts } from '../support/ports.js';
+import { save, workplace } from './workplace.js';
+
+const { quorate, address } = workplace();
+const execute = promisify(execFile);
+const output = async (line: string, like = {}) => (await quorate(line, like)).output;
+
+async function saveSettings(client: string, more = ''): Promise<void> {
+  const [peer] = await freePorts(1);
+  save('s.yml', `cluster: shop\nmembers: [{ name: n1, client: "${client}", peer: "127.0.0.1:${peer}" }]\n${more}`);
+}
+
+describe('output', () => {
+  it.each(['no', '012', 'a\n\n'])('has the value %j in YAML as in JSON', async (input) => {
+    await quorate('config put prod/a -', { input });
+    expect(parse(await output('-o yaml config cat prod/a'), { version: '1.1' })).toEqual(
+      JSON.parse(await output('config get prod/a -o json')),
+    );
+    expect(await output('--json config get prod/a -o table')).toBe(input);
+  });
+
+  it('names the cluster of a change to a person alone', async () => {
+    expect(await quorate('config put prod/a 1')).toEqual({ code: 0, output: 'prod/a: version 1\n', errors: '' });
+    expect((await quorate('config get prod/a', { interactive: true })).errors).toBe('');
+    expect((await quorate('config rm prod/a', { interactive: true })).errors).toBe(`cluster shop at ${address()}`);
+  });
+
+  it('has colours on a terminal, but none that a document brings', async () => {
+    const like = { interactive: true, colours: true };
+    await quorate('config put prod/a \u001b[2J');
+    expect(await output('config diff prod/a', like)).toContain('\u001b[32m+\\x1b[2J\u001b[0m');
+    expect(await output('status', like)).toContain('\u001b[32mn1');
+  });
+});
+
+describe('settings', () => {
+  it('come before the environment, and are read again when they change', async () => {
+    await saveSettings(address());
+    expect((await quorate('--settings s.yml status')).code).toBe(0);
+    await saveSettings(`127.0.0.1:${await freePorts(1)}`);
+    expect((await quorate('status --settings s.yml')).code).toBe(5);
+    await saveSettings(address(), 'nonsense: 1');
+    for (const name of ['status', 'up'])
+      expect((await quorate(`--settings s.yml ${name}`)).errors).toContain('s.yml:3:1');
+  });
+
+  it('are written by init with their comments, once', async () => {
+    await quorate('init');
+    expect((await quorate('init --members 1')).code).toBe(4);
+    expect(readFileSync('cluster.yml', 'utf8')).toBe(readFileSync(packageFile('cluster.yml'), 'utf8'));
+    await quorate('init --cluster 007 --members 1 --port 9000 --settings s.yml');
+    expect(parse(readFileSync('s.yml', 'utf8'))).toMatchObject({
+      cluster: '007',
+      members: [{ peer: '127.0.0.1:9100' }],
+    });
+  });
+});
+
+describe('completion', () => {
+  it.each([
+    ['config get p', 'prod/'],
+    ['config cat prod/', 'prod/db/'],
+    ['config put --comment x prod/db/', 'prod/db/url'],
+    ['config --timeout = 9s pull dir prod/', 'prod/db/'],
+    ['service ls p', 'prod'],
+    ['run --service prod/', 'prod/web'],
+    ['service rm prod/web/', 'prod/web/w1'],
+    ['status -o y', 'yaml'],
+    ['config put prod/a --file p', ''],
+  ])('of "%s" is "%s"', async (line, offer) => {
+    await quorate('config put prod/db/url x');
+    await quorate('service register prod/web 127.0.0.1:80 --id w1 --detach');
+    expect((await output(`completion bash -- ${line}`)).trim()).toBe(offer);
+  });
+
+  const drivers = {
+    bash: 'quorate() { echo "$6-asked"; }; . ./script; COMP_WORDS=($LINE); COMP_CWORD=$(($(wc -w <<< $LINE) - 1)); _quorate; declare -p COMPREPLY',
+    zsh: 'quorate() { echo "$6-asked"; }; compdef() {}; compadd() { echo $@; }; . ./script; words=($=LINE); CURRENT=$#words; _quorate; true',
+    fish: 'function quorate; echo "$argv[6]-asked"; end; source script; complete -C $LINE',
+  };
+  it.for(Object.entries(drivers))('runs in %s', async ([shell, driver], { skip }) => {
+    await execute(shell, ['--version']).catch(() => skip(`${shell} is not installed`));
+    save('script', await output(`completion ${shell}`));
+    const offers = {
+      co: 'config',
+      'help config ed': 'edit',
+      'config rm a/b --if': '--if-version',
+      'config cat p': 'p-asked',
+    };
+    for (const [line, offer] of Object.entries(offers))
+      expect(await execute(shell, ['-c', driver], { env: { ...process.env, LINE: `quorate ${line}` } })).toEqual({
+        stdout: expect.stringContaining(offer),
+        stderr: '',
+      });
+  });
+});
+
+describe('doctor', () => {
+  it.each<[string, Partial<MemberStatus>, string]>([
+    ['disk', { syncMeanMs: 30 }, 'SSD'],
+    ['files', { openFilesLimit: 1024 }, 'ulimit'],
+    ['memory', { memoryLimitBytes: 1 }, 'more memory'],
+    ['ports', { leaderId: 0 }, 'peer ports'],
+    ['versions', { serverVersion: '0.1.0' }, 'update'],
+    ['certificates', { certificateEndMs: Date.now() + 86_400_000 }, 'quorate certs member n1'],
+    ['clock', {}, 'NTP'],
+  ])('says what to do about %s', async (check, wrong, advice) => {
+    const views = await memberViews({ endpoints: [address()], tls: undefined }, 60_000, false);
+    expect(views).toMatchObject([{ clockOffsetMs: 0 }]);
+    const ill = views.map((view) => ({
+      ...view,
+      clockOffsetMs: -5_000,
+      status: view.status && { ...view.status, ...wrong },
+    }));
+    expect(examineCluster(ill)).toContainEqual(
+      expect.objectContaining({ check, advice: expect.stringContaining(advice) }),
+    );
+  });
+
+  it('tries out the machine of a member that does not run', async () => {
+    save(
+      's.yml',
+      `cluster: shop\nmembers: [{ name: n1, client: "127.0.0.1:${await freePorts(1)}", peer: "${address()}" }]\ntls: {}`,
+    );
+    await quorate('certs ca');
+    const { code, output } = await quorate('doctor --settings s.yml');
+    expect(code).toBe(4);
+    for (const text of ['a sync takes', `${address()} is taken`, 'quorate certs member n1'])
+      expect(output).toContain(text);
+  });
+});
+
+it('watches the members in the order of their names', async () => {
+  expect(await output('status --watch', { interrupted: () => AbortSignal.abort() })).toMatch(/UTC, n1 leads\nNAME/);
+  const views = ['n10', undefined, 'n2'].map((name) => ({ name, address: '', status: undefined }));
+  expect(inOrder(views).map(({ name }) => name)).toEqual(['n2', 'n10', undefined]);
+});
+
+it('registers ports by name', async () => {
+  await quorate('service register prod/web 127.0.0.1:80 --port-name http --port-name metrics=9090 --detach');
+  expect(await output('service instances prod/web --json')).toContain('"ports":{"http":80,"metrics":9090}');
+});
+
+it('finds the console of a member that answers', async () => {
+  const { output, errors } = await quorate(`ui --endpoints 127.0.0.1:${await freePorts(1)},${address()}`, {
+    environment: { BROWSER: './none' },
+  });
+  expect([output, errors]).toEqual([`http://${address()}/\n`, expect.stringContaining('no browser')]);
+});
+
+it('gets a document without the large packages, and mends a cache that is cut off', async () => {
+  for (const name of ['package.json', 'dist/bin'])
+    cpSync(packageFile(name), name, { recursive: true, filter: (file) => !/\.(?:js|map)$/.test(file) });
+  await quorate('config put prod/a 1');
+  const cache = 'dist/.cache/config.code';
+  const get = async () => {
+    const { stdout } = await execute(process.execPath, [
+      'dist/bin/quorate.cjs',
+      'config',
+      'get',
+      'prod/a',
+      '--endpoints',
+      address(),
+    ]);
+    expect(stdout).toBe('1');
+    return statSync(cache);
+  };
+  const { ino, size } = await get();
+  expect(readFileSync(cache, 'latin1').match(/node_modules\/(?:@grpc|yaml|pino)|ZodError/)?.[0]).toBeUndefined();
+  expect((await get()).ino).toBe(ino);
+  truncateSync(cache, size >> 1);
+  expect((await get()).size).toBeGreaterThan(size >> 1);
+});

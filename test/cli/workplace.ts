@@ -1,0 +1,39 @@
+/** For each test an empty folder as the current one, and a member in this process. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterEach, beforeEach } from 'vitest';
+import { run } from '../../src/cli/program.js';
+import { wordsOf } from '../compat/cli/command-line.js';
+import { type Api, startApi } from '../server/api-client.js';
+import { FakeTerminal } from './fake-terminal.js';
+
+export function workplace() {
+  const home = process.cwd();
+  let folder: string;
+  let api: Api;
+  const address = () => `127.0.0.1:${api.server.port}`;
+  beforeEach(async () => {
+    folder = mkdtempSync(path.join(tmpdir(), 'quorate-'));
+    process.chdir(folder);
+    api = await startApi(undefined, { clusterName: 'shop' });
+    Object.assign(api.replica, { members: [{ ...api.replica.members[0], clientAddress: address() }] });
+  });
+  afterEach(async () => {
+    process.chdir(home);
+    await api.stop();
+    rmSync(folder, { recursive: true });
+  });
+  async function quorate(line: string, like: Partial<FakeTerminal> = {}) {
+    const terminal = Object.assign(new FakeTerminal(), like);
+    Object.assign(terminal.environment, { PATH: process.env.PATH, QUORATE_ENDPOINTS: address() });
+    const code = await run(wordsOf(line), terminal);
+    return { code, output: terminal.output, errors: terminal.errors.join('\n') };
+  }
+  return { quorate, address, api: () => api };
+}
+
+export function save(file: string, content: string | Uint8Array): void {
+  mkdirSync(path.dirname(file), { recursive: true });
+  writeFileSync(file, content);
+}

@@ -1,0 +1,39 @@
+/** Parses the .proto files for src/proto/schema.ts, so that no process has to at its start. Arguments: a name, `keep` or `camel` for the case of fields, the files. */
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import protobuf from 'protobufjs';
+
+const [name, fieldCase, ...files] = process.argv.slice(2);
+const root = new protobuf.Root();
+root.resolvePath = (_origin, target) => path.join('proto', target);
+root.loadSync(files, { keepCase: fieldCase === 'keep' }).resolveAll();
+
+const nameOf = (object) => object.fullName.slice(1);
+const outermost = (type) => (type.parent instanceof protobuf.Type ? outermost(type.parent) : type);
+const usedBy = (type) => [
+  ...(type.fieldsArray ?? []).flatMap(({ resolvedType }) => (resolvedType ? nameOf(outermost(resolvedType)) : [])),
+  ...(type.nestedArray ?? []).flatMap(usedBy),
+];
+
+const types = {};
+const methods = {};
+
+function collect(object) {
+  if (object instanceof protobuf.Type || object instanceof protobuf.Enum)
+    types[nameOf(object)] = JSON.stringify({ json: object.toJSON(), uses: [...new Set(usedBy(object))] });
+  else if (object instanceof protobuf.Service)
+    for (const method of object.methodsArray)
+      methods[`/${nameOf(object)}/${method.name}`] = {
+        request: nameOf(method.resolvedRequestType),
+        response: nameOf(method.resolvedResponseType),
+        requestStream: method.requestStream === true,
+        responseStream: method.responseStream === true,
+      };
+  else object.nestedArray.forEach(collect);
+}
+
+collect(root);
+writeFileSync(
+  `src/proto/gen/${name}-definitions.ts`,
+  `export const definitions = ${JSON.stringify({ types, methods }, undefined, 1)};\n`,
+);
