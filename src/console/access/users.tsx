@@ -13,6 +13,8 @@ import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { NewUserDialog, UserDialog } from './user-dialogs.js';
 
+/** Built in, so a member need not list it. */
+const root: Role = { name: 'root', grants: ['admin'] };
 const none = <span class="faint">none</span>;
 
 const userColumns: Column<User>[] = [
@@ -58,5 +60,6 @@ async function readUsersAndRoles() {
     readPages((pageToken) => api('GET /users', { pageToken })),
     readPages((pageToken) => api('GET /roles', { pageToken })),
   ]);
-  return { users: users.flatMap((page) => page.users), roles: roles.flatMap((page) => page.roles) };
+  const made = roles.flatMap((page) => page.roles).filter(({ name }) => name !== root.name);
+  return { users: users.flatMap((page) => page.users), roles: [...made, root] };
 }

@@ -1,13 +1,16 @@
 import { useMemo } from 'preact/hooks';
 import { hrefWith, navigate } from '../frame/router.js';
+import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Section } from '../ui/layout.js';
 import { Notice } from '../ui/notice.js';
 import { noContent, withText } from './content.js';
 import { type Change, Diff, useChange } from './diff.js';
 import { type Draft, dropDraft, keepDraft } from './drafts.js';
-import { applied, merged } from './edits.js';
+import { applied, type Edit, merged } from './edits.js';
 import type { Version } from './versions.js';
+
+type Merge = Change & { readonly overruled: readonly Edit[] };
 
 export function overtaking({ author, deleted, version }: Version): string {
   return `${author || 'Somebody'} ${deleted ? 'deleted the document' : `published version ${version}`} while you were editing`;
@@ -21,6 +24,7 @@ export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Vers
   const mine = useChange(before, draft.content, 'you');
   const theirs = useChange(before, newest.content, other);
   const both = useMemo(() => (newest.deleted ? undefined : together(mine, theirs)), [mine, theirs, newest]);
+  const fits = both?.overruled.length === 0;
 
   const goOn = () => {
     const content = both?.after ?? draft.content;
@@ -33,7 +37,7 @@ export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Vers
   const actions = (
     <>
       <Button kind="main" onClick={goOn}>
-        {both?.fits ? `Add my changes to version ${newest.version}` : 'Go on with mine'}
+        {fits ? `Add my changes to version ${newest.version}` : 'Go on with mine'}
       </Button>
       <Button onClick={discard}>Discard mine</Button>
     </>
@@ -43,7 +47,7 @@ export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Vers
       <Notice tone="warn" title={overtaking(newest)} reason={reason} actions={actions}>
         Nothing of yours was published. {outlook(both, other)}
       </Notice>
-      {both?.fits ? (
+      {fits ? (
         <Side title="Both changes" of={both} />
       ) : (
         <>
@@ -64,15 +68,18 @@ function Side({ title, of }: { title: string; of: Change }) {
 }
 
 /** Undefined: there are no lines to merge. */
-function together(mine: Change, theirs: Change): (Change & { fits: boolean }) | undefined {
+function together(mine: Change, theirs: Change): Merge | undefined {
   const { before } = mine;
   if (!before.text || mine.edits.length === 0 || theirs.after.text === undefined) return undefined;
   const { edits, overruled } = merged(mine.edits, theirs.edits);
-  return { before, after: withText(theirs.after, applied(before.text, edits)), edits, fits: overruled.length === 0 };
+  return { before, after: withText(theirs.after, applied(before.text, edits)), edits, overruled };
 }
 
-function outlook(both: { fits: boolean } | undefined, other: string): string {
+function outlook(both: Merge | undefined, other: string): string {
   if (!both) return 'If you go on, yours becomes the whole document. You review that first.';
-  if (both.fits) return `You and ${other} changed different lines, so both fit together.`;
-  return `You and ${other} changed the same lines. If you go on, yours count there, and their other changes stay. You review that first.`;
+  if (both.overruled.length === 0) return `You and ${other} changed different lines, so both fit together.`;
+  const lost = both.overruled.map(({ from, to }) =>
+    to > from + 1 ? `lines ${from + 1} to ${to}` : `line ${from + 1}`,
+  );
+  return `You and ${other} changed the same lines. If you go on, their change at ${list(lost)} is dropped, and the rest stays. You review that first.`;
 }

@@ -39,14 +39,25 @@ export function changedLines(edits: readonly Edit[]): number {
 
 /** The edits of both in order. Where both changed the same lines mine count; `overruled` are those of theirs that are lost by it. */
 export function merged(mine: readonly Edit[], theirs: readonly Edit[]): { edits: Edit[]; overruled: Edit[] } {
-  const edits = [...mine];
+  const own = mine.flatMap(lineByLine);
+  const kept: Edit[] = [];
   const overruled: Edit[] = [];
-  for (const edit of theirs) {
-    const rival = mine.find(({ from, to }) => from === edit.from || (from < edit.to && edit.from < to));
-    if (!rival) edits.push(edit);
-    else if (!areAlike(rival, edit)) overruled.push(edit);
+  let at = 0;
+  for (const edit of theirs.flatMap(lineByLine)) {
+    while ((own[at]?.to ?? edit.from) < edit.from) at++;
+    // One may end just where this begins: then it is the next that could overlap.
+    const near = own.slice(at, at + 2);
+    if (near.some((other) => areAlike(other, edit))) continue;
+    (near.some(({ from, to }) => from < edit.to && edit.from < to) ? overruled : kept).push(edit);
   }
-  return { edits: edits.sort((one, other) => one.from - other.from), overruled };
+  return { edits: [...kept, ...own].sort((one, other) => one.from - other.from || one.to - other.to), overruled };
+}
+
+/** So that a clash in one line does not take its neighbours along. */
+function lineByLine(edit: Edit): Edit[] {
+  const { from, to, lines, by } = edit;
+  if (lines.length !== to - from) return [edit];
+  return lines.map((line, i) => ({ from: from + i, to: from + i + 1, lines: [line], by }));
 }
 
 export function applied(before: string, edits: readonly Edit[]): string {

@@ -15,6 +15,7 @@ export function useSubscribers({ namespace, key }: DocumentName): Live<Subscribe
     () => api('GET /subscribers/documents/{namespace}/{key...}', { namespace, key }),
     [namespace, key],
     (event) => event.name === 'subscribers' || changesDocument(event, { namespace, key }),
+    { backsOff: true },
   );
 }
 

@@ -63,7 +63,14 @@ function Entries(branch: Branch) {
   return (
     <ul>
       {shownFolders.map(([name, below]) => (
-        <Folder key={name} {...branch} prefix={name} documents={below} parent={prefix} />
+        <Folder
+          key={name}
+          {...branch}
+          prefix={name}
+          documents={below}
+          parent={prefix}
+          alone={below.length === documents.length}
+        />
       ))}
       {shownLeaves.map((leaf) => (
         <Leaf key={leaf.key} document={leaf} of={branch} />
@@ -79,9 +86,9 @@ function Entries(branch: Branch) {
   );
 }
 
-function Folder({ parent, ...branch }: Branch & { parent: string }) {
+function Folder({ parent, alone, ...branch }: Branch & { parent: string; alone: boolean }) {
   const holdsCurrent = branch.current?.startsWith(branch.prefix) ?? false;
-  const [open, setOpen] = useState(branch.unfolded || holdsCurrent);
+  const [open, setOpen] = useState(branch.unfolded || alone || holdsCurrent);
   useLayoutEffect(() => setOpen((was) => was || holdsCurrent), [branch.current]);
   const label = branch.prefix.slice(parent.length, -1);
   return (

@@ -61,6 +61,9 @@ export function WriteFailure({ whether, of }: { whether: string; of: Write }) {
         {sentence(error.message)}
       </Notice>
     );
+  // The member's own sentence may say "not applied", which holds only for this one try.
+  const cause =
+    error.reason === 'NO_QUORUM' ? 'No majority of the members confirmed it in time.' : sentence(error.message);
   const actions = (
     <>
       <Button writes busy={of.busy && 'Asking…'} onClick={of.again}>
@@ -73,7 +76,7 @@ export function WriteFailure({ whether, of }: { whether: string; of: Write }) {
   );
   return (
     <Notice tone="bad" title={`It is not known yet if ${whether}`} reason={error.reason} actions={actions}>
-      {sentence(error.message)} Ask again: this sends the same request, and it counts once.
+      {cause} Ask again: this sends the same request, and it counts once.
     </Notice>
   );
 }
