@@ -1,5 +1,5 @@
 /** What is wrong with the shop. Who wants to find it in the console should not read on. */
-import { type Instance, isUsable } from 'quorate';
+import type { Instance } from 'quorate';
 import { until } from '../../test/support/until.js';
 import { databaseText, json } from './documents.js';
 import type { Shop } from './shop.js';
@@ -24,7 +24,7 @@ export const faults: readonly Fault[] = [
         author: 'ben',
         comment: 'a database of its own for zone b',
       }),
-    isThere: (shop) => !shop.instances('checkout').every(isUsable),
+    isThere: (shop) => !shop.isWhole('checkout'),
   },
   {
     complaint: 'One machine of payments is idle, though its maintenance is over.',
@@ -34,7 +34,7 @@ export const faults: readonly Fault[] = [
         operator: 'cleo',
         reason: 'kernel update, back in ten minutes',
       }),
-    isThere: (shop) => !shop.instances('payments').every(isUsable),
+    isThere: (shop) => !shop.isWhole('payments'),
   },
   {
     complaint: 'A machine of images was scrapped, and still raises the alarm.',

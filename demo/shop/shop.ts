@@ -59,6 +59,11 @@ export class Shop {
     return [...(this.views.get(service)?.current.values() ?? [])];
   }
 
+  /** Whether all its programs get calls. */
+  isWhole(service: Service): boolean {
+    return this.instances(service).filter(isUsable).length >= services[service].zones.length;
+  }
+
   /** An instance that somebody has registered for a day, and at whose address nobody listens. */
   async registerScrapped(service: Service, id: string): Promise<void> {
     const instance = { ...(await instanceOf(service, id, 'a')), version: '1.9.0' };
@@ -75,7 +80,7 @@ export class Shop {
     const { zones } = services[service];
     this.views.set(service, this.quorate.registry.view(namespace, service, { subscriber: false }));
     await Promise.all(zones.map((zone, i) => this.startInstance(service, `${service[0]}-${i + 1}`, zone)));
-    await until(`${service} is ready`, () => this.instances(service).filter(isUsable).length === zones.length);
+    await until(`${service} is ready`, () => this.isWhole(service));
   }
 
   private async startInstance(service: Service, id: string, zone: string): Promise<void> {

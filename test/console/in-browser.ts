@@ -1,7 +1,9 @@
 /** Tests of the console in a real browser. */
-import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
 import { axeFindings, launchBrowser, missingBrowser, Visitor } from './browser.js';
+
+export { logIn, press, sees } from './person.js';
 
 /** Somebody new, without cookies, whose pages may call these hosts; gone at the end of the test. */
 export type Visit = (hosts: readonly string[], options?: BrowserContextOptions) => Promise<Visitor>;
@@ -29,16 +31,6 @@ export function describeInBrowser(name: string, tests: (visit: Visit) => void): 
       return visitor;
     });
   });
-}
-
-/** Waits until this text is to be seen. */
-export function sees(within: Page | Locator, text: string | RegExp): Promise<void> {
-  return within.getByText(text).filter({ visible: true }).first().waitFor();
-}
-
-/** Presses the button of this name, once it can be pressed. */
-export function press(within: Page | Locator, name: string | RegExp): Promise<void> {
-  return within.getByRole('button', { name, exact: true }).click();
 }
 
 export async function expectAccessible(page: Page): Promise<void> {

@@ -1,0 +1,152 @@
+import { readFile } from 'node:fs/promises';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { limits } from '../../src/base/limits.js';
+import type { QuorateClient } from '../../src/client/index.js';
+import { TestCluster } from '../support/cluster.js';
+import { savedAs } from '../support/saved-as.js';
+import { describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
+
+const limitsText = (orders: number, burst: number) => `{\n  "orders": ${orders},\n  "burst": ${burst}\n}\n`;
+const editorOf = (page: Page) => page.getByLabel(/^Text of/);
+
+async function publish(page: Page, version: number): Promise<void> {
+  await press(page, `Publish version ${version}`);
+  await sees(page, `Version ${version}, published`);
+}
+
+describeInBrowser('a document in the console', (visit) => {
+  let cluster: TestCluster;
+  let config: QuorateClient['config'];
+  beforeAll(async () => {
+    cluster = await TestCluster.start({ members: 1 });
+    config = cluster.client().config;
+  });
+  afterAll(() => cluster?.stop());
+  const open = async (url: string) => (await visit(cluster.endpoints)).open(url);
+  const stored = async (name: string) => Buffer.from((await config.get(name))?.value ?? []);
+
+  it('is made, checked, reviewed, published, rolled back, deleted and brought back', async () => {
+    const name = 'prod/shop/limits.json';
+    await config.view({ namespace: 'prod', key: 'shop/limits.json' }).ready();
+    const page = await open('/config');
+    await press(page, 'New document');
+    await page.getByLabel('Name').fill('limits.json');
+    await page.keyboard.press('Enter');
+    await sees(page, 'A name is a namespace, a slash and a key');
+    await page.getByLabel('Name').fill(name);
+    await page.keyboard.press('Enter');
+
+    await editorOf(page).fill('{\n  "orders": ten\n}');
+    await sees(page, 'Not valid JSON, line 2');
+    expect(await page.getByRole('button', { name: 'Review changes' }).isDisabled()).toBe(true);
+    await editorOf(page).fill(limitsText(10, 1));
+    await page.keyboard.press('Control+Enter');
+    await publish(page, 1);
+
+    await page.goBack();
+    await editorOf(page).fill(limitsText(20, 1));
+    expect(await page.locator('.numbers .changed').allTextContents()).toEqual(['2']);
+    await press(page, 'Review changes');
+    await sees(page, '1 program gets it at once');
+    expect(await page.locator('mark').allTextContents()).toEqual(['10', '20']);
+    await page.getByLabel('Comment').fill('more room');
+    await expectAccessible(page);
+    await publish(page, 2);
+    expect(await config.get(name)).toMatchObject({ comment: 'more room', contentType: 'application/json' });
+    expect(String(await stored(name))).toBe(limitsText(20, 1));
+
+    await press(page, 'Roll back to version 1');
+    await publish(page, 3);
+    expect(String(await stored(name))).toBe(limitsText(10, 1));
+
+    await page.goBack();
+    await press(page, 'Delete');
+    await press(page, 'Delete the document');
+    await press(page, 'Roll back to version 3');
+    expect(await config.get(name)).toBeUndefined();
+    await publish(page, 5);
+    expect(String(await stored(name))).toBe(limitsText(10, 1));
+  });
+
+  it("never overwrites an edit, or somebody else's version", async () => {
+    const name = 'prod/shared.json';
+    const byBen = (text: string) => config.put(name, text, { author: 'ben' });
+    await byBen(limitsText(10, 1));
+    const page = await open(`/config/${name}`);
+    await editorOf(page).fill(limitsText(20, 1));
+    await byBen(limitsText(10, 2));
+    await sees(page, 'ben published version 2 while you were editing');
+    expect(await editorOf(page).inputValue()).toBe(limitsText(20, 1));
+    await press(page, 'Review changes');
+    await sees(page, 'both fit together');
+    await expectAccessible(page);
+    await press(page, 'Add my changes to version 2');
+
+    // A page that is held hears of the next version only by the member's refusal.
+    await press(page, /^Live/);
+    await byBen(limitsText(30, 2));
+    await press(page, 'Publish version 3');
+    await sees(page, 'If you go on, their change at line 2 is dropped');
+    await sees(page, 'VERSION_MISMATCH');
+    await press(page, 'Go on with mine');
+    await publish(page, 4);
+    expect(String(await stored(name))).toBe(limitsText(20, 2));
+
+    await press(page, 'Roll back to version 3');
+    await byBen(limitsText(40, 2));
+    await press(page, 'Publish version 5');
+    await sees(page, 'The document has changed meanwhile');
+    expect(String(await stored(name))).toBe(limitsText(40, 2));
+  });
+
+  it('is published once when an answer is lost and it is asked for again', async () => {
+    await config.put('prod/lost', 'old');
+    const page = await open('/config/prod/lost');
+    await editorOf(page).fill('mine');
+    await press(page, 'Review changes');
+    await press(page, /^Live/);
+    const sent: unknown[] = [];
+    await page.route('**/api/v1/documents/prod/lost', async (route) => {
+      if (sent.push(route.request().postData()) > 1) return route.continue();
+      await route.fetch();
+      await config.put('prod/lost', 'later');
+      await route.abort();
+    });
+    await press(page, 'Publish version 2');
+    await sees(page, 'It is not known yet if version 2 was published');
+    await press(page, 'Ask again');
+    await page.waitForURL(/view=history/);
+    expect(sent).toEqual([sent[0], sent[0]]);
+    expect((await config.history('prod/lost')).map((each) => each.text())).toEqual(['later', 'mine', 'old']);
+  });
+
+  it('keeps its bytes: mark and CRLF in a long text, and the largest binary value', async () => {
+    // A browser would make another path of this name.
+    const name = 'prod/odd/../bytes/';
+    const text = `${'größe '.repeat(15)}\r\n`.repeat(2_000);
+    await config.put(name, savedAs('UTF-8 with a mark', text));
+    const page = await open('/config?q=odd');
+    await page.getByRole('link', { name }).click();
+    await editorOf(page).press('Control+End');
+    await page.keyboard.type('!\n');
+    await sees(page.locator('.numbers .changed'), '2001');
+    await press(page, 'Review changes');
+    await publish(page, 2);
+    expect((await stored(name)).equals(savedAs('UTF-8 with a mark', `${text}!\r\n`))).toBe(true);
+
+    await page.goBack();
+    const load = (buffer: Buffer) =>
+      page.setInputFiles('[type=file]', { name: 'a.bin', mimeType: 'image/png', buffer });
+    await load(Buffer.alloc(limits.configValueBytes + 1));
+    await sees(page, 'a document at most 1 MiB');
+    const binary = Buffer.alloc(limits.configValueBytes, '00ff0d0a80', 'hex');
+    await load(binary);
+    await press(page, 'Review changes');
+    await publish(page, 3);
+    expect((await stored(name)).equals(binary)).toBe(true);
+    await page.goBack();
+    const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Download')]);
+    expect((await readFile(await download.path())).equals(binary)).toBe(true);
+  });
+});

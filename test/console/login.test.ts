@@ -1,0 +1,102 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { connect, type QuorateClient } from '../../src/client/index.js';
+import { TestCluster } from '../support/cluster.js';
+import { foreignSite } from './foreign-site.js';
+import { describeInBrowser, expectAccessible, logIn, press, sees } from './in-browser.js';
+
+describeInBrowser('the console with users on', (visit) => {
+  let cluster: TestCluster;
+  let root: QuorateClient;
+  beforeAll(async () => {
+    cluster = await TestCluster.start({ members: 1 });
+    const { auth, config } = cluster.client();
+    for (const name of ['prod/banner', 'prod/motto', 'secret/key']) await config.put(name, 'first');
+    await auth.addRole('web', ['config read prod', 'config write prod/banner']);
+    await auth.addUser('ann', { password: 'password of ann', roles: ['web'] });
+    await auth.enable('root', 'password of root');
+    root = connect({ endpoints: cluster.endpoints, user: 'root', password: 'password of root' });
+  });
+  afterAll(async () => {
+    await root?.close();
+    await cluster?.stop();
+  });
+
+  it('asks for a login, offers only what the user may do, and keeps an edit when the session ends', async () => {
+    const visitor = await visit(cluster.endpoints);
+    const page = await visitor.open('/config/prod/motto');
+    await logIn(page, 'ann', 'wrong');
+    await sees(page, 'User and password do not match.');
+    await expectAccessible(page);
+    await logIn(page, 'ann');
+    await sees(page, 'You may read this document, but not publish it.');
+    await sees(page, 'banner');
+    expect(await page.textContent('body')).not.toMatch(/secret|Delete|Services|Keys|Users and audit/);
+    expect(await visitor.context.cookies()).toMatchObject([{ httpOnly: true, sameSite: 'Lax' }]);
+    expect(await page.evaluate('[document.cookie, localStorage.length, sessionStorage.length]')).toEqual(['', 0, 0]);
+
+    await page.getByRole('link', { name: 'banner' }).click();
+    await page.getByLabel('Text of banner').fill('second');
+    await root.auth.setPassword('another password', { user: 'ann' });
+    await sees(page, 'Your session has ended');
+    await logIn(page, 'ann', 'another password');
+    await press(page, 'Review changes');
+    await press(page, 'Publish version 2');
+    await sees(page, 'Version 2, published by ann');
+    expect((await root.config.get('prod/banner'))?.text()).toBe('second');
+
+    await page.getByLabel('Menu of ann').click();
+    await press(page, 'Log out');
+    await sees(page, 'Log in to test');
+    expect(await visitor.context.cookies()).toEqual([]);
+  });
+
+  it('opens a link from another site logged in, and lets that site neither write, read nor frame', async () => {
+    const ours = `http://${cluster.endpoints[0]}`;
+    const view = `${ours}/config/secret/key`;
+    const write = `${ours}/api/v1/rollback/secret/key`;
+    const site = await foreignSite(`<a href="${view}">look</a><iframe src="${view}"></iframe>
+      <form method="post" enctype="text/plain" action="${write}"><button name='{"toVersion":1,"comment":"' value='"}'>win</button></form>`);
+    // To another port of the member's host the cookie is no stranger.
+    const neighbour = site.replace('localhost', '127.0.0.1');
+    const page = await (await visit([...cluster.endpoints, site, neighbour])).open(`/login?next=//${site}/`);
+    await logIn(page, 'root');
+    await page.waitForURL(`${ours}/`);
+
+    for (const host of [neighbour, site]) {
+      const [framed] = await Promise.all([page.waitForResponse(view), page.goto(`http://${host}/`)]);
+      expect(framed.status()).toBe(403);
+      for (const method of ['GET', 'DELETE']) {
+        const call = `fetch('${ours}/api/v1/documents/secret/key', { method: '${method}', credentials: 'include' })`;
+        await expect(page.evaluate(call)).rejects.toThrow('Failed to fetch');
+      }
+      const [posted] = await Promise.all([page.waitForResponse(write), page.waitForURL(write), press(page, 'win')]);
+      expect(posted.status()).toBe(403);
+    }
+    expect((await root.config.get('secret/key'))?.version).toBe(1);
+
+    await page.goto(`http://${site}/`);
+    const [linked] = await Promise.all([page.waitForResponse(view), page.getByText('look').click()]);
+    expect(linked.headers()['content-security-policy']).toContain("frame-ancestors 'none'");
+    expect(await page.getByLabel('Text of key').inputValue()).toBe('first');
+  });
+
+  it('lets an administrator add, change and delete a user, and shows it in the audit', async () => {
+    const page = await (await visit(cluster.endpoints)).open('/login?next=/access');
+    await logIn(page, 'root');
+    await press(page, 'New user');
+    await page.getByLabel('Name', { exact: true }).fill('cleo');
+    await page.getByRole('checkbox', { name: /^web/ }).check();
+    await press(page, 'Add the user');
+    await page.getByRole('link', { name: 'cleo' }).click();
+    await press(page, 'Take away web');
+    await sees(page, 'Roles: none');
+    await press(page, 'Give root');
+    await sees(page, 'Roles: root');
+    await press(page, 'Delete');
+    await press(page, 'Delete the user');
+    await page.mouse.move(0, 0);
+    await sees(page, 'deleted user cleo');
+    await sees(page, 'took role web from cleo');
+    expect((await root.auth.users()).map(({ name }) => name)).toEqual(['ann', 'root']);
+  });
+});

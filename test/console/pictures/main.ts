@@ -1,0 +1,36 @@
+/** `npm run console:pictures`: photographs every view of the console on the demo's broken shop, and runs axe on each picture. */
+import { mkdir, mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { parseArgs } from 'node:util';
+import { Shop } from '../../../demo/shop/shop.js';
+import { TestCluster } from '../../support/cluster.js';
+import { launchBrowser, missingBrowser, Visitor } from '../browser.js';
+import { Camera } from './camera.js';
+import { Tour } from './tour.js';
+
+const { values } = parseArgs({ options: { to: { type: 'string' }, only: { type: 'string' } } });
+if (missingBrowser !== undefined) {
+  console.error(missingBrowser);
+  process.exit(2);
+}
+const directory = values.to ?? (await mkdtemp(path.join(tmpdir(), 'quorate-pictures-')));
+await mkdir(directory, { recursive: true });
+const only = values.only?.split(',') ?? [];
+const camera = new Camera(directory, only);
+
+const browser = await launchBrowser();
+const cluster = await TestCluster.start({ cluster: 'shop', timers: 'default', settings: 'audit: { mode: always }' });
+const shop = new Shop(cluster.endpoints);
+try {
+  const visitor = await Visitor.of(browser, cluster.endpoints);
+  await new Tour(await visitor.open('/'), cluster, shop, camera).run();
+  const unknown = only.filter((view) => !camera.taken.has(view)).map((view) => `there is no view ${view}`);
+  for (const finding of [...visitor.faults, ...unknown]) camera.report(finding);
+  console.log(`${camera.taken.size} views, ${camera.findings} findings: ${await camera.writeIndex()}`);
+  process.exitCode = camera.findings > 0 ? 1 : 0;
+} finally {
+  await browser.close();
+  await shop.close();
+  await cluster.stop();
+}
