@@ -6,6 +6,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, wri
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, transform } from 'esbuild';
+import { licensesOf } from './licenses.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const parts = path.join(root, 'dist/bin');
@@ -118,26 +119,6 @@ function replace(file, contents) {
   const own = `${file}.${process.pid}`;
   writeFileSync(own, contents, { mode: 0o755 });
   renameSync(own, file);
-}
-
-/** Of the packages whose files were taken. */
-function licensesOf(files) {
-  const packages = new Set(files.flatMap((file) => /^node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []));
-  const texts = [...packages].sort().map((directory) => {
-    const { name, version, license } = JSON.parse(readFileSync(path.join(root, directory, 'package.json'), 'utf8'));
-    return `${name} ${version} (${license})\n\n${licenseIn(path.join(root, directory))}`;
-  });
-  return `The files beside this one contain these packages.\n\n${texts.join(`\n${'-'.repeat(80)}\n\n`)}`;
-}
-
-function licenseIn(directory) {
-  for (const name of ['LICENSE', 'LICENSE.md', 'LICENSE.txt', 'license', 'LICENCE'])
-    try {
-      return readFileSync(path.join(directory, name), 'utf8');
-    } catch {
-      // It may have another name.
-    }
-  return '';
 }
 
 await bundle();

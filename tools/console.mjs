@@ -4,6 +4,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
+import { licensesOf } from './licenses.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const source = 'src/console';
@@ -33,6 +34,7 @@ async function bundle(entries, options) {
   return {
     files: outputFiles.map((file) => [path.basename(file.path), file.contents]),
     urls: Object.fromEntries(urls),
+    inputs: Object.keys(metafile.inputs),
   };
 }
 
@@ -61,3 +63,4 @@ const page = readFileSync(path.join(root, source, 'index.html'), 'utf8').replace
   (_, entry) => `"${urls[entry]}"`,
 );
 write(new Map([...plain.files, ...app.files, ['index.html', page]]));
+writeFileSync(path.join(target, 'LICENSES.txt'), licensesOf(app.inputs));
