@@ -6,6 +6,7 @@ import https from 'node:https';
 import { createInterface } from 'node:readline';
 import { finished } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { nextRestMs, shortestRestMs } from '../../src/console/data/rest.js';
 import { isDue } from '../../src/console/keys/pace.js';
 import { encrypted, sessions } from '../driver/connection.js';
 
@@ -46,8 +47,8 @@ const viewsOf = (turn: number): Reads[] => [
   },
 ];
 
-/** As src/console/data/paced.ts. */
-const paceMs = 1_000;
+/** The reads that say `backsOff`. */
+const backsOff = /^\/(changes|subscribers\/services\/)/;
 
 export class OpenPages {
   readonly failures = new Set<string>();
@@ -92,13 +93,18 @@ export class OpenPages {
   private paced(address: string, path: string): () => Promise<void> {
     let rested: Promise<unknown> = Promise.resolve();
     let due: Promise<void> | undefined;
+    let restMs = shortestRestMs;
+    const rest = async () => {
+      await delay(restMs);
+      restMs = nextRestMs(restMs, backsOff.test(path) && due !== undefined);
+    };
     const read = async () => {
       due = undefined;
       if (this.isClosed) return;
       const done = this.get(address, path)
         .then((answer) => finished(answer.resume()))
         .catch(this.fail);
-      rested = Promise.all([done, delay(paceMs)]);
+      rested = Promise.all([done, rest()]);
       await done;
     };
     return () => {

@@ -1,13 +1,11 @@
 import { held } from './live.js';
-
-const paceMs = 1000;
-const slowestMs = 8000;
+import { nextRestMs, shortestRestMs } from './rest.js';
 
 /** Work that changes what is shown: done as soon as it is due, but one at a time, once a second at most, and not while the page is held. */
 export class Paced {
   private due: 'soon' | 'now' | undefined;
   private running = false;
-  private restMs = paceMs;
+  private restMs = shortestRestMs;
   private resting: ReturnType<typeof setTimeout> | undefined;
   private readonly unsubscribe = held.subscribe(() => this.next());
 
@@ -39,7 +37,7 @@ export class Paced {
       if (this.resting !== undefined || held.value) return;
       this.resting = setTimeout(() => {
         this.resting = undefined;
-        this.restMs = this.backsOff && this.due ? Math.min(slowestMs, this.restMs * 1.5) : paceMs;
+        this.restMs = nextRestMs(this.restMs, this.backsOff && this.due !== undefined);
         this.next();
       }, this.restMs);
     }
