@@ -117,7 +117,25 @@ describeInBrowser('services in the console', (visit) => {
     await press(dialog, 'Delete');
     await sees(dialog, 'It is not known yet');
     await press(dialog, 'Ask again');
-    await sees(page, '0 of 1 instance');
+    await sees(page, 'Its only instance is out of service.');
+  });
+
+  it('leaves out of service what a colleague took out, before or during a drain that is undone', async () => {
+    const takeOut = (id: string) =>
+      client.registry.setStatus({ namespace: 'prod', service: 'pay', id }, 'DOWN', { operator: 'cleo' });
+    for (const id of ['p-1', 'p-2', 'p-3']) await register('pay', id);
+    await takeOut('p-1');
+    const page = await open('/services/prod/pay');
+    await sees(page, 'p-3');
+    await page.getByLabel('Select all').check();
+    await press(page, 'Drain');
+    await press(page.getByRole('dialog'), 'Drain');
+    await sees(page, 'p-2 and p-3 are drained');
+    await takeOut('p-2');
+    await sees(page, '2 are out of service');
+    await press(page, 'Undo the drain');
+    await sees(page, '1 of 3 instances is usable');
+    expect(await statuses('pay')).toEqual(['DOWN', 'DOWN', 'UP']);
   });
 
   it('publishes settings, and overwrites neither an edit nor what somebody else published', async () => {

@@ -22,22 +22,41 @@ export function Advice(props: Props) {
 }
 
 /** Members on several machines have certificates, which come in the files of `quorate invite`. */
-function isLocal({ peerAddress }: Member): boolean {
+function isLocal({ peerAddress }: Pick<Member, 'peerAddress'>): boolean {
   return /^(127\.|localhost:|\[::1\])/.test(peerAddress);
 }
 
+/** How a member starts that is in no settings file. */
+function joining(member: Pick<Member, 'name' | 'clientAddress' | 'peerAddress'>, { members }: Cluster): string[] {
+  if (!isLocal(member)) return ['--join-file', `${member.name}.join`];
+  const others = members.filter(votes).map(({ clientAddress }) => clientAddress);
+  return [
+    '--name',
+    member.name,
+    '--join',
+    others.join(','),
+    '--client',
+    member.clientAddress,
+    '--peer',
+    member.peerAddress,
+  ];
+}
+
 function Silent({ member, cluster }: Props) {
-  const start = isLocal(member)
-    ? ['--name', member.name, '--settings', 'cluster.yml']
-    : ['--join-file', `${member.name}.join`];
+  const start =
+    isLocal(member) && !member.learner
+      ? ['--name', member.name, '--settings', 'cluster.yml']
+      : joining(member, cluster);
   return (
     <>
       <Step title="See if the machine is there">
         <p>{connectionText(member, cluster)} If it has ended, its log says why.</p>
       </Step>
       {member.name !== '' && (
-        <Step title="Start the member again, if its disk is whole">
-          <p>It catches up by itself. On {hostOf(member.peerAddress)}, in the way it was started before, such as:</p>
+        <Step
+          title={member.learner && !member.report ? 'Start the member' : 'Start the member again, if its disk is whole'}
+        >
+          <p>It catches up by itself. On {hostOf(member.peerAddress)}, by its service manager or like this:</p>
           <Command words={['quorate', 'member', ...start]} />
         </Step>
       )}
@@ -69,6 +88,8 @@ function Behind({ member, cluster }: Props) {
 
 function Replace({ member, cluster, when }: Props & { when: string }) {
   const [typed, setTyped] = useState(isLocal(member) ? hostOf(member.peerAddress) : '');
+  // The first command adds the successor: the last must still be about that one.
+  const [members] = useState(cluster.members);
   // A change of members is a write.
   if (!cluster.hasQuorum || member.name === '') return null;
   if (member.learner)
@@ -79,12 +100,8 @@ function Replace({ member, cluster, when }: Props & { when: string }) {
       </Step>
     );
   const host = typed.trim() || 'NEW_HOST';
-  const { name, client, peer } = successorOf(member, cluster.members, host);
+  const { name, client, peer } = successorOf(member, members, host);
   const addresses = ['--client', client, '--peer', peer];
-  const others = cluster.members
-    .filter((other) => other.id !== member.id && votes(other))
-    .map(({ clientAddress }) => clientAddress)
-    .join(',');
   return (
     <Step title={`Or replace it, if ${when}`}>
       <p>
@@ -99,7 +116,7 @@ function Replace({ member, cluster, when }: Props & { when: string }) {
           onInput={(event) => setTyped(event.currentTarget.value)}
         />
       </label>
-      {!isLocal(member) && (
+      {!isLocal({ peerAddress: peer }) && (
         <Command
           words={[
             'quorate',
@@ -114,13 +131,7 @@ function Replace({ member, cluster, when }: Props & { when: string }) {
         />
       )}
       <Command words={quorate('cluster', 'replace', member.name, name, ...addresses)} />
-      <Command
-        words={[
-          'quorate',
-          'member',
-          ...(isLocal(member) ? ['--name', name, '--join', others, ...addresses] : ['--join-file', `${name}.join`]),
-        ]}
-      />
+      <Command words={['quorate', 'member', ...joining({ name, clientAddress: client, peerAddress: peer }, cluster)]} />
     </Step>
   );
 }

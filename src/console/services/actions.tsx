@@ -48,10 +48,15 @@ const kinds = {
 type Kind = keyof typeof kinds;
 
 /** `element` has the dialogs, and what went wrong. */
-export function useActions(name: ServiceName, service: Service | undefined) {
+export function useActions(name: ServiceName, service: Service | undefined, current: readonly Instance[]) {
   const [open, setOpen] = useState<{ kind: Kind | 'draining'; instances: readonly Instance[] }>();
   const back = useWrite();
   const close = () => setOpen(undefined);
+  /** Somebody may take an instance out of service while a dialog is open: neither a drain nor its undoing may end that. */
+  const stillInService = (instances: readonly Instance[]) => {
+    const out = new Set(current.filter(({ mark }) => mark?.status === 'DOWN').map(({ id }) => id));
+    return instances.filter(({ id }) => !out.has(id));
+  };
   const putBack = (instances: readonly Instance[]) => {
     close();
     back.run((requestId) =>
@@ -70,13 +75,13 @@ export function useActions(name: ServiceName, service: Service | undefined) {
           name={name}
           ids={open.instances.map(({ id }) => id)}
           onClose={close}
-          onUndo={() => putBack(open.instances)}
+          onUndo={() => putBack(stillInService(open.instances))}
         />
       )}
       {open && open.kind !== 'draining' && (
         <Confirm
           kind={open.kind}
-          instances={open.instances}
+          instances={open.kind === 'drain' ? stillInService(open.instances) : open.instances}
           name={name}
           service={service}
           onClose={close}
@@ -125,7 +130,7 @@ function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmPro
         list(
           instances.map(({ id }) => id),
           3,
-        ),
+        ) || 'nothing',
       )}
       actions={actions}
       onClose={onClose}

@@ -32,7 +32,11 @@ export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
   const { data } = live;
   const { data: subscribers } = useSubscribers(name);
   const { data: drain } = useDrain(name, data?.instance.state === 'draining' ? [id] : []);
-  const actions = useActions(name, data && { ...data.summary, subscribers: subscribers?.total });
+  const actions = useActions(
+    name,
+    data && { ...data.summary, subscribers: subscribers?.total },
+    data ? [data.instance] : [],
+  );
   const manages = covers(useSession().may.manageServices, name.namespace, name.service);
   const serviceHref = href(['services', name.namespace, name.service]);
   const place = {

@@ -36,9 +36,12 @@ export function InstancesTab({ name, service, instances }: Props) {
   const { order, sorted } = useOrder(instances, orders);
   const { rows, asked, filters } = useFilters(sorted, service);
   const { selected, column } = useSelection(rows ?? []);
-  const actions = useActions(name, service);
+  const actions = useActions(name, service, instances ?? []);
   const none = selected.length === 0 && 'Select instances first';
   const marked = selected.filter(({ mark }) => mark);
+  // What somebody has set, and their reason, is not overwritten by a “select all”.
+  const unmarked = selected.filter(({ mark }) => !mark);
+  const inService = selected.filter(({ mark }) => mark?.status !== 'DOWN');
   const empty =
     instances?.length === 0 ? (
       <Empty command={quorate('service', 'register', nameOf(name), '127.0.0.1:80')}>No instance is registered.</Empty>
@@ -58,10 +61,18 @@ export function InstancesTab({ name, service, instances }: Props) {
                 Put back in service
               </Button>
             )}
-            <Button writes disabled={none} onClick={() => actions.ask('drain', selected)}>
+            <Button
+              writes
+              disabled={none || (unmarked.length === 0 && 'Drained or out of service already')}
+              onClick={() => actions.ask('drain', unmarked)}
+            >
               Drain
             </Button>
-            <Button writes disabled={none} onClick={() => actions.ask('out', selected)}>
+            <Button
+              writes
+              disabled={none || (inService.length === 0 && 'Out of service already')}
+              onClick={() => actions.ask('out', inService)}
+            >
               Take out of service
             </Button>
           </span>

@@ -1,6 +1,6 @@
 /** The states of instances and services, in words. */
 import type { Instance, InstanceEvent, InstanceState, ServiceSummary } from '../../api/services.js';
-import { count, list, number, quoted } from '../text/words.js';
+import { count, list, number, quoted, sentence } from '../text/words.js';
 
 /** `one` and `many` follow a number; `why` follows "gets no calls:". */
 export const looks = {
@@ -128,6 +128,7 @@ export function serviceText(service: Counted, instances: readonly Instance[]): s
   if (service.instances === 0) return callersText(service);
   if (usable === service.instances)
     return usable === 1 ? 'Its only instance is usable.' : `All ${number(usable)} instances are usable.`;
+  if (service.instances === 1) return `${sentence(troubleText(service))} ${callersText(service)}`;
   const others = worstFirst.flatMap((state) => {
     const affected = service.states[state];
     if (!affected || state === 'usable') return [];

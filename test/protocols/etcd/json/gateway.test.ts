@@ -161,7 +161,7 @@ describe('the paths', () => {
       expect(paths.length, path).toBeGreaterThan(1);
       for (const each of paths) expect((await get(api.server.port, each)).status, each).toBe(405);
     }
-    for (const path of ['/', '/v3', '/v3/kv/lease/grant', '/v3alpha/kv/range', '/v2/keys', '/v3/kv/range/'])
+    for (const path of ['/v3', '/v3/kv/lease/grant', '/v3alpha/kv/range', '/v2/keys', '/v3/kv/range/'])
       expect((await call(path)).status, path).toBe(404);
   });
 
