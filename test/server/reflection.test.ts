@@ -89,12 +89,14 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
     expect(config?.method.map(({ name }) => name)).toEqual([
       'Get',
       'List',
+      'ListNamespaces',
       'Put',
       'Delete',
       'Publish',
       'History',
       'Rollback',
       'Watch',
+      'HoldBack',
     ]);
     const messages = files.flatMap((file) => file.messageType.map(({ name }) => name));
     expect(messages).toEqual(expect.arrayContaining(['PutConfigRequest', 'PutConfigResponse', 'ResponseHeader']));
