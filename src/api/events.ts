@@ -21,7 +21,9 @@ export const events = {
     .object({ revision, atMs: time })
     .describe('At the start and every 2 s. Keys may have changed if the revision has.'),
   cluster: Cluster.describe('At the start and every 2 s.'),
-  subscribers: z.object({}).describe('Some subscriber came, went or confirmed something. At most every 2 s.'),
+  subscribers: z
+    .object({ services: z.boolean(), documents: z.boolean() })
+    .describe('Of which kind some subscriber came, went or confirmed something. At most every 2 s.'),
   end: Failure.describe('Why the member ends the stream.'),
 };
 

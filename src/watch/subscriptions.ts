@@ -33,13 +33,13 @@ export class Subscriptions implements Iterable<Subscription> {
   /** The newest of each name and user. */
   private readonly named = new Map<string, Subject>();
   /** Counts beginnings, and changes of what is held back. */
-  changes = 0;
+  readonly changes = { services: 0, documents: 0 };
 
   /** Returns what tells that it has ended. */
   add(subscription: Subscription): () => void {
     const { name, user = '', subject } = subscription;
     const key = `${name} ${user}`;
-    this.changes++;
+    this.changes[subject.kind]++;
     this.open.add(subscription);
     this.named.set(key, subject);
     return () => {
@@ -52,7 +52,7 @@ export class Subscriptions implements Iterable<Subscription> {
     const subject = this.named.get(`${name} ${user}`);
     if (subject?.kind !== 'documents') return;
     subject.heldBack = documents;
-    this.changes++;
+    this.changes[subject.kind]++;
   }
 
   [Symbol.iterator](): Iterator<Subscription> {

@@ -1,11 +1,12 @@
 import type { Cluster, Member, MemberReport } from '../../../api/cluster.js';
 import type { MemberInfo, Replica } from '../../../replica/types.js';
 import { Inquirer } from '../inquiry/inquirer.js';
+import type { Answers } from '../inquiry/questions.js';
 
 export interface Survey {
   readonly cluster: Cluster;
   /** Another one when a subscriber of any member has come, gone or moved on. */
-  readonly subscribersTag: string;
+  readonly subscribersTags: Answers['status']['subscribersTags'];
 }
 
 /** However many ask, the members are asked once in this time. */
@@ -65,7 +66,8 @@ export class ClusterSurvey {
       alarms: [...alarms.values()],
       members,
     };
-    return { cluster, subscribersTag: heard.map((each) => each.subscribersTag).join() };
+    const tagOf = (kind: keyof Survey['subscribersTags']) => heard.map((each) => each.subscribersTags[kind]).join();
+    return { cluster, subscribersTags: { services: tagOf('services'), documents: tagOf('documents') } };
   }
 
   private answering(member: MemberInfo, report: MemberReport, committed: number): Member {

@@ -13,6 +13,9 @@ import { Touched } from './touched.js';
 /** Changes gather for so long. */
 const gatherMs = 250;
 const heartbeatMs = 2_000;
+/** Each event makes pages read. From this many changes a second on nobody follows a single one, and the member has better things to do. */
+const stormPerSecond = 1_000;
+const stormGatherMs = 3_000;
 /** During a flood of changes, readers are told so seldom to read everything again. */
 const resetPauseMs = 5_000;
 
@@ -25,7 +28,8 @@ export class EventFeed {
   /** Events must not overtake each other. */
   private readonly telling = new SharedWork(() => this.tell());
   private resetAt = Number.NEGATIVE_INFINITY;
-  private subscribersTag = '';
+  private subscribersTags = { services: '', documents: '' };
+  private restsUntil = 0;
 
   constructor(
     private readonly calls: Calls,
@@ -42,7 +46,7 @@ export class EventFeed {
     reader.beat();
     call.after(this.survey.read(), ({ cluster }) => reader.write(eventBytes('cluster', cluster)));
     // It cannot know what became of them while it was away.
-    if (after !== undefined) reader.write(eventBytes('subscribers', {}));
+    if (after !== undefined) reader.write(eventBytes('subscribers', { services: true, documents: true }));
     return { cancel: () => this.remove(reader), checkRights: () => reader.checkRights() };
   }
 
@@ -62,10 +66,14 @@ export class EventFeed {
   };
 
   private readonly tellSoon = (): void => {
-    this.gathering ??= setTimeout(() => {
+    if (this.gathering) return;
+    const waitMs = Math.max(gatherMs, this.restsUntil - performance.now());
+    this.gathering = setTimeout(() => {
       this.gathering = undefined;
+      if ((this.touched?.changes ?? 0) >= (stormPerSecond * waitMs) / 1_000)
+        this.restsUntil = performance.now() + stormGatherMs;
       this.telling.result().catch(this.fail);
-    }, gatherMs).unref();
+    }, waitMs).unref();
   };
 
   private async tell(): Promise<void> {
@@ -108,10 +116,12 @@ export class EventFeed {
   private async beat(): Promise<void> {
     // Moves the readers' revisions past writes that concern none of them, and keeps the catalog.
     this.tellSoon();
-    const { cluster, subscribersTag } = await this.survey.read();
+    const { cluster, subscribersTags } = await this.survey.read();
     const events = [eventBytes('cluster', cluster)];
-    if (subscribersTag !== this.subscribersTag) events.push(eventBytes('subscribers', {}));
-    this.subscribersTag = subscribersTag;
+    const services = subscribersTags.services !== this.subscribersTags.services;
+    const documents = subscribersTags.documents !== this.subscribersTags.documents;
+    if (services || documents) events.push(eventBytes('subscribers', { services, documents }));
+    this.subscribersTags = subscribersTags;
     for (const reader of this.readers) reader.beat(...events);
   }
 

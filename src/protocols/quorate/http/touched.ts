@@ -14,6 +14,7 @@ class Names<Name> implements WatchSink {
   readonly isOwn = true;
   readonly watcher: Watcher;
   isLost = false;
+  changes = 0;
   /** With the revision of the last change. */
   private names = new Map<Name, number>();
 
@@ -29,11 +30,13 @@ class Names<Name> implements WatchSink {
   take(): ReadonlyMap<Name, number> {
     const { names } = this;
     this.names = new Map();
+    this.changes = 0;
     return names;
   }
 
   onChanges(revision: Revision, changes: readonly Change[]): boolean {
     for (const { current } of changes) this.names.set(this.nameOf(current.key), revision);
+    this.changes += changes.length;
     if (this.names.size > this.most) this.giveUp();
     this.onNews();
     return true;
@@ -46,6 +49,7 @@ class Names<Name> implements WatchSink {
 
   private giveUp(): void {
     this.isLost = true;
+    this.changes = 0;
     this.names.clear();
     this.watcher.cancel();
   }
@@ -86,6 +90,11 @@ export class Touched {
   /** Some changes are not known. */
   get isLost(): boolean {
     return this.services.isLost || this.documents.isLost;
+  }
+
+  /** How many wait to be taken. */
+  get changes(): number {
+    return this.services.changes + this.documents.changes;
   }
 
   /** It knows of every change up to here. */

@@ -25,7 +25,14 @@ export class OwnStatus {
       sinceMs: since,
       message,
     }));
-    return { report, alarms, subscribersTag: ownSubscribersTag(replica) };
+    return {
+      report,
+      alarms,
+      subscribersTags: {
+        services: ownSubscribersTag(replica, 'services'),
+        documents: ownSubscribersTag(replica, 'documents'),
+      },
+    };
   }
 
   private report(diskBytes: number): Answers['status']['report'] {

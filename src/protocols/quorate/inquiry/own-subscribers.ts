@@ -30,13 +30,14 @@ export function ownSubscriberCounts({ subscribers }: Host): Answers['subscriberC
   return [...counts];
 }
 
-export function ownSubscribersTag({ subscribers }: Host): string {
+export function ownSubscribersTag({ subscribers }: Host, kind: Subject['kind']): string {
   let [open, progress] = [0, 0];
-  for (const { name, position } of subscribers.all) {
+  for (const { subject, name, position } of subscribers.all) {
+    if (subject.kind !== kind) continue;
     open++;
     progress += position.news + subscribers.acknowledgedBy(name);
   }
-  return `${subscribers.all.changes} ${open} ${progress}`;
+  return `${subscribers.all.changes[kind]} ${open} ${progress}`;
 }
 
 function follows(subject: Subject, { kind, namespace, name }: Questions['subscribers']): boolean {

@@ -22,7 +22,7 @@ export interface Answers {
     report: Omit<MemberReport, 'atMs'>;
     alarms: Cluster['alarms'];
     /** Another one when a subscriber has come, gone or moved on. */
-    subscribersTag: string;
+    subscribersTags: Record<Subject['kind'], string>;
   };
   subscribers: Omit<Subscribers, 'silent'>;
   /** By `namespace/service`, and `namespace/` for those that follow all its services. */

@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { limits } from '../../../../src/base/limits.js';
+import { configService } from '../../../../src/proto/quorate.js';
 import { EventStream } from '../../../../src/protocols/quorate/http/event-stream.js';
 import { deregister, register } from '../../../support/registered.js';
 import { api, compute, http, publish, replica, users, withMember } from './member.js';
@@ -98,4 +99,17 @@ it('writes nothing to a reader that does not read, and then the newest', async (
 it('is refused by a member that has lost its data and catches up', async () => {
   replica.isBehind = true;
   expect((await http.events()).response.statusCode).toBe(503);
+});
+
+it('gathers for longer in a storm of changes, and says of which kind subscribers have changed', async () => {
+  const events = await http.events();
+  const begun = performance.now();
+  for (let n = 0; n < 300; n++) publish('prod', 'a');
+  await events.next('changes');
+  publish('prod', 'a');
+  const gathered = events.next('changes').then(() => performance.now() - begun);
+  await events.next('subscribers');
+  api.client.serverStream(configService.watch, { namespace: 'prod' }).on('error', () => {});
+  expect(await events.next('subscribers')).toEqual({ services: false, documents: true });
+  expect(await gathered).toBeGreaterThan(3_000);
 });
