@@ -206,11 +206,11 @@ export class Member {
     const ticker = new Ticker(tickMs, heartbeatTicks, performance.now());
     const ticks = setInterval(() => {
       for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
+      const latest = replica.machine.originState(identity.memberId)?.incarnation ?? 0;
+      if (latest > stored.incarnation) this.fail(superseded(self, latest));
     }, tickMs);
     const filesChecks = setInterval(() => {
       store.check().then((repaired) => repaired && log.warn({}, repaired), this.fail);
-      const latest = replica.machine.originState(identity.memberId)?.incarnation ?? 0;
-      if (latest > stored.incarnation) this.fail(superseded(self, latest));
     }, filesCheckMs);
     try {
       await api.start();

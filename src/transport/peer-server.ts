@@ -175,6 +175,7 @@ export class PeerServer {
       if (this.incoming.get(from) === stream) this.incoming.delete(from);
     };
     call.onOver({ onOver });
+    this.runs.onCall(from, handshake);
     const lastRun = lastRunMetadata(this.runs.before(from, incarnation));
     call.accept({ ...standingMetadata(this.options.standing()), ...lastRun });
     this.options.onCaller(handshake);

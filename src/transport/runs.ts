@@ -17,12 +17,22 @@ export function isOutdated(stored: Run, seen: Run): boolean {
   return (stored.incarnation - seen.incarnation || stored.term - seen.term || stored.index - seen.index) < 0;
 }
 
+type Caller = Pick<Standing, 'founded' | 'recovering'> & Pick<Run, 'incarnation'>;
+
 export class PeerRuns {
   private readonly latest = new Map<MemberId, Run>();
   private readonly earlier = new Map<MemberId, Run>();
 
+  /** A new directory takes its incarnation from the clock. Where that was set back, all runs on it would seem older than the last one before. */
+  onCall(peer: MemberId, { founded, recovering, incarnation }: Caller): void {
+    const isEarlier = incarnation < (this.latest.get(peer)?.incarnation ?? 0);
+    if (!isEarlier || (founded && !recovering)) return;
+    this.latest.delete(peer);
+    this.earlier.delete(peer);
+  }
+
   /** Runs that were refused, or only waited to be made whole, have promised nothing: the directory from before them may be put back. */
-  onMessage(message: PeerMessage, sender: Pick<Standing, 'founded' | 'recovering'> & Pick<Run, 'incarnation'>): void {
+  onMessage(message: PeerMessage, sender: Caller): void {
     if (message.kind === 'appendReply' && !message.rejected) {
       const run = this.note(message.from, sender.incarnation);
       run.term = message.term;

@@ -35,7 +35,8 @@ beforeEach(async () => {
 afterEach(async () => {
   expect(await load.end()).toMatchObject({ failures: [], missed: [] });
   if (!cluster.runs(follower)) cluster.boot(follower);
-  expect(await quorate(cluster, 'cluster', 'wait', '--timeout', '1m', '--cacert', 'certs/ca.crt')).toMatchObject({
+  const waited = await quorate(cluster, 'cluster', 'wait', '--timeout', '1m', '--cacert', 'certs/ca.crt');
+  expect(waited, waited.errors + cluster.output(follower)).toMatchObject({
     output: `healthy: n1, n2, n3; ${leader} leads\n`,
   });
   await cluster.pinned(follower).config.put('through/it', 'works');
@@ -142,5 +143,13 @@ describe('a wrong step', { timeout: 120_000 }, () => {
     await cluster.kill(follower);
     cluster.boot(follower);
     await until('the alarm is over', async () => (await admin.status()).alarms.length === 0);
+
+    // Without its directory it has only the clock, which is behind its last run now: its callers would wait in vain.
+    await cluster.kill(follower);
+    await cluster.removeData(follower);
+    expect(await refusal(ExitCode.SETTINGS, '--name', follower)).toContain(
+      'takes no writes from this one: set the clock',
+    );
+    cluster.boot(follower, { clockAheadMs: hour });
   });
 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { index, term } from '../../src/base/ids.js';
 import type { AppendReply } from '../../src/raft/types.js';
 import { isOutdated, PeerRuns } from '../../src/transport/runs.js';
-import { A, B } from './fixture.js';
+import { A, B, heartbeat } from './fixture.js';
 
 it.each([
   ['of an earlier run', { incarnation: 4, term: 3, index: 100 }, true],
@@ -32,4 +32,13 @@ it('a peer tells of the last run that took part, never of the one that asks', ()
   runs.onMessage({ ...reply, rejected: true }, { incarnation: 6, founded: false, recovering: true });
   runs.onMessage(reply, { incarnation: 7, founded: true, recovering: false });
   expect(runs.before(B, 7)).toEqual({ incarnation: 5, term: 3, index: 9 });
+});
+
+it('a clock that was set back makes no old copy of a new directory, and hides none', () => {
+  const runs = new PeerRuns();
+  runs.onMessage(heartbeat(B, A, 0), { incarnation: 9, founded: true, recovering: false });
+  runs.onCall(B, { incarnation: 3, founded: true, recovering: false });
+  expect(runs.before(B, 3)).toMatchObject({ incarnation: 9 });
+  runs.onCall(B, { incarnation: 4, founded: false, recovering: false });
+  expect(runs.before(B, 5)).toBeUndefined();
 });
