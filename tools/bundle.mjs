@@ -77,7 +77,13 @@ async function asScript(part) {
       format: 'cjs',
       target: 'node20',
       supported: { 'dynamic-import': false },
-      define: { 'import.meta.url': 'scriptUrl' },
+      define: {
+        'import.meta.url': 'scriptUrl',
+        // The package long would start it as it loads, and does as well without.
+        WebAssembly: 'undefined',
+        // The same clock, without the nine modules that Node loads for `performance`.
+        'performance.now': 'uptimeMs',
+      },
       minify: true,
       lineLimit: 200,
       legalComments: 'none',
@@ -86,7 +92,7 @@ async function asScript(part) {
   );
   return {
     path: part.path.replace(/js$/, 'cjs'),
-    contents: `(function (module, require, scriptUrl) {'use strict';${code}})\n`,
+    contents: `(function (module, require, scriptUrl, uptimeMs) {'use strict';${code}})\n`,
   };
 }
 

@@ -17,6 +17,7 @@ import type { Terminal } from './terminal.js';
 const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
 const defaultTimeoutMs = 10_000;
 export const defaultSettingsFile = 'cluster.yml';
+export const sharedGroup = 'Options of every call:';
 const sharedOptions: ReadonlySet<string> = new Set([
   'endpoints',
   'cacert',
@@ -106,7 +107,7 @@ export function hasOwnOptions(options: object): boolean {
 }
 
 function shared(flags: string, description: string): Option {
-  return new Option(flags, description).helpGroup('Options of every call:');
+  return new Option(flags, description).helpGroup(sharedGroup);
 }
 
 const prepared = new WeakMap<Command, { readonly cluster: Named; readonly credentials: Credentials }>();

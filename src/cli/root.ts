@@ -1,7 +1,7 @@
 /** What all command lines have in common: options, help, and how a failure becomes one line and an exit code. */
-import { Command, CommanderError } from 'commander';
+import { Command, CommanderError, Help, type HelpConfiguration } from 'commander';
 import { packageVersion } from '../base/package.js';
-import { addCallOptions, prepareCall } from './call.js';
+import { addCallOptions, prepareCall, sharedGroup } from './call.js';
 import { CommandExit, errorLine, exitCodeHelp, exitCodeOf, nextStep, ProgramExit } from './exit-codes.js';
 import { withHints } from './hints.js';
 import {
@@ -14,6 +14,17 @@ import {
   withSubcommands,
 } from './subcommands.js';
 import { hint, type Terminal } from './terminal.js';
+
+const help: HelpConfiguration = {
+  subcommandTerm: (command) => [command.name(), ...command.aliases()].join(', '),
+  // Those of every call were added first, and matter least.
+  groupItems: (all, visible, groupOf) =>
+    new Map(
+      [...new Help().groupItems(all, visible, groupOf)].sort(
+        ([a], [b]) => Number(a === sharedGroup) - Number(b === sharedGroup),
+      ),
+    ),
+};
 
 class WrongLine extends Error {
   constructor(
@@ -104,7 +115,7 @@ First steps:
         writeErr: (text) => terminal.complain(text.trimEnd()),
         outputError: () => {},
       })
-      .configureHelp({ subcommandTerm: (each) => [each.name(), ...each.aliases()].join(', ') });
+      .configureHelp(help);
   }
   return root;
 }

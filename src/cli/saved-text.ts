@@ -35,9 +35,3 @@ export function asMeant(saved: Uint8Array, before: Uint8Array | undefined): Uint
   const lines = had('\r\n') ? text : text.replaceAll('\r\n', '\n');
   return Buffer.from(before && !had('\n') ? bareLine(lines) : lines);
 }
-
-/** For a new document that was a file. */
-export function contentTypeOf(name: string): string {
-  if (/\.json$/i.test(name)) return 'application/json';
-  return /\.ya?ml$/i.test(name) ? 'application/yaml' : '';
-}

@@ -1,7 +1,9 @@
-/** What a client needs of a settings file. To parse and check one takes longer than a call to the cluster, so that is done once for each content. */
+/** What a client needs of a settings file. To parse and check one takes longer than a call to the cluster, so that is done only when it has changed. */
+
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { readCache, writeCache } from '../base/cache-file.js';
+import { fnv1a } from '../base/hash.js';
 
 export interface Outline {
   /** Client addresses. */
@@ -29,9 +31,12 @@ export async function outlineOf(file: string): Promise<Outline> {
 /** All that an outline depends on. Undefined for a pipe, which can be read only once, and for what loadSettings will complain of. */
 function keyOf(file: string): string | undefined {
   try {
-    return statSync(file).isFile()
-      ? [path.resolve(file), process.env.HOME, readFileSync(file, 'latin1')].join('\0')
-      : undefined;
+    const stats = statSync(file);
+    if (!stats.isFile()) return undefined;
+    // Not the text itself, which may hold passwords. Its hash tells apart two writes within one tick of the clock.
+    return [path.resolve(file), process.env.HOME, stats.ino, stats.ctimeMs, fnv1a(readFileSync(file, 'latin1'))].join(
+      '\0',
+    );
   } catch {
     return undefined;
   }

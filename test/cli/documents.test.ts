@@ -141,6 +141,40 @@ describe('pull and push', () => {
     expect(await get('prod/db/url')).toBe('1');
   });
 
+  it('go on with their own prefix after a forced push to another', async () => {
+    await pulled();
+    await quorate('config push conf other --force');
+    save('conf/a', '2');
+    await quorate('config push conf');
+    expect([await get('other/a'), await get('prod/a')]).toEqual(['1', '2']);
+  });
+
+  it('force only what the folder has changed', async () => {
+    await pulled();
+    for (const key of ['a', 'new']) await put(`prod/${key}`, 'theirs');
+    expect((await quorate('config push conf --force --delete')).output).toBe('0 changes published\n');
+  });
+
+  it.each([{ revision: 99 }, { documents: { 'prod/lost': '0' } }])(
+    'keep the files if the cluster lacks %j',
+    async (more) => {
+      await pulled();
+      save('conf/lost', 'only copy');
+      save('conf/.quorate.json', JSON.stringify({ ...JSON.parse(read('conf/.quorate.json')), ...more }));
+      expect(await quorate('config pull conf --delete')).toMatchObject(failure(4, 'never had'));
+      await quorate('config push conf --force');
+      expect([await get('prod/lost'), (await quorate('config pull conf')).code]).toEqual(['only copy', 0]);
+    },
+  );
+
+  it('follow a document that has only lost its newline', async () => {
+    for (const value of ['1\n', '1']) {
+      await put('prod/a', value);
+      await quorate('config pull conf prod');
+      expect(read('conf/a')).toBe(value);
+    }
+  });
+
   it('refuse another prefix, another cluster and a damaged record', async () => {
     await pulled();
     expect(await quorate('config push conf test')).toMatchObject(failure(4, 'holds prod/ of cluster shop'));

@@ -89,7 +89,7 @@ function statusJson(members: readonly MemberView[]): object {
 
 function statusLines(all: readonly MemberView[], hash: boolean, { colours }: Terminal, columns?: number): string[] {
   const members = inOrder(all);
-  const cut = (line: string) => (columns === undefined ? line : fitted(line, columns));
+  const cut = (line: string) => (columns === undefined ? line : fitted(line, columns).trimEnd());
   return [
     ...paintRows(statusTable(members, hash).replace(/.+/g, cut), members.map(colourOf), colours),
     ...alarmLines(alarmsOf(members)).map((line) => paint(cut(line), 'red', colours)),

@@ -10,6 +10,8 @@ export interface Base {
   /** Either may be empty: not known. */
   readonly cluster: { readonly id: string; readonly name: string };
   readonly prefix: string;
+  /** The cluster had reached it. */
+  revision: number;
   /** SHA-256 of the values, by name. */
   readonly documents: Map<string, string>;
 }
@@ -18,6 +20,7 @@ const fileName = '.quorate.json';
 const schema = z.object({
   cluster: z.object({ id: z.string(), name: z.string() }),
   prefix: z.string().regex(/^$|^[^/].*\/$/),
+  revision: z.number(),
   documents: z.record(z.string(), z.string()).transform((all) => new Map(Object.entries(all))),
 });
 

@@ -2,7 +2,8 @@
 
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
-import type { ConfigClient, ConfigDocument, QuorateClient } from '../../client/index.js';
+import { reasonOf } from '../../client/errors.js';
+import type { ConfigClient, ConfigDocument, ConfigPage, QuorateClient } from '../../client/index.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { type DocumentName, documentPrefix } from '../parse.js';
 import { possibleOriginals } from '../saved-text.js';
@@ -22,6 +23,8 @@ export interface Comparison {
   readonly folder: Folder;
   /** Up to date for all that does not differ. */
   readonly base: Base;
+  /** The folder stands for another cluster or prefix, and goes on doing so. */
+  readonly isForeign: boolean;
   readonly differing: readonly Differing[];
   readonly warnings: readonly string[];
 }
@@ -41,9 +44,18 @@ export async function compare(
 ): Promise<Comparison> {
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new CommandError(`${directory} is no folder`, CommandExit.USAGE);
-  const base = baseOf(directory, await whichCluster(client), given, options);
+  const { base, isForeign } = baseOf(directory, await whichCluster(client), given, options);
   const folder = new Folder(directory, base.prefix);
-  const documents = await documentsBelow(client.config, base.prefix);
+  const { documents, revision } = await documentsBelow(client.config, base.prefix);
+  if ((revision ?? base.revision) < base.revision || (await hasForgotten(client.config, base, documents))) {
+    if (!options.force)
+      throw new CommandError(
+        `this cluster never had what ${directory} was pulled from: it is new, restored, or another of that name; pull into another folder, or push with --force`,
+        CommandExit.PRECONDITION,
+      );
+    base.documents.clear();
+  }
+  base.revision = revision ?? 0;
   const names = new Set([...documents.keys(), ...folder.files.keys(), ...base.documents.keys()]);
   const differing: Differing[] = [];
   const warnings = [...folder.skipped];
@@ -56,6 +68,8 @@ export async function compare(
     const hashes: (string | undefined)[] = file
       ? (options.verbatim ? [file] : possibleOriginals(file)).map(sha256)
       : [undefined];
+    // A file that is as it was pulled has had no editor: it follows its document to the byte.
+    if (hashes[0] === agreed) hashes.length = 1;
     if (hashes.includes(document?.sha256)) agree(base, name, document?.sha256);
     else
       differing.push({
@@ -66,7 +80,7 @@ export async function compare(
         documentChanged: document?.sha256 !== agreed,
       });
   }
-  return { folder, base, differing, warnings };
+  return { folder, base, isForeign, differing, warnings };
 }
 
 export function sha256(value: Uint8Array): string {
@@ -78,14 +92,15 @@ function baseOf(
   cluster: Base['cluster'],
   given: DocumentName | undefined,
   { force }: CompareOptions,
-): Base {
+): Pick<Comparison, 'base' | 'isForeign'> {
   const known = readBase(directory);
   const prefix = given ? `${given.namespace}/${given.key}` : (known?.prefix ?? '');
-  const fresh = { cluster, prefix, documents: new Map() };
-  if (!known || force) return fresh;
+  const fresh = { cluster, prefix, revision: 0, documents: new Map() };
+  if (!known) return { base: fresh, isForeign: false };
   const isSameCluster = known.cluster.id === cluster.id || known.cluster.id === '' || cluster.id === '';
-  if (isSameCluster && known.prefix === prefix)
-    return { ...known, cluster: known.cluster.id ? known.cluster : cluster };
+  const isForeign = !isSameCluster || known.prefix !== prefix;
+  if (isForeign && force) return { base: fresh, isForeign };
+  if (!isForeign) return { base: { ...known, cluster: known.cluster.id ? known.cluster : cluster }, isForeign };
   const told = (base: Base) => `${base.prefix || 'all namespaces'} of cluster ${base.cluster.name || base.cluster.id}`;
   throw new CommandError(
     `${directory} holds ${told(known)}, not ${told(fresh)}: use another folder, or push with --force`,
@@ -93,13 +108,36 @@ function baseOf(
   );
 }
 
-async function documentsBelow(config: ConfigClient, prefix: string): Promise<Map<string, ConfigDocument>> {
+async function documentsBelow(config: ConfigClient, prefix: string) {
   const places =
     prefix === ''
       ? (await config.namespaces()).filter(({ documents }) => documents > 0).map(({ name }) => name)
       : [prefix];
-  const found = new Map<string, ConfigDocument>();
-  for (const { namespace, key } of places.map(documentPrefix))
-    for await (const document of config.list(namespace, { prefix: key })) found.set(document.name, document);
-  return found;
+  const documents = new Map<string, ConfigDocument>();
+  let revision: number | undefined;
+  for (const { namespace, key } of places.map(documentPrefix)) {
+    let page: ConfigPage | undefined;
+    do {
+      page = await config.listPage(namespace, { prefix: key, pageToken: page?.nextPageToken });
+      for (const document of page.documents) documents.set(document.name, document);
+      revision = page.revision;
+    } while (page.nextPageToken !== undefined);
+  }
+  return { documents, revision };
+}
+
+/** A document that was deleted has a history. Without one the folder may hold the only copy. */
+async function hasForgotten(
+  config: ConfigClient,
+  base: Base,
+  documents: ReadonlyMap<string, unknown>,
+): Promise<boolean> {
+  try {
+    for (const name of base.documents.keys())
+      if (!documents.has(name)) await config.history(name, { limit: 1, withoutValues: true });
+    return false;
+  } catch (error) {
+    if (reasonOf(error) === 'CONFIG_NOT_FOUND') return true;
+    throw error;
+  }
 }

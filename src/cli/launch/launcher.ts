@@ -20,6 +20,8 @@ function requireLater(name: string): object {
   return new Proxy({}, { get: (_, key) => require(name)[key], ownKeys: () => Object.keys(require(name)) });
 }
 
+const uptimeMs = () => process.uptime() * 1_000;
+
 function runParts(cache: CodeCache): void {
   const modules = new Map<string, { exports: object }>();
   function requirePart(name: string): object {
@@ -33,6 +35,7 @@ function runParts(cache: CodeCache): void {
           found,
           requirePart,
           import.meta.url,
+          uptimeMs,
         );
     }
     return found.exports;

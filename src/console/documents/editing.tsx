@@ -1,5 +1,6 @@
 import { useLayoutEffect } from 'preact/hooks';
 import type { Subscribers } from '../../api/subscribers.js';
+import { contentTypeFor } from '../../base/content-type.js';
 import { api } from '../data/api.js';
 import { useWrite } from '../data/use-write.js';
 import { hrefWith, navigate, place, setQuery } from '../frame/router.js';
@@ -12,7 +13,7 @@ import { Editor, Reader } from './editor.js';
 import { type DocumentName, documentHref } from './names.js';
 import { Review } from './review.js';
 import { useAuthor, useMayPublish } from './rights.js';
-import { contentTypeFor, formatOf } from './syntax.js';
+import { formatOf } from './syntax.js';
 import { useVerdict } from './verdict.js';
 import { conditionOf, exists, type Versions } from './versions.js';
 

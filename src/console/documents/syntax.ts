@@ -1,4 +1,5 @@
 /** Whether a text is the JSON or YAML that its document says it is. The parsers are loaded when they are first needed. */
+import { contentTypeFor } from '../../base/content-type.js';
 export type Format = 'JSON' | 'YAML';
 
 export interface Mistake {
@@ -14,12 +15,6 @@ export function formatOf(name: string, contentType: string): Format | undefined 
   const [type = ''] = (contentType || contentTypeFor(name)).toLowerCase().split(';');
   if (/[/+]json$/.test(type.trim())) return 'JSON';
   return /[/+-]ya?ml$/.test(type.trim()) ? 'YAML' : undefined;
-}
-
-/** What a new document of this name gets. */
-export function contentTypeFor(name: string): string {
-  if (/\.json$/i.test(name)) return 'application/json';
-  return /\.ya?ml$/i.test(name) ? 'application/yaml' : '';
 }
 
 export async function checkOf(format: Format): Promise<Check> {

@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Command } from 'commander';
+import { contentTypeFor } from '../../../base/content-type.js';
 import { readPeopleText, strangeEncoding } from '../../../base/people-text.js';
 import type { ConfigDocument } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
@@ -9,7 +10,7 @@ import { difference, diffText } from '../../diff-text.js';
 import { CommandError } from '../../exit-codes.js';
 import { type DocumentName, documentName } from '../../parse.js';
 import { runInForeground } from '../../run/foreground.js';
-import { asMeant, contentTypeOf } from '../../saved-text.js';
+import { asMeant } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
 import { escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -59,9 +60,9 @@ Examples:
 
 /** In a folder that only the user can open, and named so that the editor knows the syntax. */
 function newDraft(name: DocumentName, before: ConfigDocument | undefined, options: EditOptions): Draft {
-  const contentType = options.contentType ?? before?.contentType ?? contentTypeOf(name.key);
+  const contentType = options.contentType ?? before?.contentType ?? contentTypeFor(name.key);
   const syntax = /json|yaml/.exec(contentType)?.[0];
-  const ending = syntax && contentTypeOf(name.key) === '' ? `.${syntax}` : '';
+  const ending = syntax && contentTypeFor(name.key) === '' ? `.${syntax}` : '';
   const fileName = `${name.namespace}-${name.key}`.replace(/[^\w.]/g, '-').slice(-100) + ending;
   const file = path.join(mkdtempSync(path.join(tmpdir(), 'quorate-edit-')), fileName);
   writeFileSync(file, before?.value ?? '', { mode: 0o600 });

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
+import { contentTypeFor } from '../../../base/content-type.js';
 import { limits } from '../../../base/limits.js';
 import { strangeEncoding } from '../../../base/people-text.js';
 import type { PublishChange } from '../../../client/index.js';
@@ -12,7 +13,7 @@ import { type Change, changeJson, changeLine, takesEffect, warn, withFolderArgum
 import { type CompareOptions, compare, type Differing, sha256 } from '../../folder/comparison.js';
 import type { Folder } from '../../folder/folder.js';
 import type { DocumentName } from '../../parse.js';
-import { asMeant, contentTypeOf } from '../../saved-text.js';
+import { asMeant } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
 import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -34,8 +35,11 @@ export function pushCommand(terminal: Terminal): Command {
     .option('--delete', 'also delete the documents whose files were deleted')
     .option('--diff', 'show the lines that change (default: at a terminal, and with --dry-run)')
     .option('--yes', 'do not ask at a terminal')
-    .option('--force', 'the folder wins, whatever has changed since the pull and wherever it was pulled from')
-    .option('--verbatim', 'keep what editors add: byte order marks, UTF-16, CRLF, a newline after a single line');
+    .option('--force', 'your changes win in conflicts; also needed for another cluster or prefix than that of the pull')
+    .option(
+      '--verbatim',
+      'keep what editors add: byte order marks, UTF-16, CRLF, a newline after a value that had none',
+    );
   return addAuthorOptions(command)
     .addHelpText(
       'after',
@@ -61,11 +65,11 @@ async function push(
   session: Session,
   terminal: Terminal,
 ): Promise<void> {
-  const { folder, base, differing, warnings } = await compare(session.client, directory, prefix, options);
+  const { folder, base, isForeign, differing, warnings } = await compare(session.client, directory, prefix, options);
   warn([...folder.faults, ...warnings], terminal);
   refuseFaults(folder, base);
   const changes = differing
-    .filter(({ fileChanged }) => fileChanged || options.force)
+    .filter(({ fileChanged }) => fileChanged)
     .map((each) => ({ ...each, ...decide(each, options) }));
   const due = changes.filter(takesEffect);
   const conflicts = changes.filter(({ action }) => action === 'conflict').length;
@@ -74,10 +78,15 @@ async function push(
   const applied = !options.dryRun && conflicts === 0;
   if (applied) {
     if (due.length > 0 && !options.yes) await confirmed(`Publish ${counted(due.length, 'change')}?`, terminal);
-    await publish(due, base, options, session, terminal).finally(() =>
+    try {
+      await publish(due, base, options, session, terminal);
+    } finally {
       // A folder that is read-only, as in a pipeline, is no reason to say that the push has failed.
-      writeBase(directory, base).catch((error: Error) => warn([`the push is not noted: ${error.message}`], terminal)),
-    );
+      if (!isForeign)
+        await writeBase(directory, base).catch((error: Error) =>
+          warn([`the push is not noted: ${error.message}`], terminal),
+        );
+    }
   }
   session.answer({ changes: changes.map(changeJson), applied }, () =>
     conflicts > 0
@@ -134,7 +143,7 @@ async function publish(
   const said = await changeOptions(options, ownName);
   const batches = inBatches(due);
   for (const [i, batch] of batches.entries()) {
-    await client.config.publish(batch.map(publishChange), said);
+    base.revision = (await client.config.publish(batch.map(publishChange), said)).revision;
     for (const { name, value } of batch) agree(base, name, value && sha256(value));
     if (batches.length > 1)
       terminal.complain(`published part ${i + 1} of ${batches.length}, up to ${batch.at(-1)?.name}`);
@@ -144,7 +153,7 @@ async function publish(
 function publishChange({ name, document, value }: Pushed): PublishChange {
   const ifVersion = document?.version ?? 0;
   if (!value) return { name, ifVersion, delete: true };
-  return { name, ifVersion, put: value, contentType: document?.contentType ?? contentTypeOf(name) };
+  return { name, ifVersion, put: value, contentType: document?.contentType ?? contentTypeFor(name) };
 }
 
 /** As few as the limits of a publication allow: each is one revision. */
