@@ -6,6 +6,8 @@ import { callsAtOnce, type Figures, instanceOf, type World, whenPainted } from '
 
 /** A page changes once a second at most. */
 const paceMs = 1000;
+/** After a flood a member tells the last changes later. */
+const settleMs = 7000;
 
 /** From the call that makes a change to the frame that shows it. */
 export async function* changeDelay(world: World): Figures {
@@ -43,7 +45,7 @@ export async function* heap(world: World, changes: number): Figures {
       for (const status of ['DRAINING', 'UP'] as const)
         await world.client.registry.setStatus(instanceOf(n), status, { timeoutMs: 60_000 });
     });
-    await delay(3 * paceMs);
+    await delay(settleMs);
     return heapOf(page);
   };
   const first = await heapAfter(1000);

@@ -39,7 +39,7 @@ export function followServices(mayRead: boolean): () => void {
     summaries.state.subscribe(show),
     counts.state.subscribe(show),
     summaries.start((event) => list.hear(event)),
-    counts.start((event) => event.name === 'subscribers'),
+    counts.start((event) => event.name === 'subscribers' && event.data.services),
   ];
   return () => {
     for (const end of ends) end();

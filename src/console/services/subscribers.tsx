@@ -13,7 +13,7 @@ export function useSubscribers(name: ServiceName): Live<Subscribers> {
   return useLive(
     () => api('GET /subscribers/services/{namespace}/{service}', name),
     [nameOf(name)],
-    (event) => event.name === 'subscribers' || changesService(event, name),
+    (event) => (event.name === 'subscribers' && event.data.services) || changesService(event, name),
     { backsOff: true },
   );
 }
