@@ -1,16 +1,26 @@
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { type ChannelCredentials, type ChannelOptions, Client, credentials, Metadata } from '@grpc/grpc-js';
+import { limits } from '../base/limits.js';
 import type { SentMetadata } from '../grpc/call-headers.js';
 import { opaque } from './opaque.js';
+import type { Tuning } from './options.js';
 import { hostOf, pem, secureContext, type TlsOptions } from './tls.js';
 import type { OpenTransport } from './transport.js';
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
+/** For the longest message on the slowest line. */
+const slowPingAnswerMs = (1_000 * limits.clientMessageBytes) / limits.slowestLineBytes;
+/**
+ * Requests whose connection was dropped after a long wait. grpc-js drops one whose ping is answered late, also while data flow, and on a slow line the ping
+ * waits behind a large value. So that the next attempt does not end the same way, it takes a connection that waits longer.
+ */
+const dropped = new WeakSet<Buffer>();
+
+function openClient(address: string, tls: TlsOptions | undefined, tuning: Tuning): Client {
   const { credentials, options } = secureChannel(address, tls);
-  const client = new Client(address, credentials, {
+  return new Client(address, credentials, {
     ...options,
     'grpc.enable_channelz': 0,
     'grpc.enable_http_proxy': 0,
@@ -24,9 +34,33 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
     'grpc.keepalive_time_ms': tuning.pingMs,
     'grpc.keepalive_timeout_ms': tuning.pingAnswerMs,
   });
+}
+
+export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
+  const client = openClient(address, tls, tuning);
+  let patient: Client | undefined;
+  const clientFor = (request: Buffer): Client => {
+    if (!dropped.has(request)) return client;
+    patient ??= openClient(address, tls, { ...tuning, pingAnswerMs: slowPingAnswerMs });
+    return patient;
+  };
   return {
-    unary: ({ path, response }, request, sent, deadline, done) =>
-      client.makeUnaryRequest(path, asIs, response.decode, request, metadataOf(sent), { deadline }, done),
+    unary: ({ path, response }, request, sent, deadline, done) => {
+      const lateAt = performance.now() + tuning.pingAnswerMs;
+      const onEnd: typeof done = (failure, answer) => {
+        if (failure?.details === 'Connection dropped' && performance.now() >= lateAt) dropped.add(request);
+        done(failure, answer);
+      };
+      return clientFor(request).makeUnaryRequest(
+        path,
+        asIs,
+        response.decode,
+        request,
+        metadataOf(sent),
+        { deadline },
+        onEnd,
+      );
+    },
     serverStream: (method, request, sent) =>
       opaque(
         client.makeServerStreamRequest(
@@ -39,7 +73,10 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
       ),
     duplexStream: ({ path, request, response }, sent) =>
       opaque(client.makeBidiStreamRequest(path, request.encode, response.decode, metadataOf(sent))),
-    close: () => client.close(),
+    close: () => {
+      client.close();
+      patient?.close();
+    },
   };
 };
 
