@@ -24,9 +24,12 @@ export class Page {
     return ['README.md', ...names.map((name) => `docs/${name}`)].map((file) => new Page(file));
   }
 
-  /** The code blocks of a language. */
-  blocks(language: string): string[] {
-    return [...this.text.matchAll(/^ *```(\w*)\n([\s\S]*?)^ *```$/gm)].flatMap(([, name, code]) =>
+  /** The code blocks of a language: all, or those between a heading and the next one. */
+  blocks(language: string, heading?: string): string[] {
+    const text =
+      heading === undefined ? this.text : this.text.split(/^##+ /m).find((part) => part.startsWith(`${heading}\n`));
+    if (text === undefined) throw new Error(`${this.file} has no heading "${heading}"`);
+    return [...text.matchAll(/^ *```(\w*)\n([\s\S]*?)^ *```$/gm)].flatMap(([, name, code]) =>
       name === language && code !== undefined ? [code] : [],
     );
   }

@@ -11,8 +11,10 @@ export async function callsIn(code: string): Promise<string[][]> {
     .split('\n')
     .map((line) => line.replace(/^ *(?:\$ )?/, '').replace(/ [|>&]+ .*$/, ''))
     .filter((line) => programs.some((name) => line.startsWith(`${name} `)));
+  // The variable of a loop has its first value.
+  const variables = [...code.matchAll(/^for (\w+) in (\w+)/gm)].map(([, name, first]) => `${name}=${first}`);
   const tellers = programs.map((name) => `${name}() { printf '%s\\0' ${name} "$@" $'\\n'; }`);
-  const { stdout } = await execute('bash', ['-c', ['set -f', ...tellers, ...calls].join('\n')]);
+  const { stdout } = await execute('bash', ['-c', ['set -f', ...variables, ...tellers, ...calls].join('\n')]);
   return stdout
     .split('\n\0')
     .slice(0, -1)

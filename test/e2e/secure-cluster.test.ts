@@ -19,6 +19,9 @@ async function documented(): Promise<string[]> {
   return block.split('\n').filter((line) => line.startsWith('quorate '));
 }
 
+if (!canMakeMachines)
+  console.warn('skipped: a cluster on three machines needs network namespaces (Linux, root, iproute2)');
+
 describe.skipIf(!canMakeMachines)('three machines', { timeout: 120_000 }, () => {
   let machines: Machines;
   let directory: string;
@@ -110,5 +113,16 @@ describe.skipIf(!canMakeMachines)('three machines', { timeout: 120_000 }, () => 
     const answered = await shell(first, `curl -sS --cacert certs/ca.crt ${own} https://${second}:7201/ 2>&1`);
     expect(answered).toMatch(/a certificate that is not a member's/);
     expect(await shell(first, `curl -sS http://${second}:7201/`)).toContain('use https://');
+  });
+
+  test('go on without the founder while its packets are lost, and take it back', async () => {
+    const at = (address: string, line: string, timeout = '60s') =>
+      shell(address, `quorate config ${line} --endpoints ${address}:7101 --cacert certs/ca.crt --timeout ${timeout}`);
+    for (const other of [second, third]) machines.cut(first, other);
+    const [alone, together] = await Promise.all([at(first, 'put a/alone x', '1s'), at(second, 'put a/cut meanwhile')]);
+    expect(alone).toMatch(/^error: /);
+    expect(together).toContain('version 1');
+    machines.heal();
+    expect(await at(first, 'get a/cut')).toContain('meanwhile');
   });
 });

@@ -1,6 +1,7 @@
 /** Machines of a network of their own: network namespaces with an address each, which reach each other and nothing else. They need root. */
 import { type ChildProcess, execFileSync, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { networkInterfaces } from 'node:os';
 
 /** Whether they can be had here. */
 export const canMakeMachines: boolean = (() => {
@@ -14,32 +15,66 @@ export const canMakeMachines: boolean = (() => {
   }
 })();
 
+/** A router that is not there. What is sent by way of it is lost, and unlike with a blackhole route the sender is not told. */
+const nowhere = { address: '192.0.2.1', hardware: '02:00:00:00:00:01', table: '100' };
+
+let networks = 0;
+
 export class Machines {
   private readonly running = new Set<ChildProcess>();
+  private readonly network = `quorate-${process.pid}-${networks++}`;
+  private readonly addresses: string[] = [];
+  private readonly cuts: { readonly from: string; readonly rule: readonly string[] }[] = [];
+  private hasEntered = false;
 
-  private constructor(
-    private readonly network: string,
-    private readonly addresses: readonly string[],
-  ) {}
+  private constructor() {
+    ip('netns', 'add', this.network);
+    ip('-n', this.network, 'link', 'add', 'switch', 'up', 'type', 'bridge');
+  }
 
   /** @param addresses IPv4, of one /24 */
   static make(addresses: readonly string[]): Machines {
-    const machines = new Machines(`quorate-${process.pid}`, addresses);
-    const { network } = machines;
-    ip('netns', 'add', network);
-    ip('-n', network, 'link', 'add', 'switch', 'type', 'bridge');
-    ip('-n', network, 'link', 'set', 'switch', 'up');
-    for (const [position, address] of addresses.entries()) {
-      const name = machines.nameOf(address);
-      const port = `port${position}`;
-      ip('netns', 'add', name);
-      ip('-n', network, 'link', 'add', port, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', name);
-      ip('-n', network, 'link', 'set', port, 'master', 'switch', 'up');
-      ip('-n', name, 'link', 'set', 'lo', 'up');
-      ip('-n', name, 'link', 'set', 'eth0', 'up');
-      ip('-n', name, 'address', 'add', `${address}/24`, 'dev', 'eth0');
-    }
+    const machines = new Machines();
+    for (const address of addresses) machines.add(address);
     return machines;
+  }
+
+  add(address: string): void {
+    const name = this.nameOf(address);
+    const port = `port${this.addresses.push(address)}`;
+    ip('netns', 'add', name);
+    this.plug(port, name, address, ['-n', name]);
+    ip('-n', name, 'neighbour', 'add', nowhere.address, 'lladdr', nowhere.hardware, 'dev', 'eth0');
+    ip('-n', name, 'route', 'add', 'default', 'via', nowhere.address, 'dev', 'eth0', 'onlink', 'table', nowhere.table);
+  }
+
+  /** Gives this process an address among the machines. */
+  enter(address: string): void {
+    if (Object.keys(networkInterfaces()).some((name) => name !== 'lo'))
+      throw new Error('this process has a network already: start it with "unshare --net"');
+    this.plug('own', String(process.pid), address, []);
+    this.hasEntered = true;
+  }
+
+  private plug(port: string, namespace: string, address: string, there: readonly string[]): void {
+    ip('-n', this.network, 'link', 'add', port, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', namespace);
+    ip('-n', this.network, 'link', 'set', port, 'master', 'switch', 'up');
+    ip(...there, 'link', 'set', 'lo', 'up');
+    ip(...there, 'link', 'set', 'eth0', 'up');
+    ip(...there, 'address', 'add', `${address}/24`, 'dev', 'eth0');
+  }
+
+  /** Packets in this direction are lost: all, or those to one port, as at a firewall. */
+  cut(from: string, to: string, port?: number): void {
+    const only = port === undefined ? [] : ['ipproto', 'tcp', 'dport', String(port)];
+    const rule = ['to', to, ...only, 'table', nowhere.table];
+    ip('-n', this.nameOf(from), 'rule', 'add', ...rule);
+    this.cuts.push({ from, rule });
+  }
+
+  /** Ends all cuts. */
+  heal(): void {
+    for (const { from, rule } of this.cuts.splice(0)) ip('-n', this.nameOf(from), 'rule', 'del', ...rule);
   }
 
   /** Starts a program on a machine; it is killed with the machines. */
@@ -70,15 +105,18 @@ export class Machines {
         return once(child, 'exit');
       }),
     );
+    // A namespace takes its devices along only after a while.
+    if (this.hasEntered) ip('-n', this.network, 'link', 'del', 'own');
     for (const name of [...this.addresses.map((address) => this.nameOf(address)), this.network])
       ip('netns', 'del', name);
   }
 
-  private nameOf(address: string): string {
+  /** Of its network namespace. */
+  nameOf(address: string): string {
     return `${this.network}-${address}`;
   }
 }
 
 function ip(...arguments_: string[]): void {
-  execFileSync('ip', arguments_, { stdio: 'ignore' });
+  execFileSync('ip', arguments_, { stdio: 'pipe' });
 }

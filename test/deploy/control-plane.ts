@@ -1,0 +1,71 @@
+/** Kubernetes' own API server and controllers, on the loopback address of the tests' network namespace. A member of Quorate is their etcd. */
+import { generateKeyPairSync, randomUUID } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { TestCluster } from '../support/cluster.js';
+import { Programs } from '../support/programs.js';
+import { until } from '../support/until.js';
+import type { Desk } from './desk.js';
+import { programs as ownAddress } from './site.js';
+
+const proxy = 'http://127.0.0.1:8001';
+const controllers = 'statefulset,endpointslice,disruption,serviceaccount,pvc-protection';
+
+export class ControlPlane {
+  private readonly programs = new Programs();
+  private store: TestCluster | undefined;
+
+  async start(desk: Desk): Promise<void> {
+    this.store = await TestCluster.start({ members: 1 });
+    writeCredentials(desk);
+    const start = (name: string, ...line: string[]) => this.programs.start(name, line, { cwd: desk.directory });
+    start(
+      'kube-apiserver',
+      `--etcd-servers=http://${this.store.endpoints[0]}`,
+      ...['--bind-address=127.0.0.1', `--advertise-address=${ownAddress}`, '--service-cluster-ip-range=10.96.0.0/24'],
+      ...['--cert-dir=api', '--token-auth-file=tokens.csv', '--service-account-issuer=tests'],
+      ...['--service-account-key-file=accounts.key', '--service-account-signing-key-file=accounts.key'],
+    );
+    await until(
+      'the API server is ready',
+      () => desk.type('kubectl get --raw /readyz').catch(() => false),
+      180_000,
+      1_000,
+    );
+    start(
+      'kube-controller-manager',
+      '--kubeconfig=kubeconfig',
+      '--leader-elect=false',
+      '--secure-port=0',
+      `--controllers=${controllers}`,
+    );
+    start('kubectl', '--kubeconfig=kubeconfig', 'proxy');
+    await until('the proxy answers', () => api('GET', '/version').catch(() => false), 60_000, 200);
+  }
+
+  async stop(): Promise<void> {
+    await this.programs.endAll();
+    await this.store?.stop();
+  }
+}
+
+/** @throws when the API server refuses */
+export async function api<T>(method: string, path: string, body?: object): Promise<T> {
+  const headers = { 'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json' };
+  const response = await fetch(proxy + path, { method, headers, ...(body && { body: JSON.stringify(body) }) });
+  if (!response.ok) throw new Error(`${method} ${path}: ${await response.text()}`);
+  return (await response.json()) as T;
+}
+
+function writeCredentials(desk: Desk): void {
+  const token = randomUUID();
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  writeFileSync(desk.file('accounts.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
+  writeFileSync(desk.file('tokens.csv'), `${token},admin,1,system:masters\n`);
+  writeFileSync(
+    desk.file('kubeconfig'),
+    `clusters: [{ name: tests, cluster: { server: "https://127.0.0.1:6443", certificate-authority: api/apiserver.crt } }]
+users: [{ name: tests, user: { token: "${token}" } }]
+contexts: [{ name: tests, context: { cluster: tests, user: tests } }]
+current-context: tests`,
+  );
+}

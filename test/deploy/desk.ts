@@ -1,0 +1,43 @@
+/** A folder with what the commands of docs/deploying.md take from a checkout, and a shell in it. */
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { root } from '../docs/page.js';
+import { images, podmanEnvironment, succeed } from './podman.js';
+import { page } from './site.js';
+
+export class Desk {
+  readonly directory = mkdtempSync(path.join(tmpdir(), 'quorate-'));
+
+  constructor() {
+    for (const name of ['deploy', 'quorate.tar.gz', '.dockerignore'])
+      cpSync(path.join(root, name), this.file(name), { recursive: true });
+  }
+
+  get ca(): string {
+    return readFileSync(this.file('certs/ca.crt'), 'utf8');
+  }
+
+  file(name: string): string {
+    return path.join(this.directory, name);
+  }
+
+  /** @param namespace of the network in which they run; by default that of this process */
+  type(commands: string, namespace?: string): Promise<string> {
+    const env = { ...podmanEnvironment, HOME: this.directory, KUBECONFIG: this.file('kubeconfig'), checkout: root };
+    const enter = namespace === undefined ? [] : ['nsenter', `--net=/run/netns/${namespace}`];
+    const script = `quorate() { node "$checkout/dist/cli/main.js" "$@"; }\n${commands}`;
+    return succeed([...enter, 'bash', '-ec', script], { cwd: this.directory, env });
+  }
+
+  /** As the page does, but on a base that needs no registry. */
+  async buildImage(): Promise<void> {
+    const [build = ''] = page.blocks('sh', 'Containers');
+    await this.type(build.replace(' build ', ` build --build-arg BASE=${images.base} --network none `));
+    await this.type('podman image prune --force');
+  }
+
+  remove(): void {
+    rmSync(this.directory, { recursive: true });
+  }
+}

@@ -1,0 +1,138 @@
+/** deploy/kubernetes by the commands of docs/deploying.md, with Kubernetes' own API server and controllers. */
+import path from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { Running } from '../support/command.js';
+import { Machines } from '../support/machines.js';
+import { missingTool } from '../support/tool.js';
+import { until } from '../support/until.js';
+import { api, ControlPlane } from './control-plane.js';
+import { Desk } from './desk.js';
+import { FakeNode } from './fake-node.js';
+import { namespace } from './pod.js';
+import { podman } from './podman.js';
+import { page, programs } from './site.js';
+
+const tools = ['kube-apiserver', 'kube-controller-manager', 'kubectl'];
+const isMissing = tools.some((name) => missingTool(name, name));
+if (isMissing) console.warn(`skipped: the manifests need ${tools.join(', ')} on the PATH`);
+
+/** Only a kubelet can serve `kubectl exec`. A warning of the API server, such as one of Pod Security, fails the command. */
+const kubectl = `kubectl() {
+  if [ "$3" = exec ]; then pod=$4; shift 5; podman exec "$pod" "$@"; else command kubectl --warnings-as-errors "$@"; fi
+}`;
+const elsewhere = '10.0.0.150';
+
+describe.skipIf(isMissing)('on Kubernetes', () => {
+  const controlPlane = new ControlPlane();
+  let machines: Machines;
+  let desk: Desk;
+  let node: FakeNode;
+
+  const type = (commands: string) => desk.type(`${kubectl}\n${commands}`);
+  const follow = (heading: string) => type(page.blocks('sh', heading).join(''));
+  const logOf = (pod: string) => type(`podman logs ${pod} 2>&1`).catch(String);
+  const soon = <T>(what: string, probe: () => Promise<T | false>) => until(what, probe, 120_000, 1_000);
+  const addressOf = (pod: string) => node.running.get(pod)?.address ?? '';
+
+  /** Their ids. */
+  const voters = (count: number, pod = 'quorate-0') =>
+    soon(`the members are ${count} voters`, async () => {
+      const { members }: { members: { id: number; learner: boolean }[] } = JSON.parse(
+        await podman('exec', pod, 'quorate', 'cluster', 'members', '--json'),
+      );
+      return members.length === count && members.every(({ learner }) => !learner) && members.map(({ id }) => id);
+    });
+
+  const loseVolume = (pod: string) =>
+    type(`kubectl -n quorate delete pvc data-${pod} --wait=false; kubectl -n quorate delete pod ${pod}`);
+
+  beforeAll(async () => {
+    machines = Machines.make([elsewhere]);
+    desk = new Desk();
+    node = new FakeNode(machines, desk.directory);
+    machines.enter(programs);
+    await desk.buildImage();
+    await controlPlane.start(desk);
+    await node.start();
+  });
+  afterEach(async ({ task }) => {
+    if (task.result?.state === 'fail') for (const pod of node.running.keys()) console.error(await logOf(pod));
+  });
+  afterAll(async () => {
+    await node.stop();
+    await controlPlane.stop();
+    await machines.remove();
+    desk.remove();
+  });
+
+  test('three pods found a cluster', async () => {
+    expect(await follow('Kubernetes')).toContain('leader');
+    await voters(3);
+  });
+
+  test('all pods are restarted under load, and stay the members that they were', async () => {
+    const before = await voters(3);
+    // The mount is seen by this program alone.
+    const withNames = ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"', node.hostsFile];
+    const line = [...withNames, process.execPath, '--import=tsx', path.join(import.meta.dirname, 'pod-program.ts')];
+    const program = new Running(
+      machines.start(elsewhere, line, { env: { ...process.env, QUORATE_CACERT: desk.file('certs/ca.crt') } }),
+    );
+    await until('the program calls', () => program.output !== '' || program.errors !== '');
+    await type(
+      'kubectl -n quorate rollout restart statefulset quorate; kubectl -n quorate rollout status statefulset quorate',
+    );
+    program.signal('SIGTERM');
+    expect(await program.ended()).toMatchObject({ code: 0, errors: '' });
+    console.log(program.output);
+    expect(await voters(3)).toEqual(before);
+  });
+
+  test('a pod that is cut off is alive but not ready, and no other may be evicted meanwhile', async () => {
+    const evict = () =>
+      api('POST', `${namespace}/pods/quorate-1/eviction?dryRun=All`, {
+        apiVersion: 'policy/v1',
+        kind: 'Eviction',
+        metadata: { name: 'quorate-1' },
+      }).then(() => 'granted', String);
+    for (const other of ['quorate-1', 'quorate-2']) machines.cut(addressOf('quorate-0'), addressOf(other));
+    await soon('it is not ready', async () => !(await node.probe('quorate-0', 'readinessProbe')));
+    await soon('the budget refuses', async () => (await evict()).includes('disruption budget'));
+    expect([await node.probe('quorate-0', 'startupProbe'), await node.probe('quorate-0', 'livenessProbe')]).toEqual([
+      true,
+      true,
+    ]);
+    machines.heal();
+    await soon('the budget allows it', async () => (await evict()) === 'granted');
+  });
+
+  test('a founder that has lost its volume is restored by the others', async () => {
+    await loseVolume('quorate-0');
+    await soon('it is whole', async () => (await logOf('quorate-0')).includes('whole again'));
+  });
+
+  test('new pods join by themselves', async () => {
+    await follow('Scaling up');
+    await voters(5);
+  });
+
+  test('one of them that has lost its volume names the command that replaces it', async () => {
+    await loseVolume('quorate-4');
+    const advice = /quorate cluster replace \S+ \S+ --client \S+ --peer \S+7201/;
+    const [command] = await soon('it refuses', async () => advice.exec(await logOf('quorate-4')) ?? false);
+    await type(`kubectl -n quorate exec quorate-0 -- ${command}`);
+    await voters(5);
+  });
+
+  test('they are removed, and join again by a token once users are on', async () => {
+    await follow('Scaling down');
+    await voters(3);
+    await type(`as_root() { podman exec --env QUORATE_USER=root --env QUORATE_PASSWORD=of-the-tests quorate-0 quorate "$@"; }
+      echo of-the-tests | podman exec --interactive quorate-0 quorate auth enable --new-password-file /dev/stdin --yes
+      as_root token create join --grant members --ttl 1h --out join.token
+      podman cp quorate-0:/var/lib/quorate/join.token .
+      kubectl -n quorate create secret generic quorate-join --from-file=token=join.token`);
+    await follow('Scaling up');
+    await voters(5, 'quorate-4');
+  });
+});

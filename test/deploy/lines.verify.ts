@@ -1,0 +1,116 @@
+/** The cluster of docs/deploying.md on a bad network. */
+import { randomBytes } from 'node:crypto';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { underLoad } from './load.js';
+import type { Members } from './members.js';
+import { desk, hosts, Site } from './site.js';
+
+const all = hosts(1, 2, 3);
+const site = new Site();
+const { machines } = site;
+const large = randomBytes(1024 * 1024);
+const patient = { timeoutMs: 90_000 };
+let members: Members;
+let leader: string;
+let followers: string[];
+let follower: string;
+let term: number;
+
+beforeAll(async () => {
+  members = await site.deploy();
+});
+beforeEach(async () => {
+  ({ leader, followers, term } = await members.settled(all));
+  follower = followers[0] ?? '';
+});
+afterEach(async ({ task }) => {
+  if (task.result?.state === 'fail') console.error(await site.logs());
+  await site.heal();
+});
+afterAll(() => site.remove());
+
+async function expectNoElection(): Promise<void> {
+  expect(await members.settled(all)).toMatchObject({ leader, term });
+}
+
+async function expectNoRead(host: string): Promise<void> {
+  await expect(members.only(host).config.get('prod/greeting', { timeoutMs: 3_000 })).rejects.toThrow();
+}
+
+const cuts: Readonly<Record<string, (host: string, other: string) => void>> = {
+  'is cut off': (host, other) => {
+    machines.cut(host, other);
+    machines.cut(other, host);
+  },
+  'cannot send': (host, other) => machines.cut(host, other),
+  'cannot receive': (host, other) => machines.cut(other, host),
+  'can call the others, but cannot be called': (host, other) => machines.cut(other, host, 7201),
+  'can be called, but cannot call the others': (host, other) => machines.cut(host, other, 7201),
+};
+
+test.each(Object.entries(cuts))('a leader that %s is replaced, and its callers move', (_how, cut) =>
+  underLoad(members.client([leader]), async (flowing) => {
+    for (const other of followers) cut(leader, other);
+    await Promise.all([flowing(), expectNoRead(leader)]);
+    machines.heal();
+    expect((await members.settled(all)).leader).not.toBe(leader);
+  }),
+);
+
+test('a follower that reaches only the other follower deposes nobody', () =>
+  underLoad(members.client([follower]), async (flowing) => {
+    machines.cut(leader, follower);
+    await Promise.all([flowing(), expectNoRead(follower)]);
+    machines.heal();
+    await expectNoElection();
+  }));
+
+test('60 ms apart and with 5 % loss no call fails, also when the leader restarts', async () => {
+  await site.spread(all, { roundTripMs: 60, lossPercent: 5 });
+  await underLoad(members.client(all), async () => {
+    await site.on(leader, 'systemctl restart quorate');
+    await members.settled(all);
+  });
+});
+
+test('a value that takes many election timeouts to cross the line deposes nobody', async () => {
+  await site.spread(all, { roundTripMs: 60, megabits: 0.7 });
+  for (const host of [leader, follower]) await members.only(host).config.put('prod/large', large, patient);
+  await expectNoElection();
+  for (const host of all) expect((await members.only(host).config.get('prod/large'))?.version).toBe(2);
+});
+
+test('the command and a program at the end of a slow line put and get a large value', async () => {
+  await site.spread([desk, leader], { roundTripMs: 60, megabits: 0.7 });
+  for (const other of followers) await site.spread([desk, other], { roundTripMs: 60, megabits: 0.7 });
+  const sums = await site.type(`head -c 750000 /dev/urandom | base64 > large
+    quorate config put prod/far --file large --timeout 90s > /dev/null
+    md5sum < large; quorate config get prod/far --timeout 90s | md5sum`);
+  expect(sums).toMatch(/^(.+\n)\1$/);
+  const program = `const { connect } = await import('./checkout/dist/client/index.js');
+    const client = connect({ endpoints: process.env.QUORATE_ENDPOINTS, timeoutMs: 90000 });
+    await client.config.put('prod/far', 'x'.repeat(1e6));
+    console.log((await client.config.get('prod/far')).text().length);
+    await client.close();`;
+  expect(await site.type(`node --input-type=module -e "${program}"`)).toBe('1000000\n');
+});
+
+async function catchUp(values: number, megabits: number): Promise<void> {
+  await site.on(follower, 'systemctl stop quorate');
+  const { config } = members.only(leader);
+  for (let value = 0; value < values; value++) await config.put(`missed/${value}`, large);
+  await site.spread([leader, follower], { roundTripMs: 60, megabits });
+  await site.on(follower, 'systemctl start quorate');
+  await underLoad(members.only(leader), expectNoElection);
+}
+
+test('a member catches up from the log over a slow line', () => catchUp(2, 1));
+
+test('and from an image', async () => {
+  for (const host of all)
+    await site.on(host, "echo 'retention: { log: 1MiB }' > /etc/quorate/settings.yml; systemctl restart quorate");
+  ({ leader, followers, term } = await members.settled(all));
+  follower = followers[0] ?? '';
+  await catchUp(12, 10);
+  expect((await site.logs()).match(/sending an image/g)).toHaveLength(1);
+});

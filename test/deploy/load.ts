@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import type { QuorateClient } from '../../src/client/index.js';
+import { ViewingOnlooker } from '../support/onlookers.js';
+import { until } from '../support/until.js';
+import { Workload } from '../support/workload.js';
+
+let loads = 0;
+
+/**
+ * Does something to a cluster while a program calls it: no call fails, every write is applied once, and a watch never misses the program's instance.
+ * @param step gets what waits for more writes
+ */
+export async function underLoad(
+  client: QuorateClient,
+  step: (flowing: () => Promise<unknown>) => Promise<unknown>,
+): Promise<void> {
+  const name = `load${loads++}`;
+  await client.registry.register({ namespace: 'prod', service: name, id: 'a', address: '10.0.0.200', port: 80 });
+  const onlooker = await ViewingOnlooker.of(client, name);
+  const load = new Workload([client], 4, name);
+  const flowing = () => {
+    const goal = load.acknowledged + 100;
+    return until('writes flow', () => load.acknowledged >= goal);
+  };
+  let begun: number;
+  try {
+    await flowing();
+    begun = performance.now();
+    await step(flowing);
+    await flowing();
+  } finally {
+    await load.stop();
+    await onlooker.close();
+  }
+  console.log(`${load.acknowledged} writes, longest pause ${Math.round(load.longestPause(begun))} ms`);
+  assert.deepEqual([...load.failures, ...(await load.violations(client))], []);
+  assert.equal(onlooker.fewest, 1, 'the instance was missing');
+}

@@ -1,0 +1,53 @@
+/** What a program sees of a deployed cluster. */
+import { connectWith } from '../../src/client/client.js';
+import type { MemberStatus, QuorateClient } from '../../src/client/index.js';
+import type { Tuning } from '../../src/client/options.js';
+import { until } from '../support/until.js';
+
+export class Members {
+  private readonly clients: QuorateClient[] = [];
+
+  constructor(private readonly ca: string) {}
+
+  options(hosts: readonly string[]) {
+    return { endpoints: hosts.map((host) => `${host}:7101`), tls: { ca: this.ca } };
+  }
+
+  client(hosts: readonly string[], tuning: Partial<Tuning> = {}): QuorateClient {
+    const client = connectWith(this.options(hosts), tuning);
+    this.clients.push(client);
+    return client;
+  }
+
+  /** One that calls no other member. */
+  only(host: string): QuorateClient {
+    return this.client([host], { membersMs: Number.POSITIVE_INFINITY });
+  }
+
+  /** Waits until these, and no others, are voters, and have caught up with one leader. */
+  settled(hosts: readonly string[]): Promise<{ leader: string; followers: string[]; term: number }> {
+    const clients = hosts.map((host) => this.only(host));
+    const look = async () => {
+      const states = await Promise.all(clients.map((client) => stateAmong(hosts, client).catch(() => undefined)));
+      const term = states[0]?.term;
+      const leader = hosts[states.findIndex((state) => state && state.memberId === state.leaderId)];
+      if (term === undefined || leader === undefined || states.some((state) => state?.term !== term)) return undefined;
+      return { leader, followers: hosts.filter((host) => host !== leader), term };
+    };
+    return until(`${hosts.join(', ')} are one cluster`, look, 120_000, 100);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.clients.map((client) => client.close()));
+  }
+}
+
+/** Undefined: it knows other members than these voters. */
+async function stateAmong(hosts: readonly string[], client: QuorateClient): Promise<MemberStatus | undefined> {
+  await client.config.get('prod/greeting');
+  const { members } = await client.cluster.members();
+  const voters = members.filter(
+    ({ learner, clientAddress }) => !learner && hosts.includes(clientAddress.split(':')[0] ?? ''),
+  );
+  return voters.length === hosts.length && members.length === hosts.length ? client.cluster.status() : undefined;
+}

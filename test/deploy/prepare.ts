@@ -1,0 +1,63 @@
+/** Makes the images that the machines of the tests start from, once. It is the only step that needs the network: for Debian's packages. */
+import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { canMakeMachines } from '../support/machines.js';
+import { missingTool } from '../support/tool.js';
+import { cache, images, podman, podmanEnvironment, succeed } from './podman.js';
+
+const tools = { podman: 'podman', runc: 'runc', catatonit: 'catatonit', debootstrap: 'debootstrap', dpipe: 'vde2' };
+
+/** All machines share one key, which opens nothing outside their network. */
+const becomeMachine = `
+  printf '#!/bin/sh\\nexit 101\\n' > /usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d
+  DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends systemd openssh-server sudo libfaketime
+  useradd --create-home --shell /bin/bash admin
+  echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin
+  echo 'Defaults !fqdn' >> /etc/sudoers.d/admin
+  printf 'StrictHostKeyChecking accept-new\\nLogLevel ERROR\\n' > /etc/ssh/ssh_config.d/tests.conf
+  su admin -c 'ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519 && cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys'`;
+
+async function makeImages(): Promise<void> {
+  console.log(`making Debian images in ${cache}; this takes some minutes, once`);
+  const root = await mkdtemp(path.join(cache, 'root-'));
+  const keepAs = (image: string) =>
+    succeed(
+      [
+        'sh',
+        '-c',
+        'tar -c --exclude="*.deb" --exclude=./etc/resolv.conf -C "$0" . | podman import - "$1"',
+        root,
+        image,
+      ],
+      {
+        env: podmanEnvironment,
+      },
+    );
+  try {
+    await succeed(['chmod', '755', root]);
+    // With mounts of its own, so that none is left in the folder when that is removed.
+    await succeed(['unshare', '--mount', 'debootstrap', '--variant=minbase', 'bookworm', root]);
+    await copyFile(process.execPath, path.join(root, 'usr/local/bin/node'));
+    await keepAs(images.base);
+    await succeed(['chroot', root, 'sh', '-ec', becomeMachine]);
+    await keepAs(images.machine);
+  } finally {
+    await rm(root, { recursive: true });
+  }
+}
+
+const missing = Object.entries(tools).flatMap(([name, debian]) => missingTool(name, debian) ?? []);
+if (!canMakeMachines) missing.push('NOT TRIED: network namespaces need Linux, root and iproute2');
+if (missing.length > 0) {
+  console.error(missing.join('\n'));
+  process.exit(1);
+}
+await mkdir(cache, { recursive: true });
+await writeFile(
+  podmanEnvironment.CONTAINERS_STORAGE_CONF,
+  `[storage]\ndriver = "overlay"\ngraphroot = ${JSON.stringify(path.join(cache, 'store'))}\nrunroot = "/run/quorate-deploy"\n`,
+);
+// What an interrupted run has left.
+await podman('rm', '--all', '--force', '--time=0');
+await podman('volume', 'prune', '--force');
+if (!(await podman('images')).includes(images.machine)) await makeImages();

@@ -1,0 +1,129 @@
+/**
+ * Debian machines with systemd and sshd, each with a network namespace, a file system and a clock of its own, and an operator who types what
+ * docs/deploying.md says at one more.
+ */
+import path from 'node:path';
+import { Page, root } from '../docs/page.js';
+import { Machines } from '../support/machines.js';
+import { Line, type Quality } from './line.js';
+import { Members } from './members.js';
+import { images, podman } from './podman.js';
+
+export const page = new Page('docs/deploying.md');
+export const hosts = (...numbers: number[]) => numbers.map((number) => `10.0.0.${number}`);
+export const desk = '10.0.0.100';
+/** The address of this process. */
+export const programs = '10.0.0.200';
+
+/** For libfaketime, by machine: so many seconds ahead or behind. */
+const clocks: Readonly<Record<string, string>> = {
+  '10.0.0.2': '+20',
+  '10.0.0.3': '-20',
+  '10.0.0.4': '+7',
+  '10.0.0.5': '-7',
+};
+
+export class Site {
+  readonly machines = Machines.make([]);
+  private readonly containers: string[] = [];
+  private readonly lines: Line[] = [];
+  private members: Members | undefined;
+
+  /** The cluster of the first section. */
+  async deploy(): Promise<Members> {
+    this.machines.enter(programs);
+    await this.openDesk();
+    await this.boot(hosts(1, 2, 3));
+    await this.follow('Three machines in ten minutes');
+    this.members = new Members(await this.type('cat certs/ca.crt'));
+    return this.members;
+  }
+
+  /** New machines, with nothing of Quorate. */
+  async boot(addresses: readonly string[]): Promise<void> {
+    for (const host of addresses) {
+      // systemd makes mount namespaces to confine its units.
+      await this.create(host, ['--systemd=always', '--cap-add=SYS_ADMIN'], ['/lib/systemd/systemd']);
+      await this.on(
+        host,
+        `mkdir /etc/systemd/system/quorate.service.d && cd $_
+        echo [Service] > clock.conf
+        echo Environment=LD_PRELOAD=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1) FAKETIME=${clocks[host] ?? '+0'} FAKETIME_DONT_FAKE_MONOTONIC=1 >> clock.conf
+        timeout 60 sh -c 'until systemctl is-active --quiet ssh; do sleep 0.2; done'`,
+      );
+    }
+  }
+
+  private async openDesk(): Promise<void> {
+    await this.create(desk, ['--init'], ['sleep', 'infinity']);
+    await podman('cp', path.join(root, 'quorate.tar.gz'), `${this.machines.nameOf(desk)}:/home/admin/`);
+    await this.on(
+      desk,
+      `cd /home/admin && tar -xzf quorate.tar.gz && mv quorate-* checkout && touch .variables && chown -R admin .
+      ln -s $PWD/checkout/dist/cli/main.js /usr/local/bin/quorate`,
+    );
+  }
+
+  private async create(host: string, options: readonly string[], command: readonly string[]): Promise<void> {
+    this.machines.add(host);
+    const name = this.machines.nameOf(host);
+    this.containers.push(name);
+    const place = [`--name=${name}`, '--hostname=localhost', `--network=ns:/run/netns/${name}`, '--dns=none'];
+    // With a time limit, for the machines of a run that is interrupted.
+    await podman('run', '--detach', '--timeout=3600', ...place, ...options, images.machine, ...command);
+  }
+
+  /** Types all commands of a section. */
+  follow(heading: string): Promise<string> {
+    return this.type(page.blocks('sh', heading).join(''));
+  }
+
+  /** In the operator's shell, which keeps its variables. @throws at the first command that fails */
+  type(commands: string): Promise<string> {
+    const script = `cd; . ./.variables; set -a\n${commands}\nexport -p > ~/.variables`;
+    return podman('exec', '--user=admin', this.machines.nameOf(desk), 'bash', '-ec', script);
+  }
+
+  /** As root at a machine's console. */
+  on(host: string, commands: string): Promise<string> {
+    return podman('exec', this.machines.nameOf(host), 'bash', '-ec', commands);
+  }
+
+  /** Nobody hears of it: no connection is closed. */
+  async powerOff(host: string): Promise<void> {
+    this.machines.cut(host, 'all');
+    await podman('kill', this.machines.nameOf(host));
+    await podman('wait', this.machines.nameOf(host));
+  }
+
+  async powerOn(host: string): Promise<void> {
+    this.machines.heal();
+    await podman('start', this.machines.nameOf(host));
+  }
+
+  /** Puts a line between each two of them. Programs stay close to all. */
+  async spread(addresses: readonly string[], quality: Quality): Promise<void> {
+    for (const [position, a] of addresses.entries())
+      for (const b of addresses.slice(position + 1)) this.lines.push(await Line.between(this.machines, a, b, quality));
+  }
+
+  /** No more cuts and lines. */
+  async heal(): Promise<void> {
+    this.machines.heal();
+    for (const line of this.lines.splice(0)) await line.remove();
+  }
+
+  /** What the members said last. */
+  async logs(): Promise<string> {
+    const journal = ['journalctl', '--unit=quorate', '--lines=20', '--output=cat'];
+    const logs = this.containers.map((name) => podman('exec', name, ...journal).catch(() => ''));
+    return (await Promise.all(logs)).join('\n');
+  }
+
+  async remove(): Promise<void> {
+    await this.heal();
+    await this.members?.close();
+    if (this.containers.length > 0) await podman('rm', '--force', '--ignore', '--time=0', ...this.containers);
+    await this.machines.remove();
+  }
+}
