@@ -16,7 +16,7 @@ type Outdates = (event: string, data: string) => boolean;
 type Reads = Readonly<Record<string, Outdates>>;
 
 const never: Outdates = () => false;
-const ofSubscribers: Outdates = (event) => event === 'subscribers';
+const ofSubscribers: Outdates = (event, data) => event === 'subscribers' && data.includes('"services":true');
 /** One that the row `register` changes. */
 const ofService: Outdates = (event, data) => event === 'changes' && data.includes('"service-0"');
 

@@ -14,7 +14,7 @@ export function useSubscribers({ namespace, key }: DocumentName): Live<Subscribe
   return useLive(
     () => api('GET /subscribers/documents/{namespace}/{key...}', { namespace, key }),
     [namespace, key],
-    (event) => event.name === 'subscribers' || changesDocument(event, { namespace, key }),
+    (event) => (event.name === 'subscribers' && event.data.documents) || changesDocument(event, { namespace, key }),
     { backsOff: true },
   );
 }
