@@ -225,8 +225,9 @@ export const limits = {
   /** How long a change stays in the delta, and how many removals do. */
   eurekaDeltaMs: 180_000,
   eurekaDeltaRemovals: 10_000,
-  /** How long heartbeats and polls gather while others were just served, and how long a call waits for the cluster: clients give up after 8 s. */
-  eurekaGatherMs: 100,
+  /** How long heartbeats and polls gather at most, the lull that ends that, and how long a call waits for the cluster: clients give up after 8 s. */
+  eurekaGatherMs: 500,
+  eurekaLullMs: 60,
   eurekaWaitMs: 4_000,
   /** How often a peer is sent what has changed, and is tried again after a failure. */
   eurekaPeerTickMs: 250,

@@ -51,9 +51,13 @@ export function keyOfName(namespace: string, { app, id }: Name): Key {
   return instanceKey(namespace, serviceOfApp(app), takenName(id));
 }
 
+export function recordOf(version: KeyVersion): EurekaRecord | undefined {
+  return parseObject(version.value)?.eureka as EurekaRecord | undefined;
+}
+
 export function entryOf(version: KeyVersion): Entry {
   const instance = instanceFromVersion(version);
-  const record = parseObject(version.value)?.eureka as EurekaRecord | undefined;
+  const record = recordOf(version);
   const details = record?.details ?? assumedDetails(instance);
   const override = instance.mark ? fromNative(instance.mark.status) : undefined;
   const { key, lease } = version;

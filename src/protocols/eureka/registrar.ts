@@ -40,7 +40,7 @@ export function asMember(replica: Replica): Submit {
 }
 
 /** Whether a heartbeat will do; if not, the instance has to register. */
-export function isRenewable({ source, details }: Entry, dirtyAtMs = 0): boolean {
+export function isRenewable({ source, details }: Pick<Entry, 'source' | 'details'>, dirtyAtMs = 0): boolean {
   return source !== undefined && details.status !== 'UNKNOWN' && dirtyAtMs <= details.lastDirtyTimestamp;
 }
 

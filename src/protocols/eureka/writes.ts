@@ -2,13 +2,14 @@
 import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
+import { current } from '../../instances/range-query.js';
 import { type Need, need } from '../../model/grant.js';
 import { shown } from '../../model/validate.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
 import { atLevel } from '../../server/level.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import type { Context } from './context.js';
-import { findEntry, type Source } from './entry.js';
+import { findEntry, keyOfName, recordOf, type Source, serviceOfApp } from './entry.js';
 import { type EurekaCall, empty } from './eureka-call.js';
 import { instanceAnswer, needFor } from './reads.js';
 import { isRenewable, Registrar } from './registrar.js';
@@ -26,10 +27,8 @@ export function onRegister(call: EurekaCall, context: Context): void {
 }
 
 export function onHeartbeat(call: EurekaCall, context: Context): void {
-  const { namespace, pace, batcher } = context;
   const { name } = call;
-  const entry = findEntry(call.machine, namespace, name);
-  call.require(needFor('register', call, namespace, entry));
+  call.require(need.service('register', context.namespace, serviceOfApp(name.app)));
   const dirtyAtMs = read(timestamp, call.query.get('lastDirtyTimestamp'), 'lastDirtyTimestamp');
   // A 404 makes the client register, so only a member that is up to date may say it.
   const makeSure = (): void =>
@@ -37,18 +36,18 @@ export function onHeartbeat(call: EurekaCall, context: Context): void {
       const outcome = await registrar.heartbeat(name, dirtyAtMs);
       return typeof outcome === 'boolean' ? doneIf(outcome) : instanceAnswer(409, outcome, call, context);
     });
-  if (entry?.source !== 'client' || call.source !== 'client' || !isRenewable(entry, dirtyAtMs)) {
-    makeSure();
-    return;
-  }
-  const { key, lease } = entry;
-  call.after(
-    pace.next().then(() => batcher.renew(lease, call.principal)),
-    (isRenewed) => {
-      if (isRenewed && call.machine.leaseOf(key) === lease) call.reply(empty(200));
-      else makeSure();
-    },
-  );
+  if (call.source === 'peer') makeSure();
+  else call.after(renew(call, context, dirtyAtMs), (isRenewed) => (isRenewed ? call.reply(empty(200)) : makeSure()));
+}
+
+/** The usual heartbeat, in one command with many others. False: there is more to it, or this member is behind. */
+async function renew(call: EurekaCall, context: Context, dirtyAtMs: number | undefined): Promise<boolean> {
+  await context.pace.next();
+  const key = keyOfName(context.namespace, call.name);
+  const version = current(call.machine, key);
+  const record = version && recordOf(version);
+  if (!version || record?.source !== 'client' || !isRenewable(record, dirtyAtMs)) return false;
+  return (await context.batcher.renew(version.lease, call.principal)) && call.machine.leaseOf(key) === version.lease;
 }
 
 export function onCancel(call: EurekaCall, context: Context): void {
