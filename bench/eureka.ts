@@ -7,6 +7,7 @@
 import { parseArgs } from 'node:util';
 import { Rest } from '../test/eureka/rest.js';
 import { TestCluster } from '../test/support/cluster.js';
+import { until } from '../test/support/until.js';
 import { steadyCost } from './steady-cost.js';
 
 const { values } = parseArgs({
@@ -15,6 +16,8 @@ const { values } = parseArgs({
 const [count, seconds] = [Number(values.instances), Number(values.seconds)];
 const everyMs = 30_000;
 const atOnce = 50;
+/** On a busy machine the first would expire before the heartbeats begin. */
+const leaseInfo = { durationInSecs: 600 };
 const appOf = (at: number) => `APP-${at % 250}`;
 const idOf = (at: number) => `host-${at}:app:8080`;
 
@@ -30,7 +33,11 @@ try {
     member(to).must(`PUT apps/${appOf(at)}/${idOf(at)}?status=UP&lastDirtyTimestamp=1000`);
   const checkLists = async () => {
     for (const at of names.keys()) {
-      const { apps__hashcode: hash } = await member(at).applications();
+      const { apps__hashcode: hash } = await until('the member has read the registry', () =>
+        member(at)
+          .applications()
+          .catch(() => undefined),
+      );
       if (hash !== `UP_${count}_`) throw new Error(`${names[at]} lists ${hash}`);
     }
   };
@@ -38,7 +45,7 @@ try {
   let next = 0;
   const register = async () => {
     for (let at = next++; at < count; at = next++)
-      await member(at).register(appOf(at), idOf(at), { metadata: { zone: 'a' } });
+      await member(at).register(appOf(at), idOf(at), { metadata: { zone: 'a' }, leaseInfo });
   };
   await Promise.all(Array.from({ length: atOnce }, register));
   await checkLists();

@@ -11,7 +11,7 @@ export async function setStage(grants: readonly string[], settings = '') {
   const cluster = await TestCluster.start({ settings, timers: 'default' });
   try {
     const { auth } = cluster.client();
-    await auth.addRole('app', ...grants);
+    await auth.addRole('app', grants);
     await auth.addUser('app', { password, roles: ['app'] });
     await auth.enable('root', password);
     const { session } = await auth.login('root', password);

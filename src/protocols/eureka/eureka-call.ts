@@ -34,7 +34,8 @@ export class EurekaCall extends HttpCall {
     path: string,
     values: Values,
   ) {
-    super(calls, incoming, response, path, values, failureAnswer);
+    const isHeartbeat = incoming.method === 'PUT' && path.endsWith('{id}');
+    super(calls, incoming, response, path, values, isHeartbeat ? heartbeatFailure : failureAnswer);
   }
 
   override get waitUntil(): number {
@@ -105,4 +106,10 @@ export class EurekaCall extends HttpCall {
 function failureAnswer(failure: Failure): HttpAnswer {
   const answer = textFailure(failure);
   return failure.reason === 'VALUE_TOO_LARGE' ? { ...answer, status: 413 } : answer;
+}
+
+/** With a body, Java clients would log that they cannot read it, and not the status. They send nothing that gets 400. */
+function heartbeatFailure(failure: Failure): HttpAnswer {
+  const answer = failureAnswer(failure);
+  return answer.status === 400 ? answer : empty(answer.status);
 }

@@ -160,6 +160,7 @@ describe('a heartbeat', () => {
     replica.quorum = false;
     for (const route of ['PUT apps/WEB/a', 'PUT apps/WEB/b', 'DELETE apps/WEB/b', 'GET apps/delta'])
       expect(await rest.status(route), route).toBe(503);
+    expect((await rest.ask('PUT apps/WEB/a')).text).toBe('');
   });
 
   it('brings back an instance that self-preservation has kept', async () => {
