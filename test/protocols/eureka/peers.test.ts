@@ -167,8 +167,20 @@ it("goes on sending when there is no room for the peer's instances", async () =>
   listed.push(instance('WEB', 'new'));
   replica.quotaBytes = 1;
   peer.status = 200;
-  await logged('left out');
+  await logged('cannot take the list');
   expect(await until('it is sent', () => peer.tasks[0])).toBe('Register own');
+  await until('the list is tried again', () => peer.reads > 2);
+});
+
+it('revives what the guard has held while the peer was away', async () => {
+  const { rest, peer, logged, heard, replica, registry } = await start([...'abc'].map((id) => instance('WEB', id)));
+  peer.status = 503;
+  replica.advance(91_000);
+  await rest.register('DB', 'own');
+  await logged('cannot replicate');
+  peer.status = 200;
+  expect(await heard()).toEqual(['Register own']);
+  expect(await registry.listInstances('default', 'web')).toMatchObject(Array(3).fill({ health: 'PASSING' }));
 });
 
 it('is silent as a follower, and as the new leader sends what has just changed', async () => {

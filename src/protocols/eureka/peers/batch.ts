@@ -52,14 +52,10 @@ export function readPeersInstance(value: unknown, context: Context): Registratio
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     const app = z.object({ app: z.string().max(limits.labelLength) }).safeParse(value).data?.app;
-    tellLeftOut(app, error, context);
+    // Its client hears nothing of that.
+    context.complaints.tell('instance', { app, why: error.message }, 'an instance of an Eureka peer is left out');
     return undefined;
   }
-}
-
-/** The client of that instance hears nothing, so the log has to say it. */
-export function tellLeftOut(app: string | undefined, error: Error, { complaints }: Context): void {
-  complaints.tell('instance', { app, why: error.message }, 'an instance of an Eureka peer is left out');
 }
 
 /** Those of one instance in their order, all others at once: Eureka waits only 200 ms by default. */

@@ -1,27 +1,29 @@
 /** Keeps one Eureka server up to date while this member leads. The others note the recent changes, too, so a new leader sends what the old one may not have. */
 import { actionsOf } from '../../../audit/actions.js';
-import { QuorateError, type Reason } from '../../../base/errors.js';
-import type { Term } from '../../../base/ids.js';
+import type { Key, Term } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import type { Context } from '../context.js';
-import { keyOfName } from '../entry.js';
+import { type Entry, keyOfName } from '../entry.js';
 import { asMember, Registrar, type Submit } from '../registrar.js';
 import { Backlog } from './backlog.js';
-import { readPeersInstance, tellLeftOut } from './batch.js';
+import { readPeersInstance } from './batch.js';
 import { PeerClient } from './peer-client.js';
 
 /** After so long a silence an empty batch finds out whether the peer is still there: one that restarts has lost everything. */
 const probeMs = 5_000;
 const instancesAtOnce = 100;
-/** To begin anew would not help, and this cluster's instances would expire at the peer meanwhile. */
-const lastingRefusals: readonly Reason[] = ['NO_SPACE', 'LEVEL_NOT_KNOWN'];
+const longestComparePauseMs = 300_000;
+/** Eureka's list comes from a cache, and may have what was cancelled so long ago. */
+const peersCacheMs = 30_000;
 
 export class PeerLink {
   private readonly peer: PeerClient;
   private readonly backlog: Backlog;
   private readonly registrar: Registrar;
-  /** In which the lists were compared; undefined: not since the peer was last away. */
-  private comparedIn: Term | undefined;
+  /** In which the peer was sent everything; undefined: not since it was last away. */
+  private sentAllIn: Term | undefined;
+  /** Of the next try to compare the lists; undefined: that is done. */
+  private comparison: { readonly atMs: number; readonly pauseMs: number } | undefined;
   private sentAtMs = 0;
   private timer: NodeJS.Timeout | undefined;
   private isStopped = false;
@@ -65,7 +67,7 @@ export class PeerLink {
       this.schedule(limits.eurekaPeerTickMs);
     } catch (error) {
       const { url } = this.peer;
-      this.comparedIn = undefined;
+      this.sentAllIn = undefined;
       if (this.leads)
         complaints.tell(url, { peer: url, why: causeOf(error) }, 'cannot replicate with an Eureka peer; trying on');
       this.schedule(limits.eurekaPeerRetryMs);
@@ -75,17 +77,33 @@ export class PeerLink {
   private async replicate(): Promise<void> {
     const { calls, complaints, log } = this.context;
     const { term } = calls.replica;
-    const isNew = this.comparedIn !== term;
+    const isNew = this.sentAllIn !== term;
     // Before the whole list is fetched, again and again, from a peer that takes no batches.
     if (isNew || performance.now() - this.sentAtMs >= probeMs) await this.send(0);
-    if (isNew) await this.compare();
+    if (isNew) this.comparison = { atMs: 0, pauseMs: limits.eurekaPeerRetryMs };
+    await this.compareIfDue();
+    if (isNew) this.backlog.addEverything();
     this.backlog.addHeartbeats();
     for (let left = this.backlog.size; left > 0 && this.leads; left -= instancesAtOnce)
       await this.send(instancesAtOnce);
     if (!isNew) return;
-    this.comparedIn = term;
+    this.sentAllIn = term;
     complaints.settle(this.peer.url);
     log.info({ peer: this.peer.url }, 'replicating with an Eureka peer');
+  }
+
+  /** A failure must not stop the sending, or this cluster's instances would expire at the peer. */
+  private async compareIfDue(): Promise<void> {
+    if (!this.comparison || performance.now() < this.comparison.atMs) return;
+    const { pauseMs } = this.comparison;
+    try {
+      await this.compare();
+      this.comparison = undefined;
+    } catch (error) {
+      this.comparison = { atMs: performance.now() + pauseMs, pauseMs: Math.min(2 * pauseMs, longestComparePauseMs) };
+      const fields = { peer: this.peer.url, why: causeOf(error) };
+      if (this.leads) this.context.complaints.tell('list', fields, 'cannot take the list of an Eureka peer; trying on');
+    }
   }
 
   private async compare(): Promise<void> {
@@ -93,12 +111,11 @@ export class PeerLink {
     await this.catchUp();
     for (let at = 0; at < instances.length && this.leads; at += instancesAtOnce)
       await Promise.all(instances.slice(at, at + instancesAtOnce).map((each) => this.take(each)));
-    this.backlog.addEverything();
   }
 
   /** Registers an instance that the peer lists if it is news, and has the peer drop a copy of one that is gone. */
   private async take(value: unknown): Promise<void> {
-    const { namespace, sid, directory } = this.context;
+    const { namespace, sid, calls } = this.context;
     const registration = readPeersInstance(value, this.context);
     if (!registration) return;
     const { details } = registration;
@@ -108,15 +125,16 @@ export class PeerLink {
       if (!listed) this.backlog.add(key, details, 'registration');
       return;
     }
-    // Eureka's list comes from a cache, and may have what was cancelled half a minute ago.
-    const known = listed ?? directory.removedAt(key);
-    if (known && known.details.lastDirtyTimestamp >= details.lastDirtyTimestamp) return;
-    try {
-      await this.registrar.register(registration);
-    } catch (error) {
-      if (!(error instanceof QuorateError && lastingRefusals.includes(error.reason))) throw error;
-      tellLeftOut(details.app, error, this.context);
-    }
+    const known = listed ?? this.cancelledAt(key);
+    const isNewer = !known || known.details.lastDirtyTimestamp < details.lastDirtyTimestamp;
+    const isHeldByGuard = listed?.source === 'peer' && !calls.replica.machine.isOfClient(listed.lease);
+    if (isNewer || isHeldByGuard) await this.registrar.register(registration);
+  }
+
+  /** What is gone here, though the peer may still list it. One of its own that went earlier has only expired while it was away. */
+  private cancelledAt(key: Key): Entry | undefined {
+    const gone = this.context.directory.removedAt(key);
+    return gone?.source === 'peer' && performance.now() - gone.atMs > peersCacheMs ? undefined : gone;
   }
 
   private async send(most: number): Promise<void> {
