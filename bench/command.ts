@@ -12,7 +12,7 @@ const mostTimes = 2.5;
 /** User and system time of all threads, as the shell is told it. Without this process's variables: NODE_EXTRA_CA_CERTS alone would make the baseline much longer. */
 function cpuMs(line: readonly string[], cwd: string): number {
   const script = 'TIMEFORMAT=" %3U %3S"; { time "$@" 2>&4; } 4>&2 2>&1';
-  const printed = execFileSync('bash', ['-c', script, 'bash', process.execPath, ...line], {
+  const printed = execFileSync('bash', ['--norc', '-c', script, 'bash', process.execPath, ...line], {
     cwd,
     env: { PATH: process.env.PATH },
     encoding: 'utf8',

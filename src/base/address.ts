@@ -10,13 +10,16 @@ export interface Address {
 const hostName =
   /^(?=.{1,253}$)[A-Za-z0-9_](?:[A-Za-z0-9_-]*[A-Za-z0-9_])?(?:\.[A-Za-z0-9_](?:[A-Za-z0-9_-]*[A-Za-z0-9_])?)*$/;
 
-const loopback = new BlockList();
-loopback.addSubnet('127.0.0.0', 8, 'ipv4');
-loopback.addAddress('::1', 'ipv6');
+/** Made when first needed: most commands only parse addresses. */
+let loopback: BlockList | undefined;
+let unspecified: BlockList | undefined;
 
-const unspecified = new BlockList();
-unspecified.addAddress('0.0.0.0', 'ipv4');
-unspecified.addAddress('::', 'ipv6');
+function listOf(ipv4: string, bits: number, ipv6: string): BlockList {
+  const list = new BlockList();
+  list.addSubnet(ipv4, bits, 'ipv4');
+  list.addAddress(ipv6, 'ipv6');
+  return list;
+}
 
 /** Parses "127.0.0.1:7101", "[::1]:7101" or "name:7101"; undefined when it is none of these or the port is not in 1..65535. */
 export function parseAddress(text: string): Address | undefined {
@@ -44,10 +47,12 @@ export function formatAddress({ host, port }: Address): string {
 /** Whether only this machine can reach the host: 127.0.0.0/8, ::1, localhost. */
 export function isLoopback(host: string): boolean {
   if (host.toLowerCase() === 'localhost') return true;
+  loopback ??= listOf('127.0.0.0', 8, '::1');
   return isIP(host) !== 0 && loopback.check(host, isIPv6(host) ? 'ipv6' : 'ipv4');
 }
 
 /** Whether the host means "every interface": one can listen there but not connect to it. */
 export function isUnspecified(host: string): boolean {
+  unspecified ??= listOf('0.0.0.0', 32, '::');
   return isIP(host) !== 0 && unspecified.check(host, isIPv6(host) ? 'ipv6' : 'ipv4');
 }

@@ -83,6 +83,7 @@ describe('completion', () => {
     expect((await output(`completion bash -- ${line}`)).trim()).toBe(offer);
   });
 
+  const withoutProfile: Record<string, string> = { bash: '--norc', zsh: '-f', fish: '-N' };
   const drivers = {
     bash: 'quorate() { echo "$6-asked"; }; . ./script; COMP_WORDS=($LINE); COMP_CWORD=$(($(wc -w <<< $LINE) - 1)); _quorate; declare -p COMPREPLY',
     zsh: 'quorate() { echo "$6-asked"; }; compdef() {}; compadd() { echo $@; }; . ./script; words=($=LINE); CURRENT=$#words; _quorate; true',
@@ -98,7 +99,11 @@ describe('completion', () => {
       'config cat p': 'p-asked',
     };
     for (const [line, offer] of Object.entries(offers))
-      expect(await execute(shell, ['-c', driver], { env: { ...process.env, LINE: `quorate ${line}` } })).toEqual({
+      expect(
+        await execute(shell, [withoutProfile[shell] ?? '', '-c', driver], {
+          env: { ...process.env, LINE: `quorate ${line}` },
+        }),
+      ).toEqual({
         stdout: expect.stringContaining(offer),
         stderr: '',
       });
