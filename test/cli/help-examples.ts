@@ -9,8 +9,8 @@ export async function helpExamples(): Promise<Map<string, string[][]>> {
   for (const command of tree(await program(new FakeTerminal()))) {
     let help = '';
     command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
-    const calls = (help.split(/^Examples?:$/m)[1] ?? '').matchAll(/(?<=[ (])quorate (.+?)(?= [|>&#]|\)"?$|$)/gm);
-    const lines = [...calls].map(([, line = '']) => wordsOf(line.replaceAll('"', "'")));
+    const calls = (help.split(/^Examples?:$/m)[1] ?? '').matchAll(/\(quorate ([^)]+)| quorate (.+?)(?= [|>&#]|$)/gm);
+    const lines = [...calls].map(([, inner, line = inner ?? '']) => wordsOf(line.replaceAll('"', "'")));
     if (lines.length > 0 || command.commands.length === 0) examples.set(pathOf(command).replace('quorate ', ''), lines);
   }
   return examples;

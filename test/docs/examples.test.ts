@@ -7,8 +7,9 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import type { Command } from 'commander';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { routeNames } from '../../src/api/routes.js';
+import { prepareCall } from '../../src/cli/call.js';
 import { program, run } from '../../src/cli/program.js';
 import { runWith } from '../../src/cli/root.js';
 import { loadSettings } from '../../src/settings/settings.js';
@@ -19,8 +20,7 @@ import { Page, root } from './page.js';
 import { callsIn } from './shell.js';
 import { UserProject } from './user-project.js';
 
-// The files and passwords that examples name are the reader's.
-vi.mock('../../src/cli/call.js', async (original) => ({ ...(await original<object>()), prepareCall() {} }));
+vi.mock('../../src/cli/call.js', { spy: true });
 
 /** What pages take for granted before their examples, and leave to the reader after them. */
 const around: Readonly<Record<string, readonly [string, string]>> = {
@@ -127,6 +127,9 @@ async function understand(line: readonly string[]): Promise<(number | string)[]>
   const terminal = new FakeTerminal();
   const quorate = await program(terminal, line);
   idle(quorate);
+  // The files and passwords that examples name are the reader's.
+  vi.mocked(prepareCall).mockResolvedValue();
+  onTestFinished(() => void vi.mocked(prepareCall).mockReset());
   return [await runWith(quorate, line, terminal), ...terminal.errors];
 }
 
