@@ -59,6 +59,7 @@ export class Java extends Programs {
       'eureka.server.response-cache-auto-expiration-in-seconds': 1,
       'eureka.server.enable-self-preservation': false,
       'eureka.server.eviction-interval-timer-in-ms': 1_000,
+      'eureka.server.peer-node-read-timeout-ms': 5_000,
     });
   }
 

@@ -66,7 +66,8 @@ export class Registrar {
     return findEntry(this.replica.machine, this.namespace, name);
   }
 
-  async register({ ipAddr, metadata, details, overriddenStatus }: Registration): Promise<void> {
+  async register(registration: Registration): Promise<void> {
+    const { ipAddr, details, overriddenStatus } = registration;
     const { source } = this;
     const known = this.find(details);
     if (known && this.isProtected(known)) return;
@@ -80,6 +81,7 @@ export class Registrar {
     // A peer tells only the status that counts. Beneath an override UP is assumed, but not before that is in force here.
     const isCovered = override === details.status;
     const status = isCovered && known?.override ? 'UP' : details.status;
+    const { metadata } = source === 'peer' && known && isRepeat(registration, known) ? known.instance : registration;
     await this.store(place, { ipAddr, metadata, details: { ...details, status }, source }, isAlive ? known : undefined);
     if (source === 'peer') await this.followOverride(details, override, isCovered);
   }
@@ -192,6 +194,12 @@ export class Registrar {
 /** A peer has another override for an instance, or none, and its word counts. */
 export function lacksOverride(entry: Entry, ofPeer: Status | undefined): boolean {
   return entry.override !== ofPeer && (!entry.override || hasPeersOverride(entry));
+}
+
+/** Eureka repeats a batch whose answer was late. That must not undo metadata that were added since, which change no timestamp. */
+function isRepeat({ details, metadata }: Registration, known: Entry): boolean {
+  if (details.lastDirtyTimestamp !== known.details.lastDirtyTimestamp) return false;
+  return Object.entries(metadata).every(([key, value]) => known.instance.metadata[key] === value);
 }
 
 function placeOf({ instance: { namespace, service, id } }: Entry): Place {

@@ -89,6 +89,14 @@ it('answers each task of a batch, those of one instance in order', async () => {
   await expect(batch(rest, ...Array(limits.eurekaBatchTasks + 1).fill({}))).rejects.toThrow('at most 1000 tasks');
 });
 
+it('keeps added metadata when a peer repeats a registration', async () => {
+  const { rest } = await startMember();
+  await batch(rest, registration('a'));
+  await rest.must('PUT apps/WEB/a/metadata?colour=red');
+  await batch(rest, registration('a'));
+  expect((await rest.instance('apps/WEB/a')).metadata).toEqual({ colour: 'red' });
+});
+
 it('asks for an instance whose override it has missed, or the end of that', async () => {
   const { rest } = await startMember();
   const beat = task('Heartbeat', 'a', overridden);
