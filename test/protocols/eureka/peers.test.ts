@@ -133,6 +133,15 @@ it('never passes on what came from a peer, nor that its instance has expired her
   expect([await rest.listed('vips/web'), await heard()]).toEqual([[], []]);
 });
 
+it('passes on no override that two members have taken in the same millisecond', async () => {
+  const { rest, heard, replica } = await start();
+  await rest.register('WEB', 'own');
+  await heard();
+  await batch(rest, task('StatusUpdate', 'own', { status: 'DOWN' }));
+  for (const command of replica.submitted.filter(({ kind }) => kind === 'setStatus')) replica.apply(command);
+  expect(await heard()).toEqual([]);
+});
+
 it("sends what is done here to a peer's instances", async () => {
   const { rest, heard, registry } = await start([instance('WEB', 'a', overridden), instance('WEB', 'moves')]);
   await registry.setStatus(ref('web', 'a'), 'UP', { operator: 'ann' });

@@ -32,6 +32,8 @@ export class Backlog {
 
   onChange(now: Listing, before: Listing | undefined): void {
     const { key, details, instance, actionType } = now;
+    // A peer tells every member, and two of them may write the very same mark.
+    if (actionType === 'MODIFIED' && before && contentOf(now) === contentOf(before)) return;
     const isOfMark = JSON.stringify(instance.mark) !== JSON.stringify(before?.instance.mark ?? null);
     const isPeers = instance.mark ? hasPeersOverride(now) : before?.instance.mark?.reason === endedByPeer;
     if (isOfMark && !isPeers) this.add(key, details, 'override');
@@ -109,6 +111,10 @@ export class Backlog {
     else if (isOwn && topics.has('heartbeat')) tasks.push(taskOf('Heartbeat', entry));
     return tasks;
   }
+}
+
+function contentOf({ instance, details, source }: Entry): string {
+  return JSON.stringify([{ ...instance, revision: 0 }, details, source]);
 }
 
 function taskOf(action: Task['action'], { details, status }: Entry): Task {
