@@ -42,7 +42,12 @@ export function withHints(complaint: string, command: Command): string {
   const said = meant.length === 0 ? safe : `${safe.split('\n')[0]}\n(Did you mean ${meant.join(' or ')}?)`;
   const help = pathOf(command).replace('quorate', 'quorate help');
   if (command.commands.length > 0) return `${said}\n"${help}" lists the commands.`;
-  return `${said}\nUsage: ${pathOf(command)} ${command.usage()}\n"${help}" has the options and examples.`;
+  const runsProgram = command.registeredArguments.some((each) => each.name() === 'program');
+  const dashes =
+    runsProgram && complaint.includes('unknown option')
+      ? '\n(If it is an option of your program, put -- before the program.)'
+      : '';
+  return `${said}${dashes}\nUsage: ${pathOf(command)} ${command.usage()}\n"${help}" has the options and examples.`;
 }
 
 /** Within the command if there are any, else further up. */

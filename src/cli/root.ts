@@ -13,7 +13,7 @@ import {
   tree,
   withSubcommands,
 } from './subcommands.js';
-import { hint, type Terminal } from './terminal.js';
+import { asTyped, hint, type Terminal } from './terminal.js';
 
 const help: HelpConfiguration = {
   subcommandTerm: (command) => [command.name(), ...command.aliases()].join(', '),
@@ -50,7 +50,7 @@ export async function runWith(root: Command, line: readonly string[], terminal: 
     if (error instanceof ProgramExit) return error.exitCode;
     if (error instanceof WrongLine) {
       await loadSubcommands(root, [], terminal);
-      terminal.complain(withHints(error.message, error.command));
+      terminal.complain(asTyped(terminal, withHints(error.message, error.command)));
       return CommandExit.USAGE;
     }
     terminal.complain(errorLine(error));
@@ -111,8 +111,8 @@ First steps:
       })
       .enablePositionalOptions()
       .configureOutput({
-        writeOut: (text) => terminal.write(text),
-        writeErr: (text) => terminal.complain(text.trimEnd()),
+        writeOut: (text) => terminal.write(asTyped(terminal, text)),
+        writeErr: (text) => terminal.complain(asTyped(terminal, text.trimEnd())),
         outputError: () => {},
       })
       .configureHelp(help);

@@ -34,7 +34,12 @@ export interface Terminal {
 
 /** What to do next, for a person alone. */
 export function hint(terminal: Terminal, text: string): void {
-  if (terminal.interactive) terminal.complain(`hint: ${text}`);
+  if (terminal.interactive) terminal.complain(`hint: ${asTyped(terminal, text)}`);
+}
+
+/** Whoever came through npm may have no `quorate` on the path: commands that are quoted, indented or after a colon get `npx`. */
+export function asTyped({ interactive, environment }: Terminal, text: string): string {
+  return interactive && environment.npm_command ? text.replace(/(?<="|: |^ {2})quorate /gm, 'npx $&') : text;
 }
 
 /** The real one. */

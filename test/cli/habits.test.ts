@@ -35,11 +35,46 @@ describe('output', () => {
     expect((await quorate('config rm prod/a', { interactive: true })).errors).toBe(`cluster shop at ${address()}`);
   });
 
+  it.each(['config put prod/a.json --file a.json', 'config push . prod --dry-run'])(
+    'of "%s" warns a person of broken JSON',
+    async (line) => {
+      save('a.json', '{a');
+      expect((await quorate(line, { interactive: true })).errors).toContain('prod/a.json: this is not JSON');
+      expect(await quorate(line)).toMatchObject({ code: 0, errors: '' });
+      save('a.json', '{}');
+      expect((await quorate(line, { interactive: true })).errors).not.toContain('JSON');
+    },
+  );
+
   it('has colours on a terminal, but none that a document brings', async () => {
     const like = { interactive: true, colours: true };
     await quorate('config put prod/a \u001b[2J');
     expect(await output('config diff prod/a', like)).toContain('\u001b[32m+\\x1b[2J\u001b[0m');
     expect(await output('status', like)).toContain('\u001b[32mn1');
+  });
+});
+
+describe('hints', () => {
+  it.each([
+    ['config put prod/a 1', '"npx quorate config watch prod"'],
+    ['config namespaces', ': npx quorate config put'],
+    ['config set', '"npx quorate config put"'],
+    ['help', '  npx quorate up'],
+  ])('of "%s" can be typed by someone who came through npx', async (line, command) => {
+    const environment = { npm_command: 'exec', QUORATE_ENDPOINTS: address() };
+    const { output, errors } = await quorate(line, { interactive: true, environment });
+    expect(output + errors).toContain(command);
+    expect(JSON.stringify(await quorate(line, { interactive: true }))).not.toContain('npx');
+  });
+
+  it.each([
+    ['config env prd', 'see "quorate config namespaces"'],
+    ['config env prod/wbe', 'see "quorate config list prod"'],
+    ['config env prod node -e 1', 'put -- before the program'],
+    ['config pull prod', 'quorate config pull FOLDER prod'],
+  ])('lead on from "%s"', async (line, advice) => {
+    await quorate('config put prod/a 1');
+    expect((await quorate(line, { interactive: true })).errors).toContain(advice);
   });
 });
 

@@ -80,7 +80,7 @@ function announce(
 ): void {
   const address = consoleAddress(endpoints[0] ?? '', tls !== undefined);
   terminal.write(`ready: leader ${leader}, endpoints ${endpoints.join(',')}\nconsole: ${address}\n`);
-  const quorate = `${terminal.environment.npm_command ? 'npx ' : ''}quorate${named === undefined ? '' : ` --settings ${shellWord(named)}`}`;
+  const quorate = `quorate${named === undefined ? '' : ` --settings ${shellWord(named)}`}`;
   hint(
     terminal,
     `Ctrl-C stops the cluster. In another terminal, in this folder, try

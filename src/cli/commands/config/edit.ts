@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Command } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
-import { readPeopleText, strangeEncoding } from '../../../base/people-text.js';
+import { strangeEncoding } from '../../../base/people-text.js';
 import type { ConfigDocument } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { difference, diffText } from '../../diff-text.js';
@@ -12,9 +12,9 @@ import { type DocumentName, documentName } from '../../parse.js';
 import { runInForeground } from '../../run/foreground.js';
 import { asMeant } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
-import { escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { addAuthorOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { syntaxProblem } from './syntax.js';
 
 interface EditOptions extends ChangeOptions {
   readonly contentType?: string;
@@ -84,15 +84,6 @@ async function edit(draft: Draft, terminal: Terminal): Promise<Uint8Array | unde
     if (!problem) return value;
     const again = await terminal.ask(`${problem}\nEdit again? [Y/n] `, 'shown');
     if (again === undefined || /^n/i.test(again.trim())) throw new CommandError(`${problem}; nothing was changed`);
-  }
-}
-
-function syntaxProblem(value: Uint8Array, contentType: string): string | undefined {
-  try {
-    if (/[/+]json\s*(?:;|$)/i.test(contentType)) JSON.parse(readPeopleText(value).text);
-    return undefined;
-  } catch (error) {
-    return `this is not JSON: ${escapeControls((error as Error).message)}`;
   }
 }
 

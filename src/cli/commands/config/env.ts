@@ -54,7 +54,7 @@ async function variablesBelow(config: ConfigClient, { namespace, key }: Document
   }
   if (found.size === 0)
     throw new CommandError(
-      `there are no documents below ${namespace}/${key}; see "quorate config list ${namespace}"`,
+      `there are no documents below ${namespace}/${key}; see "quorate config ${key === '' ? 'namespaces' : `list ${namespace}`}"`,
       CommandExit.NOT_FOUND,
     );
   return Object.fromEntries([...found].map(([name, document]) => [name, textOf(name, document)]));

@@ -7,7 +7,7 @@ import { type Comparison, compare, type Differing } from '../../folder/compariso
 import type { DocumentName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { counted } from '../../table.js';
-import type { Terminal } from '../../terminal.js';
+import { hint, type Terminal } from '../../terminal.js';
 
 interface PullOptions {
   readonly delete?: boolean;
@@ -39,6 +39,16 @@ Examples:
           { changes: changes.map(changeJson), applied: !options.dryRun },
           () => `${directory}: ${counted(due.length, 'file')} ${options.dryRun ? 'would change' : 'changed'}`,
         );
+        if (
+          !format &&
+          !prefix &&
+          due.some(({ name }) => name.startsWith(`${directory}/`)) &&
+          comparison.base.prefix === ''
+        )
+          hint(
+            terminal,
+            `${directory} is the folder, and gets all namespaces; for one alone: quorate config pull FOLDER ${directory}`,
+          );
         const conflicts = changes.filter(({ action }) => action === 'conflict').length;
         if (conflicts > 0)
           throw new CommandError(

@@ -18,6 +18,7 @@ import { type Session, withClient } from '../../session.js';
 import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { addAuthorOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { warnOfSyntax } from './syntax.js';
 
 interface PushOptions extends ChangeOptions, CompareOptions {
   readonly delete?: boolean;
@@ -75,6 +76,7 @@ async function push(
   const conflicts = changes.filter(({ action }) => action === 'conflict').length;
   await session.tellCluster();
   if (!session.format) show(changes, options, terminal);
+  for (const { name, value, document } of due) if (value) warnOfSyntax(name, value, document?.contentType, terminal);
   const applied = !options.dryRun && conflicts === 0;
   if (applied) {
     if (due.length > 0 && !options.yes) await confirmed(`Publish ${counted(due.length, 'change')}?`, terminal);

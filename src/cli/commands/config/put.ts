@@ -6,6 +6,7 @@ import { type DocumentName, documentName, filePath } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { hint, type Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { warnOfSyntax } from './syntax.js';
 
 interface PutOptions extends ChangeOptions {
   readonly file?: string;
@@ -42,6 +43,7 @@ Examples:
       const bytes = options.toUtf8 ? converted(given) : given;
       const strange = noText.test(options.contentType ?? '') ? undefined : strangeEncoding(bytes);
       if (strange !== undefined) terminal.complain(`warning: the value ${strange}; --to-utf8 converts it`);
+      warnOfSyntax(`${name.namespace}/${name.key}`, bytes, options.contentType, terminal);
       await withClient(self, terminal, async ({ client, format, ownName, answer }) => {
         const published = await client.config.put(name, bytes, {
           ...(await changeOptions(options, ownName)),
