@@ -5,8 +5,13 @@ import { cleanUp } from './story.js';
 const usage = `npm run demo               a service whose provider and leader die while requests flow
 npm run demo -- --broken   a shop with three faults, to be found and mended in the console`;
 
+// Nothing may cut the cleaning short: not a second signal, nor the `tsx` command, which kills a child that is slow to
+// take the first. So the npm script starts Node itself.
+let ending: Promise<void> | undefined;
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
-  process.once(signal, () => void cleanUp().finally(() => process.exit(130)));
+  process.on(signal, () => {
+    ending ??= cleanUp().finally(() => process.exit(130));
+  });
 
 const asked = process.argv.slice(2).join(' ');
 try {

@@ -38,3 +38,24 @@ it('the demo loses no request while a provider and the leader are killed, and le
     await rm(temporary, { recursive: true, force: true });
   }
 }, 300_000);
+
+it('the demo removes its data however often Ctrl-C is pressed', async () => {
+  const temporary = await mkdtemp(path.join(tmpdir(), 'quorate-demo-test-'));
+  const demo = spawn(process.execPath, ['--import', 'tsx', 'demo/main.ts', '--broken'], {
+    cwd: root,
+    env: { ...process.env, TMPDIR: temporary },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  let presses: NodeJS.Timeout | undefined;
+  try {
+    demo.stdout.on('data', (chunk: Buffer) => {
+      if (chunk.includes('Ctrl-C')) presses ??= setInterval(() => demo.kill('SIGINT'), 10);
+    });
+    await once(demo, 'close');
+    expect(presses).toBeDefined();
+    expect((await readdir(temporary)).filter((name) => name.startsWith('quorate'))).toEqual([]);
+  } finally {
+    clearInterval(presses);
+    await rm(temporary, { recursive: true, force: true });
+  }
+}, 120_000);
