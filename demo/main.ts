@@ -7,10 +7,12 @@ npm run demo -- --broken   a shop with three faults, to be found and mended in t
 
 // Nothing may cut the cleaning short: not a second signal, nor the `tsx` command, which kills a child that is slow to
 // take the first. So the npm script starts Node itself.
-let ending: Promise<void> | undefined;
+let isEnding = false;
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
   process.on(signal, () => {
-    ending ??= cleanUp().finally(() => process.exit(130));
+    if (isEnding) return;
+    isEnding = true;
+    void cleanUp().finally(() => process.exit(130));
   });
 
 const asked = process.argv.slice(2).join(' ');
