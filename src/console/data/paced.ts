@@ -1,11 +1,10 @@
 import { held } from './live.js';
 import { nextRestMs, shortestRestMs } from './rest.js';
 
-/** Work that changes what is shown: done as soon as it is due, but one at a time, once a second at most, and not while the page is held. */
+/** Work that changes what is shown: done as soon as it is due, but one at a time, with a rest in between, and not while the page is held. */
 export class Paced {
   private due: 'soon' | 'now' | undefined;
   private running = false;
-  private restMs = shortestRestMs;
   private resting: ReturnType<typeof setTimeout> | undefined;
   private readonly unsubscribe = held.subscribe(() => this.next());
 
@@ -13,6 +12,7 @@ export class Paced {
   constructor(
     private readonly work: () => Promise<void>,
     private readonly backsOff: boolean,
+    private restMs = shortestRestMs,
   ) {}
 
   soon(): void {
@@ -37,7 +37,7 @@ export class Paced {
       if (this.resting !== undefined || held.value) return;
       this.resting = setTimeout(() => {
         this.resting = undefined;
-        this.restMs = nextRestMs(this.restMs, this.backsOff && this.due !== undefined);
+        if (this.backsOff) this.restMs = nextRestMs(this.restMs, this.due !== undefined);
         this.next();
       }, this.restMs);
     }

@@ -12,6 +12,9 @@ export interface Service extends ServiceSummary {
   readonly subscribers?: number | undefined;
 }
 
+/** With the 250 ms for which a member gathers changes, each shows within a second. */
+const restMs = 650;
+
 const nothing = { revision: 0, instances: 0, called: 0, states: {}, failOpen: false, versions: [], zones: [] };
 const unread = { data: undefined, error: undefined, reload() {} };
 
@@ -29,7 +32,7 @@ export function changesService(event: StreamEvent, name: ServiceName): boolean {
 /** @returns what ends it */
 export function followServices(mayRead: boolean): () => void {
   const list = new ServiceList();
-  const summaries = new LiveRead(async () => (mayRead ? list.read() : []));
+  const summaries = new LiveRead(async () => (mayRead ? list.read() : []), { restMs });
   const counts = new LiveRead(async () => (mayRead ? (await api('GET /subscribers/services', {})).services : []));
   const show = () => {
     const state = summaries.state.value;

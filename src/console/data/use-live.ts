@@ -38,9 +38,9 @@ export class LiveRead<T> {
 
   constructor(
     private readonly read: () => Promise<T>,
-    { backsOff = false } = {},
+    { backsOff = false, restMs }: { backsOff?: boolean; restMs?: number } = {},
   ) {
-    this.paced = new Paced(() => this.load(), backsOff);
+    this.paced = new Paced(() => this.load(), backsOff, restMs);
   }
 
   /** @returns what ends it */

@@ -11,7 +11,7 @@ import { Loading } from '../ui/loading.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Bar } from './bar.js';
 import { KeyboardHelp, overlay } from './keyboard.js';
-import { usePlace } from './router.js';
+import { useArea, usePlace } from './router.js';
 import { Strap } from './strap.js';
 import { View } from './view.js';
 
@@ -35,7 +35,7 @@ export function App() {
 }
 
 function Gate({ children }: { children: VNode }) {
-  const [area] = usePlace().segments;
+  const area = useArea();
   return useSession().may.status && area !== 'login' ? children : <Login />;
 }
 

@@ -6,11 +6,11 @@ import { areas } from './areas.js';
 import { Announcer, Mark } from './attention.js';
 import { overlay } from './keyboard.js';
 import { Menu } from './menu.js';
-import { usePlace } from './router.js';
+import { useArea } from './router.js';
 
 export function Bar() {
   const { cluster, may } = useSession();
-  const [current = 'overview'] = usePlace().segments;
+  const current = useArea() ?? 'overview';
   return (
     <header class="bar">
       <a class="brand" href="/" aria-label="Quorate: overview">

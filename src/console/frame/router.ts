@@ -15,10 +15,17 @@ export type Query = Readonly<Record<string, string | number | boolean | undefine
 const replaceAfterMs = 150;
 
 export const place = new Store(placeOf(location.href));
+const area = new Store(place.value.segments[0]);
+place.subscribe(({ segments }) => area.set(segments[0]));
 let replacing: ReturnType<typeof setTimeout> | undefined;
 
 export function usePlace(): Place {
   return useStore(place);
+}
+
+/** The first segment of the path. Who needs no more is not rendered again for each key press in a filter. */
+export function useArea(): string | undefined {
+  return useStore(area);
 }
 
 export function href(segments: readonly string[], query: Query = {}): string {
@@ -70,8 +77,9 @@ function writeQuery(): void {
 
 function withQuery(path: string, query: Query): string {
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '');
+  if (given.length === 0) return path;
   const text = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
-  return text === '' ? path : `${path}?${text.replaceAll('%2F', '/')}`;
+  return `${path}?${text.replaceAll('%2F', '/')}`;
 }
 
 function placeOf(url: string): Place {

@@ -9,14 +9,14 @@ import { count } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Icon } from '../ui/icon.js';
 import { Time } from '../ui/time.js';
-import { hrefWith, usePlace } from './router.js';
+import { hrefWith, useArea } from './router.js';
 
 /** Under the bar, whenever what is shown may not be true. */
 export function Strap() {
   const { member } = useSession();
   const since = useStore(lostSince);
   const known = useStore(cluster);
-  const [area] = usePlace().segments;
+  const area = useArea();
   const own = known?.members.find(({ name }) => name === member);
   if (since !== undefined)
     return (

@@ -69,13 +69,13 @@ export function Services() {
   const [namespace, state, typed] = [useParameter('namespace'), useParameter('state'), useParameter('q')];
   const { order, sorted } = useOrder(live.data, orders);
   const namespaces = useMemo(() => [...new Set(sorted?.map((each) => each.namespace))].sort(), [sorted]);
+  const allTroubled = useMemo(() => sorted?.filter(attentionOf), [sorted]);
   const [named, troubled] = useMemo(() => {
     const matches = matcher(typed);
-    const found = sorted?.filter(
-      (each) => (!namespace || each.namespace === namespace) && matches(nameOf(each).toLowerCase()),
-    );
-    return [found, found?.filter(attentionOf)];
-  }, [sorted, namespace, typed]);
+    const fits = (each: Service) =>
+      (!namespace || each.namespace === namespace) && (!typed || matches(nameOf(each).toLowerCase()));
+    return [sorted?.filter(fits), allTroubled?.filter(fits)];
+  }, [sorted, allTroubled, namespace, typed]);
   const rows = state === 'attention' ? troubled : named;
 
   if (may.readServices.length === 0) return <Head title="Services">You may not see any service.</Head>;

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 /** Beyond those in sight, at each end. */
-const spareRows = 4;
+const spareRows = 2;
 
 /** Which of `total` rows of one height are in sight in the element of `port`. All, unless `virtual`. */
 export function useRowWindow(total: number, virtual: boolean) {
