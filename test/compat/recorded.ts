@@ -26,7 +26,10 @@ const corrections: readonly Correction[] = JSON.parse(readFileSync(recorded('cor
 /** @throws Error with the first difference that no correction explains */
 export function expectRecorded(where: string, actual: unknown, expected: unknown): void {
   const found = differenceOf(actual, expected);
-  if (found === undefined) return;
+  if (found !== undefined) expectCorrected(where, found);
+}
+
+export function expectCorrected(where: string, found: string): void {
   const corrected = corrections.some((each) => new RegExp(each.where).test(where) && new RegExp(each.says).test(found));
   if (!corrected) throw new Error(found);
 }

@@ -15,7 +15,7 @@ export const lanes: Readonly<Record<string, readonly (string | CommandLine)[]>> 
     'config put -h',
     'exit-codes',
     { line: 'completion bash', reads: 'completions' },
-    'completion tcsh',
+    'completion fish',
     'nonsense',
     'config get',
     'config get prod/a --nonsense',

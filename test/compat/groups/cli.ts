@@ -7,7 +7,7 @@ import { lanes } from '../cli/lanes.js';
 import type { Play } from '../group.js';
 import { MixedCluster, memberAt, membersAt } from '../mixed-cluster.js';
 import { run } from '../processes.js';
-import { expectRecorded, recorded } from '../recorded.js';
+import { expectCorrected, expectRecorded, recorded } from '../recorded.js';
 import type { Version, Versions } from '../versions.js';
 
 /** The outputs name these. */
@@ -32,8 +32,8 @@ export async function cli({ versions, checks }: Play): Promise<void> {
         const at = left.findIndex((step) => step.line === line);
         const [got] = at < 0 ? [] : left.splice(at, 1);
         if (!got) throw new Error('was not played');
-        if (got.code !== code) throw new Error(`exit code ${got.code}, not ${code}: ${got.said}`);
-        expectRecorded(`cli: ${line}`, got.output, out);
+        if (got.code !== code) expectCorrected(`cli: ${line}`, `exit code ${got.code}, not ${code}: ${got.said}`);
+        else expectRecorded(`cli: ${line}`, got.output, out);
       });
   }
 }
