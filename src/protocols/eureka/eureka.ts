@@ -111,7 +111,7 @@ export class Eureka {
 /** Netflix's base is /eureka/v2/ and Spring's /eureka/; clients join paths with a slash more or less. */
 function plainPath(path: string): string {
   return path
-    .replace(/\/+/g, '/')
+    .replace(/\/{2,}/g, '/')
     .replace(/^\/eureka\/v2\//, '/eureka/')
     .replace(/\/$/, '');
 }

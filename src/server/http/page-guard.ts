@@ -14,6 +14,8 @@ const unownable = /^[^.]+$|\.localhost$|\.internal$/;
 export class PageGuard {
   private readonly ownName: string;
   private readonly known: ReadonlySet<string>;
+  /** Nearly all requests name the same one. */
+  private lastOwnHost: string | undefined;
 
   /**
    * @param address of the member, "host:port"
@@ -32,7 +34,7 @@ export class PageGuard {
   /** Why a request is not answered, for whoever wrote the page; undefined: it may come in. Programs say nothing of what is looked at but the host. */
   refusalOf(request: Asked): string | undefined {
     const target = targetOf(request);
-    if (target.host !== undefined && this.onLoopback() && !this.isOwn(nameOf(target.host)))
+    if (target.host !== undefined && this.onLoopback() && !this.isOwn(target.host))
       return `this member listens on a loopback address and does not know the host name "${nameOf(target.host)}": if it is reached under that name, add it to http.hosts in cluster.yml`;
     if (this.isForeign(request, target))
       return `a web page of another site (${request.headers.origin ?? 'unknown'}) may not use this cluster: if this one may, add its host to http.hosts in cluster.yml`;
@@ -45,8 +47,12 @@ export class PageGuard {
     return this.isForeign({ headers: { origin: origin ?? referer, 'sec-fetch-site': site } }, targetOf(request));
   }
 
-  private isOwn(name: string): boolean {
-    return isIP(name) !== 0 || unownable.test(name) || name === this.ownName || this.known.has(name);
+  private isOwn(host: string): boolean {
+    if (host === this.lastOwnHost) return true;
+    const name = nameOf(host);
+    const isOwn = isIP(name) !== 0 || unownable.test(name) || name === this.ownName || this.known.has(name);
+    if (isOwn) this.lastOwnHost = host;
+    return isOwn;
   }
 
   private isForeign({ method, headers }: Asked, target: Target): boolean {

@@ -8,8 +8,11 @@ export type Found<Handler> =
   | { readonly kind: 'otherMethods'; readonly methods: readonly string[] }
   | { readonly kind: 'nothing' };
 
+type Segment = string | { readonly name: string; readonly isRest: boolean };
+
 interface Route<Handler> {
-  readonly segments: readonly string[];
+  readonly path: string;
+  readonly segments: readonly Segment[];
   readonly handlers: Map<string, Handler>;
 }
 
@@ -27,10 +30,10 @@ export class Routes<Handler> {
       this.fixed.set(path, handlers.set(method, handler));
       return;
     }
-    const segments = path.split('/');
-    const known = this.open.find((route) => route.segments.join('/') === path);
+    const segments = path.split('/').map(segmentOf);
+    const known = this.open.find((route) => route.path === path);
     if (known) known.handlers.set(method, handler);
-    else this.open.push({ segments, handlers: new Map([[method, handler]]) });
+    else this.open.push({ path, segments, handlers: new Map([[method, handler]]) });
   }
 
   /** @param path as it was asked for, with its escapes */
@@ -51,22 +54,25 @@ function choose<Handler>(handlers: ReadonlyMap<string, Handler>, method: string,
   return handler ? { kind: 'handler', handler, values } : { kind: 'otherMethods', methods: [...handlers.keys()] };
 }
 
+function segmentOf(text: string): Segment {
+  const [, name, dots] = /^\{(\w+)(\.\.\.)?\}$/.exec(text) ?? [];
+  return name === undefined ? text : { name, isRest: dots !== undefined };
+}
+
 /** Undefined: the path is another one. */
-function valuesIn(segments: readonly string[], asked: readonly string[]): Values | undefined {
+function valuesIn(segments: readonly Segment[], asked: readonly string[]): Values | undefined {
   const values: Record<string, string> = {};
-  for (const [at, segment] of segments.entries()) {
-    const name = /^\{(\w+)(\.\.\.)?\}$/.exec(segment);
-    const isRest = name?.[2] !== undefined;
-    const text = isRest ? asked.slice(at).join('/') : asked[at];
-    if (text === undefined || (name && text === '')) return undefined;
-    if (!name) {
-      if (text !== segment) return undefined;
+  for (let at = 0; at < segments.length; at++) {
+    const segment = segments[at];
+    if (typeof segment !== 'object') {
+      if (asked[at] !== segment) return undefined;
       continue;
     }
-    const value = decoded(text);
-    if (value === undefined) return undefined;
-    values[name[1] ?? ''] = value;
-    if (isRest) return values;
+    const text = segment.isRest ? asked.slice(at).join('/') : asked[at];
+    const value = text?.includes('%') ? decoded(text) : text;
+    if (!value) return undefined;
+    values[segment.name] = value;
+    if (segment.isRest) return values;
   }
   return segments.length === asked.length ? values : undefined;
 }

@@ -14,7 +14,9 @@ const absolute = /^https?:\/\/([^/?]*)/i;
 
 export function targetOf({ url, headers }: Pick<IncomingMessage, 'url' | 'headers'>): Target {
   const text = url ?? '';
-  const [prefix = '', authority] = absolute.exec(text) ?? [];
+  const found = text[0] === '/' ? null : absolute.exec(text);
+  const prefix = found?.[0] ?? '';
+  const authority = found?.[1];
   const at = text.indexOf('?', prefix.length);
   const path = text.slice(prefix.length, at < 0 ? undefined : at);
   return {
