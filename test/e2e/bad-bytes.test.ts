@@ -180,7 +180,7 @@ describe('a stream to the peer port', () => {
     incarnation: 1,
     founded: true,
     recovering: false,
-    address: '',
+    address: cluster.member('n2').peer,
     knows: KNOWN_LEVEL,
     format: KNOWN_LEVEL,
   });
