@@ -35,7 +35,8 @@ describeInBrowser('the broken demo', (visit) => {
     await sees(page, 'p-2 gets no calls');
     await press(page, 'Put back in service');
 
-    await follow('Services', 'prod/images', 'i-old');
+    await follow('Services', 'prod/images');
+    await page.getByLabel('Select i-old').check();
     await press(page, 'Delete');
     expect(programs.output).not.toContain('healed');
     await press(page.getByRole('dialog'), 'Delete');

@@ -109,7 +109,7 @@ function ofService(service: Service): Need {
         {problem && (
           <>
             Since <Time at={problem.sinceMs} as="clock" />
-            {problem.reason && `, ${problem.reason}`}.{' '}
+            {problem.reason && ` on ${problem.id}: ${problem.reason}`}.{' '}
           </>
         )}
         {callersText(service)}

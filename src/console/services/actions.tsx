@@ -38,7 +38,7 @@ const kinds = {
   delete: {
     question: (who: string) => `Delete ${who}?`,
     effect:
-      'It leaves the list. A program that still runs may register again: to keep calls away from it, take it out of service.',
+      'A deleted instance leaves the list. A program that still runs may register again: to keep calls away from it, take it out of service.',
     button: 'Delete',
     busy: 'Deleting…',
     send: (target: Target) => api('DELETE /services/{namespace}/{service}/instances/{id}', target),

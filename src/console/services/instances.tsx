@@ -75,6 +75,11 @@ export function InstancesTab({ name, service, instances }: Props) {
             >
               Take out of service
             </Button>
+            {!none && (
+              <Button kind="harm" writes onClick={() => actions.ask('delete', selected)}>
+                Delete
+              </Button>
+            )}
           </span>
         )}
       </div>
