@@ -28,7 +28,10 @@ describe.skipIf(missing !== undefined)('calls that name nothing, or are wrong', 
 
   test('are answered as by etcd', async () => {
     for (const { method, request } of callsToCompare) {
-      const [etcd, ours] = await Promise.all(wires.map((wire) => wire.unary(method, request)));
+      let [etcd, ours] = await Promise.all(wires.map((wire) => wire.unary(method, request)));
+      // etcd 3.4 may drop a change of members that follows another at once.
+      if (method.path.includes('/Member') && etcd && 'text' in etcd && etcd.text.includes('timed out'))
+        etcd = await wires[0]?.unary(method, request);
       const told = (answer: typeof etcd): Canonical => (answer ? masked(canonicalAnswer(answer, references)) : '');
       expect({ answer: told(ours) }, `${method.path} ${show(request)}`).toEqual({ answer: told(etcd) });
     }

@@ -34,9 +34,10 @@ test('every route takes the absolute form, with its query', async () => {
   );
 });
 
-test.each([['http://localhost'], ['http://localhost?a=b'], ['http://localhost/version/'], ['*']])(
-  '%s is nothing that there is',
-  async (target) => {
-    expect(await ask(target)).toMatch(/^HTTP\/1\.1 404 /);
-  },
-);
+test.each(['http://localhost', 'http://localhost?a=b'])('%s is the root', async (target) => {
+  expect(await ask(target)).toContain('<title>Quorate</title>');
+});
+
+test.each([['http://localhost/version/'], ['*']])('%s is nothing that there is', async (target) => {
+  expect(await ask(target)).toMatch(/^HTTP\/1\.1 404 /);
+});

@@ -295,8 +295,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/watch/subscribers.ts',
-        find: 'this.subscriber.acknowledged >= Math.min(revision, news);',
-        replace: 'this.subscriber.acknowledged > 0;',
+        find: 'acknowledged >= Math.min(revision, news);',
+        replace: 'acknowledged > 0;',
       },
     ],
     seeds: 60,
