@@ -5,6 +5,7 @@ import type { Figures, World } from './world.js';
 
 const pages = 100;
 const settleMs = 3000;
+const warmUpMs = 15_000;
 /** Keeps its connections, as a browser does. */
 const agent = new Agent({ keepAlive: true });
 
@@ -25,6 +26,8 @@ export async function* idlePages(world: World, seconds: number): Figures {
   const page = await world.open('/');
   const others = Array.from({ length: pages - 1 }, () => ask(new URL('/api/v1/events', page.url()).href));
   try {
+    // The member loads and compiles what serves them, and collects the garbage of that.
+    await delay(warmUpMs);
     // The view of an instance is the one that asks by itself, for its lease and checks.
     for (const path of ['/', '/services/bench/service-0/i-0']) {
       await page.goto(path);

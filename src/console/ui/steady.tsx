@@ -14,17 +14,11 @@ interface Props<Row> {
 /** Around a live list. While the pointer or the focus is in it, new rows wait behind "3 new". */
 export function Steady<Row>({ rows, keyOf, asked = '', children }: Props<Row>) {
   const box = useRef<HTMLDivElement>(null);
-  const [, redraw] = useReducer<number, unknown>((turn) => turn + 1, 0);
   const state = useRef<{ asked: string; list: SteadyRows<Row> }>(null);
   if (state.current?.asked !== asked) state.current = { asked, list: new SteadyRows(rows, keyOf) };
   const { list } = state.current;
   list.update(rows, box.current?.matches(':hover, :has(:focus-visible)') ?? false, Date.now());
-
-  const { settlesAt } = list;
-  useEffect(() => {
-    const timer = settlesAt === undefined ? undefined : setTimeout(redraw, settlesAt - Date.now() + 10);
-    return () => clearTimeout(timer);
-  }, [settlesAt]);
+  const redraw = useRedraw(list.settlesAt);
 
   // A moment later it is known where the focus went.
   const left = () => list.waiting + list.gone.size > 0 && setTimeout(redraw);
@@ -40,4 +34,14 @@ export function Steady<Row>({ rows, keyOf, asked = '', children }: Props<Row>) {
       {children(list.rows, classOf)}
     </div>
   );
+}
+
+/** Renders again at that time, and whenever what it returns is called. */
+function useRedraw(at: number | undefined): (cause: unknown) => void {
+  const [, redraw] = useReducer<number, unknown>((turn) => turn + 1, 0);
+  useEffect(() => {
+    const timer = at === undefined ? undefined : setTimeout(redraw, at - Date.now() + 10);
+    return () => clearTimeout(timer);
+  }, [at]);
+  return redraw;
 }

@@ -4,6 +4,7 @@ import { Loading, WaitBar } from './loading.js';
 import { useRowWindow } from './row-window.js';
 import { Steady } from './steady.js';
 import { type Column, type Order, TableHead } from './table-head.js';
+import { useLatest } from './use-latest.js';
 
 /** From so many rows on only those in sight are in the page. */
 export const manyRows = 200;
@@ -69,10 +70,12 @@ function Rows<Row>(props: Props<Row> & { rows: readonly Row[]; classOf: (row: Ro
     for (const control of port.current?.querySelectorAll<HTMLElement>('tbody :is(a, input, button)') ?? [])
       if (control.tabIndex < 0 !== many) control.tabIndex = many ? -1 : 0;
   });
-  useLayoutEffect(() => reveal(Math.max(0, chosenIndex())), [props.asked]);
-  useEffect(() => {
+  const revealChosen = useLatest(() => reveal(Math.max(0, chosenIndex())));
+  useLayoutEffect(revealChosen, [props.asked]);
+  const tellOfEnd = useLatest(() => {
     if (end === rows.length) props.onEnd?.();
-  }, [end, rows.length]);
+  });
+  useEffect(tellOfEnd, [end, rows.length]);
 
   const onKeyDown = (event: KeyboardEvent) => {
     if (!(event.target instanceof HTMLElement) || event.altKey || event.ctrlKey || event.metaKey) return;

@@ -21,6 +21,9 @@ export class EventStream implements ClosableStream {
     if (this.isOver) return false;
     const { response } = this.caller;
     if (!response.headersSent) {
+      // The stream ends with its connection: to frame each event as a chunk would take four writes for one.
+      response.removeHeader('transfer-encoding');
+      response.setHeader('connection', 'close');
       // nginx would hold events back until its buffer is full.
       response.writeHead(200, { ...privateHeaders, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
       response.write(`retry: ${reconnectMs}\n\n`);
