@@ -42,6 +42,11 @@ try {
     }
   };
 
+  const show = (title: string, shares: readonly number[]) =>
+    console.log(title.padEnd(36) + shares.map((share) => `${(share * 100).toFixed(1)} %`.padStart(10)).join(''));
+  console.log(`${`${count} instances, share of a core`.padEnd(36)}    leader  follower  follower`);
+  show('before they register', await steadyCost(pids, async () => {}, 0, seconds / 2, 10));
+
   let next = 0;
   const register = async () => {
     for (let at = next++; at < count; at = next++)
@@ -59,9 +64,8 @@ try {
       seconds,
       warmUpSeconds,
     );
-    console.log(title.padEnd(36) + shares.map((share) => `${(share * 100).toFixed(1)} %`.padStart(10)).join(''));
+    show(title, shares);
   };
-  console.log(`${`${count} instances, share of a core`.padEnd(36)}    leader  follower  follower`);
   await row('heartbeats, spread', heartbeat, 30);
   await row('heartbeats, all at the leader', (at) => heartbeat(at, 0), 15);
   await row(

@@ -226,7 +226,7 @@ export const limits = {
   eurekaDeltaMs: 180_000,
   eurekaDeltaRemovals: 10_000,
   /** How long heartbeats and polls gather at most, the lull that ends that, and how long a call waits for the cluster: clients give up after 8 s. */
-  eurekaGatherMs: 500,
+  eurekaGatherMs: 900,
   eurekaLullMs: 60,
   eurekaWaitMs: 4_000,
   /** How often a peer is sent what has changed, and is tried again after a failure. */

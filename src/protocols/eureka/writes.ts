@@ -29,7 +29,7 @@ export function onRegister(call: EurekaCall, context: Context): void {
 export function onHeartbeat(call: EurekaCall, context: Context): void {
   const { name } = call;
   call.require(need.service('register', context.namespace, serviceOfApp(name.app)));
-  const dirtyAtMs = read(timestamp, call.query.get('lastDirtyTimestamp'), 'lastDirtyTimestamp');
+  const dirtyAtMs = dirtyTimeOf(call);
   // A 404 makes the client register, so only a member that is up to date may say it.
   const makeSure = (): void =>
     write(call, context, async (registrar) => {
@@ -38,6 +38,12 @@ export function onHeartbeat(call: EurekaCall, context: Context): void {
     });
   if (call.source === 'peer') makeSure();
   else call.after(renew(call, context, dirtyAtMs), (isRenewed) => (isRenewed ? call.reply(empty(200)) : makeSure()));
+}
+
+function dirtyTimeOf({ query }: EurekaCall): number | undefined {
+  const text = query.get('lastDirtyTimestamp');
+  // The schema would cost a heartbeat as much as sending its answer.
+  return /^\d{1,15}$/.test(text ?? '') ? Number(text) : read(timestamp, text, 'lastDirtyTimestamp');
 }
 
 /** The usual heartbeat, in one command with many others. False: there is more to it, or this member is behind. */
