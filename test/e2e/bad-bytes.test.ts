@@ -180,7 +180,7 @@ describe('a stream to the peer port', () => {
     incarnation: 1,
     founded: true,
     recovering: false,
-    address: cluster.member('n2').peer,
+    address: '',
     knows: KNOWN_LEVEL,
     format: KNOWN_LEVEL,
   });
@@ -211,7 +211,11 @@ describe('a stream to the peer port', () => {
       () => handshakeMetadata({ ...handshake(), from: 12_345 as MemberId }),
       /member 3039 is not in the cluster as member [0-9a-f]+ knows it/,
     ],
-    ['of an earlier run of a member', () => handshakeMetadata(handshake()), /a newer run of this member is connected/],
+    [
+      'of an earlier run of a member',
+      () => handshakeMetadata({ ...handshake(), address: cluster.member('n2').peer }),
+      /a newer run of this member is connected/,
+    ],
     ['without a handshake', () => ({}), /this port is for the members of a Quorate cluster/],
   ])('%s is refused, and the log says why', async (_title, metadata, sentence) => {
     const { peer } = cluster.members[0] ?? { peer: '' };
