@@ -16,11 +16,11 @@ afterAll(() => cluster.stop());
 const soon = <T>(probe: () => T) => expect.poll(probe, { timeout: 60_000 });
 const restOf = (name: string) => new Rest(`http://${cluster.member(name).client}/eureka/`);
 
-async function startClient(app: string, members: readonly string[], shouldUseDelta: boolean) {
+async function startClient(app: string, members: readonly string[], shouldUseDelta: boolean, heartbeatInterval = 200) {
   const serviceUrls = { default: members.map((name) => `${restOf(name).url}v2/apps/`) };
   const eureka = {
     serviceUrls,
-    heartbeatInterval: 200,
+    heartbeatInterval,
     registryFetchInterval: 200,
     requestRetryDelay: 10,
     fetchMetadata: false,
@@ -59,7 +59,8 @@ it('native, Consul, DNS and Eureka clients see the same', async () => {
 it('eureka-js-client registers, discovers, outlives the leader and deregisters', async () => {
   const leader = await cluster.leader();
   const [follower = '', other = ''] = cluster.others(leader);
-  const web = await startClient('web', [leader, follower], false);
+  // A heartbeat of its own that arrives after its cancel would register it again.
+  const web = await startClient('web', [leader, follower], false, 30_000);
   const shop = await startClient('shop', [leader, other], true);
   await soon(() => [web.finds('shop'), shop.finds('web')]).toEqual([['h1:shop:8080'], ['h1:web:8080']]);
 

@@ -48,9 +48,12 @@ function dirtyTimeOf({ query }: EurekaCall): number | undefined {
 
 /** The usual heartbeat, in one command with many others. False: there is more to it, or this member is behind. */
 async function renew(call: EurekaCall, context: Context, dirtyAtMs: number | undefined): Promise<boolean> {
-  await context.pace.next();
   const key = keyOfName(context.namespace, call.name);
+  const wasListed = call.machine.leaseOf(key) !== undefined;
+  await context.pace.next();
   const version = current(call.machine, key);
+  // A cancel has overtaken it. After a 404 the client that is just leaving would register again.
+  if (wasListed && !version) return true;
   const record = version && recordOf(version);
   if (!version || record?.source !== 'client' || !isRenewable(record, dirtyAtMs)) return false;
   return (await context.batcher.renew(version.lease, call.principal)) && call.machine.leaseOf(key) === version.lease;

@@ -1,6 +1,7 @@
 import { gzipSync } from 'node:zlib';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
+import { Pace } from '../../../src/protocols/eureka/pace.js';
 import { instance } from '../../eureka/rest.js';
 import { limit, ref, startMember } from './member.js';
 
@@ -150,6 +151,16 @@ describe('a heartbeat', () => {
       const { status, headers } = await rest.ask(route);
       expect([status, headers.get('content-length')], route).toEqual([404, '0']);
     }
+  });
+
+  it('that a cancel overtakes does not make the client register again', async () => {
+    const { rest } = await startMember();
+    await rest.register('WEB', 'a');
+    const wait = vi.spyOn(Pace.prototype, 'next');
+    onTestFinished(() => wait.mockRestore());
+    wait.mockImplementationOnce(async () => void (await rest.must('DELETE apps/WEB/a')));
+    expect(await rest.status('PUT apps/WEB/a')).toBe(200);
+    expect(await rest.status('PUT apps/WEB/a')).toBe(404);
   });
 
   it('gets 503 from a member that may be behind', async () => {
