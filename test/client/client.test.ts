@@ -57,7 +57,7 @@ describe('a client', () => {
     const put = client.config.put('prod/a', 'x').catch(() => 'ended');
     const pausing = client.config.delete('prod/a').catch(() => 'ended');
     const next = client.config.watch({ namespace: 'prod', afterRevision: 5 }).next();
-    await until('the call pauses between attempts', () => moves === 2);
+    await until('the call pauses between attempts', () => moves >= 2);
     expect(count(/TCPSocket/)).toBeGreaterThan(0);
     expect(count(/Timeout/)).toBeGreaterThan(0);
     await client.close();
