@@ -3,7 +3,7 @@ import type { ClusterTime, Index, Principal } from '../base/ids.js';
 import type { AuthTable } from './auth/table.js';
 import type { Bounds } from './bounds.js';
 import type { Compaction } from './compaction.js';
-import type { DocumentVersions } from './document-versions.js';
+import type { DocumentVersions } from './config/document-versions.js';
 import type { KeySpace } from './key-space.js';
 import type { LeaseTable } from './leases.js';
 import type { ServiceTable } from './services.js';

@@ -3,9 +3,9 @@ import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { configKey } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
+import { checkVersion, publish } from '../config/publishing.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
-import { checkVersion, publish } from '../publishing.js';
 import type { ErrorResult } from '../types.js';
 import { type CommandType, isLive } from './command-type.js';
 

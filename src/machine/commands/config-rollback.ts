@@ -1,7 +1,7 @@
 import { configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
+import { checkVersion, publish } from '../config/publishing.js';
 import { failure } from '../failure.js';
-import { checkVersion, publish } from '../publishing.js';
 import { type CommandType, isLive } from './command-type.js';
 import type { ConfigChange } from './config-publish.js';
 

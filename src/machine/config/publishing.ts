@@ -1,11 +1,11 @@
 /** New versions of documents, each with its history record. */
-import { type Key, NO_LEASE } from '../base/ids.js';
-import { configKey, historyKey, historyRecord } from '../model/config-keys.js';
-import type { ConfigChange } from './commands/config-publish.js';
-import { failure } from './failure.js';
-import type { Parts } from './parts.js';
-import type { ErrorResult } from './types.js';
-import { EMPTY_VALUE } from './values.js';
+import { type Key, NO_LEASE } from '../../base/ids.js';
+import { configKey, historyKey, historyRecord } from '../../model/config-keys.js';
+import type { ConfigChange } from '../commands/config-publish.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { EMPTY_VALUE } from '../values.js';
 
 interface Label {
   readonly author: string;

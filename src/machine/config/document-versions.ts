@@ -1,8 +1,8 @@
 /** The last version number of every document, deleted ones too. Derived from the history keys of the key space. */
 
-import { configKey, HISTORY_ROOT, historyKey, parseHistoryKey } from '../model/config-keys.js';
-import type { KeyVersion } from '../model/key-version.js';
-import type { KeySpace } from './key-space.js';
+import { configKey, HISTORY_ROOT, historyKey, parseHistoryKey } from '../../model/config-keys.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import type { KeySpace } from '../key-space.js';
 
 export class DocumentVersions {
   /** By `{namespace}/{key}`. */

@@ -1,8 +1,8 @@
 /** Reads of config documents. Revisions were checked. */
-import type { Revision } from '../base/ids.js';
-import { type ConfigVersion, configKey, historyKey, parseHistoryRecord } from '../model/config-keys.js';
+import type { Revision } from '../../base/ids.js';
+import { type ConfigVersion, configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
+import type { KeySpace } from '../key-space.js';
 import type { DocumentVersions } from './document-versions.js';
-import type { KeySpace } from './key-space.js';
 
 /** The document as of `revision` (0 = now); undefined when it did not exist then. */
 export function configAt(
