@@ -10,7 +10,7 @@
  * - a limit that the machine goes by: that one stands in `boundsAt` (src/machine/bounds.ts);
  * - before a new command is proposed, a new kind of record written, or a new message sent to another member.
  *
- * A difference gets a line in `since`, with the newest level as long as no released version knows that, else with the next one. What was released never
+ * A difference gets a line in `since`, with the next level, so that clusters which run a commit between two releases upgrade safely, too. What was released never
  * changes: test/replica/levels replays a log of each released level.
  */
 export const since = {
@@ -34,6 +34,20 @@ export const since = {
   users: 2,
   /** Members ask each other for their status, subscribers, last probes and audit. */
   inquiries: 2,
+  /** Schemas and settings of namespaces; a publication names what it was checked with. */
+  schemas: 3,
+  /** Versions of documents that only some consumers get. */
+  releases: 4,
+  /** The machine moves a release on, or takes it back, by the numbers that the leader gathers. */
+  releaseGuard: 5,
+  /** Documents that build on others. */
+  layers: 6,
+  /** Changes that wait for approvals or for a time. */
+  proposals: 7,
+  /** Documents whose bytes are sealed. */
+  secrets: 8,
+  /** ZooKeeper's nodes and sessions. */
+  znodes: 9,
 } as const;
 
 /** The highest level that this version knows. */

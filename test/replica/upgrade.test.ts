@@ -61,7 +61,7 @@ it('an updated cluster stays as it was, and can go back, until it is told', asyn
   await update(second);
   await write();
   expect(await raise(first)).toMatch(
-    /all members must know level 2: n3 runs a version that knows only level 1; update and start them, or remove them/,
+    `all members must know level ${KNOWN_LEVEL}: n3 runs a version that knows only level 1; update and start them, or remove them`,
   );
   await update(second, 1);
   await update(second);
@@ -96,7 +96,7 @@ it('it rises by itself when all have known it for long', async () => {
   for (const member of cluster.members) await update(member);
   expect(levels()).toEqual([1, 1, 1]);
   const updatedAt = cluster.now;
-  await cluster.until('the level has risen', () => levels().every((level) => level === 2), 1_000);
+  await cluster.until('the level has risen', () => levels().every((level) => level === KNOWN_LEVEL), 1_000);
   expect(cluster.now - updatedAt).toBeGreaterThan(35 * electionMs);
 });
 

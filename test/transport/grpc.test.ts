@@ -126,8 +126,8 @@ describe('GrpcTransport', () => {
       ],
       [
         'a newer cluster',
-        { level: 9 },
-        /the cluster has level 9, and a runs a version .* knows only level 2: update a/,
+        { level: 999 },
+        /the cluster has level 999, and a runs a version .* knows only level \d+: update a/,
       ],
     ])('refuses %s', async (_what, wrong, expected) => {
       const { create, addressOf } = await cluster();
