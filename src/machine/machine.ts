@@ -28,6 +28,7 @@ import { readTxn, type TxnCommand } from './commands/txn.js';
 import { Compaction } from './compaction.js';
 import { configAt, configHistory, configVersion } from './config/config-view.js';
 import { DocumentVersions } from './config/document-versions.js';
+import { ReleaseTable } from './config/release-table.js';
 import { RequestDeduplication } from './deduplication.js';
 import { expire } from './expiry.js';
 import { asError, failure } from './failure.js';
@@ -96,12 +97,14 @@ export class Machine {
     this.keys = new KeySpace(options.reader, options.cacheBytes, leases, services, this.journal);
     this.bulk = new BulkStreams(this.keys, this.journal, bounds);
     this.compaction = new Compaction(this.keys, this.journal, bounds);
+    const documents = new DocumentVersions(this.keys);
     this.parts = {
       keys: this.keys,
       leases,
       services,
       compaction: this.compaction,
-      documents: new DocumentVersions(this.keys),
+      documents,
+      releases: new ReleaseTable(this.keys, documents),
       auth: this.auth,
       principal: ANONYMOUS,
       level: since.first,
@@ -136,6 +139,10 @@ export class Machine {
     const { size: keys, live, characters, older } = this.keys.index;
     return { keys, live, characters, older, leases: leases.size, leased: leases.keys, instances: services.listed };
   }
+  /** Others only read it, at revisions that are kept. */
+  get releases(): ReleaseTable {
+    return this.parts.releases;
+  }
   get clock(): Parts['clock'] {
     return this.parts.clock;
   }
@@ -149,6 +156,7 @@ export class Machine {
       case 'version':
         this.keys.load(record.version);
         this.parts.documents.load(record.version);
+        this.parts.releases.load(record.version);
         return;
       case 'lease':
         if (record.lease !== undefined) this.parts.leases.load(record.id, record.lease);
@@ -415,7 +423,7 @@ export class Machine {
    */
   config(namespace: string, key: string, revision: Revision = revisionOf(0)): ConfigVersion | undefined {
     this.mustBeReadable(revision);
-    return configAt(this.keys, this.parts.documents, namespace, key, revision);
+    return configAt(this.parts, namespace, key, revision);
   }
 
   /** One kept version of a document, which may be a deletion. */

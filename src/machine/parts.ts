@@ -4,6 +4,7 @@ import type { AuthTable } from './auth/table.js';
 import type { Bounds } from './bounds.js';
 import type { Compaction } from './compaction.js';
 import type { DocumentVersions } from './config/document-versions.js';
+import type { ReleaseTable } from './config/release-table.js';
 import type { KeySpace } from './key-space.js';
 import type { LeaseTable } from './leases.js';
 import type { ServiceTable } from './services.js';
@@ -12,6 +13,7 @@ export interface Parts {
   readonly keys: KeySpace;
   readonly leases: LeaseTable;
   readonly documents: DocumentVersions;
+  readonly releases: ReleaseTable;
   readonly services: ServiceTable;
   readonly compaction: Compaction;
   readonly auth: AuthTable;

@@ -28,6 +28,8 @@ export interface ConfigVersion {
   readonly publishedAtMs: number;
   /** Revision that published it. */
   readonly revision: Revision;
+  /** The id of the release that has it, or took it back; undefined: it is or was for all. */
+  readonly release?: number | undefined;
   readonly deleted: boolean;
 }
 
@@ -73,6 +75,7 @@ function splitNamespace(path: string): { namespace: string; key: string } | unde
 /** What a history record says besides the bytes; the order of the fields is part of the format. */
 export interface HistoryHead {
   readonly version: number;
+  readonly release?: number | undefined;
   readonly contentType: string;
   readonly sha256: string;
   readonly author: string;
@@ -82,8 +85,8 @@ export interface HistoryHead {
 }
 
 export function historyRecord(head: HistoryHead, value: Uint8Array): Uint8Array {
-  const { version, contentType, sha256, author, comment, publishedAtMs, deleted } = head;
-  const line = `${JSON.stringify({ version, contentType, sha256, author, comment, publishedAtMs, deleted })}\n`;
+  const { version, release, contentType, sha256, author, comment, publishedAtMs, deleted } = head;
+  const line = `${JSON.stringify({ version, release, contentType, sha256, author, comment, publishedAtMs, deleted })}\n`;
   const record = Buffer.allocUnsafeSlow(Buffer.byteLength(line) + value.byteLength);
   record.set(value, record.write(line));
   return record;
@@ -102,6 +105,7 @@ export function parseHistoryRecord(version: KeyVersion): ConfigVersion {
     namespace: name.namespace,
     key: name.key,
     version: name.version,
+    release: head.release,
     value: record.subarray(lineLength + 1),
     contentType: head.contentType,
     sha256: head.sha256,

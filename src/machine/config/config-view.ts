@@ -2,22 +2,23 @@
 import type { Revision } from '../../base/ids.js';
 import { type ConfigVersion, configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import type { KeySpace } from '../key-space.js';
+import type { Parts } from '../parts.js';
 import type { DocumentVersions } from './document-versions.js';
 
-/** The document as of `revision` (0 = now); undefined when it did not exist then. */
+/** The value for all as of `revision` (0 = now); undefined when it did not exist then. */
 export function configAt(
-  keys: KeySpace,
-  documents: DocumentVersions,
+  { keys, documents, releases }: Parts,
   namespace: string,
   key: string,
   revision: Revision,
 ): ConfigVersion | undefined {
   if (!keys.index.get(configKey(namespace, key))?.existsAt(revision)) return undefined;
   const version =
-    revision === 0 ? documents.lastVersion(namespace, key) : documents.versionAt(namespace, key, revision);
+    revision === 0 ? documents.versionForAll(namespace, key) : documents.versionAt(namespace, key, revision);
   const entry = keys.index.get(historyKey(namespace, key, version));
   const record = entry === undefined ? undefined : keys.at(entry, revision);
-  return record === undefined ? undefined : parseHistoryRecord(record);
+  const found = record && parseHistoryRecord(record);
+  return found?.release === undefined ? found : releases.standing(namespace, key, revision)?.base;
 }
 
 /** One kept version, which may be a deletion. */

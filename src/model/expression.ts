@@ -1,7 +1,7 @@
 /** Conditions over the metadata of instances, as text: what `InstanceSelector.expressions` holds. */
-import { QuorateError } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
-import { shown } from '../../model/validate.js';
+import { QuorateError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
+import { shown } from './validate.js';
 
 export type Metadata = Readonly<Record<string, string>>;
 /** Whether metadata fulfil a condition. */
