@@ -38,7 +38,9 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'storage',
     'replica',
   ],
+  config: ['base', 'proto', 'model', 'machine', 'instances', 'watch', 'replica', 'server'],
   protocols: [
+    'config',
     'api',
     'audit',
     'auth',

@@ -35,6 +35,8 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
       );
     case 'configRollback':
       return [on('config rollback', `${command.namespace}/${command.key}`, `to version ${command.toVersion}`)];
+    case 'putNamespace':
+      return [on('config namespace', command.namespace, JSON.stringify(command.change))];
     case 'register':
     case 'deregister':
       return [onService(command.kind, command, command.instance)];

@@ -15,6 +15,8 @@ export const limits = {
   commandBytes: 1.5 * MiB,
   /** Most changes in a publish, and operations in each list of a txn (etcd's number). */
   changesPerPublish: 128,
+  /** So often a member prepares a command anew whose schemas or layers others change meanwhile. */
+  preparations: 20,
   /** The same in txns by which protocols write records of their own. */
   recordsPerTxn: 1_024,
   /** Longest author, content type, zone, version string; characters. */

@@ -1,4 +1,5 @@
 /** The replicated state machine: batches in; results, changes and writes out. Equal batches make equal states, byte for byte. */
+
 import { assert, unreachable } from '../base/assert.js';
 import { isDenial } from '../base/errors.js';
 import {
@@ -29,6 +30,7 @@ import { Compaction } from './compaction.js';
 import { configAt, configHistory, configVersion } from './config/config-view.js';
 import { DocumentVersions } from './config/document-versions.js';
 import { ReleaseTable } from './config/release-table.js';
+import { ConfigRules } from './config/rules.js';
 import { RequestDeduplication } from './deduplication.js';
 import { expire } from './expiry.js';
 import { asError, failure } from './failure.js';
@@ -106,6 +108,7 @@ export class Machine {
       documents,
       releases: new ReleaseTable(this.keys, documents),
       auth: this.auth,
+      rules: new ConfigRules(this.keys),
       principal: ANONYMOUS,
       level: since.first,
       bounds,
@@ -143,6 +146,9 @@ export class Machine {
   get releases(): ReleaseTable {
     return this.parts.releases;
   }
+  get rules(): Omit<ConfigRules, 'write' | 'load'> {
+    return this.parts.rules;
+  }
   get clock(): Parts['clock'] {
     return this.parts.clock;
   }
@@ -155,6 +161,7 @@ export class Machine {
     switch (record.kind) {
       case 'version':
         this.keys.load(record.version);
+        this.parts.rules.load(record.version);
         this.parts.documents.load(record.version);
         this.parts.releases.load(record.version);
         return;
@@ -256,6 +263,8 @@ export class Machine {
     const outcome = { result, revision: this.revision };
     // Who was not let in may log in and ask again.
     if (result.kind === 'error' && isDenial(result.reason)) return outcome;
+    // The member prepares it anew, under the same id.
+    if (result.kind === 'error' && result.reason === 'PUBLICATION_STALE') return outcome;
     this.deduplication.remember(name, {
       index: this.parts.batchIndex,
       position: this.remembered++,

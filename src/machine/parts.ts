@@ -1,10 +1,12 @@
 /** What commands work on. */
+
 import type { ClusterTime, Index, Principal } from '../base/ids.js';
 import type { AuthTable } from './auth/table.js';
 import type { Bounds } from './bounds.js';
 import type { Compaction } from './compaction.js';
 import type { DocumentVersions } from './config/document-versions.js';
 import type { ReleaseTable } from './config/release-table.js';
+import type { ConfigRules } from './config/rules.js';
 import type { KeySpace } from './key-space.js';
 import type { LeaseTable } from './leases.js';
 import type { ServiceTable } from './services.js';
@@ -15,6 +17,7 @@ export interface Parts {
   readonly documents: DocumentVersions;
   readonly releases: ReleaseTable;
   readonly services: ServiceTable;
+  readonly rules: ConfigRules;
   readonly compaction: Compaction;
   readonly auth: AuthTable;
   /** Of the cluster, as of the batch that is being applied (base/levels.ts), and the bounds that it brings. */

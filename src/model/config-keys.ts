@@ -2,14 +2,25 @@
  * Where config documents are in the key space. The document's bytes are at `/quorate/config/{namespace}/{key}`; every version of it is at
  * `/quorate/history/{namespace}/{key}/{version, ten digits}`: one line of JSON with what is known about it, then its bytes.
  */
+
 import { assert } from '../base/assert.js';
 import type { Key, Revision } from '../base/ids.js';
 import type { KeyVersion } from './key-version.js';
+import type { Source } from './layers.js';
 
 export const CONFIG_ROOT = '/quorate/config/';
 export const HISTORY_ROOT = '/quorate/history/' as Key;
 const VERSION_DIGITS = 10;
 const LINE_END = 0x0a;
+
+export interface DocumentName {
+  readonly namespace: string;
+  readonly key: string;
+}
+
+export function fullName({ namespace, key }: DocumentName): string {
+  return `${namespace}/${key}`;
+}
 
 /** One version of a document. */
 export interface ConfigVersion {
@@ -31,6 +42,8 @@ export interface ConfigVersion {
   /** The id of the release that has it, or took it back; undefined: it is or was for all. */
   readonly release?: number | undefined;
   readonly deleted: boolean;
+  /** Of a layered document. */
+  readonly source?: Source | undefined;
 }
 
 export function configKey(namespace: string, key: string): Key {
@@ -66,7 +79,8 @@ export function parseHistoryKey(key: Key): { namespace: string; key: string; ver
   return { ...document, version };
 }
 
-function splitNamespace(path: string): { namespace: string; key: string } | undefined {
+/** The reverse of fullName. */
+export function splitNamespace(path: string): DocumentName | undefined {
   const slash = path.indexOf('/');
   if (slash <= 0 || slash === path.length - 1) return undefined;
   return { namespace: path.slice(0, slash), key: path.slice(slash + 1) };
@@ -82,11 +96,13 @@ export interface HistoryHead {
   readonly comment: string;
   readonly publishedAtMs: number;
   readonly deleted: boolean;
+  /** Of a layered document. */
+  readonly source?: Source | undefined;
 }
 
 export function historyRecord(head: HistoryHead, value: Uint8Array): Uint8Array {
-  const { version, release, contentType, sha256, author, comment, publishedAtMs, deleted } = head;
-  const line = `${JSON.stringify({ version, release, contentType, sha256, author, comment, publishedAtMs, deleted })}\n`;
+  const { version, release, contentType, sha256, author, comment, publishedAtMs, deleted, source } = head;
+  const line = `${JSON.stringify({ version, release, contentType, sha256, author, comment, publishedAtMs, deleted, source })}\n`;
   const record = Buffer.allocUnsafeSlow(Buffer.byteLength(line) + value.byteLength);
   record.set(value, record.write(line));
   return record;
@@ -114,5 +130,6 @@ export function parseHistoryRecord(version: KeyVersion): ConfigVersion {
     publishedAtMs: head.publishedAtMs,
     revision: version.modRevision,
     deleted: head.deleted,
+    source: head.source,
   };
 }

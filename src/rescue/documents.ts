@@ -4,15 +4,16 @@
  */
 import { createHash } from 'node:crypto';
 import { type Key, revision } from '../base/ids.js';
-import type { ConfigChange } from '../machine/commands/config-publish.js';
 import type { Machine } from '../machine/machine.js';
-import { type ConfigVersion, configKey, parseConfigKey, parseHistoryKey } from '../model/config-keys.js';
+import {
+  type ConfigVersion,
+  configKey,
+  type DocumentName,
+  parseConfigKey,
+  parseHistoryKey,
+} from '../model/config-keys.js';
 import type { KeyVersion } from '../model/key-version.js';
-
-export interface DocumentName {
-  readonly namespace: string;
-  readonly key: string;
-}
+import type { ConfigChange } from '../model/publication.js';
 
 /** Documents whose newest records are not of one revision. */
 export class HalfDocuments {
@@ -56,11 +57,11 @@ export function mended(machine: Machine, { namespace, key }: DocumentName): Conf
   }
   if (history?.revision === document.modRevision) return undefined;
   const sha256 = createHash('sha256').update(document.value).digest('hex');
-  return change({ value: document.value, contentType: history?.contentType ?? '', sha256 });
+  return change({ value: document.value, contentType: history?.contentType ?? '', sha256, source: history?.source });
 }
 
-function contentOf({ value, contentType, sha256 }: ConfigVersion): ConfigChange['content'] {
-  return { value, contentType, sha256 };
+function contentOf({ value, contentType, sha256, source }: ConfigVersion): ConfigChange['content'] {
+  return { value, contentType, sha256, source };
 }
 
 function current(machine: Machine, key: Key): KeyVersion | undefined {

@@ -2,15 +2,16 @@
 import { type MemberId, term } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Command } from '../machine/commands/all.js';
-import type { ConfigChange } from '../machine/commands/config-publish.js';
 import { Machine } from '../machine/machine.js';
+import type { DocumentName } from '../model/config-keys.js';
+import type { ConfigChange } from '../model/publication.js';
 import { noMembers } from '../proto/membership.js';
 import { loadMachine } from '../replica/installer.js';
 import { decodeEntry } from '../storage/records.js';
 import { generationKey, logKey, Prefix } from '../storage/schema.js';
 import type { Store } from '../storage/store.js';
 import { type Contents, forEachRecord } from './contents.js';
-import { type DocumentName, mended } from './documents.js';
+import { mended } from './documents.js';
 import type { ReadableFiles } from './readable-files.js';
 import { Replay } from './replay.js';
 import { stage } from './stage.js';
@@ -54,18 +55,25 @@ export async function rebuild(files: ReadableFiles, contents: Contents, store: S
 
   const halves = isAnew || isComplete ? [] : found.documents.names;
   const changes = halves.flatMap((name) => mended(machine, name) ?? []);
-  await publish(replay, changes, nowMs);
+  await publish(machine, replay, changes, nowMs);
   await replay.end();
   return { isComplete, missingEntries: replay.missing, mended: changes };
 }
 
 /** Each by itself, as a client would. */
-async function publish(replay: Replay, changes: readonly ConfigChange[], nowMs: number): Promise<void> {
+async function publish(
+  machine: Machine,
+  replay: Replay,
+  changes: readonly ConfigChange[],
+  nowMs: number,
+): Promise<void> {
   for (const [i, change] of changes.entries()) {
     const command: Command = {
       kind: 'configPublish',
       changes: [change],
       preconditions: [],
+      // What was in force once is not checked again.
+      preparedAt: machine.revision,
       author: 'quorate data rescue',
       comment: 'put together from what could be read',
       publishedAtMs: nowMs,

@@ -161,7 +161,7 @@ export abstract class Admission {
   }
 
   /** The machine decides when it applies the command. This only keeps out of the log what it would refuse. */
-  protected checkCommand(command: Command, requestId: string): void {
+  checkCommand(command: Command, requestId: string): void {
     this.required ??= byCommand;
     const { machine } = this.calls.replica;
     if (!machine.auth.enabled || !this.isStarting) return;

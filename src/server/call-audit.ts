@@ -118,6 +118,8 @@ export class CallAudit implements WriteListener {
 
   private onOutcome(command: Command, { result, revision }: Outcome): void {
     if (result.kind === 'error') {
+      // Not yet the answer: the member makes the command anew.
+      if (result.reason === 'PUBLICATION_STALE') return;
       if (this.onFailure(command, result.reason) && isDenial(result.reason)) this.isDenied = true;
     } else if (command.kind === 'bulk') {
       if (result.kind === 'bulk') this.onBulk(command, result);

@@ -74,18 +74,24 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     if (denial) this.stop(denial);
   }
 
-  /** Replicates a command and calls `done` with its result, the store's revision after it, and what there is now; what `done` throws is the answer. */
+  /**
+   * Replicates a command and calls `done` with its result, the store's revision after it, and what there is now; what `done` throws is the answer.
+   * @param onStale makes the command anew if the state that it was made from has moved
+   */
   apply<Kind extends ResultKind>(
     command: Command,
     requestId: string,
     kind: Kind,
     done: (result: ResultOf<Kind>, revision: Revision, machine: Machine) => void,
+    onStale?: () => void,
   ): void {
     const onOutcome: OutcomeCallback = (error, outcome) => {
       if (this.finished) return;
       if (!outcome) this.fail(error);
       else if (outcome.result.kind === 'error' && isDenial(outcome.result.reason) && this.mayBeKnownNow)
-        this.admitAgain(() => this.apply(command, requestId, kind, done));
+        this.admitAgain(() => this.apply(command, requestId, kind, done, onStale));
+      else if (onStale && outcome.result.kind === 'error' && outcome.result.reason === 'PUBLICATION_STALE')
+        this.attempt(onStale);
       else if (outcome.result.kind === 'error') this.failWith(outcome.result);
       else this.attempt(() => done(resultOf(outcome, kind), outcome.revision, this.machine));
     };

@@ -197,6 +197,7 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   bulk: 16,
   changeAuth: 17,
   auditHeads: 18,
+  putNamespace: 24,
 };
 const commandKinds = new Map(
   (Object.keys(commandNumbers) as Command['kind'][]).map((kind) => [commandNumbers[kind], kind]),

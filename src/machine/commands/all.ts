@@ -20,6 +20,7 @@ import { type LeaseGrantCommand, leaseGrant } from './lease-grant.js';
 import { type LeaseKeepAliveCommand, leaseKeepAlive } from './lease-keep-alive.js';
 import { type LeaseRevokeCommand, leaseRevoke } from './lease-revoke.js';
 import { type PutCommand, put } from './put.js';
+import { type PutNamespaceCommand, putNamespace } from './put-namespace.js';
 import { type PutServiceCommand, putService } from './put-service.js';
 import { type RegisterCommand, register } from './register.js';
 import { type SetHealthCommand, setHealth } from './set-health.js';
@@ -36,6 +37,7 @@ interface Commands {
   readonly leaseKeepAlive: LeaseKeepAliveCommand;
   readonly configPublish: ConfigPublishCommand;
   readonly configRollback: ConfigRollbackCommand;
+  readonly putNamespace: PutNamespaceCommand;
   readonly register: RegisterCommand;
   readonly deregister: DeregisterCommand;
   readonly setStatus: SetStatusCommand;
@@ -61,6 +63,7 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   leaseKeepAlive,
   configPublish,
   configRollback,
+  putNamespace,
   register,
   deregister,
   setStatus,

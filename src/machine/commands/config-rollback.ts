@@ -1,24 +1,29 @@
 import { configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
-import { checkVersion, publish } from '../config/publishing.js';
+import type { Label, Publication } from '../../model/publication.js';
+import { checkPublication, writePublication } from '../config/publication.js';
+import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
+import { checkVersion } from '../config/publishing.js';
+import { stale } from '../config/staleness.js';
 import { failure } from '../failure.js';
 import { type CommandType, isLive } from './command-type.js';
-import type { ConfigChange } from './config-publish.js';
 
-export interface ConfigRollbackCommand {
+export interface ConfigRollbackCommand extends Label {
   readonly kind: 'configRollback';
   readonly namespace: string;
   readonly key: string;
   readonly toVersion: number;
   readonly ifVersion: number | undefined;
-  readonly author: string;
-  readonly comment: string;
-  readonly publishedAtMs: number;
+  /** What is published where schemas or layers apply. Undefined: the version as it is kept. */
+  readonly prepared?: Publication | undefined;
 }
 
 export const configRollback: CommandType<'configRollback', ConfigRollbackCommand> = {
-  toMessage: ({ kind: _, ...message }) => message,
-  fromMessage: ({ namespace, key, toVersion, ifVersion, author, comment, publishedAtMs }) => ({
+  toMessage: ({ kind: _, prepared, ...message }) => ({
+    ...message,
+    prepared: prepared && publicationToMessage({ ...message, ...prepared }),
+  }),
+  fromMessage: ({ namespace, key, toVersion, ifVersion, author, comment, publishedAtMs, prepared }) => ({
     kind: 'configRollback',
     namespace,
     key,
@@ -27,6 +32,7 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     author,
     comment,
     publishedAtMs,
+    prepared: prepared ? publicationFromMessage(prepared) : undefined,
   }),
   /** Publishes the content of a kept version as a new version; a version that records a deletion has no content. */
   apply(parts, command) {
@@ -43,11 +49,16 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
         version: String(toVersion),
       });
     }
-    const { value, contentType, sha256 } = target;
-    const change: ConfigChange = { namespace, key, content: { value, contentType, sha256 }, ifVersion: undefined };
-    const version = publish(parts, change, command);
+    if (target.source && !command.prepared) return stale(`version ${toVersion} of ${namespace}/${key} has layers`);
+    const publication = command.prepared ?? {
+      changes: [{ namespace, key, content: target, ifVersion }],
+      preconditions: [],
+    };
+    const refused = checkPublication(parts, publication);
+    if (refused !== undefined) return refused;
+    const versions = writePublication(parts, publication, command);
     parts.keys.commit();
-    return { kind: 'configPublish', versions: [version] };
+    return { kind: 'configPublish', versions };
   },
   lacks: (rights, { namespace, key }) => rights.lacks(need.document('write', namespace, key)),
   growth: (keys, { namespace, key }) => (isLive(keys, configKey(namespace, key)) ? 'change' : 'new'),

@@ -1,17 +1,12 @@
 /** New versions of documents, each with its history record. */
 import { type Key, NO_LEASE } from '../../base/ids.js';
 import { configKey, historyKey, historyRecord } from '../../model/config-keys.js';
-import type { ConfigChange } from '../commands/config-publish.js';
+import type { ConfigChange, Label } from '../../model/publication.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { EMPTY_VALUE } from '../values.js';
-
-interface Label {
-  readonly author: string;
-  readonly comment: string;
-  readonly publishedAtMs: number;
-}
+import { writeLayers } from './layering.js';
 
 /** Undefined: the document has this version, 0 for one that does not exist. */
 export function checkVersion(parts: Parts, namespace: string, key: string, expected: number): ErrorResult | undefined {
@@ -28,7 +23,8 @@ export function checkVersion(parts: Parts, namespace: string, key: string, expec
 }
 
 /** Writes the document, its history record, and forgets the history record that is too many. */
-export function publish({ keys, documents, bounds }: Parts, change: ConfigChange, label: Label): number {
+export function publish(parts: Parts, change: ConfigChange, label: Label): number {
+  const { keys, documents, bounds } = parts;
   const { namespace, key, content } = change;
   const version = documents.lastVersion(namespace, key) + 1;
   const { author, comment, publishedAtMs } = label;
@@ -37,11 +33,12 @@ export function publish({ keys, documents, bounds }: Parts, change: ConfigChange
     const head = { version, contentType: '', sha256: '', author, comment, publishedAtMs, deleted: true };
     keys.put(historyKey(namespace, key, version), historyRecord(head, EMPTY_VALUE), NO_LEASE);
   } else {
-    const { value, contentType, sha256 } = content;
+    const { value, contentType, sha256, source } = content;
     keys.put(configKey(namespace, key), value, NO_LEASE);
-    const head = { version, contentType, sha256, author, comment, publishedAtMs, deleted: false };
+    const head = { version, contentType, sha256, author, comment, publishedAtMs, deleted: false, source };
     keys.put(historyKey(namespace, key, version), historyRecord(head, value), NO_LEASE);
   }
+  writeLayers(parts, namespace, key, content === 'delete' ? undefined : content.source);
   if (version > bounds.keptVersions) deleteIfLive(keys, historyKey(namespace, key, version - bounds.keptVersions));
   documents.published(namespace, key, version);
   return version;

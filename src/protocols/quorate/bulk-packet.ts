@@ -3,7 +3,7 @@ import { QuorateError } from '../../base/errors.js';
 import { keyOf, type LeaseId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Command } from '../../machine/commands/all.js';
-import type { ConfigChange } from '../../machine/commands/config-publish.js';
+import type { ConfigChange } from '../../model/publication.js';
 import { checkComment, checkLabel, checkLease, checkStream } from '../../model/validate.js';
 import { BulkFields, bulkActions, operationsTag, reading } from '../../proto/bulk-fields.js';
 import { changeToWire, encodeOperation, packBulk, refusalToWire } from '../../replica/bulk-codec.js';

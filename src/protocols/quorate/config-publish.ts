@@ -2,7 +2,10 @@
 import { hash } from 'node:crypto';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import type { ConfigChange, ConfigPublishCommand } from '../../machine/commands/config-publish.js';
+import { submitPublication } from '../../config/pipeline.js';
+import type { Wish, WishedChange, WishedContent } from '../../config/wish.js';
+import type { Machine } from '../../machine/machine.js';
+import type { ConfigChange, Label } from '../../model/publication.js';
 import {
   checkComment,
   checkConfigKey,
@@ -24,6 +27,7 @@ import type {
   RollbackRequest,
   RollbackResponseIn,
 } from '../../proto/quorate.js';
+import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 
 /** What protobuf adds to the texts and bytes of one change in a command, at most. */
@@ -33,17 +37,25 @@ export function onPut(request: PutConfigRequest, call: UnaryCall<PutConfigRespon
   checkProvenance(request);
   const content = contentOf(request.value, request.contentType, '');
   const change = changeOf(request.namespace, request.key, content, request.ifVersion, '');
-  call.submit(publication([change], [], request), request.requestId, 'configPublish', oneVersion);
+  publish(call, { changes: [change], preconditions: [] }, request, oneVersion);
 }
 
 export function onDelete(request: DeleteConfigRequest, call: UnaryCall<DeleteConfigResponseIn>): void {
   checkProvenance(request);
   const change = changeOf(request.namespace, request.key, 'delete', request.ifVersion, '');
-  call.submit(publication([change], [], request), request.requestId, 'configPublish', oneVersion);
+  publish(call, { changes: [change], preconditions: [] }, request, oneVersion);
 }
 
 export function onPublish(request: PublishRequest, call: UnaryCall<PublishResponseIn>): void {
   checkProvenance(request);
+  publish(call, wishOf(request), request, ({ versions }, header) => ({
+    header,
+    versions: versions.slice(0, request.changes.length),
+  }));
+}
+
+/** Of any request that has changes as Publish has them. */
+export function wishOf(request: Pick<PublishRequest, 'changes' | 'preconditions'>): Wish {
   checkCount(request.changes.length, 'changes');
   checkCount(request.preconditions.length, 'preconditions');
   if (request.changes.length === 0)
@@ -57,27 +69,38 @@ export function onPublish(request: PublishRequest, call: UnaryCall<PublishRespon
     checkConfigKey(key, `${field}.key`);
     checkNotNegative(version, `${field}.version`);
   });
-  const command = publication(changes, request.preconditions, request);
-  call.submit(command, request.requestId, 'configPublish', ({ versions }, header) => ({
-    header,
-    versions: [...versions],
-  }));
+  return { changes, preconditions: request.preconditions };
 }
 
 export function onRollback(request: RollbackRequest, call: UnaryCall<RollbackResponseIn>): void {
-  const { namespace, key, toVersion, ifVersion, author, comment } = request;
+  const { namespace, key, toVersion, ifVersion, requestId } = request;
   checkProvenance(request);
   checkNamespace(namespace);
   checkConfigKey(key);
   if (toVersion < 1)
     throw new QuorateError('INVALID_FIELD', `to_version ${toVersion} must be 1 or more`, { field: 'to_version' });
   if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
-  call.submit(
-    { kind: 'configRollback', namespace, key, toVersion, ifVersion, author, comment, publishedAtMs: Date.now() },
-    request.requestId,
-    'configPublish',
-    oneVersion,
-  );
+  submitPublication(call, {
+    wish: (machine) => ({ changes: restoring(machine, request), preconditions: [] }),
+    requestId,
+    kind: 'configPublish',
+    command(publication) {
+      const prepared = publication.preparedAt === undefined ? undefined : publication;
+      return { kind: 'configRollback', namespace, key, toVersion, ifVersion, prepared, ...labelOf(request) };
+    },
+    done: (result, revision) => call.reply(oneVersion(result, headerOf(call.replica, revision))),
+  });
+}
+
+/** A layered version comes back as its own part over its layers as they are now. Of a version that cannot come back, the machine says why. */
+function restoring(machine: Machine, { namespace, key, toVersion, ifVersion }: RollbackRequest): WishedChange[] {
+  const target = machine.configVersion(namespace, key, toVersion);
+  if (!target || target.deleted) return [];
+  const { value, contentType, sha256, source } = target;
+  const content: WishedContent = source
+    ? { ...contentOf(Buffer.from(source.own), contentType, ''), part: 'own', layers: source.layers }
+    : { value, contentType, sha256, part: 'whole' };
+  return [{ namespace, key, content, ifVersion }];
 }
 
 interface Provenance {
@@ -86,28 +109,39 @@ interface Provenance {
   readonly requestId: string;
 }
 
-function checkProvenance({ author, comment, requestId }: Provenance): void {
+export function checkProvenance({ author, comment, requestId }: Provenance): void {
   checkLabel(author, 'author');
   checkComment(comment);
   checkRequestId(requestId);
 }
 
-function publication(
-  changes: readonly ConfigChange[],
-  preconditions: ConfigPublishCommand['preconditions'],
-  { author, comment }: Provenance,
-): ConfigPublishCommand {
-  return { kind: 'configPublish', changes, preconditions, author, comment, publishedAtMs: Date.now() };
+export function labelOf({ author, comment }: Provenance): Label {
+  return { author, comment, publishedAtMs: Date.now() };
+}
+
+function publish<Response extends object>(
+  call: UnaryCall<Response>,
+  wish: Wish,
+  request: Provenance,
+  answer: (result: { readonly versions: readonly number[] }, header: ResponseHeaderIn) => Response,
+): void {
+  submitPublication(call, {
+    wish,
+    requestId: request.requestId,
+    kind: 'configPublish',
+    command: (publication) => ({ kind: 'configPublish', ...publication, ...labelOf(request) }),
+    done: (result, revision) => call.reply(answer(result, headerOf(call.replica, revision))),
+  });
 }
 
 /** `at` is put before the names of fields in errors. @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD */
 export function changeOf(
   namespace: string,
   key: string,
-  content: ConfigChange['content'],
+  content: WishedChange['content'],
   ifVersion: number | undefined,
   at: string,
-): ConfigChange {
+): WishedChange {
   checkNamespace(namespace, `${at}namespace`);
   checkConfigKey(key, `${at}key`);
   if (ifVersion !== undefined) checkNotNegative(ifVersion, `${at}if_version`);
@@ -115,13 +149,13 @@ export function changeOf(
 }
 
 /** @throws QuorateError VALUE_TOO_LARGE, INVALID_FIELD */
-export function contentOf(value: Buffer, contentType: string, at: string): ConfigChange['content'] {
+export function contentOf(value: Buffer, contentType: string, at: string): WishedContent {
   checkConfigValue(value, `${at}value`);
   checkLabel(contentType, `${at}content_type`);
   return { value, contentType, sha256: hash('sha256', value) };
 }
 
-function checkedChange(change: ChangeRequest, i: number): ConfigChange {
+function checkedChange(change: ChangeRequest, i: number): WishedChange {
   const at = `changes[${i}].`;
   const { put } = change;
   if (Boolean(put) === Boolean(change.delete))

@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import { expect, vi } from 'vitest';
 import type { QuorateError } from '../../../src/base/errors.js';
 import { type LeaseId, NO_LEASE, type Revision } from '../../../src/base/ids.js';
-import type { ConfigChange } from '../../../src/machine/commands/config-publish.js';
 import type { Outcome } from '../../../src/machine/types.js';
 import { instanceJson } from '../../../src/model/instance.js';
+import type { ConfigChange } from '../../../src/model/publication.js';
 import { InstanceStatus } from '../../../src/proto/gen/quorate/v1/InstanceStatus.js';
 import {
   type Instance,

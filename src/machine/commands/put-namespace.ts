@@ -1,0 +1,27 @@
+import { since } from '../../base/levels.js';
+import { need } from '../../model/grant.js';
+import { type NamespaceSettings, namespaceKey } from '../../model/namespace-settings.js';
+import { failure } from '../failure.js';
+import { type CommandType, isLive } from './command-type.js';
+
+/** The log has it as JSON: the names of the fields are part of the format. */
+export interface PutNamespaceCommand {
+  readonly kind: 'putNamespace';
+  readonly namespace: string;
+  /** What it leaves out stays as it is. */
+  readonly change: Partial<NamespaceSettings>;
+}
+
+export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
+  toMessage: (command) => ({ json: JSON.stringify(command) }),
+  fromMessage: ({ json }) => JSON.parse(json) as PutNamespaceCommand,
+  lacks: () => need.admin,
+  apply({ keys, rules, level }, { namespace, change }) {
+    if (level < since.schemas)
+      return failure('LEVEL_NOT_KNOWN', 'settings of namespaces need all members to know them');
+    rules.write(namespaceKey(namespace), Buffer.from(JSON.stringify({ ...rules.settingsOf(namespace), ...change })));
+    keys.commit();
+    return { kind: 'configPublish', versions: [] };
+  },
+  growth: (keys, { namespace }) => (isLive(keys, namespaceKey(namespace)) ? 'change' : 'new'),
+};

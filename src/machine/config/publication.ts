@@ -1,0 +1,81 @@
+/** A publication is checked and written here, whichever command brings it. */
+import type { Key } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { configKey } from '../../model/config-keys.js';
+import type { Label, Publication } from '../../model/publication.js';
+import { type Growth, isLive } from '../commands/command-type.js';
+import { failure } from '../failure.js';
+import type { KeySpace } from '../key-space.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { checkVersion, publish } from './publishing.js';
+import { checkFresh } from './staleness.js';
+
+export interface Circumstances {
+  /** It has waited in the state, and is published now. */
+  readonly stored?: boolean;
+}
+
+/** Undefined: it may be written. */
+export function checkPublication(
+  parts: Parts,
+  publication: Publication,
+  { stored = false }: Circumstances = {},
+): ErrorResult | undefined {
+  return (
+    checkNames(publication) ??
+    checkVersions(parts, publication) ??
+    checkFresh(parts, publication, stored) ??
+    checkDeletions(parts, publication)
+  );
+}
+
+/** Into the revision that is being made. @returns the new version of each change */
+export function writePublication(parts: Parts, { changes }: Publication, label: Label): number[] {
+  return changes.map((change) => publish(parts, change, label));
+}
+
+export function growthOfPublication(keys: KeySpace, { changes }: Publication): Growth {
+  let born = 0;
+  let deleted = 0;
+  for (const { namespace, key, content } of changes) {
+    if (content === 'delete') deleted++;
+    else if (!isLive(keys, configKey(namespace, key))) born++;
+  }
+  if (deleted === changes.length) return 'none';
+  return born > deleted ? 'new' : 'change';
+}
+
+function checkNames({ changes }: Publication): ErrorResult | undefined {
+  if (changes.length > limits.changesPerPublish) {
+    return failure('TOO_MANY_CHANGES', `a publication has at most ${limits.changesPerPublish} changes`);
+  }
+  const seen = new Set<Key>();
+  for (const { namespace, key } of changes) {
+    const name = configKey(namespace, key);
+    if (seen.has(name)) return failure('DUPLICATE_KEY', `${namespace}/${key} is changed twice`, { namespace, key });
+    seen.add(name);
+  }
+  return undefined;
+}
+
+function checkVersions(parts: Parts, { changes, preconditions }: Publication): ErrorResult | undefined {
+  for (const { namespace, key, version } of preconditions) {
+    const mismatch = checkVersion(parts, namespace, key, version);
+    if (mismatch !== undefined) return mismatch;
+  }
+  for (const { namespace, key, ifVersion } of changes) {
+    const mismatch = ifVersion === undefined ? undefined : checkVersion(parts, namespace, key, ifVersion);
+    if (mismatch !== undefined) return mismatch;
+  }
+  return undefined;
+}
+
+function checkDeletions(parts: Parts, { changes }: Publication): ErrorResult | undefined {
+  for (const { namespace, key, content } of changes) {
+    if (content === 'delete' && parts.documents.currentVersion(namespace, key) === 0) {
+      return failure('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key}`, { namespace, key });
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,47 @@
+/**
+ * Whether a publication would still be prepared as it was. The machine parses and merges nothing: engines differ in what they take for a pattern, and a slow one
+ * would stop all members. It compares revisions.
+ */
+import { configKey, type DocumentName, fullName } from '../../model/config-keys.js';
+import type { Layer } from '../../model/layers.js';
+import type { ConfigChange, Publication } from '../../model/publication.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+
+/** Has the member that took the call prepare its command anew. */
+export function stale(why: string): ErrorResult {
+  return failure('PUBLICATION_STALE', why);
+}
+
+/** @param stored it has waited in the state, where each new schema was checked against it */
+export function checkFresh(parts: Parts, publication: Publication, stored: boolean): ErrorResult | undefined {
+  const { changes, preparedAt = 0 } = publication;
+  if (preparedAt === 0 && parts.rules.isEmpty) return undefined;
+  if (changes.length === 0) return stale('the request that this one repeats is forgotten');
+  if (preparedAt === parts.keys.revision) return undefined;
+  for (const change of changes) {
+    if (!stored && change.content !== 'delete' && parts.rules.checkedSince(change) > preparedAt)
+      return stale(`the rules for ${fullName(change)} have changed meanwhile`);
+    if (parts.rules.mergedAt(change) > preparedAt || sourceHasMoved(parts, change, changes, preparedAt))
+      return stale(`the layers of ${fullName(change)}, or what builds on it, have changed meanwhile`);
+  }
+  return undefined;
+}
+
+function sourceHasMoved(parts: Parts, change: ConfigChange, all: readonly ConfigChange[], since: number): boolean {
+  if (change.content === 'delete' || !change.content.source) return false;
+  if (change.derived && !parts.rules.layersOf(change)) return true;
+  const { layers } = change.content.source;
+  return changedAt(parts, change) > since || layers.some((layer) => layer.version !== versionAfter(parts, layer, all));
+}
+
+function changedAt({ keys }: Parts, { namespace, key }: DocumentName): number {
+  return keys.index.get(configKey(namespace, key))?.modRevision ?? 0;
+}
+
+function versionAfter({ documents }: Parts, { namespace, key }: Layer, changes: readonly ConfigChange[]): number {
+  return changes.some((change) => change.key === key && change.namespace === namespace)
+    ? documents.lastVersion(namespace, key) + 1
+    : documents.currentVersion(namespace, key);
+}

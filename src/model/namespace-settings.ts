@@ -1,0 +1,15 @@
+/** What holds for all documents of a namespace: JSON at `/quorate/namespace/{namespace}`. */
+import type { Key } from '../base/ids.js';
+
+export const NAMESPACE_ROOT = '/quorate/namespace/';
+
+export interface NamespaceSettings {
+  /** JSON, YAML and TOML must be well-formed, also where no schema covers them. */
+  readonly checkForm: boolean;
+}
+
+export const defaultNamespaceSettings: NamespaceSettings = { checkForm: false };
+
+export function namespaceKey(namespace: string): Key {
+  return `${NAMESPACE_ROOT}${namespace}` as Key;
+}

@@ -1,0 +1,49 @@
+/** Changes of documents that take effect together, as the log has them: merged, checked, and with their final bytes. */
+import type { Revision } from '../base/ids.js';
+import { type Need, need } from './grant.js';
+import type { Source } from './layers.js';
+
+export interface ConfigContent {
+  readonly value: Uint8Array;
+  readonly contentType: string;
+  readonly sha256: string;
+  /** Of a layered document: what the value was merged from. */
+  readonly source?: Source | undefined;
+}
+
+export interface ConfigChange {
+  readonly namespace: string;
+  readonly key: string;
+  readonly content: ConfigContent | 'delete';
+  readonly ifVersion: number | undefined;
+  /** The caller has not named it: it builds on a document that changes. Such changes come last. */
+  readonly derived?: true | undefined;
+}
+
+export interface ConfigPrecondition {
+  readonly namespace: string;
+  readonly key: string;
+  readonly version: number;
+}
+
+export interface Publication {
+  readonly changes: readonly ConfigChange[];
+  readonly preconditions: readonly ConfigPrecondition[];
+  /** The revision by whose schemas and layers it was prepared. Undefined: the member knew of none that apply. */
+  readonly preparedAt?: Revision | undefined;
+}
+
+/** What history says of a publication. */
+export interface Label {
+  readonly author: string;
+  readonly comment: string;
+  readonly publishedAtMs: number;
+}
+
+/** Who has built a document on a layer has agreed to follow it, so derived changes need no right. */
+export function needsOf({ changes, preconditions }: Publication): Need[] {
+  return [
+    ...changes.filter(({ derived }) => !derived).map(({ namespace, key }) => need.document('write', namespace, key)),
+    ...preconditions.map(({ namespace, key }) => need.document('read', namespace, key)),
+  ];
+}
