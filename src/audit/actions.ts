@@ -37,6 +37,10 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
       return [on('config rollback', `${command.namespace}/${command.key}`, `to version ${command.toVersion}`)];
     case 'putNamespace':
       return [on('config namespace', command.namespace, JSON.stringify(command.change))];
+    case 'releaseBegin':
+      return command.changes.map(({ namespace, key }) => on('config release', `${namespace}/${key}`));
+    case 'releaseMove':
+      return [on(`config ${command.move.toLowerCase()}`, `${command.namespace}/`, `release ${command.id}`)];
     case 'register':
     case 'deregister':
       return [onService(command.kind, command, command.instance)];
@@ -48,6 +52,7 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
       return [onService('settings', command)];
     case 'changeAuth':
       return ofAuth(command.change);
+    case 'releaseJudge':
     case 'auditHeads':
       return [];
     default:

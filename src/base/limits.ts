@@ -306,6 +306,22 @@ export const limits = {
   auditFloodAddresses: 8,
   /** Refusals whose repeats are counted. */
   auditFolded: 10_000,
+  /** Releases that have not ended. The machine goes by both. */
+  openReleases: 1_000,
+  openReleasesPerNamespace: 100,
+  /** Steps of a release, bytes of all of them as JSON, and entries in each list of a step's audience. */
+  stepsPerRelease: 10,
+  rolloutBytes: 16 * KiB,
+  conditionsPerAudience: 32,
+  /** How long a guarded step lasts; to the least comes the time that health checks need to fail. */
+  leastStepMs: 15_000,
+  mostStepMs: 7 * 86_400_000,
+  releasesPerPage: 100,
+  /** The leader counts the consumers of a release so often, and doubts its counts while it is younger than this. */
+  judgeEveryMs: 5_000,
+  youngLeaderMs: 10_000,
+  /** A consumer whose watch broke off so long ago counts as failing. */
+  consumerGoneMs: 15_000,
   /** A page of the audit ends with so many entries, bytes of them, or bytes that were looked through. */
   auditPageEntries: 1_000,
   auditPageBytes: 1_024 * 1_024,

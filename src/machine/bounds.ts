@@ -43,3 +43,10 @@ export const boundsAt: BoundsAt = () => first;
 export const MARK_KEPT_MS = 86_400_000;
 /** An instance remembers so many older registrations; who is older still may take it over again. */
 export const MOST_FORMER_LEASES = 16;
+
+/** So many bad judgements in a row take a release back. */
+export const BAD_JUDGEMENTS = 2;
+/** Of the time between two judgements at most this counts: nobody has looked during the rest. */
+export const JUDGED_GAP_MS = 10_000;
+/** A release whose guard has been unsure for so long waits for a person. */
+export const UNSURE_MS = 900_000;

@@ -76,6 +76,13 @@ export class KeyEntry {
     return this.liveAt(revision) !== undefined;
   }
 
+  /** Revision of the newest tombstone that is kept; 0: there is none. */
+  get lastDeletion(): Revision {
+    if (!this.live) return this.modRevision;
+    // What came before the key was created anew is its deletion.
+    return (this.older?.[lastAtOrBefore(this.older, this.createRevision - 1)] ?? 0) as Revision;
+  }
+
   /** Revision of the oldest version that is kept. */
   get firstRevision(): Revision {
     return (this.older?.[0] ?? this.modRevision) as Revision;

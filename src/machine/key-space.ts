@@ -69,6 +69,11 @@ export class KeySpace {
     });
   }
 
+  deleteIfLive(key: Key): void {
+    const entry = this.index.get(key);
+    if (entry?.live) this.delete(key, entry);
+  }
+
   private change(entry: KeyEntry | undefined, current: KeyVersion): void {
     const previous = entry?.live ? { revision: entry.modRevision, sub: entry.sub } : undefined;
     this.services.moved(entry?.live ? entry : undefined, current);

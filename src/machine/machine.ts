@@ -355,6 +355,11 @@ export class Machine {
     return this.keys.index.get(key)?.liveAt(before);
   }
 
+  /** When the key was last deleted, whether or not it is there again; 0: never, or before a compaction. */
+  lastDeletion(key: Key): Revision {
+    return this.keys.index.get(key)?.lastDeletion ?? revisionOf(0);
+  }
+
   lease(id: LeaseId): { ttlMs: number; remainingMs: number; keys: readonly Key[] } | undefined {
     const times = this.leaseTimes(id);
     return times && { ...times, keys: [...(this.parts.leases.get(id)?.keys ?? [])].sort() };
@@ -433,6 +438,11 @@ export class Machine {
   config(namespace: string, key: string, revision: Revision = revisionOf(0)): ConfigVersion | undefined {
     this.mustBeReadable(revision);
     return configAt(this.parts, namespace, key, revision);
+  }
+
+  /** The version for all, which may be a deletion: newer ones are in a release, or were taken back. */
+  configForAll(namespace: string, key: string): ConfigVersion | undefined {
+    return this.configVersion(namespace, key, this.parts.documents.versionForAll(namespace, key));
   }
 
   /** One kept version of a document, which may be a deletion. */

@@ -26,7 +26,20 @@ export interface ConfigPrecondition {
   readonly version: number;
 }
 
-export interface Publication {
+/** What releases would refuse otherwise. */
+export interface Insistence {
+  /** Open releases of its documents are taken back. */
+  readonly replace?: boolean | undefined;
+  /** It may have contents that a guard has taken back. */
+  readonly again?: boolean | undefined;
+}
+
+/** Without what is false, so that commands do not grow by it. */
+export function insistenceOf({ replace, again }: Insistence): Insistence {
+  return { replace: replace || undefined, again: again || undefined };
+}
+
+export interface Publication extends Insistence {
   readonly changes: readonly ConfigChange[];
   readonly preconditions: readonly ConfigPrecondition[];
   /** The revision by whose schemas and layers it was prepared. Undefined: the member knew of none that apply. */

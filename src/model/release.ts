@@ -34,7 +34,7 @@ export interface Step {
   readonly percent: number;
   /** The label whose value gives a consumer its place; empty: its name does. */
   readonly by: string;
-  /** Good time after which the guard goes on; 0: a person does. */
+  /** Good time after which the guard goes on; 0 without a guard. */
   readonly forMs: number;
 }
 
@@ -52,6 +52,8 @@ export interface ReleasedVersion {
   readonly base: number;
   /** The last revision in which an earlier release on the same base was taken back; 0: none was. */
   readonly takenBackAt: number;
+  /** It is in the release because it builds on a document that is. */
+  readonly derived?: true;
 }
 
 export interface Guard {
@@ -112,6 +114,10 @@ export function isOpen({ state }: Release): boolean {
 /** Index of the last step that was taken. */
 export function currentStep({ admissions }: Release): number {
   return admissions.at(-1)?.step ?? 0;
+}
+
+export function currentLimit({ admissions }: Release): number {
+  return admissions.at(-1)?.limit ?? NO_PLACE;
 }
 
 /** What the rules of a release ask of a consumer. */

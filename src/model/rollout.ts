@@ -14,19 +14,14 @@ export interface ReleasePlan extends Rollout {
   readonly limit: number;
 }
 
-/** The step is for its whole audience. */
-export function isForWholeAudience({ count, percent }: Step): boolean {
-  return count === 0 && (percent === 0 || percent === 100);
-}
-
 /**
- * The limit that lets in as many as the step asks for: the k-th lowest place. The share itself as a limit would often reach nobody among few.
- * @param places the lowest of the audience's, in any order
- * @param total of the audience; more than the places where those are too many to gather
+ * The limit that lets in as many as the step asks for: the k-th lowest place. Among few, the share itself as a limit would often reach nobody.
+ * @param places of the step's audience, rising
+ * @param tooMany they are only a part of it
  */
-export function limitFor(step: Step, places: readonly number[], total = places.length): number {
-  if (isForWholeAudience(step)) return LAST_PLACE;
-  const wanted = Math.min(total, step.count || Math.ceil((step.percent * total) / 100));
-  if (wanted > places.length) return Math.floor(LAST_PLACE * (wanted / total));
-  return places.toSorted((a, b) => a - b)[wanted - 1] ?? NO_PLACE;
+export function limitFor({ count, percent }: Step, places: readonly number[], tooMany: boolean): number {
+  if (count === 0 && (percent === 0 || percent === 100)) return LAST_PLACE;
+  if (count === 0 && tooMany) return Math.floor((LAST_PLACE / 100) * percent);
+  const wanted = count || Math.ceil((percent * places.length) / 100);
+  return places[Math.min(wanted, places.length) - 1] ?? NO_PLACE;
 }

@@ -84,14 +84,15 @@ export class Leadership {
   }
 
   /**
-   * Appends an empty batch if the machine wants one: leases are due or there is other work left, or there are leases and the cluster clock, which moves only
+   * Appends an empty batch if the machine wants one: leases are due or there is other work left, or there are leases or guarded releases and the cluster clock, which moves only
    * by commits, would fall behind.
    */
   proposeUpkeep(raft: Raft, machine: Machine, now: number): void {
     if (!this.intake.isEmpty || this.unproposed.length > 0 || !this.hasRoom(machine.appliedIndex)) return;
     const { nextDeadline, backlog } = machine.status();
     const due = nextDeadline !== undefined && nextDeadline <= this.clock.peek(now, machine.clock);
-    const behind = nextDeadline !== undefined && now - this.lastProposalAt >= this.electionMs / 2;
+    const behind =
+      (nextDeadline !== undefined || machine.releases.areTimed) && now - this.lastProposalAt >= this.electionMs / 2;
     if (!due && !behind && !backlog) return;
     this.unproposed.push(this.encode([], machine, now));
     this.append(raft, now);

@@ -43,7 +43,9 @@ export class HalfDocuments {
 
 /** What makes the document whole again; undefined: it is. */
 export function mended(machine: Machine, { namespace, key }: DocumentName): ConfigChange | undefined {
-  const [history] = machine.configHistory(namespace, key, 0, 1);
+  const found = machine.configForAll(namespace, key);
+  // A version whose release is lost was never for all.
+  const history = found?.release === undefined ? found : undefined;
   const document = current(machine, configKey(namespace, key));
   const change = (content: ConfigChange['content']): ConfigChange => ({
     namespace,
@@ -57,7 +59,7 @@ export function mended(machine: Machine, { namespace, key }: DocumentName): Conf
   }
   if (history?.revision === document.modRevision) return undefined;
   const sha256 = createHash('sha256').update(document.value).digest('hex');
-  return change({ value: document.value, contentType: history?.contentType ?? '', sha256, source: history?.source });
+  return change({ value: document.value, contentType: found?.contentType ?? '', sha256, source: history?.source });
 }
 
 function contentOf({ value, contentType, sha256, source }: ConfigVersion): ConfigChange['content'] {

@@ -72,6 +72,8 @@ async function publish(
       kind: 'configPublish',
       changes: [change],
       preconditions: [],
+      replace: true,
+      again: true,
       // What was in force once is not checked again.
       preparedAt: machine.revision,
       author: 'quorate data rescue',

@@ -197,6 +197,9 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   bulk: 16,
   changeAuth: 17,
   auditHeads: 18,
+  releaseBegin: 19,
+  releaseMove: 20,
+  releaseJudge: 21,
   putNamespace: 24,
 };
 const commandKinds = new Map(

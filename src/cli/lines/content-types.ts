@@ -61,9 +61,10 @@ function historyOf(document: KeyValue): string {
   return `${historyRoot}${documentNameOf(document)}/`;
 }
 
-/** A record begins with a line of JSON. Undefined: there is none, or it is that of a document below this one. */
+/** A record begins with a line of JSON. Undefined: there is none, or it is that of a document below this one, or of a release. */
 function typeIn(record: KeyValue | undefined, document: KeyValue): string | undefined {
   if (!record || record.key.includes('/', historyOf(document).length)) return undefined;
+  if (record.mod_revision !== document.mod_revision) return undefined;
   const head: unknown = JSON.parse(record.value.toString('utf8', 0, record.value.indexOf('\n')));
   const type = typeof head === 'object' && head !== null && 'contentType' in head ? head.contentType : '';
   return typeof type === 'string' ? type : '';

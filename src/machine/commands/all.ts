@@ -23,6 +23,9 @@ import { type PutCommand, put } from './put.js';
 import { type PutNamespaceCommand, putNamespace } from './put-namespace.js';
 import { type PutServiceCommand, putService } from './put-service.js';
 import { type RegisterCommand, register } from './register.js';
+import { type ReleaseBeginCommand, releaseBegin } from './release-begin.js';
+import { type ReleaseJudgeCommand, releaseJudge } from './release-judge.js';
+import { type ReleaseMoveCommand, releaseMove } from './release-move.js';
 import { type SetHealthCommand, setHealth } from './set-health.js';
 import { type SetStatusCommand, setStatus } from './set-status.js';
 import { type TxnCommand, txn } from './txn.js';
@@ -38,6 +41,9 @@ interface Commands {
   readonly configPublish: ConfigPublishCommand;
   readonly configRollback: ConfigRollbackCommand;
   readonly putNamespace: PutNamespaceCommand;
+  readonly releaseBegin: ReleaseBeginCommand;
+  readonly releaseMove: ReleaseMoveCommand;
+  readonly releaseJudge: ReleaseJudgeCommand;
   readonly register: RegisterCommand;
   readonly deregister: DeregisterCommand;
   readonly setStatus: SetStatusCommand;
@@ -64,6 +70,9 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   configPublish,
   configRollback,
   putNamespace,
+  releaseBegin,
+  releaseMove,
+  releaseJudge,
   register,
   deregister,
   setStatus,

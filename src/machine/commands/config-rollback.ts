@@ -1,6 +1,6 @@
 import { configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
-import type { Label, Publication } from '../../model/publication.js';
+import { type Insistence, insistenceOf, type Label, type Publication } from '../../model/publication.js';
 import { checkPublication, writePublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { checkVersion } from '../config/publishing.js';
@@ -8,7 +8,7 @@ import { stale } from '../config/staleness.js';
 import { failure } from '../failure.js';
 import { type CommandType, isLive } from './command-type.js';
 
-export interface ConfigRollbackCommand extends Label {
+export interface ConfigRollbackCommand extends Label, Insistence {
   readonly kind: 'configRollback';
   readonly namespace: string;
   readonly key: string;
@@ -23,7 +23,7 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     ...message,
     prepared: prepared && publicationToMessage({ ...message, ...prepared }),
   }),
-  fromMessage: ({ namespace, key, toVersion, ifVersion, author, comment, publishedAtMs, prepared }) => ({
+  fromMessage: ({ namespace, key, toVersion, ifVersion, author, comment, publishedAtMs, prepared, ...rest }) => ({
     kind: 'configRollback',
     namespace,
     key,
@@ -33,6 +33,7 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     comment,
     publishedAtMs,
     prepared: prepared ? publicationFromMessage(prepared) : undefined,
+    ...insistenceOf(rest),
   }),
   /** Publishes the content of a kept version as a new version; a version that records a deletion has no content. */
   apply(parts, command) {
@@ -53,6 +54,7 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     const publication = command.prepared ?? {
       changes: [{ namespace, key, content: target, ifVersion }],
       preconditions: [],
+      ...insistenceOf(command),
     };
     const refused = checkPublication(parts, publication);
     if (refused !== undefined) return refused;

@@ -2,7 +2,7 @@
 import { asBuffer } from '../../base/bytes.js';
 import { revision } from '../../base/ids.js';
 import type { Source } from '../../model/layers.js';
-import type { ConfigChange, Label, Publication } from '../../model/publication.js';
+import { type ConfigChange, insistenceOf, type Label, type Publication } from '../../model/publication.js';
 import type * as wire from '../../proto/command.js';
 
 export function publicationToMessage(publication: Publication & Label): wire.ConfigPublishIn {
@@ -11,6 +11,7 @@ export function publicationToMessage(publication: Publication & Label): wire.Con
     changes: changes.map(changeToMessage),
     preconditions: [...preconditions],
     preparedAt,
+    ...insistenceOf(publication),
     author,
     comment,
     publishedAtMs,
@@ -23,6 +24,7 @@ export function publicationFromMessage(message: wire.ConfigPublish): Publication
     changes: changes.map(changeFromMessage),
     preconditions,
     preparedAt: preparedAt === 0 ? undefined : revision(preparedAt),
+    ...insistenceOf(message),
     author,
     comment,
     publishedAtMs,

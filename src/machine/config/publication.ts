@@ -9,6 +9,7 @@ import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { checkVersion, publish } from './publishing.js';
+import { checkAgainstReleases, takeBackReplaced } from './release-conflicts.js';
 import { checkFresh } from './staleness.js';
 
 export interface Circumstances {
@@ -26,13 +27,15 @@ export function checkPublication(
     checkNames(publication) ??
     checkVersions(parts, publication) ??
     checkFresh(parts, publication, stored) ??
+    checkAgainstReleases(parts, publication) ??
     checkDeletions(parts, publication)
   );
 }
 
 /** Into the revision that is being made. @returns the new version of each change */
-export function writePublication(parts: Parts, { changes }: Publication, label: Label): number[] {
-  return changes.map((change) => publish(parts, change, label));
+export function writePublication(parts: Parts, publication: Publication, label: Label): number[] {
+  takeBackReplaced(parts, publication, label);
+  return publication.changes.map((change) => publish(parts, change, label));
 }
 
 export function growthOfPublication(keys: KeySpace, { changes }: Publication): Growth {

@@ -1,7 +1,13 @@
 /** New versions of documents, each with its history record. */
-import { type Key, NO_LEASE } from '../../base/ids.js';
-import { configKey, historyKey, historyRecord } from '../../model/config-keys.js';
-import type { ConfigChange, Label } from '../../model/publication.js';
+import { NO_LEASE } from '../../base/ids.js';
+import {
+  type ConfigVersion,
+  configKey,
+  type DocumentName,
+  historyKey,
+  historyRecord,
+} from '../../model/config-keys.js';
+import type { ConfigChange, ConfigContent, Label } from '../../model/publication.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
@@ -22,29 +28,62 @@ export function checkVersion(parts: Parts, namespace: string, key: string, expec
   });
 }
 
-/** Writes the document, its history record, and forgets the history record that is too many. */
+/** Writes the document and a new version of it. */
 export function publish(parts: Parts, change: ConfigChange, label: Label): number {
+  const { namespace, key } = change;
+  const former = parts.documents.versionForAll(namespace, key);
+  writeDocument(parts, change);
+  const version = addVersion(parts, change, label);
+  pruneIfOverdue(parts, change, former, version);
+  return version;
+}
+
+/** Makes the version of a release the one for all. Its record is written again without the mark, so plain watches hear of a publication as any other. */
+export function publishReleased(parts: Parts, released: ConfigVersion): void {
+  const { namespace, key, version, value } = released;
+  const former = parts.documents.versionForAll(namespace, key);
+  writeDocument(parts, { namespace, key, content: released.deleted ? 'delete' : released });
+  parts.keys.put(
+    historyKey(namespace, key, version),
+    historyRecord({ ...released, release: undefined }, value),
+    NO_LEASE,
+  );
+  pruneIfOverdue(parts, released, former, version);
+}
+
+const deletion: ConfigContent = { value: EMPTY_VALUE, contentType: '', sha256: '' };
+
+/**
+ * Writes a history record, and forgets the one that is too many.
+ * @param release that has it; its record must follow. Undefined: it is for all
+ */
+export function addVersion(parts: Parts, change: ConfigChange, label: Label, release?: number): number {
   const { keys, documents, bounds } = parts;
   const { namespace, key, content } = change;
   const version = documents.lastVersion(namespace, key) + 1;
   const { author, comment, publishedAtMs } = label;
-  if (content === 'delete') {
-    deleteIfLive(keys, configKey(namespace, key));
-    const head = { version, contentType: '', sha256: '', author, comment, publishedAtMs, deleted: true };
-    keys.put(historyKey(namespace, key, version), historyRecord(head, EMPTY_VALUE), NO_LEASE);
-  } else {
-    const { value, contentType, sha256, source } = content;
-    keys.put(configKey(namespace, key), value, NO_LEASE);
-    const head = { version, contentType, sha256, author, comment, publishedAtMs, deleted: false, source };
-    keys.put(historyKey(namespace, key, version), historyRecord(head, value), NO_LEASE);
-  }
-  writeLayers(parts, namespace, key, content === 'delete' ? undefined : content.source);
-  if (version > bounds.keptVersions) deleteIfLive(keys, historyKey(namespace, key, version - bounds.keptVersions));
-  documents.published(namespace, key, version);
+  const deleted = content === 'delete';
+  const { value, contentType, sha256, source } = deleted ? deletion : content;
+  const head = { version, release, contentType, sha256, author, comment, publishedAtMs, deleted, source };
+  keys.put(historyKey(namespace, key, version), historyRecord(head, value), NO_LEASE);
+  if (release === undefined) documents.published(namespace, key, version);
+  const surplus = version - bounds.keptVersions;
+  if (surplus > 0 && surplus !== documents.versionForAll(namespace, key)) prune(parts, change, surplus);
   return version;
 }
 
-function deleteIfLive(keys: Parts['keys'], key: Key): void {
-  const entry = keys.index.get(key);
-  if (entry?.live) keys.delete(key, entry);
+function writeDocument(parts: Parts, { namespace, key, content }: Omit<ConfigChange, 'ifVersion'>): void {
+  if (content === 'delete') parts.keys.deleteIfLive(configKey(namespace, key));
+  else parts.keys.put(configKey(namespace, key), content.value, NO_LEASE);
+  writeLayers(parts, namespace, key, content === 'delete' ? undefined : content.source);
+}
+
+/** A version is kept as long as it is for all, however many releases are taken back after it. */
+function pruneIfOverdue(parts: Parts, name: DocumentName, former: number, newest: number): void {
+  if (former <= newest - parts.bounds.keptVersions) prune(parts, name, former);
+}
+
+function prune({ keys, releases }: Parts, { namespace, key }: DocumentName, version: number): void {
+  keys.deleteIfLive(historyKey(namespace, key, version));
+  releases.pruned(namespace, key, version);
 }

@@ -1,8 +1,11 @@
 /** Releases, now and as of a revision. Derived from their records in the key space. */
+
+import { asBuffer } from '../../base/bytes.js';
 import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { RecentMap } from '../../base/recent-map.js';
 import { type ConfigVersion, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
+import { type Judgement, judgementKey } from '../../model/judgement.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import {
   isOpen,
@@ -38,6 +41,10 @@ export class ReleaseTable {
   private readonly opened = new Map<number, Release>();
   /** The id of the release that brought a version, by the key of its history record. */
   private readonly origins = new Map<Key, number>();
+  /** Ids of those that a guard is timing. */
+  private readonly timed = new Set<number>();
+  /** Versions that a guard has taken back, rising, by `{namespace}/{key}`. */
+  private readonly rejected = new Map<string, readonly number[]>();
   /** The last revision that wrote a release, by namespace. */
   private readonly written = new Map<string, number>();
   private readonly parsed = new RecentMap<string, Release>(mostParsed);
@@ -46,6 +53,15 @@ export class ReleaseTable {
     private readonly keys: KeySpace,
     private readonly documents: DocumentVersions,
   ) {}
+
+  get isUnused(): boolean {
+    return this.written.size === 0;
+  }
+
+  /** The cluster clock must go on. */
+  get areTimed(): boolean {
+    return this.timed.size > 0;
+  }
 
   get openCount(): number {
     return this.opened.size;
@@ -74,6 +90,45 @@ export class ReleaseTable {
   get(namespace: string, id: number, revision = now): Release | undefined {
     const entry = this.keys.index.get(releaseKey(namespace, id));
     return entry && this.read(entry, revision);
+  }
+
+  /** The ids of a namespace below `before`, falling. The index can only be walked upwards, so it is done in windows that grow. */
+  idsBefore(namespace: string, before: number, most: number): readonly number[] {
+    let ids: readonly number[] = [];
+    for (let end = before, span = most; end > 0 && ids.length < most; end -= span, span *= 2) {
+      const found: number[] = [];
+      this.keys.index.scan(
+        releaseKey(namespace, Math.max(0, end - span)),
+        releaseKey(namespace, end),
+        (_key, entry) => {
+          if (entry.live) found.push(entry.createRevision);
+          return true;
+        },
+      );
+      ids = ids.concat(found.reverse());
+    }
+    return ids.slice(0, most);
+  }
+
+  /** Of the releases that brought the kept versions of a document, falling. */
+  idsOf(namespace: string, key: string): readonly number[] {
+    const ids: number[] = [];
+    for (let version = this.documents.lastVersion(namespace, key); this.isKept(namespace, key, version); version--) {
+      const id = this.origins.get(historyKey(namespace, key, version));
+      if (id !== undefined) ids.push(id);
+    }
+    return ids;
+  }
+
+  /** The guard's last one. */
+  judgementOf(release: Release): Judgement | undefined {
+    const entry = this.keys.index.get(judgementKey(release));
+    return entry?.live ? (JSON.parse(asBuffer(this.keys.newest(entry).value).toString()) as Judgement) : undefined;
+  }
+
+  /** Kept versions that a guard has taken back, rising. */
+  rejectedVersions(namespace: string, key: string): readonly number[] {
+    return this.rejected.get(`${namespace}/${key}`)?.filter((version) => this.isKept(namespace, key, version)) ?? [];
   }
 
   /** The open release that has the document. */
@@ -111,14 +166,19 @@ export class ReleaseTable {
     this.note(release);
   }
 
-  /** A history record was deleted. */
-  pruned(record: Key): void {
-    this.origins.delete(record);
+  /** A history record was deleted. A release goes with the last one that it names. */
+  pruned(namespace: string, key: string, version: number): void {
+    const release = this.ofVersion(namespace, key, version);
+    if (!release) return;
+    this.origins.delete(historyKey(namespace, key, version));
+    if (release.versions.some((each) => this.isKept(namespace, each.key, each.version))) return;
+    this.keys.deleteIfLive(releaseKey(namespace, release.id));
+    this.keys.deleteIfLive(judgementKey(release));
   }
 
   /** Sees every version of an image, in revision order. */
   load({ key, value, deleted }: KeyVersion): void {
-    if (deleted) this.pruned(key);
+    if (deleted) this.origins.delete(key);
     else if (key.startsWith(RELEASE_ROOT)) this.note(parseRelease(value));
   }
 
@@ -126,11 +186,19 @@ export class ReleaseTable {
     const { namespace, id, state } = release;
     if (isOpen(release)) this.opened.set(id, release);
     else this.opened.delete(id);
+    if (release.guard && state === 'RUNNING') this.timed.add(id);
+    else this.timed.delete(id);
     this.written.set(namespace, release.movedAt);
     for (const { key, version, base } of release.versions) {
       this.origins.set(historyKey(namespace, key, version), id);
       this.documents.released(namespace, key, version, state === 'FOR_ALL' ? version : base);
+      if (state === 'TAKEN_BACK' && release.byGuard)
+        this.rejected.set(`${namespace}/${key}`, [...this.rejectedVersions(namespace, key), version]);
     }
+  }
+
+  private isKept(namespace: string, key: string, version: number): boolean {
+    return this.keys.index.get(historyKey(namespace, key, version))?.live ?? false;
   }
 
   private read(entry: KeyEntry, revision: Revision): Release | undefined {

@@ -6,6 +6,7 @@ import { submitPublication } from '../../config/pipeline.js';
 import type { Wish, WishedChange, WishedContent } from '../../config/wish.js';
 import type { Machine } from '../../machine/machine.js';
 import type { ConfigChange, Label } from '../../model/publication.js';
+import { type Insistence, insistenceOf } from '../../model/publication.js';
 import {
   checkComment,
   checkConfigKey,
@@ -81,12 +82,21 @@ export function onRollback(request: RollbackRequest, call: UnaryCall<RollbackRes
     throw new QuorateError('INVALID_FIELD', `to_version ${toVersion} must be 1 or more`, { field: 'to_version' });
   if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
   submitPublication(call, {
-    wish: (machine) => ({ changes: restoring(machine, request), preconditions: [] }),
+    wish: (machine) => ({ changes: restoring(machine, request), preconditions: [], ...insistenceOf(request) }),
     requestId,
     kind: 'configPublish',
     command(publication) {
       const prepared = publication.preparedAt === undefined ? undefined : publication;
-      return { kind: 'configRollback', namespace, key, toVersion, ifVersion, prepared, ...labelOf(request) };
+      return {
+        kind: 'configRollback',
+        namespace,
+        key,
+        toVersion,
+        ifVersion,
+        prepared,
+        ...labelOf(request),
+        ...insistenceOf(request),
+      };
     },
     done: (result, revision) => call.reply(oneVersion(result, headerOf(call.replica, revision))),
   });
@@ -122,14 +132,19 @@ export function labelOf({ author, comment }: Provenance): Label {
 function publish<Response extends object>(
   call: UnaryCall<Response>,
   wish: Wish,
-  request: Provenance,
+  request: Provenance & Insistence,
   answer: (result: { readonly versions: readonly number[] }, header: ResponseHeaderIn) => Response,
 ): void {
   submitPublication(call, {
     wish,
     requestId: request.requestId,
     kind: 'configPublish',
-    command: (publication) => ({ kind: 'configPublish', ...publication, ...labelOf(request) }),
+    command: (publication) => ({
+      kind: 'configPublish',
+      ...publication,
+      ...labelOf(request),
+      ...insistenceOf(request),
+    }),
     done: (result, revision) => call.reply(answer(result, headerOf(call.replica, revision))),
   });
 }

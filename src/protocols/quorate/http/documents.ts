@@ -5,7 +5,7 @@ import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { keysBelow, readBack, readEach, walkKeys } from '../../../instances/walk.js';
 import type { Machine } from '../../../machine/machine.js';
-import { CONFIG_ROOT, configKey, parseConfigKey } from '../../../model/config-keys.js';
+import { CONFIG_ROOT, parseConfigKey } from '../../../model/config-keys.js';
 import { namesBelow, need } from '../../../model/grant.js';
 import { checkConfigKey, checkNamespace } from '../../../model/validate.js';
 import { configService } from '../../../proto/quorate.js';
@@ -42,7 +42,7 @@ export const documentRoutes = {
       machine.configHistory(namespace, key, version, 1).map(documentSummary)[0];
     call.read(readOf(input), (machine) => {
       const { revision } = machine;
-      const newest = newestSummary(configKey(namespace, key), machine);
+      const newest = before({ version: 0 }, machine);
       if (!newest) throw notFound(namespace, key);
       readBack(call, newest, limits.keptVersions, before, (versions) => call.reply({ revision, versions }));
     });
@@ -82,10 +82,11 @@ export function requireDocument(call: Access, { namespace, key }: Pick<DocumentS
   call.require(need.document('read', namespace, key));
 }
 
-/** Of the document under this key of the store; it may record a deletion. */
+/** Of the version for all of the document under this key of the store; it may record a deletion. */
 export function newestSummary(key: Key, machine: Machine): DocumentSummary | undefined {
   const name = parseConfigKey(key);
-  return name && machine.configHistory(name.namespace, name.key, 0, 1).map(documentSummary)[0];
+  const found = name && machine.configForAll(name.namespace, name.key);
+  return found && documentSummary(found);
 }
 
 function documentSummary(document: Omit<DocumentSummary, 'size'> & { readonly value: Uint8Array }): DocumentSummary {

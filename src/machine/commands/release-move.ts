@@ -1,0 +1,72 @@
+import { type Need, need } from '../../model/grant.js';
+import { currentStep, isOpen, type Release } from '../../model/release.js';
+import type { Rights } from '../../model/rights.js';
+import { finish, goOn, hold, takeBack } from '../config/release-moves.js';
+import { failure } from '../failure.js';
+import type { ErrorResult } from '../types.js';
+import type { CommandType } from './command-type.js';
+
+/** The log has it as JSON: the names of the fields are part of the format. */
+export interface ReleaseMoveCommand {
+  readonly kind: 'releaseMove';
+  readonly namespace: string;
+  readonly id: number;
+  readonly move: 'NEXT' | 'FINISH' | 'BACK' | 'HOLD';
+  /** From 1; 0: whichever it is at. */
+  readonly ifStep: number;
+  /** Of the next step. */
+  readonly limit: number;
+  readonly author: string;
+  readonly comment: string;
+}
+
+export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
+  toMessage: (command) => ({ json: JSON.stringify(command) }),
+  fromMessage: ({ json }) => JSON.parse(json) as ReleaseMoveCommand,
+  apply(parts, { namespace, id, move, ifStep, limit, author, comment }) {
+    const release = parts.releases.get(namespace, id);
+    if (!release) return releaseNotFound(namespace, id);
+    const refused = checkMove(release, ifStep);
+    if (refused) return refused;
+    const mover = { movedBy: author, byGuard: false, why: comment };
+    if (move === 'NEXT') goOn(parts, release, limit, mover);
+    else if (move === 'FINISH') finish(parts, release, mover);
+    else if (move === 'BACK') takeBack(parts, release, mover);
+    else hold(parts, release, mover);
+    parts.keys.commit();
+    return { kind: 'configPublish', versions: [] };
+  },
+  lacks(rights, { namespace, id, move }, { releases }) {
+    const release = releases.get(namespace, id);
+    return release
+      ? lacksForMove(rights, release, move)
+      : rights.lacks(need.some(need.documents('write', namespace, '')));
+  },
+  growth: (_keys, { move }) => (move === 'BACK' || move === 'HOLD' ? 'none' : 'change'),
+};
+
+/** Who may write one of its documents may take it back. All else needs the rights that its beginning did. */
+function lacksForMove(
+  rights: Rights,
+  { namespace, versions }: Release,
+  move: ReleaseMoveCommand['move'],
+): Need | undefined {
+  const lacking = versions.filter(({ key }) => !rights.allows(need.document('write', namespace, key)));
+  if (move === 'BACK' && lacking.length < versions.length) return undefined;
+  const first = lacking.find(({ derived }) => !derived);
+  return first && need.document('write', namespace, first.key);
+}
+
+function checkMove(release: Release, ifStep: number): ErrorResult | undefined {
+  const { id, state } = release;
+  const step = currentStep(release) + 1;
+  const moved = (text: string) =>
+    failure('RELEASE_MOVED', `release ${id} ${text}`, { release: String(id), state, step: String(step) });
+  if (!isOpen(release))
+    return moved(state === 'FOR_ALL' ? 'is for all already: a rollback undoes it' : 'was taken back');
+  return ifStep === 0 || ifStep === step ? undefined : moved(`is at step ${step}, not at ${ifStep}`);
+}
+
+export function releaseNotFound(namespace: string, id: number): ErrorResult {
+  return failure('RELEASE_NOT_FOUND', `${namespace} has no release ${id}`, { namespace, release: String(id) });
+}
