@@ -32,7 +32,7 @@ import {
   Settings,
   Status,
 } from './services.js';
-import { Subscribers } from './subscribers.js';
+import { Subscribers, Uptake } from './subscribers.js';
 
 export interface Route {
   readonly summary: string;
@@ -166,6 +166,11 @@ export const routes = {
   ),
   'GET /subscribers/services/{namespace}/{service}': route('Who follows a service, on all members', {}, Subscribers),
   'GET /subscribers/documents/{namespace}/{key...}': route('Who follows a document, on all members', {}, Subscribers),
+  'GET /consumers/{namespace}/{key...}': route(
+    'How many have which version of a document',
+    { waitMs: count.optional().describe('Wait so long at most until each has what it should, or has refused it.') },
+    Uptake,
+  ),
 
   'GET /keys': route(
     'Keys with the beginning of their values',

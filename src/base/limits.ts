@@ -206,6 +206,23 @@ export const limits = {
   subscribersListed: 1_000,
   /** Documents that a watch says it holds back. */
   heldBackDocuments: 100,
+  /** Documents that a watch names one by one. */
+  keysPerWatch: 128,
+  /** Of a consumer: its labels, all its facts together, and the releases of a namespace that it holds. */
+  consumerLabels: 32,
+  consumerBytes: 4 * KiB,
+  consumerHolds: 100,
+  /** Consumers of a release that are gathered; and how long a watch is remembered that ended during one. */
+  censusConsumers: 20_000,
+  endedWatchMs: 900_000,
+  /** Reports after a change are spread over so much time for each watch of the member. */
+  reportSpreadMs: 0.5,
+  /** During a guarded release programs report their calls so often, and those count for so long. */
+  reportEveryMs: 10_000,
+  reportedCallsMs: 30_000,
+  /** A call waits for the consumers of documents so long at most, and asks the members so often. */
+  maxUptakeWaitMs: 600_000,
+  uptakePollMs: 150,
   /** Keys that one page of `/api/v1/keys` looks through, and a search. */
   keysCounted: 50_000,
   keysSearched: 200_000,

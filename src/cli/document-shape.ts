@@ -19,6 +19,8 @@ export function documentJson(document: ConfigDocument): object {
     comment: document.comment,
     publishedAt: new Date(document.publishedAtMs).toISOString(),
     revision: document.revision,
+    ...(document.since === document.revision ? {} : { since: document.since }),
+    ...(document.release === 0 ? {} : { release: document.release }),
   };
 }
 

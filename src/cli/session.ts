@@ -6,6 +6,7 @@ import type { QuorateClient } from '../client/client.js';
 import { reasonOf } from '../client/errors.js';
 import { answer, type CallSettings, callSettings, type Format, type Servers } from './call.js';
 import { connect } from './connect/connect.js';
+import { consumerOfCommand } from './consumer-option.js';
 import { escapeControls } from './table.js';
 import type { Terminal } from './terminal.js';
 
@@ -31,7 +32,7 @@ export async function withClient<T>(
   let told: Promise<void> | undefined;
   const tellOnce = (): Promise<void> => (told ??= tellCluster(client, settings, terminal));
   // Not afterwards: the change may end the login.
-  const client = connect(settings, () => void tellOnce());
+  const client = connect({ ...settings, consumer: consumerOfCommand(command, terminal) }, () => void tellOnce());
   try {
     return await work({
       tellCluster: tellOnce,

@@ -3,13 +3,14 @@ import { type AcknowledgeResponse, registryService } from '../proto/quorate.js';
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 import { messageOf, reasonOf } from './errors.js';
+import type { Feedback } from './follower.js';
 
 const procedure = {
   method: registryService.acknowledge,
   convert: ({ known }: AcknowledgeResponse): boolean => known,
 };
 
-export class Acknowledger {
+export class Acknowledger implements Feedback {
   /** Serves the watch; undefined: nobody does just now. */
   private endpoint: Endpoint | undefined;
   /** The consumer acts by everything up to here. */

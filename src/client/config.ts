@@ -1,5 +1,7 @@
 /** Config documents: read, publish, follow. */
+import { present } from '../base/assert.js';
 import { QuorateError } from '../base/errors.js';
+import type { ConsumerIn, ConsumersResponse } from '../proto/consumer.js';
 import {
   type ConfigChangeIn,
   configService,
@@ -16,16 +18,18 @@ import { type BindOptions, ConfigBinding } from './binding/binding.js';
 import type { Place } from './binding/document-tree.js';
 import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js';
 import { type Content, content, jsonContent, list, text, wrong } from './checks.js';
-import { type ConfigSelection, configFollower, configViewModel, reportingFollower } from './config-watch.js';
+import { type ConfigSelection, ConfigSource, configViewModel } from './config-watch.js';
 import type { Connection } from './connection.js';
+import type { ForAllOption } from './consumer.js';
 import { ConfigDocument, type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
 import type { ConfigChangesEvent, ConfigEvent, WatchOptions } from './events.js';
 import type { CallOptions, ReadOptions } from './options.js';
 import { readMessage } from './read.js';
+import { type Uptake, uptakeOf, type WaitOptions, waitingCall } from './uptake.js';
 import { LiveView, type ViewOptions } from './view.js';
 import { Watch } from './watch.js';
 
-export interface GetOptions extends ReadOptions {
+export interface GetOptions extends ReadOptions, ForAllOption {
   /** One of the kept versions instead of the newest. */
   readonly version?: number;
 }
@@ -36,7 +40,7 @@ export interface MutationOptions extends CallOptions {
   readonly comment?: string;
 }
 
-export interface ConditionalOptions extends MutationOptions {
+export interface ConditionalOptions extends MutationOptions, WaitOptions {
   /** Only if this is the current version (0: only if the document does not exist), else VERSION_MISMATCH. */
   readonly ifVersion?: number;
 }
@@ -51,6 +55,8 @@ export interface Published {
   readonly version: number;
   /** The revision of the key space in which it was published. */
   readonly revision: number;
+  /** Only with `waitMs`. */
+  readonly uptake?: Uptake;
 }
 
 /** Text, bytes, or any other object, which is written as JSON (content type application/json unless told otherwise). */
@@ -62,12 +68,12 @@ export type PublishChange = {
   readonly ifVersion?: number;
 } & ({ readonly put: DocumentValue; readonly contentType?: string } | { readonly delete: true });
 
-export interface PublishOptions extends MutationOptions {
+export interface PublishOptions extends MutationOptions, WaitOptions {
   /** Conditions on documents that the publication does not change; version 0: must not exist. */
   readonly preconditions?: readonly { readonly name: DocumentName; readonly version: number }[];
 }
 
-export interface ListOptions extends ReadOptions {
+export interface ListOptions extends ReadOptions, ForAllOption {
   /** Only keys that begin with this. */
   readonly prefix?: string;
   /** Leave the values out. */
@@ -123,8 +129,11 @@ export class ConfigClient {
       key: ref.key,
       version: options?.version ?? 0,
       read: readMessage(options),
+      consumer: this.connection.consumer.message(ref.namespace, options),
     };
-    return this.connection.unary(procedures.get, request, options);
+    const document = await this.connection.unary(procedures.get, request, options);
+    if (document && request.consumer && !request.version) this.connection.consumer.holds.note([document]);
+    return document;
   }
 
   /**
@@ -149,7 +158,7 @@ export class ConfigClient {
       comment: options?.comment,
       requestId: this.connection.nextRequestId(),
     };
-    return this.connection.unary(procedures.put, request, options);
+    return waitingCall(this.connection, procedures.put, request, options);
   }
 
   /** Publishes a value as JSON text, with content type application/json unless told otherwise. */
@@ -174,14 +183,14 @@ export class ConfigClient {
       comment: options?.comment,
       requestId: this.connection.nextRequestId(),
     };
-    return this.connection.unary(procedures.delete, request, options);
+    return waitingCall(this.connection, procedures.delete, request, options);
   }
 
   /** Publishes up to 128 changes in one revision: all of them or none. `versions` are in the order of the changes. */
   async publish(
     changes: readonly PublishChange[],
     options?: PublishOptions,
-  ): Promise<{ readonly versions: readonly number[]; readonly revision: number }> {
+  ): Promise<{ readonly versions: readonly number[]; readonly revision: number; readonly uptake?: Uptake }> {
     const changeMessages: ConfigChangeIn[] = [];
     for (const [i, change] of list(changes, 'changes').entries()) {
       const ref = parseDocumentName(change.name);
@@ -210,7 +219,7 @@ export class ConfigClient {
       comment: options?.comment,
       requestId: this.connection.nextRequestId(),
     };
-    return this.connection.unary(procedures.publish, request, options);
+    return waitingCall(this.connection, procedures.publish, request, options);
   }
 
   /** Those with documents or services that the caller may read, by name. */
@@ -220,9 +229,11 @@ export class ConfigClient {
 
   /** All documents of a namespace (or those under a prefix) in key order, as of one revision; pages are fetched as needed. */
   async *list(namespace: string, options?: ListOptions): AsyncGenerator<ConfigDocument, void, undefined> {
+    // The same facts for all pages, or a release could be seen in part.
+    const consumer = this.connection.consumer.message(namespace, options);
     let pageToken: string | undefined;
     do {
-      const page: ConfigPage = await this.listPage(namespace, { ...options, pageToken });
+      const page: ConfigPage = await this.pageFor(consumer, namespace, { ...options, pageToken });
       yield* page.documents;
       pageToken = page.nextPageToken;
     } while (pageToken !== undefined);
@@ -230,7 +241,12 @@ export class ConfigClient {
 
   /** One page of `list`. */
   async listPage(namespace: string, options?: ListPageOptions): Promise<ConfigPage> {
+    return this.pageFor(this.connection.consumer.message(namespace, options), namespace, options);
+  }
+
+  private async pageFor(consumer: ConsumerIn | undefined, namespace: string, options?: ListPageOptions) {
     const request = {
+      consumer,
       namespace,
       prefix: options?.prefix,
       pageSize: options?.pageSize,
@@ -238,7 +254,16 @@ export class ConfigClient {
       keysOnly: options?.keysOnly,
       read: readMessage(options),
     };
-    return this.connection.unary(procedures.list, request, options);
+    const page = await this.connection.unary(procedures.list, request, options);
+    if (consumer) this.connection.consumer.holds.note(page.documents);
+    return page;
+  }
+
+  /** Who follows a document, on all members, and with which version. */
+  async consumers(name: DocumentName, options?: WaitOptions): Promise<Uptake> {
+    const ref = parseDocumentName(name);
+    if (!ref) return refused(name);
+    return waitingCall(this.connection, procedures.consumers, { namespace: ref.namespace, key: ref.key }, options);
   }
 
   /** The kept versions of a document, newest first. @throws QuorateError CONFIG_NOT_FOUND */
@@ -269,7 +294,7 @@ export class ConfigClient {
       comment: options?.comment,
       requestId: this.connection.nextRequestId(),
     };
-    return this.connection.unary(procedures.rollback, request, options);
+    return waitingCall(this.connection, procedures.rollback, request, options);
   }
 
   /**
@@ -277,13 +302,13 @@ export class ConfigClient {
    * members. Begins when iterated; ends with `break`, the signal, its close() or the client's.
    */
   watch(options: ConfigWatchOptions): Watch<ConfigEvent> {
-    return new Watch(configFollower(this.connection, options), options);
+    return new Watch(new ConfigSource(this.connection, options), options);
   }
 
   /** A map of the selected documents by key that keeps itself up to date. */
   view(selection: ConfigSelection, options?: ViewOptions): ConfigView {
     const { log } = this.connection.ring;
-    return new LiveView(configFollower(this.connection, selection), configViewModel, log, options?.signal);
+    return new LiveView(new ConfigSource(this.connection, selection), configViewModel, log, options?.signal);
   }
 
   /**
@@ -302,8 +327,8 @@ export class ConfigClient {
     if (typeof schema?.['~standard']?.validate !== 'function') throw wrong('schema', 'one of Standard Schema', schema);
     const place = placeOf(namespace, at);
     const typed = schema as StandardSchema<unknown, SchemaOutput<Schema>>;
-    const { source, report } = reportingFollower(this.connection, place);
-    return new ConfigBinding(source, place, typed, options, this.connection.ring.log, report);
+    const source = new ConfigSource(this.connection, place, { isBound: true });
+    return new ConfigBinding(source, place, typed, options, this.connection.ring.log);
   }
 }
 
@@ -323,11 +348,15 @@ function placeOf(namespace: string, at: string | { readonly key: string }): Plac
 }
 
 function publishedOf(response: PutConfigResponse | DeleteConfigResponse | RollbackResponse): Published {
-  return { version: response.version, revision: response.header?.revision ?? 0 };
+  return { version: response.version, revision: response.header?.revision ?? 0, ...waitedFor(response) };
 }
 
-function publicationOf(response: PublishResponse): { versions: number[]; revision: number } {
-  return { versions: response.versions, revision: response.header?.revision ?? 0 };
+function publicationOf(response: PublishResponse): { versions: number[]; revision: number; uptake?: Uptake } {
+  return { versions: response.versions, revision: response.header?.revision ?? 0, ...waitedFor(response) };
+}
+
+function waitedFor({ uptake }: Pick<PublishResponse, 'uptake'>): { uptake?: Uptake } {
+  return uptake ? { uptake: uptakeOf(uptake) } : {};
 }
 
 function pageOf(response: ListConfigResponse): ConfigPage {
@@ -349,6 +378,10 @@ const procedures = {
     recover(error: QuorateError): undefined {
       if (error.reason !== 'CONFIG_NOT_FOUND' && error.reason !== 'VERSION_NOT_FOUND') throw error;
     },
+  },
+  consumers: {
+    method: configService.consumers,
+    convert: ({ uptake }: ConsumersResponse) => uptakeOf(present(uptake ?? undefined, 'an answer has its uptake')),
   },
   list: { method: configService.list, convert: pageOf },
   namespaces: {

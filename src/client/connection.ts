@@ -7,6 +7,7 @@ import { authService, type LoginResponse } from '../proto/auth.js';
 import { clusterService, type ListMembersResponse } from '../proto/quorate.js';
 import { flag, milliseconds, wrong } from './checks.js';
 import { ClientCall, type Procedure } from './client-call.js';
+import { OwnConsumer } from './consumer.js';
 import { chooseCredentials } from './credentials.js';
 import type { Endpoint } from './endpoint.js';
 import { parseEndpoint, parseEndpoints, wantTls } from './endpoint-list.js';
@@ -41,6 +42,7 @@ const login = { method: authService.login, isLogin: true, convert: (response: Lo
 export class Connection {
   readonly ring: Ring;
   readonly identity: Identity;
+  readonly consumer: OwnConsumer;
   /** Time for one call unless it says otherwise. */
   readonly timeoutMs: number;
   /** Called before each unary call that changes something. */
@@ -73,6 +75,7 @@ export class Connection {
       () => this.askMembers(),
     );
     this.timeoutMs = milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs');
+    this.consumer = new OwnConsumer(options.consumer, process.env);
     this.waiting = opaque(new WaitingCalls(fullTuning.sweepMs));
     this.identity = new Identity(
       flag(options.anonymous ?? false, 'anonymous') ? {} : chooseCredentials(options, process.env),

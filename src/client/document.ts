@@ -10,6 +10,20 @@ export interface DocumentRef {
   readonly key: string;
 }
 
+/** Programs may make documents of their own, so fields that came after these are optional. */
+type FirstFields =
+  | 'namespace'
+  | 'key'
+  | 'value'
+  | 'version'
+  | 'contentType'
+  | 'sha256'
+  | 'author'
+  | 'comment'
+  | 'publishedAtMs'
+  | 'revision'
+  | 'deleted';
+
 const nothing = Buffer.alloc(0);
 
 /** One version of a config document. */
@@ -18,7 +32,7 @@ export class ConfigDocument {
   readonly key: string;
   /** Exactly the bytes that were published; empty when the read left values out. */
   readonly value: Uint8Array;
-  /** Counts publications and deletions of this document; never goes back. */
+  /** Counts publications and deletions of this document; a number is never used again. */
   readonly version: number;
   readonly contentType: string;
   /** SHA-256 of the value, lower-case hex. */
@@ -31,8 +45,12 @@ export class ConfigDocument {
   readonly revision: number;
   /** This version records a deletion. */
   readonly deleted: boolean;
+  /** A revision that never falls for one reader, while `version` and `revision` do when a release is taken back. */
+  readonly since: number;
+  /** The release that has this version, or took it back; 0: it is or was for all. */
+  readonly release: number;
 
-  constructor(document: Document) {
+  constructor(document: Pick<Document, FirstFields> & Partial<Document>) {
     this.namespace = document.namespace;
     this.key = document.key;
     this.value = document.value.length === 0 ? nothing : document.value;
@@ -44,6 +62,8 @@ export class ConfigDocument {
     this.publishedAtMs = document.publishedAtMs;
     this.revision = document.revision;
     this.deleted = document.deleted;
+    this.since = document.since || document.revision;
+    this.release = document.release ?? 0;
   }
 
   /** `namespace/key`, as every call takes it. */

@@ -6,7 +6,6 @@
 import { QuorateError } from '../base/errors.js';
 import type { Progress, ResponseHeader } from '../proto/quorate.js';
 import type { Method } from '../proto/schema.js';
-import { Acknowledger } from './acknowledger.js';
 import type { Backoff } from './backoff.js';
 import type { Closable, Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
@@ -63,6 +62,16 @@ export interface ContentSum<Item, Changes extends ChangesEvent> {
   forget(): void;
 }
 
+/** Tells the member that serves a watch how far its consumer is. */
+export interface Feedback {
+  /** This member serves it from now on. @param after the revision that it resumes after */
+  onOpened(endpoint: Endpoint, after: number | undefined): void;
+  onLost(): void;
+  /** @param urgent somebody may be waiting */
+  onActed(revision: number, urgent: boolean): void;
+  leave(): void;
+}
+
 /** What differs between the watches. */
 export interface WatchProtocol<Req extends object, Res extends WatchResponse, Item, Changes extends ChangesEvent> {
   readonly method: Method<Req, object, object, Res>;
@@ -70,8 +79,9 @@ export interface WatchProtocol<Req extends object, Res extends WatchResponse, It
   items(snapshot: NonNullable<Res['snapshot']>): Item[];
   changes(revision: number, changes: NonNullable<Res['changes']>): Changes;
   readonly sum?: ContentSum<Item, Changes>;
-  /** Named in the requests: says how far it acts. */
-  readonly subscriber?: string | undefined;
+  readonly feedback?: Feedback | undefined;
+  /** Sees each message, also those that are not passed on. */
+  hear?(response: Res): void;
   /** Somebody may be waiting until the consumer acts by it. */
   isAwaited?(event: SnapshotEvent<Item> | Changes): boolean;
 }
@@ -103,7 +113,6 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   /** The last revision of those passed on for which somebody may wait; 0: all of them are acknowledged. */
   private awaited = 0;
   private driftCount = 0;
-  private readonly acknowledger: Acknowledger | undefined;
   private readonly backoff: Backoff;
   private readonly login: StreamLogin;
   private readonly ofClient: Closable = { close: () => this.end(undefined) };
@@ -120,13 +129,6 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.endpoint = connection.ring.preferred;
     this.backoff = connection.ring.backoff();
     this.login = new StreamLogin(connection);
-    const { subscriber } = protocol;
-    this.acknowledger = subscriber === undefined ? undefined : new Acknowledger(connection, subscriber);
-  }
-
-  /** The member that serves it now, if any. */
-  get servedBy(): Endpoint | undefined {
-    return this.stream && this.endpoint;
   }
 
   get drifts(): number {
@@ -160,7 +162,14 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   acknowledge(revision: number): void {
     const urgent = this.awaited !== 0;
     if (revision >= this.awaited) this.awaited = 0;
-    this.acknowledger?.onActed(revision, urgent);
+    this.protocol.feedback?.onActed(revision, urgent);
+  }
+
+  /** What its requests say has changed: it resumes with a new one. */
+  renew(): void {
+    if (!this.stream) return;
+    this.drop();
+    this.open();
   }
 
   close(): void {
@@ -168,7 +177,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     clearInterval(this.watchdog);
     clearTimeout(this.reopening);
     this.login.reset();
-    this.acknowledger?.leave();
+    this.protocol.feedback?.leave();
     this.drop();
     this.connection.release(this.ofClient);
   }
@@ -191,7 +200,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     stream.on('end', () => {
       if (this.stream === stream) this.moveOn('the stream ended', false);
     });
-    this.acknowledger?.onOpened(this.endpoint);
+    this.protocol.feedback?.onOpened(this.endpoint, this.revision);
     if (this.paused) stream.pause();
   }
 
@@ -204,7 +213,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
 
   private drop(): void {
     const { stream } = this;
-    this.acknowledger?.onLost();
+    this.protocol.feedback?.onLost();
     this.stream = undefined;
     this.parts = undefined;
     stream?.cancel();
@@ -214,6 +223,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.heardAt = performance.now();
     this.login.reset();
     this.connection.ring.hear(response);
+    this.protocol.hear?.(response);
     if (this.isOtherCluster(response.header?.clusterId)) {
       this.askForSnapshot();
       return;

@@ -61,6 +61,7 @@ export type {
   PutOptions,
 } from './config.js';
 export type { ConfigSelection } from './config-watch.js';
+export type { ForAllOption } from './consumer.js';
 export type { Credentials } from './credentials.js';
 export { ConfigDocument, type DocumentName } from './document.js';
 export type { Drained, DrainOptions } from './drain.js';
@@ -85,7 +86,7 @@ export {
   type ServiceSummary,
   type StatusMark,
 } from './instance.js';
-export type { CallOptions, ConnectOptions, ReadOptions } from './options.js';
+export type { CallOptions, ConnectOptions, ConsumerOptions, ReadOptions } from './options.js';
 export type { Registration, RegistrationOptions, RegistrationState } from './registration.js';
 export type {
   DeregisterOptions,
@@ -103,5 +104,6 @@ export type {
 export type { RegistrySelection } from './registry-watch.js';
 export type { BalancingPolicy, GuardSettings, ServiceInfo, ServiceSettings } from './service.js';
 export type { TlsOptions } from './tls.js';
+export type { ConsumerState, Uptake, WaitOptions } from './uptake.js';
 export type { LiveView, ViewChange, ViewOptions } from './view.js';
 export type { Watch } from './watch.js';

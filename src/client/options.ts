@@ -5,6 +5,19 @@ import type { Random } from '../base/random.js';
 import type { Credentials } from './credentials.js';
 import type { TlsOptions } from './tls.js';
 
+export interface ConsumerOptions {
+  /** Needed without `instance`; it should outlive a restart. */
+  readonly name?: string | undefined;
+  /** `namespace/service`. */
+  readonly service?: string | undefined;
+  /** Its id in that service. */
+  readonly instance?: string | undefined;
+  readonly zone?: string | undefined;
+  readonly version?: string | undefined;
+  /** At most 32. */
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+}
+
 export interface ConnectOptions extends Credentials {
   /** Shows no password or token. Otherwise QUORATE_USER, QUORATE_PASSWORD, QUORATE_TOKEN and their _FILE stand in for the options. */
   readonly anonymous?: boolean;
@@ -15,6 +28,11 @@ export interface ConnectOptions extends Credentials {
   readonly endpoints: readonly string[] | string;
   /** Encrypts. With `https://` endpoints alone the files are used that QUORATE_CACERT, QUORATE_CERT and QUORATE_KEY name. */
   readonly tls?: TlsOptions | undefined;
+  /**
+   * Who the program is, so that releases can choose it. Unless told: what QUORATE_CONSUMER says, which `quorate run` sets, or else the instance that this
+   * client has registered first. False: it always gets what is for all.
+   */
+  readonly consumer?: ConsumerOptions | false | undefined;
   /** Time for one call over all its attempts, milliseconds; 10,000 unless told. */
   readonly timeoutMs?: number;
   /** Hears about fail-overs and lost registrations. Silent without one. */
@@ -63,7 +81,7 @@ export interface Tuning {
   readonly aheadLimitMs: number;
   /** A member that does not answer a keep-alive for so long is left. */
   readonly keepAliveAnswerMs: number;
-  /** How long acknowledgements of a watch for which nobody waits gather. */
+  /** How long reports gather, and acknowledgements of a watch for which nobody waits. */
   readonly acknowledgeMs: number;
   /** How often consumers of a service look at its settings: nobody watches them. */
   readonly settingsMs: number;

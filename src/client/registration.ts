@@ -70,6 +70,7 @@ export class Registration {
     this.accepted = instance;
     this.leaseId = granted.lease;
     this.ttlMs = granted.ttlMs;
+    connection.consumer.onRegistered(this, instance);
     this.keep();
     this.tell('registered');
   }
@@ -138,7 +139,7 @@ export class Registration {
     if (this.restoring === undefined) {
       try {
         await call(data);
-        this.accepted = data;
+        this.accept(data);
         return;
       } catch (error) {
         // What the store will never take must not stand in the way of what comes later.
@@ -180,6 +181,11 @@ export class Registration {
     }
     this.onClosed();
     this.tell('closed');
+  }
+
+  private accept(data: InstanceData): void {
+    this.accepted = data;
+    this.connection.consumer.onRegistered(this, data);
   }
 
   private keep(): void {
@@ -224,7 +230,7 @@ export class Registration {
         const granted = await this.calls.grant(data, { ttlMs: this.ttlMs, lease });
         lease = granted.lease;
         this.leaseId = granted.lease;
-        this.accepted = data;
+        this.accept(data);
         sent = data;
       } catch (error) {
         if (reasonOf(error) === 'LEASE_MISMATCH') {

@@ -1,4 +1,5 @@
 /** How service instances are watched. */
+
 import {
   type RegistryChanges,
   type RegistrySnapshot,
@@ -6,6 +7,7 @@ import {
   type WatchRegistryRequestIn,
   type WatchRegistryResponse,
 } from '../proto/quorate.js';
+import { Acknowledger } from './acknowledger.js';
 import { list } from './checks.js';
 import type { Connection } from './connection.js';
 import type { RegistryChangesEvent } from './events.js';
@@ -44,7 +46,7 @@ export function registryFollower(
       conflated: changes.conflated,
     }),
     sum: new InstanceSum(),
-    subscriber,
+    feedback: subscriber === undefined ? undefined : new Acknowledger(connection, subscriber),
     // Whatever may be the end of an instance: only for that does anybody wait.
     isAwaited: (event) =>
       event.kind === 'snapshot'

@@ -1,6 +1,7 @@
 /** Messages and methods of the native API (`proto/quorate/v1`). */
 
 import { message, method } from './codec.js';
+import { ConsumersRequest, ConsumersResponse, ReportRequest, ReportResponse } from './consumer.js';
 import type * as AcknowledgeRequestType from './gen/quorate/v1/AcknowledgeRequest.js';
 import type * as AcknowledgeResponseType from './gen/quorate/v1/AcknowledgeResponse.js';
 import type * as AddMemberRequestType from './gen/quorate/v1/AddMemberRequest.js';
@@ -26,8 +27,6 @@ import type * as GetServiceResponseType from './gen/quorate/v1/GetServiceRespons
 import type * as HealthCheckType from './gen/quorate/v1/HealthCheck.js';
 import type * as HistoryRequestType from './gen/quorate/v1/HistoryRequest.js';
 import type * as HistoryResponseType from './gen/quorate/v1/HistoryResponse.js';
-import type * as HoldBackRequestType from './gen/quorate/v1/HoldBackRequest.js';
-import type * as HoldBackResponseType from './gen/quorate/v1/HoldBackResponse.js';
 import type * as InstanceType from './gen/quorate/v1/Instance.js';
 import type * as InstanceRefType from './gen/quorate/v1/InstanceRef.js';
 import type * as InstanceSelectorType from './gen/quorate/v1/InstanceSelector.js';
@@ -220,18 +219,6 @@ export const WatchConfigResponse = message<
 >('quorate.v1.WatchConfigResponse');
 export type WatchConfigResponse = WatchConfigResponseType.WatchConfigResponse__Output;
 export type WatchConfigResponseIn = WatchConfigResponseType.WatchConfigResponse;
-export const HoldBackRequest = message<
-  HoldBackRequestType.HoldBackRequest,
-  HoldBackRequestType.HoldBackRequest__Output
->('quorate.v1.HoldBackRequest');
-export type HoldBackRequest = HoldBackRequestType.HoldBackRequest__Output;
-export type HoldBackRequestIn = HoldBackRequestType.HoldBackRequest;
-export const HoldBackResponse = message<
-  HoldBackResponseType.HoldBackResponse,
-  HoldBackResponseType.HoldBackResponse__Output
->('quorate.v1.HoldBackResponse');
-export type HoldBackResponse = HoldBackResponseType.HoldBackResponse__Output;
-export type HoldBackResponseIn = HoldBackResponseType.HoldBackResponse;
 export const ConfigSnapshot = message<ConfigSnapshotType.ConfigSnapshot, ConfigSnapshotType.ConfigSnapshot__Output>(
   'quorate.v1.ConfigSnapshot',
 );
@@ -487,7 +474,8 @@ export const configService = {
   publish: method('quorate.v1.ConfigService', 'Publish', PublishRequest, PublishResponse),
   history: method('quorate.v1.ConfigService', 'History', HistoryRequest, HistoryResponse),
   rollback: method('quorate.v1.ConfigService', 'Rollback', RollbackRequest, RollbackResponse),
-  holdBack: method('quorate.v1.ConfigService', 'HoldBack', HoldBackRequest, HoldBackResponse),
+  report: method('quorate.v1.ConfigService', 'Report', ReportRequest, ReportResponse),
+  consumers: method('quorate.v1.ConfigService', 'Consumers', ConsumersRequest, ConsumersResponse),
   watch: method('quorate.v1.ConfigService', 'Watch', WatchConfigRequest, WatchConfigResponse),
 } as const;
 

@@ -75,7 +75,7 @@ export function actsBy(revision: number, { told, news }: WatchPosition, acknowle
 
 export class Subscribers {
   /** Also those that no drain waits for. */
-  readonly all = new Subscriptions();
+  readonly all = new Subscriptions(() => this.now());
   private readonly byName = new Map<string, Subscriber>();
   /** By 'namespace/service', and 'namespace/' for those that follow all services. */
   private readonly byService = new Map<string, Set<SubscribedWatch>>();

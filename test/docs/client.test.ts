@@ -5,7 +5,9 @@ import { expect, it } from 'vitest';
 import * as client from '../../src/client/index.js';
 import { Page, root } from './page.js';
 
-const reference = ['docs/client.md', 'docs/config-bind.md'].map((file) => new Page(file).text).join('\n');
+const reference = ['docs/client.md', 'docs/config-bind.md', 'docs/config-consumers.md']
+  .map((file) => new Page(file).text)
+  .join('\n');
 /** Every word that stands in code. */
 const named = new Set([...reference.matchAll(/```[\s\S]*?```|`[^`]+`/g)].flatMap(([code]) => code.match(/\w+/g) ?? []));
 

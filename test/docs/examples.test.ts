@@ -35,9 +35,13 @@ const around: Readonly<Record<string, readonly [string, string]>> = {
 };
 
 describe('examples', () => {
-  const programs = ['README.md', 'docs/client.md', 'docs/config-bind.md', 'docs/calling-services.md'].map(
-    (file) => new Page(file),
-  );
+  const programs = [
+    'README.md',
+    'docs/client.md',
+    'docs/config-bind.md',
+    'docs/config-consumers.md',
+    'docs/calling-services.md',
+  ].map((file) => new Page(file));
   const tours = ['README.md', 'docs/command.md'].map((file) => new Page(file));
   let cluster: TestCluster;
   let project: UserProject;

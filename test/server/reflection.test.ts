@@ -96,7 +96,8 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
       'History',
       'Rollback',
       'Watch',
-      'HoldBack',
+      'Report',
+      'Consumers',
     ]);
     const messages = files.flatMap((file) => file.messageType.map(({ name }) => name));
     expect(messages).toEqual(expect.arrayContaining(['PutConfigRequest', 'PutConfigResponse', 'ResponseHeader']));

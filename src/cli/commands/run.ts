@@ -1,4 +1,5 @@
 import { Argument, type Command, Option } from 'commander';
+import { consumerOf, consumerVariable } from '../../client/consumer.js';
 import type { InstanceData } from '../../client/index.js';
 import { callCommand, callSettings, eventText } from '../call.js';
 import { addCheckOptions } from '../check-options.js';
@@ -56,6 +57,8 @@ does not wait for that. From then on all signals are the program's, as others ar
 started and leaves behind when it was told to end gets the signal, too. The exit code is the program's, or 128 and the number of the signal that
 ended it. What quorate itself has to say goes to standard error.
 
+Releases of configuration choose the program by its name, zone, version and metadata, which it gets in QUORATE_CONSUMER.
+
 Where users are on it needs the grant "service register". The program inherits the token, or the user and password, in
 QUORATE_TOKEN_FILE and the like, unless the secret was typed or piped.
 
@@ -97,6 +100,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
       ...tlsEnvironment,
       ...inheritedCredentials(settings, terminal.environment),
       QUORATE_INSTANCE: name,
+      [consumerVariable]: JSON.stringify(consumerOf(instance)),
     });
     const code = await runRegistered(program, signals, {
       client,

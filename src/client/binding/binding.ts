@@ -2,8 +2,8 @@
 
 import { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
-import { milliseconds, text } from '../checks.js';
-import type { HeldBack } from '../config-watch.js';
+import { milliseconds, text, wholeNumber, wrong } from '../checks.js';
+import type { ConfigSource } from '../config-watch.js';
 import { cancelled, messageOf } from '../errors.js';
 import type { ConfigEvent } from '../events.js';
 import type { WatchSource } from '../follower.js';
@@ -95,12 +95,11 @@ export class ConfigBinding<Value> {
   private closed = false;
 
   constructor(
-    private readonly source: WatchSource<ConfigEvent>,
+    private readonly source: WatchSource<ConfigEvent> & Partial<Pick<ConfigSource, 'reporter' | 'holds' | 'inherit'>>,
     private readonly place: Place,
     private readonly schema: StandardSchema<unknown, Value>,
     private readonly options: BindOptions,
     private readonly log: Log,
-    private readonly report?: (heldBack: HeldBack) => void,
   ) {
     const { file, signal } = options;
     const onFailure = (message: string) => log.warn({ of: placeName(place) }, message);
@@ -189,6 +188,18 @@ export class ConfigBinding<Value> {
     return () => this.problemListeners.delete(listener);
   }
 
+  /**
+   * Adds calls that the program has served, and how many of them failed. The guard of a release compares those who have it with the rest. Cheap enough for
+   * each call; nothing is sent unless a guarded release runs.
+   */
+  count(served: { readonly calls: number; readonly errors?: number }): void {
+    const calls = wholeNumber(served.calls, 'calls');
+    const errors = wholeNumber(served.errors ?? 0, 'errors');
+    if (calls < 0) throw wrong('calls', '0 or more', calls);
+    if (errors < 0 || errors > calls) throw wrong('errors', `0 to ${calls}, the number of calls`, errors);
+    this.source.reporter?.count(calls, errors);
+  }
+
   /** Stops following; `current` stays as it is. */
   close(): void {
     this.end(undefined);
@@ -198,7 +209,10 @@ export class ConfigBinding<Value> {
 
   private async begin(): Promise<void> {
     const stored = await this.file?.load();
-    if (stored) await this.prepareFallback(stored);
+    if (stored) {
+      this.source.inherit?.(stored.holds);
+      await this.prepareFallback(stored.documents);
+    }
     if (this.closed) return;
     if (this.fallback) this.fallbackTimer = setTimeout(() => this.fallBack(), this.fileAfterMs);
     this.source.start(
@@ -264,9 +278,14 @@ export class ConfigBinding<Value> {
     this.settling = true;
     while (this.due && !this.closed) {
       this.due = false;
+      const revision = this.reached;
       for (const publication of this.arrived.splice(0)) this.publications.add(publication);
       const settled = await this.publications.settle((documents) => this.judge(documents));
-      if (!this.closed) this.onSettled(settled);
+      if (this.closed) break;
+      // Before the listeners: one may close the binding for what it refuses, and the goodbye must say so.
+      this.source.reporter?.holdBack(heldBackOf(this.place, this.publications, settled.issues));
+      this.source.acknowledge(revision);
+      this.onSettled(settled);
     }
     this.settling = false;
   }
@@ -287,12 +306,12 @@ export class ConfigBinding<Value> {
   }
 
   private onSettled({ value, issues }: Settled<Value, ConfigIssue>): void {
-    this.report?.(heldBackOf(this.place, this.publications, issues));
     const before = this.trouble;
     if (issues.length === 0) this.trouble = undefined;
     if (value) {
       this.enforce(value.of, 'store');
-      if (this.publications.inForce) this.file?.save(this.publications.inForce);
+      const documents = this.publications.inForce;
+      if (documents) this.file?.save({ documents, holds: this.source.holds ?? [] });
     }
     if (issues.length === 0) {
       if (before) this.tell(this.problemListeners, undefined);

@@ -1,5 +1,5 @@
 import { limits } from '../../base/limits.js';
-import type { HeldBack } from '../config-watch.js';
+import type { HeldBack } from '../../proto/consumer.js';
 import type { ConfigIssue, Place } from './document-tree.js';
 import type { Publications } from './publications.js';
 
@@ -8,7 +8,7 @@ export function heldBackOf(
   { namespace }: Place,
   { heldKeys, inForce }: Publications,
   issues: readonly ConfigIssue[],
-): HeldBack {
+): HeldBack[] {
   return heldKeys.slice(0, limits.heldBackDocuments).map((key) => {
     const own = issues.filter(({ document }) => document === `${namespace}/${key}`);
     const text = own

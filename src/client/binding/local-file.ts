@@ -29,8 +29,14 @@ interface FileDocument {
   readonly revision?: number;
 }
 
+export interface Stored {
+  readonly documents: Documents;
+  /** The releases that the program was in, and stays in after a restart. */
+  readonly holds: readonly number[];
+}
+
 export class LocalFile {
-  private next: Documents | undefined;
+  private next: Stored | undefined;
   private writing: Promise<void> | undefined;
   private readonly file: string;
 
@@ -48,7 +54,7 @@ export class LocalFile {
   }
 
   /** The documents in the file; undefined when there is none that can be used. */
-  async load(): Promise<Documents | undefined> {
+  async load(): Promise<Stored | undefined> {
     try {
       const { text, problem } = readPeopleText(await readFile(this.file));
       if (problem !== undefined) throw new Error(`it ${problem}`);
@@ -61,8 +67,8 @@ export class LocalFile {
   }
 
   /** Replaces the file in one step, soon. Of several states that wait only the newest is written. */
-  save(documents: Documents): void {
-    this.next = documents;
+  save(stored: Stored): void {
+    this.next = stored;
     this.writing ??= this.writeAll();
   }
 
@@ -85,11 +91,17 @@ export class LocalFile {
     this.writing = undefined;
   }
 
-  private text(documents: Documents): string {
-    return `${JSON.stringify({ format, of: placeName(this.place), documents: [...documents.values()].map(fileDocument) }, undefined, 2)}\n`;
+  private text({ documents, holds }: Stored): string {
+    const file = {
+      format,
+      of: placeName(this.place),
+      holds: holds.length > 0 ? holds : undefined,
+      documents: [...documents.values()].map(fileDocument),
+    };
+    return `${JSON.stringify(file, undefined, 2)}\n`;
   }
 
-  private parse(text: string): Documents {
+  private parse(text: string): Stored {
     const file: unknown = JSON.parse(text);
     if (!isRecord(file) || file.format !== format || !Array.isArray(file.documents))
       throw new Error(`it is not of the format ${format}`);
@@ -99,7 +111,8 @@ export class LocalFile {
     const documents = file.documents.map((each: unknown) => configDocument(place.namespace, each));
     const stray = documents.find(({ key }) => ('key' in place ? key !== place.key : !key.startsWith(place.prefix)));
     if (stray) throw new Error(`${stray.name} is not of ${of}`);
-    return new Map(documents.map((document) => [document.key, document]));
+    const holds = Array.isArray(file.holds) ? file.holds.filter((id) => Number.isSafeInteger(id) && id > 0) : [];
+    return { documents: new Map(documents.map((document) => [document.key, document])), holds };
   }
 }
 

@@ -112,23 +112,24 @@ function joined(publications: readonly Publication[]): Publication {
   return new Map(publications.flatMap((publication) => [...publication]));
 }
 
-/** Documents by the revision in which they were published, oldest first. */
+/** Documents by the revision since which the reader has them, oldest first. */
 export function publicationsOf(documents: readonly ConfigDocument[]): Publication[] {
   const byRevision = new Map<number, Map<string, ConfigDocument | undefined>>();
   for (const document of documents) {
-    const publication = byRevision.get(document.revision) ?? new Map<string, ConfigDocument | undefined>();
+    const publication = byRevision.get(document.since) ?? new Map<string, ConfigDocument | undefined>();
     publication.set(document.key, document.deleted ? undefined : document);
-    byRevision.set(document.revision, publication);
+    byRevision.set(document.since, publication);
   }
   return [...byRevision].sort(([a], [b]) => a - b).map(([, publication]) => publication);
 }
 
-/** What led from what was known to a full state. In which revisions documents went is not known any more: each counts as a publication of its own. */
+/** What led from what was known to a full state. In which revisions documents went is not known, unless by a release: each counts as a publication of its own. */
 export function changesTo(known: Documents, state: readonly ConfigDocument[]): Publication[] {
   const there = new Set(state.map(({ key }) => key));
   const gone = [...known.keys()].filter((key) => !there.has(key));
   const changed = state.filter((document) => {
     const before = known.get(document.key);
+    if (document.deleted) return before !== undefined;
     return before?.revision !== document.revision || before.sha256 !== document.sha256;
   });
   return [...publicationsOf(changed), ...gone.map((key): Publication => new Map([[key, undefined]]))];

@@ -2,9 +2,11 @@ import { present } from '../../base/assert.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
+import { givenTo, type Reading, withReleased } from '../../config/given.js';
 import type { Machine } from '../../machine/machine.js';
 import type { KeysResult } from '../../machine/types.js';
 import { configKey, configPrefix, parseConfigKey } from '../../model/config-keys.js';
+import { checkConsumer } from '../../model/consumer.js';
 import { need } from '../../model/grant.js';
 import { checkConfigPrefix, checkLimit, checkNamespace } from '../../model/validate.js';
 import type { DocumentIn, ListConfigRequest, ListConfigResponseIn } from '../../proto/quorate.js';
@@ -20,13 +22,15 @@ export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigRes
   checkNamespace(namespace);
   checkConfigPrefix(prefix);
   const pageSize = checkLimit(request.pageSize, 'page_size', defaultPageSize, limits.pageItems);
+  const consumer = checkConsumer(request.consumer);
+  const reading = { namespace, consumer, selects: (key: string) => key.startsWith(prefix) };
   const list = `${namespace}/${prefix}`;
   const after = request.pageToken === '' ? undefined : parsePageToken(list, request.pageToken, prefix);
   call.require(need.documents('read', namespace, prefix));
   call.read(readOfPage(after, request.read), (machine) => {
     const revision = after?.revision ?? machine.revision;
-    const keys = readKeys(machine, namespace, prefix, after, revision, pageSize);
-    const page = new Page(keys, revision, !request.keysOnly);
+    const keys = readKeys(machine, reading, prefix, after, revision, pageSize);
+    const page = new Page(keys, reading, revision, !request.keysOnly);
     call.inTurns((current) => {
       if (!page.add(current)) return false;
       const { documents, last } = page;
@@ -39,15 +43,19 @@ export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigRes
 
 function readKeys(
   machine: Machine,
-  namespace: string,
+  reading: Reading,
   prefix: string,
   after: PagePosition | undefined,
   revision: Revision,
   limit: number,
 ): KeysResult {
+  const { namespace } = reading;
   const selected = configPrefix(namespace, prefix);
-  const start = after ? (`${configKey(namespace, after.key)}\0` as Key) : selected;
-  return machine.keysAt({ key: start, end: prefixEnd(selected), revision, limit });
+  const last = after ? configKey(namespace, after.key) : '';
+  const start = after ? (`${last}\0` as Key) : selected;
+  const forAll = machine.keysAt({ key: start, end: prefixEnd(selected), revision, limit });
+  const keys = withReleased(machine, reading, revision, { ...forAll, after: last });
+  return { keys: keys.slice(0, limit), more: forAll.more || keys.length > limit };
 }
 
 /** A page on its way, document by document: reading many large values at once would hold the event loop. */
@@ -60,6 +68,7 @@ class Page {
 
   constructor(
     private readonly found: KeysResult,
+    private readonly reading: Reading,
     private readonly revision: Revision,
     private readonly withValues: boolean,
   ) {}
@@ -71,12 +80,12 @@ class Page {
       if (!this.found.more) this.last = undefined;
       return true;
     }
-    const { namespace, key } = present(parseConfigKey(name), 'every key of the range is that of a document');
-    const found = machine.config(namespace, key, this.revision);
+    const { key } = present(parseConfigKey(name), 'every key of the range is that of a document');
+    const found = givenTo(machine, this.reading, key, this.revision);
     const version = present(found, 'a key that exists at a revision is a document then');
     this.bytes += documentSize(version, this.withValues);
     if (this.documents.length > 0 && this.bytes > limits.pageBytes) return true;
-    this.documents.push(documentOf(version, this.withValues));
+    if (!version.deleted) this.documents.push(documentOf(version, this.withValues));
     this.last = key;
     return false;
   }

@@ -1,10 +1,12 @@
 /** The mutations of config: Put, Delete, Publish, Rollback. */
+
 import { hash } from 'node:crypto';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { submitPublication } from '../../config/pipeline.js';
+import { type Submission, submitPublication } from '../../config/pipeline.js';
 import type { Wish, WishedChange, WishedContent } from '../../config/wish.js';
 import type { Machine } from '../../machine/machine.js';
+import type { DocumentName } from '../../model/config-keys.js';
 import type { ConfigChange, Label } from '../../model/publication.js';
 import { type Insistence, insistenceOf } from '../../model/publication.js';
 import {
@@ -30,6 +32,7 @@ import type {
 } from '../../proto/quorate.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
+import { replyToPublisher, requireWait } from './consumers.js';
 
 /** What protobuf adds to the texts and bytes of one change in a command, at most. */
 const changeOverheadBytes = 160;
@@ -81,6 +84,7 @@ export function onRollback(request: RollbackRequest, call: UnaryCall<RollbackRes
   if (toVersion < 1)
     throw new QuorateError('INVALID_FIELD', `to_version ${toVersion} must be 1 or more`, { field: 'to_version' });
   if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
+  requireWait(call, request.waitMs, [request]);
   submitPublication(call, {
     wish: (machine) => ({ changes: restoring(machine, request), preconditions: [], ...insistenceOf(request) }),
     requestId,
@@ -98,7 +102,7 @@ export function onRollback(request: RollbackRequest, call: UnaryCall<RollbackRes
         ...insistenceOf(request),
       };
     },
-    done: (result, revision) => call.reply(oneVersion(result, headerOf(call.replica, revision))),
+    done: answering(call, request, [request], oneVersion),
   });
 }
 
@@ -132,9 +136,10 @@ export function labelOf({ author, comment }: Provenance): Label {
 function publish<Response extends object>(
   call: UnaryCall<Response>,
   wish: Wish,
-  request: Provenance & Insistence,
-  answer: (result: { readonly versions: readonly number[] }, header: ResponseHeaderIn) => Response,
+  request: Provenance & Insistence & Waiting,
+  answer: Answer<Response>,
 ): void {
+  requireWait(call, request.waitMs, wish.changes);
   submitPublication(call, {
     wish,
     requestId: request.requestId,
@@ -145,8 +150,23 @@ function publish<Response extends object>(
       ...labelOf(request),
       ...insistenceOf(request),
     }),
-    done: (result, revision) => call.reply(answer(result, headerOf(call.replica, revision))),
+    done: answering(call, request, wish.changes, answer),
   });
+}
+
+type Waiting = Pick<PublishRequest, 'waitMs'>;
+type Answer<Response> = (result: { readonly versions: readonly number[] }, header: ResponseHeaderIn) => Response;
+
+function answering<Response extends object>(
+  call: UnaryCall<Response>,
+  { waitMs }: Waiting,
+  wished: readonly DocumentName[],
+  answer: Answer<Response>,
+): Submission<'configPublish'>['done'] {
+  return (result, revision, { changes }) => {
+    const documents = changes.length > 0 ? changes : wished;
+    replyToPublisher(call, waitMs, { documents, revision }, answer(result, headerOf(call.replica, revision)));
+  };
 }
 
 /** `at` is put before the names of fields in errors. @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD */

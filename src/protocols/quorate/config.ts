@@ -2,7 +2,9 @@
 
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import { givenTo } from '../../config/given.js';
 import type { Machine } from '../../machine/machine.js';
+import { checkConsumer } from '../../model/consumer.js';
 import { need } from '../../model/grant.js';
 import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../model/validate.js';
 import {
@@ -18,9 +20,9 @@ import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { onList } from './config-list.js';
 import { onDelete, onPublish, onPut, onRollback } from './config-publish.js';
+import { onConsumers, onReport } from './consumers.js';
 import { documentOf, documentSize } from './document.js';
 import { onListNamespaces } from './namespaces.js';
-import { onHoldBack } from './subscribe.js';
 import { watchConfig } from './watch-config.js';
 
 export function serveConfig(table: Handlers): void {
@@ -33,7 +35,8 @@ export function serveConfig(table: Handlers): void {
   table.unary(configService.history, onHistory);
   table.unary(configService.rollback, onRollback);
   table.serverStream(configService.watch, watchConfig);
-  table.unary(configService.holdBack, onHoldBack);
+  table.unary(configService.report, onReport);
+  table.unary(configService.consumers, onConsumers);
 }
 
 export function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigResponseIn>): void {
@@ -41,10 +44,12 @@ export function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigRespon
   checkNamespace(namespace);
   checkConfigKey(key);
   checkNotNegative(version, 'version');
+  const consumer = checkConsumer(request.consumer);
   call.require(need.document('read', namespace, key));
   call.read(request.read, (machine) => {
-    const found = version === 0 ? machine.config(namespace, key) : machine.configVersion(namespace, key, version);
-    if (!found) throw missing(machine, namespace, key, version);
+    const found =
+      version === 0 ? givenTo(machine, { namespace, consumer }, key) : machine.configVersion(namespace, key, version);
+    if (!found || (found.deleted && version === 0)) throw missing(machine, namespace, key, version);
     call.reply({ header: headerOf(call.replica, machine.revision), document: documentOf(found, true) });
   });
 }

@@ -1,13 +1,14 @@
+import type { Given } from '../../config/given.js';
 import type { ConfigVersion } from '../../model/config-keys.js';
 import type { DocumentIn } from '../../proto/quorate.js';
 
 const noValue = Buffer.alloc(0);
 /** Upper bounds for the encoded message: bytes of one UTF-16 unit, and of numbers, tags, lengths and the hash together. */
 const bytesPerChar = 3;
-const fixedBytes = 160;
+const fixedBytes = 180;
 
 /** The message for one version of a config document. */
-export function documentOf(version: ConfigVersion, withValue: boolean): DocumentIn {
+export function documentOf(version: Given, withValue: boolean): DocumentIn {
   return {
     namespace: version.namespace,
     key: version.key,
@@ -20,6 +21,8 @@ export function documentOf(version: ConfigVersion, withValue: boolean): Document
     publishedAtMs: version.publishedAtMs,
     revision: version.revision,
     deleted: version.deleted,
+    since: version.since ?? version.revision,
+    release: version.release,
   };
 }
 

@@ -1,21 +1,25 @@
 /** The watch of `quorate.v1.ConfigService`. */
 
 import type { Key, Revision } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
+import { concerns, type Given, givenTo, type Reading, withReleased } from '../../config/given.js';
+import { canResume, type GivenRecord, withMoves } from '../../config/release-changes.js';
 import { KeyPages, type Span } from '../../instances/key-pages.js';
 import type { Machine } from '../../machine/machine.js';
+import type { Change } from '../../machine/types.js';
 import {
   type ConfigVersion,
   configKey,
-  configPrefix,
-  historyPrefix,
   parseConfigKey,
   parseHistoryKey,
   parseHistoryRecord,
 } from '../../model/config-keys.js';
-import { need } from '../../model/grant.js';
+import { checkConsumer } from '../../model/consumer.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import { checkConfigKey, checkConfigPrefix, checkNamespace, checkRevision } from '../../model/validate.js';
+import { releasePrefix } from '../../model/release.js';
+import { checkRevision, checkSubscriber } from '../../model/validate.js';
+import type { ReportPace } from '../../proto/consumer.js';
 import {
   type DocumentIn,
   type ProgressIn,
@@ -25,65 +29,58 @@ import {
 } from '../../proto/quorate.js';
 import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
+import { Reports } from '../../watch/reports.js';
+import type { Documents } from '../../watch/subscriptions.js';
 import type { KeyRange } from '../../watch/types.js';
+import { type ConfigSelection, selectionOf } from './config-selection.js';
 import { documentOf, documentSize } from './document.js';
-import { checkHeldBack, subscribe } from './subscribe.js';
+import { subscribe } from './subscribe.js';
 import { WatchStream } from './watch-stream.js';
 import type { News, StateReader, WatchView } from './watch-view.js';
 
 /**
- * Follows a document, a prefix or a namespace until the stream ends.
+ * Follows documents, a prefix or a namespace until the stream ends.
  * @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD
  */
 export function watchConfig(request: WatchConfigRequest, call: StreamingCall): Running {
-  const { namespace, key, prefix, afterRevision, heldBack } = request;
-  checkHeldBack(heldBack);
-  checkNamespace(namespace);
-  if (key !== undefined) checkConfigKey(key);
-  if (prefix !== undefined) checkConfigPrefix(prefix);
+  const { namespace, afterRevision, subscriber } = request;
+  const selection = selectionOf(request);
+  const consumer = checkConsumer(request.consumer);
   const after = afterRevision === undefined ? undefined : checkRevision(afterRevision, 'after_revision');
-  call.require(
-    key === undefined ? need.documents('read', namespace, prefix ?? '') : need.document('read', namespace, key),
-  );
-  const view = key === undefined ? prefixView(namespace, prefix ?? '') : keyView(namespace, key);
-  const subject = { kind: 'documents', namespace, selects: view.selects, heldBack } as const;
-  return subscribe(call, request.subscriber, subject, new WatchStream(call, view), after);
-}
-
-function keyView(namespace: string, key: string): ConfigView {
-  // Only versions of this very document: ten digits follow, and ':' comes after the digits.
-  const history = historyPrefix(namespace, `${key}/`);
-  const range = { key: `${history}0` as Key, end: `${history}:` as Key };
-  const document = configKey(namespace, key);
-  const span = { key: document, end: `${document}\0` as Key };
-  return new ConfigView(`key ${namespace}/${key}`, range, span, (other) => other === key);
-}
-
-function prefixView(namespace: string, prefix: string): ConfigView {
-  // Each version of a document is a key with all of its metadata, so the history says more than the documents' own keys.
-  const history = historyPrefix(namespace, prefix);
-  const documents = configPrefix(namespace, prefix);
-  return new ConfigView(`prefix ${namespace}/${prefix}`, prefixRange(history), prefixRange(documents), (key) =>
-    key.startsWith(prefix),
-  );
+  if (request.reports) checkSubscriber(subscriber);
+  call.require(...selection.needs);
+  const reports = request.reports ? new Reports() : undefined;
+  const subject: Documents = { kind: 'documents', namespace, selects: selection.selects, consumer, reports };
+  return subscribe(call, subscriber, subject, new WatchStream(call, new ConfigView(call, subject, selection)), after);
 }
 
 class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
   readonly ranges: readonly KeyRange[];
   readonly remembers = false;
   readonly nothing: DocumentIn[] = [];
+  readonly selection: string;
+  private readonly spans: readonly Span[];
 
   constructor(
-    readonly selection: string,
-    range: KeyRange,
-    private readonly span: Span,
-    readonly selects: (key: string) => boolean,
+    private readonly call: StreamingCall,
+    private readonly subject: Documents,
+    { name, documents, history }: ConfigSelection,
   ) {
-    this.ranges = [range];
+    this.selection = subject.reports ? `${name} with pace` : name;
+    this.spans = documents;
+    this.ranges = subject.consumer ? [...history, prefixRange(releasePrefix(subject.namespace))] : history;
   }
 
   stateAt(revision: Revision): StateReader<ConfigVersion> {
-    return new DocumentReader(this.span, revision);
+    return new DocumentReader(this.spans, this.subject, revision);
+  }
+
+  canResume(after: Revision): boolean {
+    return canResume(this.call.machine, this.subject, after);
+  }
+
+  translate(revision: Revision, changes: readonly Change[]): readonly Change[] | undefined {
+    return withMoves(this.call.machine, this.subject, revision, changes);
   }
 
   heldAt(): undefined {}
@@ -101,30 +98,51 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
   remember(): void {}
 
   nameOf(version: KeyVersion): Key | undefined {
-    // A deleted history key is a version too old to be kept: no news about the document.
-    if (version.deleted) return undefined;
-    const name = parseHistoryKey(version.key);
-    return name && this.selects(name.key) ? configKey(name.namespace, name.key) : undefined;
+    const news = this.newsIn(version);
+    return news && configKey(news.namespace, news.key);
   }
 
   contentOf(news: Iterable<News>): DocumentIn[] | undefined {
-    const documents: DocumentIn[] = [];
-    for (const { current } of news)
-      if (this.nameOf(current) !== undefined) documents.push(documentOf(parseHistoryRecord(current), true));
-    return documents.length > 0 ? documents : undefined;
+    const versions = [...news].flatMap(({ current }) => this.newsIn(current) ?? []);
+    return versions.length > 0 ? this.documentsOf(versions) : undefined;
   }
 
   encodeSnapshot(header: ResponseHeaderIn, items: readonly ConfigVersion[], resync: boolean, more: boolean): Buffer {
-    const documents = items.map((item) => documentOf(item, true));
-    return WatchConfigResponse.encode({ header, snapshot: { documents, resync, more } });
+    const documents = this.documentsOf(items.filter(({ deleted }) => !deleted));
+    const deletions = this.documentsOf(items.filter(({ deleted }) => deleted));
+    return WatchConfigResponse.encode({ header, snapshot: { documents, deletions, resync, more }, pace: this.pace() });
   }
 
   encodeChanges(header: ResponseHeaderIn, documents: DocumentIn[], conflated: boolean): Buffer {
-    return WatchConfigResponse.encode({ header, changes: { documents, conflated } });
+    return WatchConfigResponse.encode({ header, changes: { documents, conflated }, pace: this.pace() });
   }
 
   encodeProgress(header: ResponseHeaderIn, progress: ProgressIn): Buffer {
-    return WatchConfigResponse.encode({ header, progress });
+    return WatchConfigResponse.encode({ header, progress, pace: this.pace() });
+  }
+
+  private documentsOf(versions: readonly Given[]): DocumentIn[] {
+    return versions.map((version) => documentOf(version, true));
+  }
+
+  private newsIn(record: GivenRecord): Given | undefined {
+    if (record.given) return record.given;
+    // A deleted history key is a version too old to be kept: no news about the document.
+    if (record.deleted) return undefined;
+    const name = parseHistoryKey(record.key);
+    if (!name || !this.subject.selects(name.key)) return undefined;
+    const version = parseHistoryRecord(record);
+    return version.release === undefined ? version : undefined;
+  }
+
+  private pace(): ReportPace | undefined {
+    const { call, subject } = this;
+    if (!subject.reports) return undefined;
+    const releases = subject.consumer ? call.machine.releases.open(subject.namespace) : [];
+    return {
+      spreadMs: Math.floor(call.replica.subscribers.all.size * limits.reportSpreadMs),
+      everyMs: releases.some((release) => release.guard && concerns(release, subject)) ? limits.reportEveryMs : 0,
+    };
   }
 }
 
@@ -135,14 +153,17 @@ const keysPerPage = 500;
 
 class DocumentReader implements StateReader<ConfigVersion> {
   private readonly pages: KeyPages;
-  private keys: readonly KeyVersion[] = [];
+  private keys: readonly Key[] = [];
   private next = 0;
+  /** The last key of all pages so far. */
+  private after = '';
 
   constructor(
-    span: Span,
+    spans: readonly Span[],
+    private readonly reading: Reading,
     private readonly revision: Revision,
   ) {
-    this.pages = new KeyPages([span], revision, { keysOnly: true, pageKeys: keysPerPage, pageBytes: bytesPerRead });
+    this.pages = new KeyPages(spans, revision, { keysOnly: true, pageKeys: keysPerPage, pageBytes: bytesPerRead });
   }
 
   get done(): boolean {
@@ -150,20 +171,24 @@ class DocumentReader implements StateReader<ConfigVersion> {
   }
 
   read(machine: Machine): readonly ConfigVersion[] {
-    if (this.next === this.keys.length) {
-      this.keys = this.pages.next(machine);
-      this.next = 0;
-    }
+    if (this.next === this.keys.length) this.turnPage(machine);
     const found: ConfigVersion[] = [];
     let bytes = 0;
     while (this.next < this.keys.length && found.length < documentsPerRead && bytes < bytesPerRead) {
-      const key = this.keys[this.next++]?.key;
+      const key = this.keys[this.next++];
       const name = key === undefined ? undefined : parseConfigKey(key);
-      const document = name && machine.config(name.namespace, name.key, this.revision);
+      const document = name && givenTo(machine, this.reading, name.key, this.revision);
       if (!document) continue;
       bytes += document.value.length;
       found.push(document);
     }
     return found;
+  }
+
+  private turnPage(machine: Machine): void {
+    const keys = this.pages.next(machine).map(({ key }) => key);
+    this.keys = withReleased(machine, this.reading, this.revision, { keys, after: this.after, more: !this.pages.done });
+    this.after = keys.at(-1) ?? this.after;
+    this.next = 0;
   }
 }

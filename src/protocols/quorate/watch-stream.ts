@@ -68,10 +68,12 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
 
   // ---- from the hub ----
 
-  onChanges(revision: Revision, changes: readonly Change[]): boolean {
+  onChanges(revision: Revision, stored: readonly Change[]): boolean {
     if (this.ended) return true;
     this.guarded(() => {
-      if (this.backlog) this.collect(this.backlog, revision, changes);
+      const changes = this.view.translate ? this.view.translate(revision, stored) : stored;
+      if (!changes) this.startOver();
+      else if (this.backlog) this.collect(this.backlog, revision, changes);
       else if (this.view.pass(changes)) {
         const message = this.messageOf(revision, changes);
         if (message) this.tell(revision, message);
@@ -124,6 +126,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
   }
 
   private async resume(after: Revision): Promise<void> {
+    if (this.view.canResume?.(after) === false) return this.sendState(true);
     const reader = this.view.heldAt(after);
     if (reader) {
       while (!reader.done) {
@@ -202,11 +205,11 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     const { view } = this;
     let messages = encoded.get(changes);
     const known = messages?.get(view.selection);
-    if (known && !view.remembers) return known;
+    if (!view.remembers && (known || messages?.has(view.selection))) return known;
     const content = view.contentOf(newsOf(changes));
-    if (!content) return undefined;
+    if (!content && view.remembers) return undefined;
     if (known) return known;
-    const message = view.encodeChanges(headerOf(this.call.replica, revision), content, false);
+    const message = content ? view.encodeChanges(headerOf(this.call.replica, revision), content, false) : undefined;
     if (!messages) {
       messages = new Map();
       encoded.set(changes, messages);

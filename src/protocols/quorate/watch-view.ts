@@ -36,6 +36,10 @@ export interface WatchView<Item, Content> {
   heldAt(revision: Revision): StateReader<Item> | undefined;
   /** About how many bytes it takes in a message. */
   sizeOf(item: Item): number;
+  /** False: the client needs the full state instead of what came after this revision. */
+  canResume?(after: Revision): boolean;
+  /** What the changes of a revision come to for this client; streams that get the same array share its encoding. Undefined: it needs the full state. */
+  translate?(revision: Revision, changes: readonly Change[]): readonly Change[] | undefined;
   /** All changes of one revision pass through here before anything is said about them. False: it cannot go on, the client needs the full state. */
   pass(changes: readonly Change[]): boolean;
   /** The client holds nothing (from the next snapshot on). */

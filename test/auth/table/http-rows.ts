@@ -40,6 +40,7 @@ export const httpRows: readonly Row[] = [
   row('POST /rollback/{namespace}/{key...}', writes, { ...document, toVersion: 1 }),
   row('GET /subscribers/services', finds, {}, lists),
   row('GET /subscribers/services/{namespace}/{service}', finds, service),
+  row('GET /consumers/{namespace}/{key...}', reads, document),
   row('GET /subscribers/documents/{namespace}/{key...}', reads, document),
   row('GET /keys', 'a name', {}),
   row('GET /key', ['key read none'], { key: 'none' }, { fails: /KEY_NOT_FOUND/ }),

@@ -23,7 +23,7 @@ async function load(encoding: Encoding, text: string) {
   await writeFile(file, savedAs(encoding, text));
   const failures: string[] = [];
   const local = new LocalFile(file, { namespace: 'prod', prefix: 'app/' }, (failure) => failures.push(failure));
-  return { text: (await local.load())?.get('app/name')?.text(), failures };
+  return { text: (await local.load())?.documents.get('app/name')?.text(), failures };
 }
 
 test.each(certain)('a file that a person saved in %s is read', async (encoding) => {

@@ -5,6 +5,7 @@ import type { Session } from '../../session.js';
 
 export interface ChangeOptions {
   readonly ifVersion?: number;
+  readonly wait?: number;
   readonly author?: string;
   readonly comment?: string;
 }
@@ -30,6 +31,7 @@ export async function changeOptions(options: ChangeOptions, ownName: Session['ow
   return {
     author: options.author ?? (await ownName()),
     ...(options.comment === undefined ? {} : { comment: options.comment }),
+    ...(options.wait === undefined ? {} : { waitMs: options.wait }),
     ...(options.ifVersion === undefined ? {} : { ifVersion: options.ifVersion }),
   };
 }

@@ -3,6 +3,7 @@ import { readPeopleText } from '../../../base/people-text.js';
 import { shellWord } from '../../../base/shell-word.js';
 import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
 import { answer, callCommand, formatOf } from '../../call.js';
+import { consumerOption } from '../../consumer-option.js';
 import { shown } from '../../diff-text.js';
 import { CommandError, CommandExit, ProgramExit } from '../../exit-codes.js';
 import { type DocumentName, documentFolder } from '../../parse.js';
@@ -19,6 +20,7 @@ export function envCommand(terminal: Terminal): Command {
     .usage('[options] <prefix> [-- program [arguments...]]')
     .argument('<prefix>', 'namespace or namespace/prefix', documentFolder)
     .argument('[program...]', 'and its arguments, after --; without one the variables are printed for a shell')
+    .addOption(consumerOption())
     .addHelpText(
       'after',
       `

@@ -1,5 +1,6 @@
 import { Argument, type Command } from 'commander';
 import { callCommand } from '../../call.js';
+import { consumerOption } from '../../consumer-option.js';
 import { documentWithValueJson } from '../../document-shape.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
@@ -10,6 +11,7 @@ export function getCommand(terminal: Terminal): Command {
   return callCommand('get', 'print the value of a document, byte for byte')
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
     .option('--version <n>', 'an older version', positive)
+    .addOption(consumerOption())
     .addHelpText(
       'after',
       `

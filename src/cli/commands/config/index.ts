@@ -15,6 +15,7 @@ export function configCommands(): Command {
     diff: async () => (await import('./diff.js')).diffCommand,
     rollback: async () => (await import('./rollback.js')).rollbackCommand,
     watch: async () => (await import('./watch.js')).watchCommand,
+    who: async () => (await import('./who.js')).whoCommand,
     pull: async () => (await import('./pull.js')).pullCommand,
     push: async () => (await import('./push.js')).pushCommand,
     env: async () => (await import('./env.js')).envCommand,

@@ -7,6 +7,7 @@ import { withClient } from '../../session.js';
 import { hint, type Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { warnOfSyntax } from './syntax.js';
+import { concludeWait, waitOption } from './uptake-text.js';
 
 interface PutOptions extends ChangeOptions {
   readonly file?: string;
@@ -25,6 +26,7 @@ export function putCommand(terminal: Terminal): Command {
     .option('--content-type <type>', 'such as application/json')
     .option('--to-utf8', 'convert text in UTF-16 or Windows-1252 to UTF-8, and drop a byte order mark');
   return addChangeOptions(command)
+    .addOption(waitOption())
     .addHelpText(
       'after',
       `
@@ -50,6 +52,7 @@ Examples:
           ...(options.contentType === undefined ? {} : { contentType: options.contentType }),
         });
         answer({ ...name, ...published }, () => `${name.namespace}/${name.key}: version ${published.version}`);
+        concludeWait(published.uptake, format, terminal);
         if (published.version === 1 && !format)
           hint(
             terminal,

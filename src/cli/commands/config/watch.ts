@@ -2,6 +2,7 @@ import { Argument, type Command } from 'commander';
 import type { ConfigDocument } from '../../../client/document.js';
 import type { ConfigEvent } from '../../../client/events.js';
 import { callCommand, eventText } from '../../call.js';
+import { consumerOption } from '../../consumer-option.js';
 import { documentWithValueJson, valuePreview } from '../../document-shape.js';
 import { follow } from '../../follow.js';
 import { count, type DocumentName, documentPrefix } from '../../parse.js';
@@ -19,6 +20,7 @@ export function watchCommand(terminal: Terminal): Command {
     .addArgument(new Argument('<document>', 'namespace/key, or namespace for all of it').argParser(documentPrefix))
     .option('--prefix', 'follow all keys that begin with the one given')
     .option('--after <revision>', 'begin with the changes after this revision instead of the current state', count)
+    .addOption(consumerOption())
     .addHelpText(
       'after',
       `

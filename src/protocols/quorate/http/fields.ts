@@ -26,7 +26,10 @@ export function written({ header }: { readonly header: ResponseHeader | null }):
   return { revision: header?.revision ?? 0 };
 }
 
-export function published(response: PutConfigResponse): { revision: number; version: number } {
+export function published(response: Pick<PutConfigResponse, 'header' | 'version'>): {
+  revision: number;
+  version: number;
+} {
   return { ...written(response), version: response.version };
 }
 

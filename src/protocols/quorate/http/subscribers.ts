@@ -1,18 +1,16 @@
 import type { Output } from '../../../api/routes.js';
-import type { Subscriber, Subscribers } from '../../../api/subscribers.js';
-import type { Revision } from '../../../base/ids.js';
+import type { Subscribers } from '../../../api/subscribers.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { readEach } from '../../../instances/walk.js';
-import type { Machine } from '../../../machine/machine.js';
-import { configKey } from '../../../model/config-keys.js';
+import { lastMove } from '../../../config/uptake.js';
 import { need } from '../../../model/grant.js';
 import { servicePrefix } from '../../../model/registry-keys.js';
-import { asItIs, type Call } from '../../../server/call.js';
+import { asItIs } from '../../../server/call.js';
 import type { Calls } from '../../../server/calls.js';
+import { readUptake } from '../consumers.js';
 import { type Heard, Inquirer } from '../inquiry/inquirer.js';
 import { laggingFirst } from '../inquiry/own-subscribers.js';
 import { type Catalog, type SharedCatalog, serviceNameOf } from './catalog.js';
-import { newestSummary, requireDocument } from './documents.js';
+import { requireDocument } from './documents.js';
 import { mayReadService } from './listed-service.js';
 import { json, type RouteHandlers } from './router.js';
 import { requireService } from './services.js';
@@ -40,28 +38,20 @@ export function subscriberRoutes({ replica }: Calls, catalogs: SharedCatalog) {
     }),
     'GET /subscribers/documents/{namespace}/{key...}': json((input, call) => {
       requireDocument(call, input);
-      call.readAt(asItIs, () => answerOfDocument(call, input.namespace, input.key, lists));
+      const { namespace, key: name } = input;
+      call.readAt(asItIs, (machine) => {
+        const revision = lastMove(machine, input);
+        call.settle(lists.askAll({ kind: 'documents', namespace, name, revision }).then(joined));
+      });
     }),
+    'GET /consumers/{namespace}/{key...}': json(({ waitMs = 0, ...name }, call) =>
+      readUptake({ ...name, waitMs }, call, ({ slowest, silentMembers, ...counts }) => ({
+        ...counts,
+        slowest: slowest ?? undefined,
+        silent: silentMembers,
+      })),
+    ),
   } satisfies Partial<RouteHandlers>;
-}
-
-function answerOfDocument(
-  call: Call<Subscribers>,
-  namespace: string,
-  name: string,
-  lists: Inquirer<'subscribers'>,
-): void {
-  const newest = newestSummary(configKey(namespace, name), call.machine);
-  const withVersion = (subscriber: Subscriber, machine: Machine): Subscriber => {
-    if (subscriber.current) return { ...subscriber, version: newest?.version };
-    const revision = subscriber.revision as Revision;
-    const isKept = revision > 0 && revision >= machine.compactedRevision && revision <= machine.revision;
-    return isKept ? { ...subscriber, version: machine.config(namespace, name, revision)?.version } : subscriber;
-  };
-  const heard = lists.askAll({ kind: 'documents', namespace, name, revision: newest?.revision ?? 0 });
-  call.after(heard.then(joined), (all) =>
-    readEach(call, all.subscribers, withVersion, (subscribers) => call.reply({ ...all, subscribers })),
-  );
 }
 
 function joined({ answers, silent }: Heard<'subscribers'>): Subscribers {

@@ -1,4 +1,6 @@
 import { asBuffer } from '../../../base/bytes.js';
+import { ownPlaces, ownWatches } from '../../../config/census.js';
+import { ownUptake } from '../../../config/uptake.js';
 import type { HealthChecks } from '../../../health/health-checks.js';
 import type { Calls } from '../../../server/calls.js';
 import { OwnStatus } from './own-status.js';
@@ -15,6 +17,12 @@ export function answerInquiries(calls: Calls, checks: Pick<HealthChecks, 'lastPr
     status: () => status.read(),
     subscribers: (question) => ownSubscribers(replica, question),
     subscriberCounts: () => ownSubscriberCounts(replica),
+    uptake: (query) => ownUptake(replica, query),
+    places: (query) => ownPlaces(replica.subscribers.all, query),
+    releaseWatches: ({ namespace, id }) => {
+      const release = replica.machine.releases.get(namespace, id);
+      return release ? ownWatches(replica.subscribers.all, release) : null;
+    },
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
     audit: async ({ request, scanBytes }) => ({ ...(await audit.list(request, scanBytes)), recording: audit.isOn }),
   };

@@ -7,7 +7,7 @@ import { type Answers, encodeJson, type Inquiry, type Questions, type Topic } fr
 
 export interface Heard<T extends Topic> {
   /** By the member's name. */
-  readonly answers: ReadonlyMap<string, Answers[T]>;
+  readonly answers: ReadonlyMap<string, NonNullable<Answers[T]>>;
   readonly silent: string[];
 }
 
@@ -41,7 +41,7 @@ export class Inquirer<T extends Topic> {
       const question = name === '' ? undefined : questionFor(name);
       return question === undefined ? [] : [this.ask(id, question).then((answer) => ({ name, answer }))];
     });
-    const answers = new Map<string, Answers[T]>();
+    const answers = new Map<string, NonNullable<Answers[T]>>();
     const silent: string[] = [];
     for (const { name, answer } of await Promise.all(asked)) {
       if (answer) answers.set(name, answer);

@@ -2,17 +2,16 @@
 
 import type { Subscriber } from '../../../api/subscribers.js';
 import { limits } from '../../../base/limits.js';
+import { watchStates } from '../../../config/uptake.js';
 import type { Replica } from '../../../replica/types.js';
 import { actsBy, keysOf } from '../../../watch/subscribers.js';
-import type { Subject, Subscription } from '../../../watch/subscriptions.js';
+import type { Subject } from '../../../watch/subscriptions.js';
 import type { Answers, Questions } from './questions.js';
 
-type Host = Pick<Replica, 'subscribers' | 'memberName'>;
+type Host = Pick<Replica, 'subscribers' | 'memberName' | 'machine'>;
 
 export function ownSubscribers(host: Host, question: Questions['subscribers']): Answers['subscribers'] {
-  const all = [...host.subscribers.all]
-    .filter(({ subject }) => follows(subject, question))
-    .map((each) => subscriberOf(host, each, question));
+  const all = question.kind === 'services' ? ofService(host, question) : ofDocument(host, question);
   const current = all.filter((each) => each.current).length;
   return { total: all.length, current, subscribers: all.sort(laggingFirst).slice(0, limits.subscribersListed) };
 }
@@ -40,18 +39,29 @@ export function ownSubscribersTag({ subscribers }: Host, kind: Subject['kind']):
   return `${subscribers.all.changes[kind]} ${open} ${progress}`;
 }
 
-function follows(subject: Subject, { kind, namespace, name }: Questions['subscribers']): boolean {
-  if (subject.kind !== kind || subject.namespace !== namespace) return false;
-  if (subject.kind === 'documents') return subject.selects(name);
-  return subject.services.length === 0 || subject.services.includes(name);
+function ofService({ subscribers, memberName: member }: Host, question: Questions['subscribers']): Subscriber[] {
+  return [...subscribers.all].flatMap(({ subject, name, address, sinceMs, position }) => {
+    if (subject.kind !== 'services' || subject.namespace !== question.namespace) return [];
+    if (subject.services.length > 0 && !subject.services.includes(question.name)) return [];
+    const revision = name === '' ? position.news : Math.min(subscribers.acknowledgedBy(name), position.news);
+    return { name, address, sinceMs, member, current: actsBy(question.revision, position, revision), revision };
+  });
 }
 
-function subscriberOf(host: Host, subscription: Subscription, question: Questions['subscribers']): Subscriber {
-  const { subject, name, address, sinceMs, position } = subscription;
-  const who = { name, address, sinceMs, member: host.memberName };
-  const held = subject.kind === 'documents' && subject.heldBack.find(({ key }) => key === question.name);
-  if (held) return { ...who, current: false, revision: 0, version: held.version || undefined, refusal: held.reason };
-  const confirms = subject.kind === 'services' && name !== '';
-  const revision = confirms ? Math.min(host.subscribers.acknowledgedBy(name), position.news) : position.news;
-  return { ...who, current: actsBy(question.revision, position, revision), revision };
+function ofDocument(host: Host, { namespace, name: key, revision }: Questions['subscribers']): Subscriber[] {
+  return watchStates(host, { documents: [{ namespace, key }], revision }).map((state) => {
+    const { name, address, sinceMs, subject } = state.subscription;
+    return {
+      name,
+      address,
+      sinceMs,
+      member: state.member,
+      current: state.current,
+      revision: state.revision,
+      consumer: subject.consumer && state.name,
+      version: state.version || undefined,
+      release: state.release || undefined,
+      refusal: state.refusal || undefined,
+    };
+  });
 }

@@ -1,11 +1,14 @@
-/** What members ask each other for callers of the HTTP API, as JSON. The asking member has checked the caller's rights. A change here asks for a level. */
+/** What members ask each other for callers and for releases, as JSON. The asking member has checked the caller's rights. A change here asks for a level. */
 
 import type { Cluster, MemberReport } from '../../../api/cluster.js';
 import type { Subscribers } from '../../../api/subscribers.js';
 import type { Page } from '../../../audit/list.js';
 import type { Key } from '../../../base/ids.js';
+import type { PlacesQuery, WatchRow } from '../../../config/census.js';
+import type { UptakeQuery } from '../../../config/uptake.js';
 import type { LastProbe } from '../../../health/checked-instance.js';
 import type { ListAuditRequest } from '../../../proto/audit.js';
+import type { Uptake } from '../../../proto/consumer.js';
 import type { Subject } from '../../../watch/subscriptions.js';
 
 export interface Questions {
@@ -13,6 +16,9 @@ export interface Questions {
   /** `revision`: of the last change of the service or document. */
   subscribers: { kind: Subject['kind']; namespace: string; name: string; revision: number };
   subscriberCounts: null;
+  uptake: UptakeQuery;
+  places: PlacesQuery;
+  releaseWatches: { namespace: string; id: number };
   probes: Key;
   audit: { request: ListAuditRequest; scanBytes?: number };
 }
@@ -27,6 +33,10 @@ export interface Answers {
   subscribers: Omit<Subscribers, 'silent'>;
   /** By `namespace/service`, and `namespace/` for those that follow all its services. */
   subscriberCounts: [string, number][];
+  uptake: Uptake;
+  places: number[];
+  /** Null: it lags, and does not know the release. That counts as silence. */
+  releaseWatches: WatchRow[] | null;
   probes: (LastProbe | null)[];
   audit: Page & { recording: boolean };
 }

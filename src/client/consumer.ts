@@ -1,0 +1,111 @@
+/** Who a client says it is when it reads documents, and which releases it holds. */
+import { QuorateError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
+import type { ConsumerIn } from '../proto/consumer.js';
+import { wrong } from './checks.js';
+import type { ConfigDocument } from './document.js';
+import { messageOf } from './errors.js';
+import type { InstanceData } from './instance.js';
+import type { ConnectOptions, ConsumerOptions } from './options.js';
+
+export const consumerVariable = 'QUORATE_CONSUMER';
+const factNames = ['name', 'service', 'instance', 'zone', 'version', 'labels'];
+
+export interface ForAllOption {
+  /** What is for all, also where this client is in a release. */
+  readonly forAll?: boolean | undefined;
+}
+
+export class OwnConsumer {
+  /** By all reads and watches of the client. */
+  readonly holds = new Holds();
+  private facts: ConsumerOptions | undefined;
+  private readonly isTold: boolean;
+  private registration: { readonly state: string } | undefined;
+  private readonly listeners = new Set<() => void>();
+
+  /** @throws QuorateError INVALID_FIELD, TypeError */
+  constructor(given: ConnectOptions['consumer'], environment: NodeJS.ProcessEnv) {
+    const variable = environment[consumerVariable];
+    const told = given ?? (variable ? parseConsumer(variable, consumerVariable) : undefined);
+    this.isTold = told !== undefined;
+    this.facts = told === undefined || told === false ? undefined : checked(told, 'consumer');
+  }
+
+  /** Undefined: it reads what is for all. */
+  message(namespace: string, options: ForAllOption | undefined): ConsumerIn | undefined {
+    return this.facts && !options?.forAll ? { ...this.facts, holds: this.holds.of(namespace) } : undefined;
+  }
+
+  /** The store has taken this instance. The first registration counts until it is closed. */
+  onRegistered(registration: { readonly state: string }, instance: InstanceData): void {
+    if (this.isTold) return;
+    if (!this.registration || this.registration.state === 'closed') this.registration = registration;
+    if (this.registration !== registration) return;
+    const facts = consumerOf(instance);
+    if (JSON.stringify(facts) === JSON.stringify(this.facts)) return;
+    this.facts = facts;
+    for (const listener of this.listeners) listener();
+  }
+
+  /** Calls the listener when the facts have changed. Returns what ends that. */
+  onChange(listener: () => void): () => void {
+    this.listeners.add(listener);
+    return () => this.listeners.delete(listener);
+  }
+}
+
+/** An instance may have more metadata than a consumer has room for: it keeps what fits, in order. */
+export function consumerOf({ namespace, service, id, zone, version, metadata }: InstanceData): ConsumerOptions {
+  const facts = { service: `${namespace}/${service}`, instance: id, zone, version };
+  let room = limits.consumerBytes - Buffer.byteLength(Object.values(facts).join(''));
+  const labels: [string, string][] = [];
+  for (const entry of Object.entries(metadata ?? {})) {
+    const bytes = Buffer.byteLength(entry.join(''));
+    if (bytes > room || labels.length === limits.consumerLabels) continue;
+    room -= bytes;
+    labels.push(entry);
+  }
+  return { ...facts, labels: Object.fromEntries(labels) };
+}
+
+/** A name, or the facts as JSON. @throws QuorateError INVALID_FIELD */
+export function parseConsumer(text: string, field: string): ConsumerOptions {
+  if (!text.trim().startsWith('{')) return { name: text.trim() };
+  try {
+    return checked(JSON.parse(text.trim()), field);
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new QuorateError('INVALID_FIELD', `${field} must be a name or JSON: ${messageOf(error)}`, { field });
+  }
+}
+
+/** A fact with a wrong name would keep the program out of releases without a word. The member checks the values. */
+function checked(facts: ConsumerOptions, field: string): ConsumerOptions {
+  if (typeof facts !== 'object') throw wrong(field, "an object such as { name: 'worker-1' }, or false", facts);
+  const unknown = Object.keys(facts).find((name) => !factNames.includes(name));
+  if (unknown === undefined) return { ...facts };
+  const text = `${field} has ${JSON.stringify(unknown)}, which is none of ${factNames.join(', ')}`;
+  throw new QuorateError('INVALID_FIELD', text, { field });
+}
+
+/** The releases of documents that were received, until something later has come for them. */
+export class Holds {
+  /** By the name of the document. */
+  private readonly held = new Map<string, Pick<ConfigDocument, 'namespace' | 'release'>>();
+
+  note(documents: readonly ConfigDocument[]): void {
+    for (const { name, namespace, release, since } of documents) {
+      // From a member that lags: the id of a release is the revision in which it began.
+      if (since < (this.held.get(name)?.release ?? 0)) continue;
+      if (release === 0) this.held.delete(name);
+      else this.held.set(name, { namespace, release });
+    }
+  }
+
+  /** Newest first. To name one that has ended does no harm. */
+  of(namespace: string): number[] {
+    const ids = [...this.held.values()].filter((each) => each.namespace === namespace).map(({ release }) => release);
+    return [...new Set(ids)].sort((a, b) => b - a).slice(0, limits.consumerHolds);
+  }
+}

@@ -1,0 +1,124 @@
+/** Tells the member that serves a watch of documents what its program acts by, what it refuses, and how its calls fare. */
+import type { HeldBack, ReportPace, ReportRequestIn, ReportResponse } from '../proto/consumer.js';
+import { configService } from '../proto/quorate.js';
+import type { Connection } from './connection.js';
+import type { Endpoint } from './endpoint.js';
+import { messageOf, reasonOf } from './errors.js';
+import type { Feedback } from './follower.js';
+
+const procedure = { method: configService.report, convert: ({ known }: ReportResponse): boolean => known };
+const unpaced: ReportPace = { spreadMs: 0, everyMs: 0 };
+/** What the message has room for. */
+const mostCounted = 2 ** 32 - 1;
+
+export class Reporter implements Feedback {
+  /** The watch's request says that it reports. */
+  isOn = false;
+  /** Undefined: nobody serves the watch just now, or nobody who takes reports. */
+  private endpoint: Endpoint | undefined;
+  private pace = unpaced;
+  /** Revision of the last snapshot or change, and since when the program has had news to act on. */
+  private news = 0;
+  private behindSinceMs = 0;
+  private resumedAfter = 0;
+  private acted = 0;
+  private tookMs = 0;
+  private heldBack: HeldBack[] = [];
+  private calls = 0;
+  private errors = 0;
+  private soon: NodeJS.Timeout | undefined;
+  private counting: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly connection: Connection,
+    readonly subscriber: string,
+  ) {}
+
+  onOpened(endpoint: Endpoint, after: number | undefined): void {
+    if (this.isOn) this.endpoint = endpoint;
+    this.resumedAfter = after ?? 0;
+    // After a restore the revisions of a snapshot may be lower than those before.
+    if (after === undefined) [this.acted, this.news] = [0, 0];
+    else this.sendSoon();
+  }
+
+  onLost(): void {
+    this.endpoint = undefined;
+    this.stopTimers();
+  }
+
+  onPace(pace: ReportPace | null): void {
+    this.pace = pace ?? unpaced;
+  }
+
+  onNews(revision: number): void {
+    if (this.acted >= this.news) this.behindSinceMs = performance.now();
+    this.news = revision;
+  }
+
+  /** Goes with the next revision that the program acts by. */
+  holdBack(heldBack: HeldBack[]): void {
+    this.heldBack = heldBack;
+  }
+
+  onActed(revision: number): void {
+    if (this.acted >= this.news) return;
+    this.acted = Math.min(revision, this.news);
+    this.tookMs = Math.floor(performance.now() - this.behindSinceMs);
+    this.sendSoon();
+  }
+
+  count(calls: number, errors: number): void {
+    if (this.pace.everyMs === 0 || !this.endpoint) return;
+    this.calls = Math.min(this.calls + calls, mostCounted);
+    this.errors = Math.min(this.errors + errors, mostCounted);
+    this.counting ??= setTimeout(() => this.send(), this.pace.everyMs).unref();
+  }
+
+  /** Best effort. Without it, the guard of a release takes the end of the watch for a crash. */
+  leave(): void {
+    if (!this.endpoint) return;
+    const request = procedure.method.request.encode({ ...this.takeReport(), leaving: true });
+    const deadline = Date.now() + this.connection.ring.tuning.closeMs;
+    this.endpoint.farewell(procedure.method, request, this.connection.identity.metadata, deadline);
+    this.onLost();
+  }
+
+  private sendSoon(): void {
+    if (this.soon || !this.endpoint) return;
+    const { tuning, random } = this.connection.ring;
+    this.soon = setTimeout(() => this.send(), tuning.acknowledgeMs + random() * this.pace.spreadMs).unref();
+  }
+
+  private send(): void {
+    const { endpoint } = this;
+    this.stopTimers();
+    if (!endpoint) return;
+    this.connection.unary(procedure, this.takeReport(), {}, endpoint).then(
+      // It may have overtaken the watch.
+      (known) => known || this.sendSoon(),
+      (error: unknown) => {
+        this.connection.ring.log.debug({ error: messageOf(error) }, 'a report of a watch failed');
+        if (reasonOf(error) === 'UNIMPLEMENTED' && this.endpoint === endpoint) this.onLost();
+        else this.sendSoon();
+      },
+    );
+  }
+
+  /** Calls are told once at most: a share does not change when some are lost. */
+  private takeReport(): ReportRequestIn {
+    const { subscriber, acted, heldBack, calls, errors } = this;
+    this.calls = 0;
+    this.errors = 0;
+    // Nothing has come between the last news and the revision that the watch resumed after.
+    const revision = acted >= this.news ? Math.max(acted, this.resumedAfter) : acted;
+    return { subscriber, revision, heldBack, calls, errors, tookMs: Math.min(this.tookMs, mostCounted) };
+  }
+
+  private stopTimers(): void {
+    clearTimeout(this.soon);
+    clearTimeout(this.counting);
+    this.soon = undefined;
+    this.counting = undefined;
+  }
+}

@@ -1,0 +1,21 @@
+import { limits } from '../../../base/limits.js';
+import { type Census, followersOf } from '../../../config/census.js';
+import type { Replica } from '../../../replica/types.js';
+import { Inquirer } from './inquirer.js';
+
+/** Asks all members about their consumers. */
+export function censusOf(replica: Pick<Replica, 'members' | 'inquiries'>): Census {
+  const isTooLong = (list: readonly unknown[]) => list.length > limits.censusConsumers;
+  return {
+    async places(query) {
+      const { answers, silent } = await new Inquirer(replica, 'places').askEach(() => query);
+      const places = [...new Set([...answers.values()].flat())].sort((a, b) => a - b);
+      return { places, tooMany: isTooLong(places), silent };
+    },
+    async followers(namespace, id) {
+      const { answers, silent } = await new Inquirer(replica, 'releaseWatches').askEach(() => ({ namespace, id }));
+      const parts = [...answers.values()];
+      return { followers: followersOf(parts.flat()), tooMany: parts.some(isTooLong), silent };
+    },
+  };
+}
