@@ -75,6 +75,10 @@ eureka:
   # Eureka servers to replicate with while applications move over, such as [http://eureka.example.com:8761/eureka/]. Default: none
   peers: []
 
+secrets:
+  # The file of master keys, which "quorate secrets keygen" makes; only secrets need it (docs/config-secrets.md). Default: secrets.keys
+  keys: secrets.keys
+
 audit:
   # Who has changed what, and who was refused (docs/audit.md): auto (while users are on), always or off. Default: auto
   mode: auto

@@ -192,6 +192,7 @@ export class Member {
       checks,
       eureka: settings.eureka,
       audit,
+      keyFile: settings.keyFile,
       snapshots: snapshots?.report,
       onFatal: this.fail,
     });

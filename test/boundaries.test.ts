@@ -21,9 +21,11 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   replica: ['base', 'proto', 'model', 'raft', 'machine', 'watch', 'storage', 'transport'],
   grpc: [],
   instances: ['base', 'model', 'machine', 'watch'],
+  secrets: ['base', 'model', 'machine'],
   auth: ['base', 'model', 'machine', 'replica'],
   audit: ['base', 'proto', 'model', 'machine', 'replica'],
   server: [
+    'secrets',
     'audit',
     'auth',
     'base',
@@ -38,9 +40,10 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'storage',
     'replica',
   ],
-  config: ['base', 'proto', 'model', 'machine', 'instances', 'watch', 'replica', 'server'],
+  config: ['secrets', 'base', 'proto', 'model', 'machine', 'instances', 'watch', 'replica', 'server'],
   protocols: [
     'config',
+    'secrets',
     'api',
     'audit',
     'auth',
@@ -90,6 +93,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   console: ['api', 'base'],
   client: ['base', 'grpc', 'proto'],
   cli: [
+    'secrets',
     'base',
     'proto',
     'model',

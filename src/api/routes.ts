@@ -1,4 +1,5 @@
 /** The routes of `/api/v1`. The server's routing and validation, the OpenAPI file and the console's types are all made from this table. */
+
 import * as z from 'zod';
 import { AuditEntry, Role, Session, User } from './access.js';
 import { Cluster } from './cluster.js';
@@ -20,6 +21,7 @@ import {
 import { Document, DocumentSummary } from './documents.js';
 import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
+import { SecretsStatus } from './secrets.js';
 import {
   Check,
   Drain,
@@ -139,12 +141,16 @@ export const routes = {
   ),
   'GET /documents/{namespace}/{key...}': route(
     'A document',
-    { version: count.optional().describe('By default the newest.'), ...reading },
+    {
+      version: count.optional().describe('By default the newest.'),
+      reveal: flag.describe('Also the value of a secret, with the grant `config secrets`.'),
+      ...reading,
+    },
     Document,
   ),
   'PUT /documents/{namespace}/{key...}': route(
     'Publish a document',
-    { value: Bytes, contentType: text, ...publishing },
+    { value: Bytes, contentType: text, secret: flag.describe('Keep it sealed. A secret stays one.'), ...publishing },
     Published,
   ),
   'DELETE /documents/{namespace}/{key...}': route('Delete a document; its history stays', publishing, Published),
@@ -153,6 +159,7 @@ export const routes = {
     reading,
     z.object({ revision, versions: z.array(DocumentSummary) }),
   ),
+  'POST /forget/{namespace}/{key...}': route('Empty an older version for good', { version: count }, Published),
   'POST /rollback/{namespace}/{key...}': route(
     'Publish an older version again',
     { toVersion: count, ...publishing },
@@ -210,6 +217,7 @@ export const routes = {
   'PUT /users/{user}/roles/{role}': route('Give a user a role', writing, Written),
   'DELETE /users/{user}/roles/{role}': route('Take a role from a user', writing, Written),
   'GET /roles': route('The roles', { pageToken: text }, z.object({ roles: z.array(Role), nextPageToken })),
+  'GET /secrets': route('Which master keys the members have, and which are needed', {}, SecretsStatus),
   'GET /audit': route(
     'The audit of all members, newest first',
     {

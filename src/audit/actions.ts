@@ -1,10 +1,12 @@
 /** What the audit says of commands and needs. Fields are picked one by one, so that no value, hash or secret gets in. */
+
 import { unreachable } from '../base/assert.js';
 import { keyOfText, type LeaseId, type MemberId } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import { RESERVED_ROOT } from '../base/ranges.js';
 import type { SingleCommand } from '../machine/commands/all.js';
 import type { AuthChange } from '../machine/commands/change-auth.js';
+import type { SecretKeysCommand } from '../machine/commands/secret-keys.js';
 import type { TxnCommand } from '../machine/commands/txn.js';
 import type { Operation, Result } from '../machine/types.js';
 import { cutNames, type Grant, type Names, type Need } from '../model/grant.js';
@@ -52,6 +54,10 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
       return [onService('settings', command)];
     case 'changeAuth':
       return ofAuth(command.change);
+    case 'configForget':
+      return [on('config forget', `${command.namespace}/${command.key}`, `version ${command.version}`)];
+    case 'secretKeys':
+      return ofSecretKeys(command);
     case 'releaseJudge':
     case 'auditHeads':
       return [];
@@ -127,6 +133,13 @@ function ofRecords({ success, needs = [] }: TxnCommand, result: Result | undefin
   const once = new Map(writing.map((need) => [grantText(need), need]));
   const all = [...ofKeys, ...[...once.values()].map(actionOfNeed)];
   return all.length > 0 ? all : [{ action: 'write' }];
+}
+
+function ofSecretKeys(command: SecretKeysCommand): readonly Action[] {
+  if (command.action === 'use') return [on('secrets use', command.master.name)];
+  return (command.action === 'add' ? [command.key] : command.keys).map(({ namespace, number, master }) =>
+    on(`secrets ${command.action}`, namespace, `data key ${number}, wrapped by ${master.name}`),
+  );
 }
 
 function ofAuth(change: AuthChange): readonly Action[] {

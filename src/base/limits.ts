@@ -308,6 +308,13 @@ export const limits = {
   /** Kinds of calls without a name, by address, that a member counts. */
   anonymousCallers: 1_000,
 
+  /** Of the file of master keys. */
+  keyFileBytes: 16 * KiB,
+  /** Data keys that one command wraps anew. */
+  keysPerRewrap: 128,
+  /** Secrets that the documents of one binding name. */
+  secretReferences: 128,
+
   /** Lines of the audit gather for so long, and so many bytes of them may wait for the disk. */
   auditBlockMs: 100,
   auditBufferBytes: 16 * 1_024 * 1_024,

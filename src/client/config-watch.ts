@@ -141,6 +141,7 @@ function keysOf(given: ConfigSelection['keys']): string[] | undefined {
 /** A view of documents is a map by key. */
 export const configViewModel: ViewModel<ConfigDocument, ConfigChangesEvent> = {
   keyOf: (document) => document.key,
+  differ: (held, document) => held.withheld !== document.withheld,
   updated: (changes) => changes.items.filter((document) => !document.deleted),
   removed: (changes) => changes.items.filter((document) => document.deleted).map((document) => document.key),
 };

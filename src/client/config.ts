@@ -6,6 +6,7 @@ import {
   type ConfigChangeIn,
   configService,
   type DeleteConfigResponse,
+  type ForgetResponse,
   type GetConfigResponse,
   type HistoryResponse,
   type ListConfigResponse,
@@ -16,6 +17,7 @@ import {
 } from '../proto/quorate.js';
 import { type BindOptions, ConfigBinding } from './binding/binding.js';
 import type { Place } from './binding/document-tree.js';
+import { SecretReferences } from './binding/secret-references.js';
 import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js';
 import { type Content, content, jsonContent, list, text, wrong } from './checks.js';
 import { type ConfigSelection, ConfigSource, configViewModel } from './config-watch.js';
@@ -46,6 +48,8 @@ export interface ConditionalOptions extends MutationOptions, WaitOptions {
 }
 
 export interface PutOptions extends ConditionalOptions {
+  /** Keep it sealed (docs/config-secrets.md). A secret stays one until it is deleted. */
+  readonly secret?: boolean;
   readonly contentType?: string;
 }
 
@@ -66,7 +70,10 @@ export type DocumentValue = string | Uint8Array | object;
 export type PublishChange = {
   readonly name: DocumentName;
   readonly ifVersion?: number;
-} & ({ readonly put: DocumentValue; readonly contentType?: string } | { readonly delete: true });
+} & (
+  | { readonly put: DocumentValue; readonly secret?: boolean; readonly contentType?: string }
+  | { readonly delete: true }
+);
 
 export interface PublishOptions extends MutationOptions, WaitOptions {
   /** Conditions on documents that the publication does not change; version 0: must not exist. */
@@ -152,6 +159,7 @@ export class ConfigClient {
       namespace: ref.namespace,
       key: ref.key,
       value: bytesOf(value),
+      secret: options?.secret,
       contentType,
       ifVersion: options?.ifVersion,
       author: options?.author,
@@ -199,7 +207,7 @@ export class ConfigClient {
       const { ifVersion } = change;
       if ('put' in change) {
         const { value, contentType } = content(change.put, change.contentType, `changes[${i}].put`);
-        const put = { value: bytesOf(value), contentType };
+        const put = { value: bytesOf(value), secret: change.secret, contentType };
         changeMessages.push({ namespace, key, ifVersion, put });
       } else {
         if (change.delete !== true) throw wrong(`changes[${i}]`, 'a change with `put` or `delete: true`', change);
@@ -281,6 +289,13 @@ export class ConfigClient {
     return this.connection.unary(procedures.history, request, options);
   }
 
+  /** Empties an older version for good; for administrators. @throws QuorateError VERSION_NOT_FOUND, VERSION_IN_FORCE */
+  async forget(name: DocumentName, version: number, options?: CallOptions): Promise<Published> {
+    const ref = parseDocumentName(name);
+    if (!ref) return refused(name);
+    return this.connection.unary(procedures.forget, { namespace: ref.namespace, key: ref.key, version }, options);
+  }
+
   /** Publishes the content of an older version as a new version. @throws QuorateError VERSION_NOT_FOUND, VERSION_MISMATCH */
   rollback(name: DocumentName, toVersion: number, options?: ConditionalOptions): Promise<Published> {
     const ref = parseDocumentName(name);
@@ -326,9 +341,17 @@ export class ConfigClient {
   ): ConfigBinding<SchemaOutput<Schema>> {
     if (typeof schema?.['~standard']?.validate !== 'function') throw wrong('schema', 'one of Standard Schema', schema);
     const place = placeOf(namespace, at);
+    const secrets = this.referencesOf(options);
     const typed = schema as StandardSchema<unknown, SchemaOutput<Schema>>;
     const source = new ConfigSource(this.connection, place, { isBound: true });
-    return new ConfigBinding(source, place, typed, options, this.connection.ring.log);
+    return new ConfigBinding(source, place, typed, options, this.connection.ring.log, secrets);
+  }
+
+  private referencesOf({ secrets, file }: BindOptions): SecretReferences | undefined {
+    if (secrets == null) return undefined;
+    if (file != null) throw new TypeError('secrets and file cannot both be given: the file would lack the secrets');
+    const allowed = list(secrets, 'secrets').map((name, i) => text(name, `secrets[${i}]`));
+    return new SecretReferences(allowed, (document) => new ConfigSource(this.connection, document, { isBound: true }));
   }
 }
 
@@ -393,5 +416,9 @@ const procedures = {
   delete: { method: configService.delete, convert: publishedOf },
   publish: { method: configService.publish, convert: publicationOf },
   history: { method: configService.history, convert: versionsOf },
+  forget: {
+    method: configService.forget,
+    convert: ({ version, header }: ForgetResponse) => ({ version, revision: header?.revision ?? 0 }),
+  },
   rollback: { method: configService.rollback, convert: publishedOf },
 };

@@ -1,4 +1,5 @@
 /** Config documents as callers see them. */
+import { QuorateError } from '../base/errors.js';
 import { markedEncoding, readPeopleText } from '../base/people-text.js';
 import type { Document } from '../proto/quorate.js';
 
@@ -37,6 +38,12 @@ export class ConfigDocument {
   readonly contentType: string;
   /** SHA-256 of the value, lower-case hex. */
   readonly sha256: string;
+  /** It is kept sealed. Its `sha256` is a keyed hash, and comes only with its value. */
+  declare readonly secret?: true;
+  /** A secret without its value: the grant `config secrets` is lacking, or the read left values out. */
+  declare readonly withheld?: true;
+  /** This version was emptied by `forget`. */
+  declare readonly forgotten?: true;
   readonly author: string;
   readonly comment: string;
   /** Wall-clock time of the publication, milliseconds since 1970. */
@@ -57,6 +64,9 @@ export class ConfigDocument {
     this.version = document.version;
     this.contentType = document.contentType;
     this.sha256 = document.sha256;
+    if (document.secret) this.secret = true;
+    if (document.withheld) this.withheld = true;
+    if (document.forgotten) this.forgotten = true;
     this.author = document.author;
     this.comment = document.comment;
     this.publishedAtMs = document.publishedAtMs;
@@ -71,8 +81,9 @@ export class ConfigDocument {
     return `${this.namespace}/${this.key}`;
   }
 
-  /** The value as UTF-8 text. */
+  /** The value as UTF-8 text. @throws QuorateError if it is withheld or forgotten */
   text(): string {
+    checkHasValue(this);
     return Buffer.from(this.value.buffer, this.value.byteOffset, this.value.byteLength).toString('utf8');
   }
 
@@ -83,6 +94,16 @@ export class ConfigDocument {
   json(): unknown {
     return JSON.parse(markedEncoding(this.value) ? readPeopleText(this.value).text : this.text());
   }
+}
+
+/** So that nobody takes a missing value for an empty password. @throws QuorateError PERMISSION_DENIED, VERSION_NOT_FOUND */
+export function checkHasValue({ name, version, withheld, forgotten }: ConfigDocument): void {
+  if (withheld)
+    throw new QuorateError(
+      'PERMISSION_DENIED',
+      `${name} is a secret: its value needs the grant "config secrets ${name}"`,
+    );
+  if (forgotten) throw new QuorateError('VERSION_NOT_FOUND', `version ${version} of ${name} is forgotten`);
 }
 
 /** Takes a document's name apart; undefined when a string has no slash. The member checks the grammar of both parts. */

@@ -136,7 +136,12 @@ export function isDenied({ error, retry }: Failure): boolean {
 export function leavesDoubt({ reason, message }: QuorateError): boolean {
   // Only by its words does a transport tell that nothing was sent.
   if (reason === 'UNREACHABLE') return !/No connection established|Name resolution failed/.test(message);
-  return reason !== 'OVERLOADED' && reason !== 'MEMBER_STARTING' && reason !== 'MEMBER_DIFFERS';
+  return (
+    reason !== 'OVERLOADED' &&
+    reason !== 'MEMBER_STARTING' &&
+    reason !== 'MEMBER_DIFFERS' &&
+    reason !== 'MASTER_KEY_MISSING'
+  );
 }
 
 /** A denial alone would say that nothing was written. */

@@ -102,6 +102,7 @@ export type {
   StatusSet,
 } from './registry.js';
 export type { RegistrySelection } from './registry-watch.js';
+export type { MasterKeyStatus, SecretsClient, SecretsStatus } from './secrets.js';
 export type { BalancingPolicy, GuardSettings, ServiceInfo, ServiceSettings } from './service.js';
 export type { TlsOptions } from './tls.js';
 export type { ConsumerState, Uptake, WaitOptions } from './uptake.js';

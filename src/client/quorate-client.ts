@@ -8,11 +8,13 @@ import { ClusterClient } from './cluster.js';
 import { ConfigClient } from './config.js';
 import type { Connection } from './connection.js';
 import { RegistryClient } from './registry.js';
+import { SecretsClient } from './secrets.js';
 
 export class QuorateClient {
   readonly config: ConfigClient;
   readonly registry: RegistryClient;
   readonly cluster: ClusterClient;
+  readonly secrets: SecretsClient;
   readonly auth: AuthClient;
   readonly audit: AuditClient;
   private closing: Promise<void> | undefined;
@@ -22,6 +24,7 @@ export class QuorateClient {
     this.config = new ConfigClient(connection);
     this.registry = new RegistryClient(connection);
     this.cluster = new ClusterClient(connection);
+    this.secrets = new SecretsClient(connection);
     this.audit = new AuditClient(connection);
     this.auth = new AuthClient(connection);
   }

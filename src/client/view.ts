@@ -8,6 +8,8 @@ import type { ChangesEvent, WatchEvent, WatchSource } from './follower.js';
 /** How items and changes move the map. */
 export interface ViewModel<Item, Changes extends ChangesEvent> {
   keyOf(item: Item): string;
+  /** Of two items of one revision. */
+  differ?(held: Item, item: Item): boolean;
   updated(changes: Changes): readonly Item[];
   /** Keys of items that are gone. */
   removed(changes: Changes): readonly string[];
@@ -136,7 +138,8 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     for (const item of event.items) {
       const key = this.model.keyOf(item);
       gone.delete(key);
-      if (this.items.get(key)?.revision === item.revision) continue;
+      const held = this.items.get(key);
+      if (held?.revision === item.revision && !this.model.differ?.(held, item)) continue;
       this.items.set(key, item);
       updated.push(item);
     }

@@ -1,11 +1,14 @@
 /** From what a caller wishes to what the log carries. */
+
 import type { Machine } from '../machine/machine.js';
 import type { Publication } from '../model/publication.js';
 import type { Access } from '../server/access.js';
+import { markSecrets, mayBeSecret, seal } from './seal.js';
 import type { Wish, WishedChange } from './wish.js';
 
 /** False: it goes into the log as it is. Should the member lag and be wrong, the machine says so. */
 export function needsPreparing(machine: Machine, change: WishedChange): boolean {
+  if (mayBeSecret(machine, change)) return true;
   const { rules } = machine;
   if (change.content !== 'delete' && change.content.part === 'own') return true;
   return !rules.isEmpty && (rules.checkedSince(change) > 0 || rules.mergedAt(change) > 0);
@@ -14,7 +17,7 @@ export function needsPreparing(machine: Machine, change: WishedChange): boolean 
 /** By the state that the member has when this is called. */
 export async function prepare(call: Access, wish: Wish): Promise<Publication> {
   const preparedAt = call.revision;
-  const { changes } = wish;
+  const changes = markSecrets(call, wish.changes);
 
-  return { ...wish, changes, preparedAt };
+  return { ...wish, changes: await seal(call, changes), preparedAt };
 }

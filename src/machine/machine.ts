@@ -31,6 +31,7 @@ import { configAt, configHistory, configVersion } from './config/config-view.js'
 import { DocumentVersions } from './config/document-versions.js';
 import { ReleaseTable } from './config/release-table.js';
 import { ConfigRules } from './config/rules.js';
+import { SecretView } from './config/secret-view.js';
 import { RequestDeduplication } from './deduplication.js';
 import { expire } from './expiry.js';
 import { asError, failure } from './failure.js';
@@ -104,6 +105,7 @@ export class Machine {
       keys: this.keys,
       leases,
       services,
+      secrets: new SecretView(this.keys, documents),
       compaction: this.compaction,
       documents,
       releases: new ReleaseTable(this.keys, documents),
@@ -151,6 +153,9 @@ export class Machine {
   }
   get clock(): Parts['clock'] {
     return this.parts.clock;
+  }
+  get secrets(): SecretView {
+    return this.parts.secrets;
   }
   get appliedIndex(): Index {
     return this.parts.batchIndex;

@@ -7,6 +7,7 @@ import type { Compaction } from './compaction.js';
 import type { DocumentVersions } from './config/document-versions.js';
 import type { ReleaseTable } from './config/release-table.js';
 import type { ConfigRules } from './config/rules.js';
+import type { SecretView } from './config/secret-view.js';
 import type { KeySpace } from './key-space.js';
 import type { LeaseTable } from './leases.js';
 import type { ServiceTable } from './services.js';
@@ -18,6 +19,7 @@ export interface Parts {
   readonly releases: ReleaseTable;
   readonly services: ServiceTable;
   readonly rules: ConfigRules;
+  readonly secrets: SecretView;
   readonly compaction: Compaction;
   readonly auth: AuthTable;
   /** Of the cluster, as of the batch that is being applied (base/levels.ts), and the bounds that it brings. */

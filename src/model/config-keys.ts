@@ -31,7 +31,9 @@ export interface ConfigVersion {
   /** Empty for a deletion. */
   readonly value: Uint8Array;
   readonly contentType: string;
-  /** Lower-case hex. */
+  /** It was emptied; with the revision that had published it. */
+  readonly forgotten?: { readonly revision: Revision } | undefined;
+  /** Lower-case hex; of a secret, see isSecret. */
   readonly sha256: string;
   readonly author: string;
   readonly comment: string;
@@ -88,6 +90,8 @@ export function splitNamespace(path: string): DocumentName | undefined {
 
 /** What a history record says besides the bytes; the order of the fields is part of the format. */
 export interface HistoryHead {
+  /** It was emptied; with the revision that had published it. */
+  readonly forgotten?: { readonly revision: Revision } | undefined;
   readonly version: number;
   readonly release?: number | undefined;
   readonly contentType: string;
@@ -102,7 +106,7 @@ export interface HistoryHead {
 
 export function historyRecord(head: HistoryHead, value: Uint8Array): Uint8Array {
   const { version, release, contentType, sha256, author, comment, publishedAtMs, deleted, source } = head;
-  const line = `${JSON.stringify({ version, release, contentType, sha256, author, comment, publishedAtMs, deleted, source })}\n`;
+  const line = `${JSON.stringify({ forgotten: head.forgotten, version, release, contentType, sha256, author, comment, publishedAtMs, deleted, source })}\n`;
   const record = Buffer.allocUnsafeSlow(Buffer.byteLength(line) + value.byteLength);
   record.set(value, record.write(line));
   return record;
@@ -128,7 +132,8 @@ export function parseHistoryRecord(version: KeyVersion): ConfigVersion {
     author: head.author,
     comment: head.comment,
     publishedAtMs: head.publishedAtMs,
-    revision: version.modRevision,
+    revision: head.forgotten?.revision ?? version.modRevision,
+    forgotten: head.forgotten,
     deleted: head.deleted,
     source: head.source,
   };

@@ -22,7 +22,8 @@ export function grantOf({ permType, key: start, range_end }: Permission): NamedG
 export function permissionsOf(grants: readonly Grant[]) {
   return grants
     .flatMap((grant) => {
-      if (grant.kind !== 'key' || grant.verb === 'register' || grant.verb === 'manage') return [];
+      if (grant.kind !== 'key' || (grant.verb !== 'read' && grant.verb !== 'write' && grant.verb !== 'readwrite'))
+        return [];
       const { verb, key, end } = grant;
       return [
         { permType: typeOfVerb[verb], key: keyBytes(key), ...(end !== undefined && { range_end: keyBytes(end) }) },

@@ -72,6 +72,15 @@ export class Rights {
     return (need.verb === 'write' || this.reads(need)) && (need.verb === 'read' || this.writes(need));
   }
 
+  /** Whether they allow it for a name for which `before` do not. */
+  exceed(before: Rights, need: NamedGrant): boolean {
+    const all = new RangeSet([intervalOf(need)]);
+    const namesOf = (rights: Rights) =>
+      rights.isAdmin ? all : rights.set(`${need.kind} ${need.verb}`).intersection(all);
+    const had = namesOf(before);
+    return JSON.stringify(had.union(namesOf(this))) !== JSON.stringify(had);
+  }
+
   /** What allows() says of writing one key. Every member asks it for every put. */
   writesKey(key: Key): boolean {
     return this.isAdmin || (!key.startsWith(RESERVED_ROOT) && this.writable.has(key));
@@ -132,5 +141,6 @@ function viewOf({ kind, key, end }: NamedGrant): Interval {
 }
 
 function letsWrite(grant: Grant): boolean {
-  return 'verb' in grant ? grant.verb !== 'read' : grant.kind === 'session';
+  if (!('verb' in grant)) return grant.kind === 'session';
+  return allowedBy(grant).some((verb) => verb === 'write' || verb === 'register');
 }

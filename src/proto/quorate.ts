@@ -20,6 +20,8 @@ import type * as DeregisterResponseType from './gen/quorate/v1/DeregisterRespons
 import type * as DocumentType from './gen/quorate/v1/Document.js';
 import type * as DrainRequestType from './gen/quorate/v1/DrainRequest.js';
 import type * as DrainResponseType from './gen/quorate/v1/DrainResponse.js';
+import type * as ForgetRequestType from './gen/quorate/v1/ForgetRequest.js';
+import type * as ForgetResponseType from './gen/quorate/v1/ForgetResponse.js';
 import type * as GetConfigRequestType from './gen/quorate/v1/GetConfigRequest.js';
 import type * as GetConfigResponseType from './gen/quorate/v1/GetConfigResponse.js';
 import type * as GetServiceRequestType from './gen/quorate/v1/GetServiceRequest.js';
@@ -195,6 +197,16 @@ export const HistoryResponse = message<
 >('quorate.v1.HistoryResponse');
 export type HistoryResponse = HistoryResponseType.HistoryResponse__Output;
 export type HistoryResponseIn = HistoryResponseType.HistoryResponse;
+export const ForgetRequest = message<ForgetRequestType.ForgetRequest, ForgetRequestType.ForgetRequest__Output>(
+  'quorate.v1.ForgetRequest',
+);
+export type ForgetRequest = ForgetRequestType.ForgetRequest__Output;
+export type ForgetRequestIn = ForgetRequestType.ForgetRequest;
+export const ForgetResponse = message<ForgetResponseType.ForgetResponse, ForgetResponseType.ForgetResponse__Output>(
+  'quorate.v1.ForgetResponse',
+);
+export type ForgetResponse = ForgetResponseType.ForgetResponse__Output;
+export type ForgetResponseIn = ForgetResponseType.ForgetResponse;
 export const RollbackRequest = message<
   RollbackRequestType.RollbackRequest,
   RollbackRequestType.RollbackRequest__Output
@@ -473,6 +485,7 @@ export const configService = {
   delete: method('quorate.v1.ConfigService', 'Delete', DeleteConfigRequest, DeleteConfigResponse),
   publish: method('quorate.v1.ConfigService', 'Publish', PublishRequest, PublishResponse),
   history: method('quorate.v1.ConfigService', 'History', HistoryRequest, HistoryResponse),
+  forget: method('quorate.v1.ConfigService', 'Forget', ForgetRequest, ForgetResponse),
   rollback: method('quorate.v1.ConfigService', 'Rollback', RollbackRequest, RollbackResponse),
   report: method('quorate.v1.ConfigService', 'Report', ReportRequest, ReportResponse),
   consumers: method('quorate.v1.ConfigService', 'Consumers', ConsumersRequest, ConsumersResponse),

@@ -9,6 +9,7 @@ import { GrpcServer } from '../grpc/server.js';
 import type { HealthChecks } from '../health/health-checks.js';
 import { InstanceMirror } from '../instances/mirror.js';
 import type { Replica } from '../replica/types.js';
+import { Keyring } from '../secrets/keyring.js';
 import { Calls, differsError, stoppingError } from '../server/calls.js';
 import { type Handlers, HandlerTable } from '../server/handlers.js';
 import { HealthService } from '../server/health-service.js';
@@ -43,6 +44,7 @@ import { serveCluster } from './quorate/cluster.js';
 import { serveConfig } from './quorate/config.js';
 import { answerInquiries } from './quorate/inquiry/answers.js';
 import { serveRegistry } from './quorate/registry.js';
+import { serveSecrets } from './quorate/secrets.js';
 
 export interface ClientPortOptions {
   /** host:port; port 0 lets the system choose. */
@@ -74,6 +76,8 @@ export interface ClientPortOptions {
   readonly checks?: Pick<HealthChecks, 'lastProbes'>;
   /** By default nothing is recorded. */
   readonly audit?: Audit;
+  /** Of master keys; undefined: there is none. */
+  readonly keyFile?: string;
   /** Undefined: none are scheduled. */
   readonly snapshots?: SnapshotReport | undefined;
   /** Only tests set it. */
@@ -98,6 +102,7 @@ const services = [
   'quorate.v1.RegistryService',
   'quorate.v1.ClusterService',
   'quorate.v1.BulkService',
+  'quorate.v1.SecretService',
   'quorate.v1.AuthService',
   'quorate.v1.AuditService',
 ];
@@ -136,12 +141,14 @@ export class ClientPort {
       options.onFatal ?? throwLater,
       new Authenticator(replica, options.hasher),
       options.audit,
+      new Keyring(replica, options.keyFile),
     );
     const table = new HandlerTable(this.server, this.calls);
     serveConfig(table);
     serveRegistry(table, replica);
     serveCluster(table, replica, options.clusterName ?? '', tls?.credentials);
     serveBulk(table);
+    serveSecrets(table);
     serveAudit(table, this.calls.audit);
     serveUsers(table, this.calls.anonymous);
     serveEtcd(new LeaderRequired(new HandlerTable(this.server, this.calls, etcdDialect)), replica);

@@ -2,6 +2,7 @@
  * A document is in two records, its bytes and the newest version of its history, which are written together. Where one of them is missing the other has all of it: the
  * document is published again.
  */
+
 import { createHash } from 'node:crypto';
 import { type Key, revision } from '../base/ids.js';
 import type { Machine } from '../machine/machine.js';
@@ -14,6 +15,7 @@ import {
 } from '../model/config-keys.js';
 import type { KeyVersion } from '../model/key-version.js';
 import type { ConfigChange } from '../model/publication.js';
+import { KEYED_HASH, looksSealed } from '../model/secret.js';
 
 /** Documents whose newest records are not of one revision. */
 export class HalfDocuments {
@@ -58,7 +60,9 @@ export function mended(machine: Machine, { namespace, key }: DocumentName): Conf
     return change(history.deleted ? 'delete' : contentOf(history));
   }
   if (history?.revision === document.modRevision) return undefined;
-  const sha256 = createHash('sha256').update(document.value).digest('hex');
+  // A secret stays one. Its keyed hash is lost, and that of its sealed bytes stands in.
+  const sha256 =
+    (looksSealed(document.value) ? KEYED_HASH : '') + createHash('sha256').update(document.value).digest('hex');
   return change({ value: document.value, contentType: found?.contentType ?? '', sha256, source: history?.source });
 }
 

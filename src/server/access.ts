@@ -6,6 +6,7 @@ import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import type { MemberChange, OutcomeCallback, Replica, Waiting } from '../replica/types.js';
+import type { Keyring } from '../secrets/keyring.js';
 import type { Watcher, WatchHub } from '../watch/types.js';
 import { Admission } from './admission.js';
 import { type CallAudit, turnsUsersOn } from './call-audit.js';
@@ -44,6 +45,10 @@ export abstract class Access extends Admission {
 
   get replica(): Member {
     return this.calls.replica;
+  }
+
+  get keyring(): Keyring {
+    return this.calls.keyring;
   }
 
   get version(): string {

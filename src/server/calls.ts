@@ -5,6 +5,7 @@ import { FatalError, QuorateError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
 import { DecodeError } from '../proto/decode-error.js';
 import type { Replica } from '../replica/types.js';
+import { Keyring } from '../secrets/keyring.js';
 import { CommandQueues } from './command-queues.js';
 import { LongWork } from './long-work.js';
 import { OpenCalls } from './open-calls.js';
@@ -35,6 +36,7 @@ export class Calls {
     private readonly onFatal: (error: FatalError) => void,
     readonly authenticator = new Authenticator(replica),
     readonly audit = new Audit(replica, log),
+    readonly keyring = new Keyring(replica),
   ) {}
 
   /** From now on streams follow the rights of their callers. */

@@ -223,6 +223,10 @@ const snapshots = section({
   keep: z.int({ error: 'must be a whole number' }).min(1, 'must be at least 1').default(24),
 });
 
+export const defaultKeyFile = 'secrets.keys';
+
+const secrets = section({ keys: file('a file').default(defaultKeyFile) });
+
 const log = section({
   level: choice(['debug', 'info', 'warn', 'error']).default('info'),
   format: choice(['auto', 'json', 'pretty']).default('auto'),
@@ -249,6 +253,7 @@ export const settingsSchema = section({
   eureka: eureka.prefault({}),
   log: log.prefault({}),
   audit: audit.prefault({}),
+  secrets: secrets.prefault({}),
   snapshots: snapshots.optional(),
 }).superRefine((settings, context) => {
   checkNames(settings.members, context);

@@ -91,6 +91,8 @@ export interface Settings {
   };
   /** Undefined: none are scheduled. */
   readonly snapshots: SnapshotSettings | undefined;
+  /** Absolute path of the file of master keys, which need not exist. */
+  readonly keyFile: string;
   readonly log: SettingsFile['log'];
   /** What a member should say about them when it starts. */
   readonly notes: readonly string[];
@@ -127,7 +129,8 @@ export function parseSettings(text: string, file: string, problem?: string, assu
     error: (issue) => (issue.input === undefined ? 'is missing' : undefined),
   });
   if (!parsed.success) throw refused(firstComplaint(parsed.error, document, lines, file));
-  const { data, audit, snapshots } = parsed.data;
+  const { data, audit, snapshots, secrets } = parsed.data;
+  secrets.keys = pathAt(['secrets', 'keys'], secrets.keys, document, lines, file).path;
   if (snapshots)
     snapshots.directory = pathAt(['snapshots', 'directory'], snapshots.directory, document, lines, file).path;
   audit.directory &&= pathAt(['audit', 'directory'], audit.directory, document, lines, file).path;
@@ -257,6 +260,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
     eureka: settings.eureka,
     audit: { ...audit, directory, fileBytes: size },
     snapshots: snapshots && { directory: snapshots.directory, everyMs: snapshots.every, keep: snapshots.keep },
+    keyFile: settings.secrets.keys,
     log: settings.log,
     notes: note === undefined ? [] : [`the data directory ${note}`],
   };

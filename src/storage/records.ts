@@ -201,6 +201,8 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   releaseMove: 20,
   releaseJudge: 21,
   putNamespace: 24,
+  secretKeys: 34,
+  configForget: 35,
 };
 const commandKinds = new Map(
   (Object.keys(commandNumbers) as Command['kind'][]).map((kind) => [commandNumbers[kind], kind]),

@@ -74,6 +74,8 @@ const beginning: Record<string, Way> = {
   'service watch': untilCtrlC,
   export: async (words) => save('everything.jsonl', await toItsEnd(words)),
   ...inTurn('snapshot save', 'certs ca', 'role add', 'grant', 'user add'),
+  ...inTurn('secrets keygen', 'secrets use'),
+  'secrets rotate': after('config put prod/db/password --secret x'),
   'token create': after('user add ci --role web --no-password'),
   'snapshot restore': after('init --cluster new --members 1 --settings new/new.yml'),
 };

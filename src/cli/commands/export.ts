@@ -27,7 +27,8 @@ Prints one JSON object a line: {"key":"a","value":"1"} or {"document":"prod/db/u
 no UTF-8 stands in base64 under key64 and value64. All lines show one revision. With one of the options only raw keys, or only
 documents, are printed.
 
-Left out are histories, keys that hang on leases, and services with their instances: "quorate snapshot save" keeps all of it.
+Left out are histories, the values of secrets, keys that hang on leases, and services with their instances:
+"quorate snapshot save" keeps all of it.
 
 Examples:
   quorate export > everything.jsonl
@@ -53,7 +54,7 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
   const client = connect({ ...servers, timeoutMs });
   const withKeys = prefix !== undefined || documents === undefined;
   const withDocuments = documents !== undefined || prefix === undefined;
-  const exported: Exported = { keys: 0, documents: 0, leased: 0 };
+  const exported: Exported = { keys: 0, documents: 0, leased: 0, secrets: 0 };
   try {
     // Both are asked for before a line is printed: half an export must not pass for a backup.
     let revision = '0';
@@ -66,8 +67,9 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
       for await (const line of exportDocuments(cluster, client.config, documents ?? '', revision, exported))
         terminal.write(`${line}\n`);
     const left = exported.leased > 0 ? `; left out: ${exported.leased} keys that hang on leases` : '';
+    const sealed = exported.secrets > 0 ? `; secrets without their values: ${exported.secrets}` : '';
     terminal.complain(
-      `exported: ${exported.keys} keys, ${exported.documents} documents, at revision ${revision}${left}`,
+      `exported: ${exported.keys} keys, ${exported.documents} documents, at revision ${revision}${left}${sealed}`,
     );
   } catch (error) {
     throw error instanceof Refused ? new CommandError(error.message) : error;

@@ -60,6 +60,11 @@ export async function compare(
   const differing: Differing[] = [];
   const warnings = [...folder.skipped];
   for (const name of [...names].sort()) {
+    if (documents.get(name)?.secret) {
+      warnings.push(`${name} is left out: it is a secret`);
+      agree(base, name, undefined);
+      continue;
+    }
     if (!folder.canHold(name)) {
       warnings.push(`${name} is left out: it can have no file in ${directory}`);
       continue;

@@ -1,5 +1,7 @@
 /** `quorate export`: what the cluster holds at one revision, line by line. */
+
 import type { ConfigClient } from '../../client/index.js';
+import { looksSealed } from '../../model/secret.js';
 import { kVService, type RangeResponse } from '../../proto/etcd.js';
 import type { EtcdServer } from '../import/etcd-server.js';
 import { type KeyRange, rangeAfter, rangeOf } from '../import/key-range.js';
@@ -14,6 +16,8 @@ export interface Exported {
   documents: number;
   /** Keys that hang on leases: they are not taken along. */
   leased: number;
+  /** Documents that are named without their values. */
+  secrets: number;
 }
 
 /** Raw keys that begin with the prefix, in order. */
@@ -52,7 +56,10 @@ export async function* exportDocuments(
     for (const [i, document] of kvs.entries()) {
       exported.documents++;
       const name = documentNameOf(document);
-      yield formatLine({ kind: 'document', name, value: document.value, contentType: types[i] ?? '' });
+      if (looksSealed(document.value)) {
+        exported.secrets++;
+        yield formatLine({ kind: 'secret', name });
+      } else yield formatLine({ kind: 'document', name, value: document.value, contentType: types[i] ?? '' });
     }
     const last = kvs.at(-1);
     range = more && last ? rangeAfter(range, last.key) : undefined;

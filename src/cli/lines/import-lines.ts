@@ -1,11 +1,13 @@
 /** `quorate import FILE`: writes lines into the cluster, many with one message. */
+
 import { type BulkFlushed, type BulkRefusal, type BulkWriter, QuorateError } from '../../client/index.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { shown } from '../import/key-range.js';
 import { ProgressBar } from '../import/progress.js';
 import type { Session } from '../session.js';
+import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
-import { type Line, parseLine } from './line.js';
+import { type Line, parseLine, type SecretLine } from './line.js';
 import { readLines } from './read-lines.js';
 
 const mostExamples = 5;
@@ -61,7 +63,7 @@ async function writeLines(bulk: BulkWriter, file: string, terminal: Terminal): P
   for await (const text of readLines(file, terminal)) {
     number++;
     if (text.trim() === '') continue;
-    let line: Line;
+    let line: Line | SecretLine;
     try {
       line = parseLine(text);
     } catch (error) {
@@ -69,7 +71,9 @@ async function writeLines(bulk: BulkWriter, file: string, terminal: Terminal): P
       const before = bulk.written === 0 ? 'nothing was written' : 'the lines before it are written';
       throw new CommandError(`line ${number} ${(error as Error).message}; ${before}`, CommandExit.USAGE);
     }
-    await write(bulk, line);
+    if (line.kind === 'secret')
+      terminal.complain(`left out: ${escapeControls(line.name)} is a secret, and an export has no value of it`);
+    else await write(bulk, line);
   }
 }
 

@@ -13,7 +13,16 @@ export type Line =
       readonly contentType: string;
     };
 
-export function formatLine(line: Line): string {
+/** It only says that there is one. */
+export interface SecretLine {
+  readonly kind: 'secret';
+  readonly name: string;
+}
+
+const secretValue = '(secret)';
+
+export function formatLine(line: Line | SecretLine): string {
+  if (line.kind === 'secret') return JSON.stringify({ document: line.name, value: secretValue, secret: true });
   const { value } = line;
   const content = value === undefined ? { delete: true } : bytesField('value', value);
   if (line.kind === 'key') return JSON.stringify({ ...bytesField('key', line.key), ...content });
@@ -28,7 +37,7 @@ function bytesField(name: string, bytes: Buffer): Record<string, string> {
 }
 
 /** @throws Error with a sentence about what is wrong with it */
-export function parseLine(text: string): Line {
+export function parseLine(text: string): Line | SecretLine {
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
@@ -43,6 +52,10 @@ export function parseLine(text: string): Line {
   const name = fields.get('document');
   const key = bytesOf(fields, 'key');
   if ((name === undefined) === (key === undefined)) throw new Error('must have either a key or a document');
+  if (fields.has('secret')) {
+    if (typeof name === 'string' && value?.toString() === secretValue) return { kind: 'secret', name };
+    throw new Error('has a secret with a value: publish that with "quorate config put --secret"');
+  }
   const contentType = fields.get('contentType') ?? '';
   if (typeof contentType !== 'string') throw new Error('has a contentType that is no string');
   if (key !== undefined) {
@@ -53,7 +66,7 @@ export function parseLine(text: string): Line {
   return { kind: 'document', name, value, contentType };
 }
 
-const known = new Set(['key', 'key64', 'value', 'value64', 'document', 'contentType', 'delete']);
+const known = new Set(['key', 'key64', 'value', 'value64', 'document', 'contentType', 'delete', 'secret']);
 
 function contentOf(fields: ReadonlyMap<string, unknown>): Buffer | undefined {
   const value = bytesOf(fields, 'value');

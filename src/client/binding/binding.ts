@@ -29,7 +29,8 @@ import {
   type Settled,
   type Verdict,
 } from './publications.js';
-import type { StandardSchema } from './standard-schema.js';
+import { concealed, type SecretReferences } from './secret-references.js';
+import type { SchemaIssue, StandardSchema } from './standard-schema.js';
 
 export interface BindOptions {
   /** A file of this process alone that keeps the last good documents, for starts while no member can be reached. */
@@ -38,6 +39,8 @@ export interface BindOptions {
   readonly fileAfterMs?: number;
   /** Makes a value of each document; by default JSON where the content type says so, else text. */
   readonly parse?: ParseDocument;
+  /** What `{"$secret": "prod/db/password"}` in a document may name: names, or prefixes and `*`. Without it such objects stay as they are. Not with `file`. */
+  readonly secrets?: readonly string[];
   /** Aborting closes the binding. */
   readonly signal?: AbortSignal;
 }
@@ -100,8 +103,10 @@ export class ConfigBinding<Value> {
     private readonly schema: StandardSchema<unknown, Value>,
     private readonly options: BindOptions,
     private readonly log: Log,
+    private readonly secrets?: SecretReferences,
   ) {
     const { file, signal } = options;
+    if (secrets) secrets.onChange = () => this.reconsider();
     const onFailure = (message: string) => log.warn({ of: placeName(place) }, message);
     this.file = file == null ? undefined : localFile(text(file, 'file'), place, onFailure);
     this.fileAfterMs = milliseconds(options.fileAfterMs ?? standardFileAfterMs, 'fileAfterMs');
@@ -198,6 +203,7 @@ export class ConfigBinding<Value> {
     if (calls < 0) throw wrong('calls', '0 or more', calls);
     if (errors < 0 || errors > calls) throw wrong('errors', `0 to ${calls}, the number of calls`, errors);
     this.source.reporter?.count(calls, errors);
+    this.secrets?.count(calls, errors);
   }
 
   /** Stops following; `current` stays as it is. */
@@ -269,6 +275,10 @@ export class ConfigBinding<Value> {
       }
     }
     this.known = known;
+    this.reconsider();
+  }
+
+  private reconsider(): void {
     this.due = true;
     if (!this.settling) void this.settle();
   }
@@ -281,22 +291,38 @@ export class ConfigBinding<Value> {
       const revision = this.reached;
       for (const publication of this.arrived.splice(0)) this.publications.add(publication);
       const settled = await this.publications.settle((documents) => this.judge(documents));
+      const value = settled.value ?? (this.secrets && (await this.withNewestSecrets()));
+      this.secrets?.sweep();
       if (this.closed) break;
       // Before the listeners: one may close the binding for what it refuses, and the goodbye must say so.
       this.source.reporter?.holdBack(heldBackOf(this.place, this.publications, settled.issues));
       this.source.acknowledge(revision);
-      this.onSettled(settled);
+      this.onSettled({ ...settled, value });
     }
     this.settling = false;
+  }
+
+  /** Documents that stay in force still follow the secrets that they name. */
+  private async withNewestSecrets(): Promise<{ readonly of: Value } | undefined> {
+    const { inForce } = this.publications;
+    const verdict = inForce && (await this.judge(inForce));
+    return verdict?.valid ? { of: verdict.value } : undefined;
   }
 
   private async judge(documents: Documents): Promise<Verdict<Value, ConfigIssue>> {
     const { value, issues } = readTree(this.place, documents, this.options.parse ?? parseByContentType);
     if (issues.length > 0) return { valid: false, issues };
+    const refused = (found: readonly SchemaIssue[]): Verdict<Value, ConfigIssue> => ({
+      valid: false,
+      issues: found.map((issue) => configIssue(this.place, documents, issue)),
+    });
     try {
-      const result = await this.schema['~standard'].validate(value);
-      if (!result.issues) return { valid: true, value: result.value };
-      return { valid: false, issues: result.issues.map((issue) => configIssue(this.place, documents, issue)) };
+      const filled = this.secrets ? await this.secrets.resolve(value) : { value, issues: [], paths: [] };
+      if (filled.issues.length > 0) return refused(filled.issues);
+      const result = await this.schema['~standard'].validate(filled.value);
+      if (result.issues) return refused(result.issues.map((issue) => concealed(issue, filled.paths)));
+      this.secrets?.accept();
+      return { valid: true, value: result.value };
     } catch (error) {
       return {
         valid: false,
@@ -380,6 +406,7 @@ export class ConfigBinding<Value> {
     clearTimeout(this.fallbackTimer);
     this.options.signal?.removeEventListener('abort', this.onAbort);
     this.source.close();
+    this.secrets?.close();
     this.changeListeners.clear();
     this.problemListeners.clear();
     if (error) this.log.error({ reason: error.reason, error: error.message }, 'a binding ended');

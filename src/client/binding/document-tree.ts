@@ -1,6 +1,7 @@
 /** Documents under a prefix as one value: what a schema gets to see, and which document an issue of it is about. */
-import type { ConfigDocument } from '../document.js';
+import { type ConfigDocument, checkHasValue } from '../document.js';
 import { messageOf } from '../errors.js';
+import { secretIsInvalid } from './secret-references.js';
 import { issuePath, type SchemaIssue } from './standard-schema.js';
 
 /** Where the documents of a binding lie: one document, or all under a prefix that is empty or ends with a slash. */
@@ -49,9 +50,10 @@ export function readTree(
     issues.push({ document: document.name, path: [], message });
   const read = (document: ConfigDocument): unknown => {
     try {
+      checkHasValue(document);
       return parse(document);
     } catch (error) {
-      refuse(document, messageOf(error));
+      refuse(document, document.secret && !document.withheld ? secretIsInvalid : messageOf(error));
       return undefined;
     }
   };
@@ -91,14 +93,17 @@ function plain(folder: Folder): Record<string, unknown> {
 
 /** Finds the document that a schema's issue is about. */
 export function configIssue(place: Place, documents: Documents, issue: SchemaIssue): ConfigIssue {
-  const { message } = issue;
+  const about = (document: ConfigDocument | undefined, path: readonly string[]): ConfigIssue =>
+    document?.secret
+      ? { message: secretIsInvalid, document: document.name, path: [] }
+      : { message: issue.message, document: document?.name, path };
   const path = issuePath(issue);
-  if ('key' in place) return { message, document: documents.get(place.key)?.name, path };
+  if ('key' in place) return about(documents.get(place.key), path);
   for (let length = path.length; length > 0; length--) {
     const document = documents.get(place.prefix + path.slice(0, length).join('/'));
-    if (document) return { message, document: document.name, path: path.slice(length) };
+    if (document) return about(document, path.slice(length));
   }
-  return { message, document: undefined, path };
+  return about(undefined, path);
 }
 
 /** One issue for people. */

@@ -23,6 +23,7 @@ interface FileDocument {
   readonly contentType?: string;
   readonly version?: number;
   readonly sha256?: string;
+  readonly secret?: true;
   readonly author?: string;
   readonly comment?: string;
   readonly publishedAtMs?: number;
@@ -126,6 +127,7 @@ function fileDocument(document: ConfigDocument): FileDocument {
     contentType: document.contentType,
     version: document.version,
     sha256: document.sha256,
+    secret: document.secret,
     author: document.author,
     comment: document.comment,
     publishedAtMs: document.publishedAtMs,
@@ -145,6 +147,7 @@ function configDocument(namespace: string, each: unknown): ConfigDocument {
     contentType: text('contentType'),
     version: number('version'),
     sha256: text('sha256'),
+    secret: each.secret === true,
     author: text('author'),
     comment: text('comment'),
     publishedAtMs: number('publishedAtMs'),

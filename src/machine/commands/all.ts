@@ -12,6 +12,7 @@ import type { BulkCommand } from './bulk.js';
 import { type ChangeAuthCommand, changeAuth } from './change-auth.js';
 import type { CommandType, Growth, Kind } from './command-type.js';
 import { type CompactCommand, compact } from './compact.js';
+import { type ConfigForgetCommand, configForget } from './config-forget.js';
 import { type ConfigPublishCommand, configPublish } from './config-publish.js';
 import { type ConfigRollbackCommand, configRollback } from './config-rollback.js';
 import { type DeleteRangeCommand, deleteRange } from './delete-range.js';
@@ -26,6 +27,7 @@ import { type RegisterCommand, register } from './register.js';
 import { type ReleaseBeginCommand, releaseBegin } from './release-begin.js';
 import { type ReleaseJudgeCommand, releaseJudge } from './release-judge.js';
 import { type ReleaseMoveCommand, releaseMove } from './release-move.js';
+import { type SecretKeysCommand, secretKeys } from './secret-keys.js';
 import { type SetHealthCommand, setHealth } from './set-health.js';
 import { type SetStatusCommand, setStatus } from './set-status.js';
 import { type TxnCommand, txn } from './txn.js';
@@ -49,6 +51,8 @@ interface Commands {
   readonly setStatus: SetStatusCommand;
   readonly setHealth: SetHealthCommand;
   readonly putService: PutServiceCommand;
+  readonly configForget: ConfigForgetCommand;
+  readonly secretKeys: SecretKeysCommand;
   readonly changeAuth: ChangeAuthCommand;
   readonly auditHeads: AuditHeadsCommand;
 }
@@ -78,6 +82,8 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   setStatus,
   setHealth,
   putService,
+  configForget,
+  secretKeys,
   changeAuth,
   auditHeads,
 };

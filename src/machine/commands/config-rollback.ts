@@ -42,8 +42,8 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     if (mismatch !== undefined) return mismatch;
     const entry = parts.keys.index.get(historyKey(namespace, key, toVersion));
     const target = entry?.live ? parseHistoryRecord(parts.keys.newest(entry)) : undefined;
-    if (target === undefined || target.deleted) {
-      const problem = target === undefined ? 'is not kept' : 'records a deletion';
+    if (target === undefined || target.deleted || target.forgotten) {
+      const problem = target?.deleted ? 'records a deletion' : 'is not kept';
       return failure('VERSION_NOT_FOUND', `version ${toVersion} of ${namespace}/${key} ${problem}`, {
         namespace,
         key,

@@ -1,4 +1,5 @@
 /** A publication is checked and written here, whichever command brings it. */
+
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { configKey } from '../../model/config-keys.js';
@@ -10,6 +11,7 @@ import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { checkVersion, publish } from './publishing.js';
 import { checkAgainstReleases, takeBackReplaced } from './release-conflicts.js';
+import { checkSealed } from './secrecy.js';
 import { checkFresh } from './staleness.js';
 
 export interface Circumstances {
@@ -28,6 +30,7 @@ export function checkPublication(
     checkVersions(parts, publication) ??
     checkFresh(parts, publication, stored) ??
     checkAgainstReleases(parts, publication) ??
+    checkSealed(parts, publication) ??
     checkDeletions(parts, publication)
   );
 }

@@ -10,6 +10,7 @@ import { checkConsumer } from '../../model/consumer.js';
 import { need } from '../../model/grant.js';
 import { checkConfigPrefix, checkLimit, checkNamespace } from '../../model/validate.js';
 import type { DocumentIn, ListConfigRequest, ListConfigResponseIn } from '../../proto/quorate.js';
+import type { Access } from '../../server/access.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { documentOf, documentSize } from './document.js';
@@ -30,7 +31,7 @@ export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigRes
   call.read(readOfPage(after, request.read), (machine) => {
     const revision = after?.revision ?? machine.revision;
     const keys = readKeys(machine, reading, prefix, after, revision, pageSize);
-    const page = new Page(keys, reading, revision, !request.keysOnly);
+    const page = new Page(keys, reading, revision, !request.keysOnly, call);
     call.inTurns((current) => {
       if (!page.add(current)) return false;
       const { documents, last } = page;
@@ -71,6 +72,7 @@ class Page {
     private readonly reading: Reading,
     private readonly revision: Revision,
     private readonly withValues: boolean,
+    private readonly call: Access,
   ) {}
 
   /** Adds one document. True: the page is complete. */
@@ -85,7 +87,7 @@ class Page {
     const version = present(found, 'a key that exists at a revision is a document then');
     this.bytes += documentSize(version, this.withValues);
     if (this.documents.length > 0 && this.bytes > limits.pageBytes) return true;
-    if (!version.deleted) this.documents.push(documentOf(version, this.withValues));
+    if (!version.deleted) this.documents.push(documentOf(version, this.withValues, this.call));
     this.last = key;
     return false;
   }

@@ -39,7 +39,7 @@ const changeOverheadBytes = 160;
 
 export function onPut(request: PutConfigRequest, call: UnaryCall<PutConfigResponseIn>): void {
   checkProvenance(request);
-  const content = contentOf(request.value, request.contentType, '');
+  const content = contentOf(request.value, request.contentType, '', request.secret);
   const change = changeOf(request.namespace, request.key, content, request.ifVersion, '');
   publish(call, { changes: [change], preconditions: [] }, request, oneVersion);
 }
@@ -109,7 +109,7 @@ export function onRollback(request: RollbackRequest, call: UnaryCall<RollbackRes
 /** A layered version comes back as its own part over its layers as they are now. Of a version that cannot come back, the machine says why. */
 function restoring(machine: Machine, { namespace, key, toVersion, ifVersion }: RollbackRequest): WishedChange[] {
   const target = machine.configVersion(namespace, key, toVersion);
-  if (!target || target.deleted) return [];
+  if (!target || target.deleted || target.forgotten) return [];
   const { value, contentType, sha256, source } = target;
   const content: WishedContent = source
     ? { ...contentOf(Buffer.from(source.own), contentType, ''), part: 'own', layers: source.layers }
@@ -184,9 +184,10 @@ export function changeOf(
 }
 
 /** @throws QuorateError VALUE_TOO_LARGE, INVALID_FIELD */
-export function contentOf(value: Buffer, contentType: string, at: string): WishedContent {
+export function contentOf(value: Buffer, contentType: string, at: string, secret = false): WishedContent {
   checkConfigValue(value, `${at}value`);
   checkLabel(contentType, `${at}content_type`);
+  if (secret) return { value, contentType, sha256: '', secret };
   return { value, contentType, sha256: hash('sha256', value) };
 }
 
@@ -195,7 +196,7 @@ function checkedChange(change: ChangeRequest, i: number): WishedChange {
   const { put } = change;
   if (Boolean(put) === Boolean(change.delete))
     throw new QuorateError('INVALID_FIELD', `changes[${i}] must either put or delete`, { field: `changes[${i}]` });
-  const content = put ? contentOf(put.value, put.contentType, at) : 'delete';
+  const content = put ? contentOf(put.value, put.contentType, at, put.secret) : 'delete';
   return changeOf(change.namespace, change.key, content, change.ifVersion, at);
 }
 

@@ -18,6 +18,7 @@ import {
 import type { Handlers } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
+import { onForget } from './config-forget.js';
 import { onList } from './config-list.js';
 import { onDelete, onPublish, onPut, onRollback } from './config-publish.js';
 import { onConsumers, onReport } from './consumers.js';
@@ -33,6 +34,7 @@ export function serveConfig(table: Handlers): void {
   table.unary(configService.delete, onDelete);
   table.unary(configService.publish, onPublish);
   table.unary(configService.history, onHistory);
+  table.unary(configService.forget, onForget);
   table.unary(configService.rollback, onRollback);
   table.serverStream(configService.watch, watchConfig);
   table.unary(configService.report, onReport);
@@ -50,7 +52,10 @@ export function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigRespon
     const found =
       version === 0 ? givenTo(machine, { namespace, consumer }, key) : machine.configVersion(namespace, key, version);
     if (!found || (found.deleted && version === 0)) throw missing(machine, namespace, key, version);
-    call.reply({ header: headerOf(call.replica, machine.revision), document: documentOf(found, true) });
+    call.reply({
+      header: headerOf(call.replica, machine.revision),
+      document: documentOf(found, true, request.withoutSecret ? undefined : call),
+    });
   });
 }
 
@@ -85,7 +90,7 @@ function onHistory(request: HistoryRequest, call: UnaryCall<HistoryResponseIn>):
       const found = current.configHistory(namespace, key, before, 1)[0];
       bytes += found ? documentSize(found, withValues) : 0;
       const fits = found !== undefined && (versions.length === 0 || bytes <= limits.pageBytes);
-      if (fits) versions.push(documentOf(found, withValues));
+      if (fits) versions.push(documentOf(found, withValues, call));
       before = found?.version ?? 0;
       // Before version 1 there is none, and 0 would mean the newest.
       const over = !fits || versions.length === limit || before <= 1;

@@ -30,6 +30,7 @@ export function subscribe<Item, Content>(
   const end = isAwaited ? subscribers.add(name, subject, watch, call.userName) : undefined;
   watch.start(after);
   return {
+    checkRights: () => watch.checkRights(),
     cancel: () => {
       unlist(mattersToRelease(call, subject) ? call.revision : undefined);
       end?.();

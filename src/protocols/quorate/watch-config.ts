@@ -5,6 +5,7 @@ import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import { concerns, type Given, givenTo, type Reading, withReleased } from '../../config/given.js';
 import { canResume, type GivenRecord, withMoves } from '../../config/release-changes.js';
+import { followGrants } from '../../config/reveal.js';
 import { KeyPages, type Span } from '../../instances/key-pages.js';
 import type { Machine } from '../../machine/machine.js';
 import type { Change } from '../../machine/types.js';
@@ -59,6 +60,7 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
   readonly remembers = false;
   readonly nothing: DocumentIn[] = [];
   readonly selection: string;
+  readonly seesMore: () => boolean;
   private readonly spans: readonly Span[];
 
   constructor(
@@ -67,6 +69,7 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
     { name, documents, history }: ConfigSelection,
   ) {
     this.selection = subject.reports ? `${name} with pace` : name;
+    this.seesMore = followGrants(call, subject.namespace);
     this.spans = documents;
     this.ranges = subject.consumer ? [...history, prefixRange(releasePrefix(subject.namespace))] : history;
   }
@@ -107,6 +110,10 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
     return versions.length > 0 ? this.documentsOf(versions) : undefined;
   }
 
+  isPersonal(documents: DocumentIn[]): boolean {
+    return documents.some(({ secret }) => secret);
+  }
+
   encodeSnapshot(header: ResponseHeaderIn, items: readonly ConfigVersion[], resync: boolean, more: boolean): Buffer {
     const documents = this.documentsOf(items.filter(({ deleted }) => !deleted));
     const deletions = this.documentsOf(items.filter(({ deleted }) => deleted));
@@ -122,7 +129,7 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
   }
 
   private documentsOf(versions: readonly Given[]): DocumentIn[] {
-    return versions.map((version) => documentOf(version, true));
+    return versions.map((version) => documentOf(version, true, this.call));
   }
 
   private newsIn(record: GivenRecord): Given | undefined {
@@ -132,7 +139,7 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
     const name = parseHistoryKey(record.key);
     if (!name || !this.subject.selects(name.key)) return undefined;
     const version = parseHistoryRecord(record);
-    return version.release === undefined ? version : undefined;
+    return version.release === undefined && !version.forgotten ? version : undefined;
   }
 
   private pace(): ReportPace | undefined {

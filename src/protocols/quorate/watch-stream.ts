@@ -58,6 +58,10 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     return this.backlog && this.backlog.size > 0 ? 0 : (this.watcher?.deliveredRevision ?? 0);
   }
 
+  checkRights(): void {
+    if (this.watcher && this.view.seesMore?.()) this.startOver();
+  }
+
   cancel(): void {
     this.ended = true;
     this.waiting?.cancel();
@@ -197,6 +201,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     this.arrived = this.watcher.live;
     this.behindSince = undefined;
     progressClock.heard(this);
+    this.checkRights();
   }
 
   // ---- changes ----
@@ -210,6 +215,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     if (!content && view.remembers) return undefined;
     if (known) return known;
     const message = content ? view.encodeChanges(headerOf(this.call.replica, revision), content, false) : undefined;
+    if (content && view.isPersonal?.(content)) return message;
     if (!messages) {
       messages = new Map();
       encoded.set(changes, messages);

@@ -52,6 +52,10 @@ export interface WatchView<Item, Content> {
   readonly nothing: Content;
   /** What the client is to be told; undefined: nothing. */
   contentOf(news: Iterable<News>): Content | undefined;
+  /** It depends on who the caller is: its encoding is not shared. */
+  isPersonal?(content: Content): boolean;
+  /** The caller may by now have what was withheld: the client needs the full state. */
+  seesMore?(): boolean;
   encodeSnapshot(header: ResponseHeaderIn, items: readonly Item[], resync: boolean, more: boolean): Buffer;
   encodeChanges(header: ResponseHeaderIn, content: Content, conflated: boolean): Buffer;
   encodeProgress(header: ResponseHeaderIn, progress: ProgressIn): Buffer;

@@ -54,6 +54,8 @@ export const httpRows: readonly Row[] = [
   row('PUT /users/{user}/roles/{role}', ['admin'], { user: 'ann', role: 'user1' }),
   row('DELETE /users/{user}/roles/{role}', ['admin'], { user: 'user1', role: 'user1' }),
   row('GET /roles', ['admin'], {}),
+  row('GET /secrets', ['admin'], {}),
+  row('POST /forget/{namespace}/{key...}', ['admin'], { ...document, version: 1 }),
   row('GET /audit', ['audit'], {}),
   row('GET /openapi.json', 'nothing', {}),
 ];

@@ -3,6 +3,7 @@ import { auditService } from '../../../src/proto/audit.js';
 import { authService } from '../../../src/proto/auth.js';
 import { bulkService } from '../../../src/proto/bulk.js';
 import { clusterService, configService, registryService } from '../../../src/proto/quorate.js';
+import { secretService } from '../../../src/proto/secret.js';
 import { consolePaths } from '../../../src/protocols/console/console.js';
 import { grpc, http, type Row } from './row.js';
 
@@ -95,6 +96,10 @@ export const nativeRows: readonly Row[] = [
   ...['users', 'roles', 'tokens'].map((kind) =>
     grpc(authService.list, ['admin'], { kind, name: 'user1' }, { variant: kind }),
   ),
+  grpc(configService.forget, ['admin'], { ...document, version: 1 }),
+  grpc(secretService.status, ['admin'], {}),
+  grpc(secretService.useMasterKey, ['admin'], { name: 'k1' }),
+  grpc(secretService.rotateDataKey, ['admin'], { namespace: 'prod' }),
   grpc(auditService.list, ['audit'], {}),
   grpc(auditService.verify, ['audit'], {}),
   grpc(authService.whoCan, ['audit'], { grant: 'admin' }),

@@ -3,7 +3,7 @@ import type { ConfigDocument } from '../../../client/document.js';
 import type { QuorateClient } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { difference, diffText } from '../../diff-text.js';
-import { documentJson } from '../../document-shape.js';
+import { documentJson, standIn } from '../../document-shape.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
 import { withClient } from '../../session.js';
@@ -35,7 +35,10 @@ Examples:
     .action((name: DocumentName, options: DiffOptions, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
         const [from, to] = await sides(client, name, options);
-        const found = difference(from?.value, to?.value);
+        const hidden = standIn(to) ?? standIn(from);
+        const found = hidden
+          ? { differ: !from?.sha256 || from.sha256 !== to?.sha256, binary: false, lines: [] }
+          : difference(from?.value, to?.value);
         answer(
           {
             from: from ? documentJson(from) : null,
@@ -43,7 +46,7 @@ Examples:
             ...found,
             lines: found.lines.map(({ kind, line }) => ({ kind, line })),
           },
-          () => [`--- ${title(name, from)}`, `+++ ${title(name, to)}`, diffText(found, terminal)].join('\n'),
+          () => [`--- ${title(name, from)}`, `+++ ${title(name, to)}`, hidden ?? diffText(found, terminal)].join('\n'),
         );
       }),
     );

@@ -4,6 +4,7 @@ import path from 'node:path';
 import type { Command } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
 import { strangeEncoding } from '../../../base/people-text.js';
+import { checkHasValue } from '../../../client/document.js';
 import type { ConfigDocument } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { difference, diffText } from '../../diff-text.js';
@@ -60,6 +61,7 @@ Examples:
 
 /** In a folder that only the user can open, and named so that the editor knows the syntax. */
 function newDraft(name: DocumentName, before: ConfigDocument | undefined, options: EditOptions): Draft {
+  if (before) checkHasValue(before);
   const contentType = options.contentType ?? before?.contentType ?? contentTypeFor(name.key);
   const syntax = /json|yaml/.exec(contentType)?.[0];
   const ending = syntax && contentTypeFor(name.key) === '' ? `.${syntax}` : '';
@@ -112,7 +114,7 @@ async function publish(
   const ifVersion = before?.version ?? 0;
   if (!value) return session.answer({ ...name, version: ifVersion, changed: false }, () => `${title}: not changed`);
   await session.tellCluster();
-  if (!session.format) terminal.write(`${diffText(difference(before?.value, value), terminal)}\n`);
+  if (!session.format && !before?.secret) terminal.write(`${diffText(difference(before?.value, value), terminal)}\n`);
   const strange = strangeEncoding(value);
   if (strange !== undefined) terminal.complain(`warning: the value ${strange}`);
   const comment = options.comment ?? (await terminal.ask('Comment (Enter publishes, Ctrl-C does not): ', 'shown'));

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { readPeopleText } from '../../../base/people-text.js';
 import { shellWord } from '../../../base/shell-word.js';
+import { checkHasValue } from '../../../client/document.js';
 import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
 import { answer, callCommand, formatOf } from '../../call.js';
 import { consumerOption } from '../../consumer-option.js';
@@ -46,6 +47,7 @@ Examples:
 async function variablesBelow(config: ConfigClient, { namespace, key }: DocumentName): Promise<Record<string, string>> {
   const found = new Map<string, ConfigDocument>();
   for await (const document of config.list(namespace, { prefix: key })) {
+    checkHasValue(document);
     const name = document.key
       .slice(key.length)
       .toUpperCase()

@@ -1,7 +1,8 @@
 import { Argument, type Command } from 'commander';
+import { checkHasValue } from '../../../client/document.js';
 import { callCommand } from '../../call.js';
 import { consumerOption } from '../../consumer-option.js';
-import { documentWithValueJson } from '../../document-shape.js';
+import { revealedJson } from '../../document-shape.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
 import { withClient } from '../../session.js';
@@ -24,7 +25,8 @@ Examples:
       withClient(command, terminal, async ({ client, format, answer }) => {
         const document = await client.config.get(name, options);
         if (!document) throw notFound(name, options.version);
-        if (format) return answer(documentWithValueJson(document), String);
+        checkHasValue(document);
+        if (format) return answer(revealedJson(document), String);
         terminal.write(document.value);
         // A person's prompt should begin on its own line; programs get the bytes and nothing else.
         if (terminal.interactive && document.value.at(-1) !== 10) terminal.write('\n');

@@ -39,7 +39,7 @@ Examples:
               document.version,
               ...publication(document),
               document.contentType,
-              options.values || document.deleted ? valuePreview(document) : document.sha256.slice(0, 12),
+              options.values || document.sha256 === '' ? valuePreview(document) : document.sha256.slice(0, 12),
             ]),
           ),
         );

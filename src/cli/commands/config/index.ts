@@ -12,6 +12,7 @@ export function configCommands(): Command {
     list: async () => (await import('./list.js')).listCommand,
     namespaces: async () => (await import('./namespaces.js')).namespacesCommand,
     history: async () => (await import('./history.js')).historyCommand,
+    forget: async () => (await import('./forget.js')).forgetCommand,
     diff: async () => (await import('./diff.js')).diffCommand,
     rollback: async () => (await import('./rollback.js')).rollbackCommand,
     watch: async () => (await import('./watch.js')).watchCommand,

@@ -30,7 +30,7 @@ Examples:
             documents.map((document) => [
               document.name,
               document.version,
-              document.contentType,
+              document.secret ? `${document.contentType} (secret)`.trim() : document.contentType,
               ...publication(document),
             ]),
           ),

@@ -12,6 +12,7 @@ import { concludeWait, waitOption } from './uptake-text.js';
 interface PutOptions extends ChangeOptions {
   readonly file?: string;
   readonly contentType?: string;
+  readonly secret?: boolean;
   readonly toUtf8?: boolean;
 }
 
@@ -23,6 +24,7 @@ export function putCommand(terminal: Terminal): Command {
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
     .argument('[value]', 'the value; - reads it from standard input')
     .option('--file <file>', 'take the value from a file', filePath)
+    .option('--secret', 'keep it sealed, and its later versions too; without a value it is asked for')
     .option('--content-type <type>', 'such as application/json')
     .option('--to-utf8', 'convert text in UTF-16 or Windows-1252 to UTF-8, and drop a byte order mark');
   return addChangeOptions(command)
@@ -38,17 +40,21 @@ Examples:
   quorate config put prod/db/url postgres://db.internal/app
   quorate config put prod/app.json --file app.json --content-type application/json --comment "raise limits"
   jq .limits app.json | quorate config put prod/limits -
+  quorate config put prod/db/password --secret
   quorate config put prod/lock me --if-version 0`,
     )
     .action(async (name: DocumentName, value: string | undefined, options: PutOptions, self: Command) => {
-      const given = await bytesOf(value, options.file, terminal);
+      const asks = options.secret && value === undefined && options.file === undefined;
+      const typed = asks && (await terminal.ask(`Value of ${name.namespace}/${name.key}: `, 'hidden'));
+      const given = typed ? Buffer.from(typed) : await bytesOf(value, options.file, terminal);
       const bytes = options.toUtf8 ? converted(given) : given;
       const strange = noText.test(options.contentType ?? '') ? undefined : strangeEncoding(bytes);
       if (strange !== undefined) terminal.complain(`warning: the value ${strange}; --to-utf8 converts it`);
-      warnOfSyntax(`${name.namespace}/${name.key}`, bytes, options.contentType, terminal);
+      if (!options.secret) warnOfSyntax(`${name.namespace}/${name.key}`, bytes, options.contentType, terminal);
       await withClient(self, terminal, async ({ client, format, ownName, answer }) => {
         const published = await client.config.put(name, bytes, {
           ...(await changeOptions(options, ownName)),
+          secret: options.secret,
           ...(options.contentType === undefined ? {} : { contentType: options.contentType }),
         });
         answer({ ...name, ...published }, () => `${name.namespace}/${name.key}: version ${published.version}`);

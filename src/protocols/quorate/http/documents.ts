@@ -5,9 +5,12 @@ import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { keysBelow, readBack, readEach, walkKeys } from '../../../instances/walk.js';
 import type { Machine } from '../../../machine/machine.js';
+import type { ConfigVersion } from '../../../model/config-keys.js';
 import { CONFIG_ROOT, parseConfigKey } from '../../../model/config-keys.js';
 import { namesBelow, need } from '../../../model/grant.js';
+import { isSecret } from '../../../model/secret.js';
 import { checkConfigKey, checkNamespace } from '../../../model/validate.js';
+import type { Document } from '../../../proto/quorate.js';
 import { configService } from '../../../proto/quorate.js';
 import type { Access } from '../../../server/access.js';
 import type { UnaryCall } from '../../../server/unary-call.js';
@@ -21,10 +24,14 @@ export const documentRoutes = {
   'GET /documents/{namespace}/{key...}': native(
     configService.get,
     onGet,
-    (input) => ({ ...input, read: readOf(input) }),
+    (input) => ({ ...input, read: readOf(input), withoutSecret: !input.reveal }),
     (response) => {
       const document = present(response.document ?? undefined, 'an answer has its document');
-      return { ...documentSummary(document), value: bytesJson(document.value) };
+      return {
+        ...documentSummary(document),
+        value: bytesJson(document.value),
+        withheld: document.withheld || undefined,
+      };
     },
   ),
   'PUT /documents/{namespace}/{key...}': native(
@@ -89,7 +96,8 @@ export function newestSummary(key: Key, machine: Machine): DocumentSummary | und
   return found && documentSummary(found);
 }
 
-function documentSummary(document: Omit<DocumentSummary, 'size'> & { readonly value: Uint8Array }): DocumentSummary {
+function documentSummary(document: ConfigVersion | Document): DocumentSummary {
+  const secret = 'secret' in document ? document.secret : isSecret(document);
   const { namespace, key, version, revision, deleted, contentType, value, author, comment, publishedAtMs } = document;
   return {
     namespace,
@@ -98,7 +106,9 @@ function documentSummary(document: Omit<DocumentSummary, 'size'> & { readonly va
     revision,
     deleted,
     contentType,
-    size: value.length,
+    size: secret ? 0 : value.length,
+    secret: secret || undefined,
+    forgotten: document.forgotten ? true : undefined,
     author,
     comment,
     publishedAtMs,

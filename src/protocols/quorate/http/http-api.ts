@@ -18,6 +18,7 @@ import { onDocument } from './plain-document.js';
 import { onService } from './plain-service.js';
 import { bindRoutes, json } from './router.js';
 import { searchRoutes } from './search.js';
+import { secretRoutes } from './secrets.js';
 import { serviceRoutes } from './services.js';
 import { sessionRoutes } from './session.js';
 import { subscriberRoutes } from './subscribers.js';
@@ -41,6 +42,7 @@ export function serveHttpApi(side: HttpSide, calls: Calls, instances: InstanceMi
     ...keyRoutes(calls),
     ...sessionRoutes(clusterName),
     ...userRoutes,
+    ...secretRoutes,
     ...auditRoutes(calls),
     'GET /openapi.json': json((_input, call) => {
       call.require();

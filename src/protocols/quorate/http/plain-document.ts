@@ -1,5 +1,6 @@
 import { configKey } from '../../../model/config-keys.js';
 import { need } from '../../../model/grant.js';
+import { isSecret } from '../../../model/secret.js';
 import { checkConfigKey, checkNamespace } from '../../../model/validate.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
 import { notFound } from '../config.js';
@@ -19,10 +20,12 @@ export function onDocument(call: HttpCall): void {
   new ConditionalRead(call, { key: configKey(namespace, key), end: undefined }, missing, (machine, found) => {
     const document = machine.config(namespace, key);
     if (!document) return found(undefined);
-    const { version, value, contentType } = document;
+    const { version, contentType } = document;
+    if (isSecret(document)) call.require(need.document('secrets', namespace, key));
     const type = mediaType.test(contentType) ? contentType : 'application/octet-stream';
     // Whoever may publish documents must not get at the cluster by the browser of somebody who looks at them.
     const asData = { 'content-security-policy': 'sandbox', 'x-content-type-options': 'nosniff' };
-    found({ tag: String(version), headers: { 'content-type': type, ...asData }, body: value });
+    const headers = { 'content-type': type, ...asData, ...(isSecret(document) && { 'cache-control': 'no-store' }) };
+    found({ tag: String(version), headers, body: call.keyring.open(document) });
   }).run();
 }

@@ -24,6 +24,10 @@ export function answerInquiries(calls: Calls, checks: Pick<HealthChecks, 'lastPr
       return release ? ownWatches(replica.subscribers.all, release) : null;
     },
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
+    masterKeys() {
+      const { keys, problem } = calls.keyring.readFile();
+      return { keys: keys.map(({ id }) => id), problem };
+    },
     audit: async ({ request, scanBytes }) => ({ ...(await audit.list(request, scanBytes)), recording: audit.isOn }),
   };
   const answer = <T extends Topic>({ topic, question }: Inquiry<T>) => answerers[topic](question);

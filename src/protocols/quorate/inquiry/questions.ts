@@ -7,6 +7,7 @@ import type { Key } from '../../../base/ids.js';
 import type { PlacesQuery, WatchRow } from '../../../config/census.js';
 import type { UptakeQuery } from '../../../config/uptake.js';
 import type { LastProbe } from '../../../health/checked-instance.js';
+import type { MasterKeyId } from '../../../model/secret.js';
 import type { ListAuditRequest } from '../../../proto/audit.js';
 import type { Uptake } from '../../../proto/consumer.js';
 import type { Subject } from '../../../watch/subscriptions.js';
@@ -20,6 +21,7 @@ export interface Questions {
   places: PlacesQuery;
   releaseWatches: { namespace: string; id: number };
   probes: Key;
+  masterKeys: null;
   audit: { request: ListAuditRequest; scanBytes?: number };
 }
 
@@ -38,6 +40,7 @@ export interface Answers {
   /** Null: it lags, and does not know the release. That counts as silence. */
   releaseWatches: WatchRow[] | null;
   probes: (LastProbe | null)[];
+  masterKeys: { keys: MasterKeyId[]; problem: string };
   audit: Page & { recording: boolean };
 }
 

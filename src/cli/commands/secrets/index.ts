@@ -1,0 +1,13 @@
+import type { Command } from 'commander';
+import { callCommand } from '../../call.js';
+import { withSubcommands } from '../../subcommands.js';
+
+/** `quorate secrets …` */
+export function secretsCommands(): Command {
+  return withSubcommands(callCommand('secrets', 'look after the keys that seal what "config put --secret" publishes'), {
+    keygen: async () => (await import('./keygen.js')).keygenCommand,
+    use: async () => (await import('./use.js')).useCommand,
+    status: async () => (await import('./status.js')).statusCommand,
+    rotate: async () => (await import('./rotate.js')).rotateCommand,
+  });
+}

@@ -1,0 +1,36 @@
+import type { Command } from 'commander';
+import type { MasterKeyStatus, SecretsStatus } from '../../../client/index.js';
+import { callCommand } from '../../call.js';
+import { withClient } from '../../session.js';
+import { table } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+export function statusCommand(terminal: Terminal): Command {
+  return callCommand('status', 'show which master keys the members have, and which may go')
+    .addHelpText(
+      'after',
+      `
+Example:
+  quorate secrets status`,
+    )
+    .action((_options: object, command: Command) =>
+      withClient(command, terminal, async ({ client, answer }) => {
+        const status = await client.secrets.status();
+        answer(status, () => statusText(status));
+      }),
+    );
+}
+
+export function statusText({ keys, problems }: SecretsStatus): string {
+  const rows = keys.map((key) => [key.name, key.fingerprint, key.dataKeys, key.missingOn.join(','), stateOf(key)]);
+  const lines = [...problems];
+  if (rows.length > 0) lines.unshift(table(['MASTER KEY', 'FINGERPRINT', 'DATA KEYS', 'MISSING ON', 'STATE'], rows));
+  if (!keys.some(({ inUse }) => inUse))
+    lines.push('no master key is in use: "quorate secrets keygen" makes one, "quorate secrets use" chooses it');
+  return lines.join('\n');
+}
+
+function stateOf({ inUse, dataKeys }: MasterKeyStatus): string {
+  if (inUse) return 'in use';
+  return dataKeys > 0 ? 'still needed' : 'may go, unless older snapshots need it';
+}

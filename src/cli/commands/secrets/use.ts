@@ -1,0 +1,30 @@
+import type { Command } from 'commander';
+import { callCommand } from '../../call.js';
+import { CommandError } from '../../exit-codes.js';
+import { withClient } from '../../session.js';
+import type { Terminal } from '../../terminal.js';
+import { statusText } from './status.js';
+
+export function useCommand(terminal: Terminal): Command {
+  return callCommand('use', 'have a master key protect all secrets, once every member has it')
+    .argument('<name>', "as in the members' key files")
+    .addHelpText(
+      'after',
+      `
+Only the data keys of namespaces are written anew: no document changes, and no member needs a restart.
+
+Example:
+  quorate secrets use k1`,
+    )
+    .action((name: string, _options: object, command: Command) =>
+      withClient(command, terminal, async ({ client, answer }) => {
+        const status = await client.secrets.use(name);
+        answer(status, () => statusText(status));
+        const left = status.keys.find(({ inUse, dataKeys }) => !inUse && dataKeys > 0);
+        if (left)
+          throw new CommandError(
+            `${name} is in use, but ${left.name} still wraps data keys: give it to every member, and run this again`,
+          );
+      }),
+    );
+}

@@ -1,0 +1,192 @@
+/** `{"$secret": "prod/db/password"}` in the documents of a binding: each secret that is named is followed by a watch of its own. */
+import { limits } from '../../base/limits.js';
+import type { ConfigSource } from '../config-watch.js';
+import { type ConfigDocument, type DocumentRef, parseDocumentName } from '../document.js';
+import { messageOf } from '../errors.js';
+import { issuePath, type SchemaIssue } from './standard-schema.js';
+
+type Path = readonly string[];
+
+export interface Resolved {
+  readonly value: unknown;
+  readonly issues: readonly SchemaIssue[];
+  /** Where secrets were put in. */
+  readonly paths: readonly Path[];
+}
+
+/** In place of what a parser or a schema says, which may quote the value: issues are logged, and told to the members. */
+export const secretIsInvalid = 'the secret is not valid';
+
+export function concealed(issue: SchemaIssue, secrets: readonly Path[]): SchemaIssue {
+  const own = issuePath(issue);
+  const path = secrets.find((secret) => secret.every((name, at) => own[at] === name));
+  return path ? { path, message: secretIsInvalid } : issue;
+}
+
+export class SecretReferences {
+  /** A secret that is followed has changed. */
+  onChange: () => void = () => {};
+  private readonly followed = new Map<string, FollowedSecret>();
+  /** Since the last sweep. */
+  private readonly named = new Set<string>();
+  private lastResolved: ReadonlySet<string> = new Set();
+  private closed = false;
+
+  /** @param allowed names, or prefixes and `*` */
+  constructor(
+    private readonly allowed: readonly string[],
+    private readonly watch: (document: DocumentRef) => ConfigSource,
+  ) {}
+
+  /** A copy of the value with the text of each secret in place of its reference. */
+  async resolve(value: unknown): Promise<Resolved> {
+    const names = new Set<string>();
+    replaced(value, [], (name) => names.add(name));
+    this.lastResolved = names;
+    if (names.size > limits.secretReferences)
+      return { value, paths: [], issues: [{ message: `it names more than ${limits.secretReferences} secrets` }] };
+    await Promise.all([...names].map((name) => this.follow(name)));
+    const issues: SchemaIssue[] = [];
+    const paths: Path[] = [];
+    const filled = replaced(value, [], (name, path) => {
+      paths.push(path);
+      try {
+        return this.textOf(name);
+      } catch (error) {
+        issues.push({ path, message: messageOf(error) });
+        return undefined;
+      }
+    });
+    return { value: filled, issues, paths };
+  }
+
+  /** The value that was resolved last comes into force. */
+  accept(): void {
+    for (const name of this.lastResolved) this.followed.get(name)?.accept();
+  }
+
+  /** For the guard of a secret's release. */
+  count(calls: number, errors: number): void {
+    for (const { source } of this.followed.values()) source.reporter.count(calls, errors);
+  }
+
+  /** Tells the members what is in force, and stops following what no value has named since the last time. */
+  sweep(): void {
+    for (const [name, secret] of this.followed) {
+      if (this.named.has(name)) secret.report();
+      else {
+        secret.close();
+        this.followed.delete(name);
+      }
+    }
+    this.named.clear();
+  }
+
+  close(): void {
+    this.closed = true;
+    for (const secret of this.followed.values()) secret.close();
+  }
+
+  private async follow(name: string): Promise<void> {
+    const ref = parseDocumentName(name);
+    const allows = (pattern: string) =>
+      pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
+    if (this.closed || !ref || !this.allowed.some(allows)) return;
+    const secret = this.followed.get(name) ?? new FollowedSecret(this.watch(ref), () => this.onChange());
+    this.followed.set(name, secret);
+    this.named.add(name);
+    await secret.heard;
+  }
+
+  private textOf(name: string): string {
+    const secret = this.followed.get(name);
+    if (!secret) throw new Error('$secret must name a document that the option "secrets" of the binding allows');
+    const document = secret.take();
+    if (!document) throw secret.failure ?? new Error(`there is no document ${name}`);
+    return document.text();
+  }
+}
+
+interface State {
+  readonly document?: ConfigDocument;
+  readonly revision: number;
+}
+
+class FollowedSecret {
+  failure: Error | undefined;
+  /** Its first state is known, or why there is none. */
+  readonly heard: Promise<void>;
+  private newest: State = { revision: 0 };
+  private judged = this.newest;
+  private inForce: ConfigDocument | undefined;
+  private onFirst: (() => void) | undefined;
+
+  constructor(
+    readonly source: ConfigSource,
+    private readonly onChange: () => void,
+  ) {
+    this.heard = new Promise((resolve) => {
+      this.onFirst = resolve;
+    });
+    source.start(
+      {
+        onEvent: (event) => {
+          if (event.kind === 'progress' || (event.kind === 'changes' && event.items.length === 0)) return;
+          this.newest = { document: event.items.find(({ deleted }) => !deleted), revision: event.revision };
+          this.tell(undefined);
+        },
+        outlasts: (denial) => {
+          if (!this.failure) this.tell(denial);
+          return true;
+        },
+        onEnd: (error) => this.tell(error),
+      },
+      undefined,
+    );
+  }
+
+  take(): ConfigDocument | undefined {
+    this.judged = this.newest;
+    return this.judged.document;
+  }
+
+  accept(): void {
+    this.inForce = this.judged.document;
+  }
+
+  report(): void {
+    const { source, judged, inForce } = this;
+    const isRefused = inForce && inForce.version !== judged.document?.version;
+    source.reporter.holdBack(
+      isRefused ? [{ key: inForce.key, version: inForce.version, reason: secretIsInvalid }] : [],
+    );
+    source.acknowledge(judged.revision);
+  }
+
+  close(): void {
+    this.source.close();
+    this.onFirst?.();
+  }
+
+  private tell(failure: Error | undefined): void {
+    this.failure = failure;
+    (this.onFirst ?? this.onChange)();
+    this.onFirst = undefined;
+  }
+}
+
+/** @param path of `value`; it is as it was afterwards */
+function replaced(value: unknown, path: string[], by: (name: string, path: Path) => unknown): unknown {
+  const below = (name: string, inner: unknown): unknown => {
+    path.push(name);
+    const result = replaced(inner, path, by);
+    path.pop();
+    return result;
+  };
+  if (Array.isArray(value)) return value.map((inner, at) => below(String(at), inner));
+  if (typeof value !== 'object' || value === null || ![Object.prototype, null].includes(Object.getPrototypeOf(value)))
+    return value;
+  const entries = Object.entries(value);
+  if (entries.length === 1 && '$secret' in value) return by(String(value.$secret), [...path]);
+  return Object.fromEntries(entries.map(([name, inner]) => [name, below(name, inner)]));
+}

@@ -1,0 +1,25 @@
+import { configService } from '../../../proto/quorate.js';
+import { secretService } from '../../../proto/secret.js';
+import { onForget } from '../config-forget.js';
+import { onSecretStatus } from '../secrets.js';
+import { published } from './fields.js';
+import { native, type RouteHandlers } from './router.js';
+
+export const secretRoutes = {
+  'POST /forget/{namespace}/{key...}': native(configService.forget, onForget, (input) => input, published),
+  'GET /secrets': native(
+    secretService.status,
+    onSecretStatus,
+    () => ({}),
+    ({ keys, problems }) => ({
+      keys: keys.map(({ name, fingerprint, inUse, dataKeys, missingOn }) => ({
+        name,
+        fingerprint,
+        inUse,
+        dataKeys,
+        missingOn,
+      })),
+      problems,
+    }),
+  ),
+} satisfies Partial<RouteHandlers>;
