@@ -21,7 +21,7 @@ const retries = {
     {
       name: [{}],
       retryPolicy: {
-        maxAttempts: 4,
+        maxAttempts: 5,
         initialBackoff: '0.02s',
         maxBackoff: '0.2s',
         backoffMultiplier: 2,

@@ -1,15 +1,16 @@
 /**
- * The demo: a compute service on a cluster of three. While calls flow, the configuration changes, a provider is stopped in order, another one dies, a new
- * one comes, and the leader dies.
+ * The demo: a compute service on a cluster of three. While calls flow, the configuration changes, a bad release is taken back, a provider is stopped
+ * in order, another one dies, a new one comes, and the leader dies.
  * Ends with a table of what became of the requests; the exit code is 0 only if none of them failed.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect } from 'quorate';
+import { badRelease, limitsDocument } from './bad-release.js';
 import { Cluster } from './cluster.js';
 import { Consumer } from './consumer.js';
 import { Load, type Phase } from './load.js';
 import { ProviderRun } from './runs.js';
-import { cleanUps, say } from './story.js';
+import { cleanUps, inTime, say } from './story.js';
 
 const ms = (duration: number) => `${Math.round(duration)} ms`;
 
@@ -22,7 +23,8 @@ export async function failover(): Promise<number> {
   say(`the cluster is ready, ${await leader()} leads`);
 
   await quorate.config.put('demo/operation', 'multiply', { author: 'demo' });
-  const [, p2, p3] = await Promise.all(['p1', 'p2', 'p3'].map(provider));
+  await quorate.config.put(limitsDocument, { largest: 1_000 }, { author: 'demo' });
+  const [, p2, p3] = await Promise.all(['p1', 'p2', 'p3', 'p4'].map(provider));
   const list = quorate.registry.view('demo', 'compute');
   await list.ready();
   say(`providers of demo/compute run under "quorate run": ${[...list.current.keys()].join(', ')}`);
@@ -43,6 +45,9 @@ export async function failover(): Promise<number> {
   say(`demo/operation was changed to add: acknowledged after ${ms(acknowledgedMs)}, first sum after ${ms(changeMs)}`);
   await pause(2_000);
 
+  load.phase('bad release');
+  const isTakenBack = await badRelease(quorate);
+
   load.phase('provider stopped');
   const stopped = performance.now();
   const exitCode = await p3?.stop();
@@ -62,8 +67,8 @@ export async function failover(): Promise<number> {
   say(`p2 left the list ${ms(goneMs)} after its death`);
 
   load.phase('provider added');
-  await provider('p4');
-  say('p4 has come');
+  await provider('p5');
+  say('p5 has come');
   await pause(1_000);
 
   load.phase('leader killed');
@@ -74,14 +79,14 @@ export async function failover(): Promise<number> {
   await quorate.config.put('demo/note', `${oldLeader} is dead`, { author: 'demo' });
   const writeMs = performance.now() - leaderKilled;
   say(`a write went through ${ms(writeMs)} after that; ${await leader()} leads now`);
-  await pause(4_000);
+  await pause(2_000);
 
   await load.stop();
   const registered = (await quorate.registry.listInstances('demo', 'compute')).map(({ id }) => id);
   const operation = (await quorate.config.get('demo/operation'))?.text();
   consumer.close();
   list.close();
-  say(`at the end ${registered.join(' and ')} are registered and the operation is ${operation}`);
+  say(`at the end ${registered.join(', ')} are registered and the operation is ${operation}`);
 
   console.log(`\n${report(load.phases)}\n`);
   console.log(`new configuration in force     ${ms(changeMs)} after it was sent`);
@@ -89,7 +94,7 @@ export async function failover(): Promise<number> {
   console.log(`dead provider out of the list  ${ms(goneMs)} after its death (lease: 2 s)`);
   console.log(`a write went through           ${ms(writeMs)} after the leader's death`);
   for (const failure of load.failures) console.log(`failed: ${failure}`);
-  const well = load.failures.length === 0 && registered.join() === 'p1,p4' && operation === 'add';
+  const well = isTakenBack && load.failures.length === 0 && registered.join() === 'p1,p4,p5' && operation === 'add';
   console.log(well ? '\nNothing failed.' : '\nSomething failed.');
   return well ? 0 : 1;
 
@@ -114,19 +119,6 @@ function changeSeen(load: Load): Promise<number> {
     };
   });
   return inTime('the new operation to be in force', seen);
-}
-
-async function inTime<T>(what: string, promise: Promise<T>): Promise<T> {
-  const patience = new AbortController();
-  const late = pause(60_000, undefined, { signal: patience.signal }).then(() => {
-    throw new Error(`waited a minute in vain for ${what}`);
-  });
-  late.catch(() => {});
-  try {
-    return await Promise.race([promise, late]);
-  } finally {
-    patience.abort();
-  }
 }
 
 function report(phases: readonly Phase[]): string {

@@ -2,7 +2,7 @@ import { failover } from './failover.js';
 import { brokenShop } from './shop/broken-shop.js';
 import { cleanUp } from './story.js';
 
-const usage = `npm run demo               a service whose provider and leader die while requests flow
+const usage = `npm run demo               a bad release is taken back, and a provider and the leader die, while requests flow
 npm run demo -- --broken   a shop with three faults, to be found and mended in the console`;
 
 // Nothing may cut the cleaning short: not a second signal, nor the `tsx` command, which kills a child that is slow to

@@ -1,13 +1,19 @@
 /**
- * A provider of the compute service: a plain gRPC server with the usual health service. It knows nothing of Quorate; `quorate run` registers it.
+ * A provider of the compute service: a plain gRPC server with the usual health service. `quorate run` registers it; of Quorate it knows only its limits.
  *
  *   quorate run --service demo/compute --port auto --check grpc -- npx tsx demo/provider.ts
  */
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { HealthImplementation } from 'grpc-health-check';
+import { connect } from 'quorate';
+import { z } from 'zod';
 import { compute, type Result, type Task } from './compute.js';
 
-const { PORT = '5000', QUORATE_INSTANCE = `compute/${process.pid}` } = process.env;
+const {
+  PORT = '5000',
+  QUORATE_ENDPOINTS = '127.0.0.1:7101',
+  QUORATE_INSTANCE = `compute/${process.pid}`,
+} = process.env;
 const provider = QUORATE_INSTANCE.split('/').at(-1) ?? '';
 
 const operations: Readonly<Record<string, (x: number, y: number) => number>> = {
@@ -15,21 +21,34 @@ const operations: Readonly<Record<string, (x: number, y: number) => number>> = {
   add: (x, y) => x + y,
 };
 
+const quorate = connect({ endpoints: QUORATE_ENDPOINTS });
+const limits = quorate.config.bind(
+  'demo',
+  { key: 'compute/limits.json' },
+  z.object({ largest: z.number() }).default({ largest: 1_000 }),
+);
+await limits.ready();
+const takes = (x: number, y: number) => Math.max(x, y) <= limits.current.largest;
+const selfTest = () => (takes(1, 1) ? 'SERVING' : 'NOT_SERVING');
+
 const server = new Server();
 server.addService(compute.service, {
   Calculate({ request: { x, y, operation }, metadata }: ServerUnaryCall<Task, Result>, done: sendUnaryData<Result>) {
     const calculate = operations[operation];
     // grpc-js says with each call how often it was tried before.
     const [before = '0'] = metadata.get('grpc-previous-rpc-attempts');
-    if (calculate) done(null, { result: calculate(x, y), provider, attempt: Number(before) + 1 });
+    if (!takes(x, y)) done({ code: status.UNAVAILABLE, details: 'too large for this provider' });
+    else if (calculate) done(null, { result: calculate(x, y), provider, attempt: Number(before) + 1 });
     else done({ code: status.INVALID_ARGUMENT, details: `unknown operation ${operation}` });
   },
 });
-new HealthImplementation({ '': 'SERVING' }).addToServer(server);
+const health = new HealthImplementation({ '': selfTest() });
+limits.onChange(() => health.setStatus('', selfTest()));
+health.addToServer(server);
 server.bindAsync(`127.0.0.1:${PORT}`, ServerCredentials.createInsecure(), (error) => {
   if (error) throw error;
   console.log(`${provider} is process ${process.pid}`);
 });
 
 // By then nobody sends anything new: what runs is finished.
-process.once('SIGTERM', () => server.tryShutdown(() => process.exit()));
+process.once('SIGTERM', () => server.tryShutdown(() => void quorate.close()));

@@ -1,4 +1,6 @@
 /** What both demos do: tell what happens, and leave nothing behind. */
+import { setTimeout as pause } from 'node:timers/promises';
+
 const begin = performance.now();
 
 export function say(text: string): void {
@@ -10,4 +12,17 @@ export const cleanUps: (() => Promise<void>)[] = [];
 
 export async function cleanUp(): Promise<void> {
   for (const undo of cleanUps.splice(0).reverse()) await undo().catch((error: Error) => console.error(error.message));
+}
+
+export async function inTime<T>(what: string, promise: Promise<T>): Promise<T> {
+  const patience = new AbortController();
+  const late = pause(60_000, undefined, { signal: patience.signal }).then(() => {
+    throw new Error(`waited a minute in vain for ${what}`);
+  });
+  late.catch(() => {});
+  try {
+    return await Promise.race([promise, late]);
+  } finally {
+    patience.abort();
+  }
 }

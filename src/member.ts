@@ -12,6 +12,7 @@ import type { Log } from './base/log.js';
 import { packageVersion } from './base/package.js';
 import { notifyReady } from './base/service-manager.js';
 import { tuneCollector } from './collector.js';
+import { ReleaseGuard } from './config/release-guard.js';
 import type { Connections } from './connections/connections.js';
 import { shareFiles } from './connections/files.js';
 import { DnsServer } from './dns/server.js';
@@ -20,6 +21,7 @@ import { HealthChecks } from './health/health-checks.js';
 import { InstanceMirror } from './instances/mirror.js';
 import { ClientPort } from './protocols/client-port.js';
 import { AgentChecks } from './protocols/consul/probing/agent-checks.js';
+import { censusOf } from './protocols/quorate/inquiry/census.js';
 import { OtherHistory } from './raft/accepted-loss.js';
 import { boundsFor } from './replica/bounds.js';
 import { MemberReplica } from './replica/replica.js';
@@ -147,6 +149,7 @@ export class Member {
       connections,
       tls: tls?.peers,
     });
+    const clock = { now: () => performance.now(), wall: Date.now };
     const replica = await MemberReplica.open({
       identity,
       members,
@@ -164,7 +167,7 @@ export class Member {
       comparesClocks: true,
       bounds: boundsFor(heapBytes),
       random: Math.random,
-      scheduler: { now: () => performance.now(), wall: Date.now, defer: setImmediate, afterAnswers: process.nextTick },
+      scheduler: { ...clock, defer: setImmediate, afterAnswers: process.nextTick },
       log,
       onFatal: (error) =>
         this.fail(error instanceof OtherHistory ? leftBehind(self.dataDirectory, error.message) : error),
@@ -199,6 +202,7 @@ export class Member {
     const reset = new ResetListener(self.dataDirectory, api.calls, log);
     const [dns, consulDns] = this.dnsServers(replica, instances, connections, api);
     const agentChecks = new AgentChecks({ replica, instances, isConnected, log, probes });
+    const releaseGuard = new ReleaseGuard({ replica, census: censusOf(replica), clock });
     this.hasBegun = true;
     await replica.start();
     audit.start();
@@ -207,6 +211,7 @@ export class Member {
     const ticker = new Ticker(tickMs, heartbeatTicks, performance.now());
     const ticks = setInterval(() => {
       for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
+      if (releaseGuard.isDue && !api.calls.stopping) releaseGuard.round().catch(this.fail);
       const latest = replica.machine.originState(identity.memberId)?.incarnation ?? 0;
       if (latest > stored.incarnation) this.fail(superseded(self, latest));
     }, tickMs);

@@ -66,6 +66,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   dns: ['audit', 'auth', 'base', 'connections', 'proto', 'model', 'machine', 'instances', 'watch', 'replica'],
   'collector.ts': [],
   'member.ts': [
+    'config',
     'audit',
     'collector.ts',
     'snapshot',

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { Bytes, count, revision, time } from './common.js';
+import { Bytes, count, ifVersion, revision, time } from './common.js';
 
 export const DocumentSummary = z
   .object({
@@ -7,6 +7,7 @@ export const DocumentSummary = z
     key: z.string(),
     version: count,
     revision,
+    release: count.optional().describe('It is not for all: this release has it, or was taken back.'),
     deleted: z.boolean().describe('This version records a deletion.'),
     contentType: z.string(),
     size: count,
@@ -24,3 +25,15 @@ export const Document = DocumentSummary.extend({
   withheld: z.boolean().optional().describe('A secret without its value.'),
 }).meta({ id: 'Document' });
 export type Document = z.infer<typeof Document>;
+
+export const DocumentChange = z
+  .strictObject({
+    key: z.string(),
+    value: Bytes.optional(),
+    contentType: z.string().optional(),
+    secret: z.boolean().optional(),
+    delete: z.literal(true).optional().describe('Instead of a value.'),
+    ifVersion,
+  })
+  .meta({ id: 'DocumentChange' });
+export type DocumentChange = z.infer<typeof DocumentChange>;

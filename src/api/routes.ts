@@ -18,9 +18,10 @@ import {
   Written,
   writing,
 } from './common.js';
-import { Document, DocumentSummary } from './documents.js';
+import { Document, DocumentChange, DocumentSummary } from './documents.js';
 import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
+import { insisting, Release, Rollout } from './releases.js';
 import { SecretsStatus } from './secrets.js';
 import {
   Check,
@@ -55,7 +56,7 @@ function route<Input extends z.ZodRawShape, Output extends Route['output']>(
 const text = z.string().optional();
 const flag = z.boolean().optional();
 const wait = text.describe('Wait so long for something else than `If-None-Match` names, such as `30s`.');
-const publishing = { ifVersion, comment: text, author, ...writing };
+const publishing = { ifVersion, comment: text, author, ...insisting, ...writing };
 const marking = { reason: text, author, ...writing };
 const hex = flag.describe('The key or prefix is given as hex.');
 
@@ -164,6 +165,39 @@ export const routes = {
     'Publish an older version again',
     { toVersion: count, ...publishing },
     Published,
+  ),
+
+  'GET /releases/{namespace}': route(
+    'Releases, newest first',
+    {
+      key: text.describe('Only those of this document.'),
+      open: flag.describe('Only those that have not ended.'),
+      limit: z.int().min(1).max(100).optional(),
+      beforeId: count.optional(),
+      ...reading,
+    },
+    z.object({
+      revision,
+      releases: z.array(Release),
+      nextBeforeId: count.optional().describe('Absent on the last page.'),
+    }),
+  ),
+  'POST /releases/{namespace}': route(
+    'Give changes to some consumers first',
+    { changes: z.array(DocumentChange), ...Rollout.partial().shape, comment: text, author, ...insisting, ...writing },
+    z.object({ release: Release, chosen: count, of: count, silent }),
+  ),
+  'GET /releases/{namespace}/{id}': route('A release with the last judgement of its guard', reading, Release),
+  'POST /releases/{namespace}/{id}/move': route(
+    'Take a release on or back',
+    {
+      move: z.enum(['NEXT', 'FINISH', 'BACK', 'HOLD']),
+      ifStep: z.int32().optional(),
+      comment: text,
+      author,
+      ...writing,
+    },
+    Release,
   ),
 
   'GET /subscribers/services': route(

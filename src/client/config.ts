@@ -2,8 +2,8 @@
 import { present } from '../base/assert.js';
 import { QuorateError } from '../base/errors.js';
 import type { ConsumerIn, ConsumersResponse } from '../proto/consumer.js';
+import type { RolloutOptions } from '../proto/plain-release.js';
 import {
-  type ConfigChangeIn,
   configService,
   type DeleteConfigResponse,
   type ForgetResponse,
@@ -20,13 +20,15 @@ import type { Place } from './binding/document-tree.js';
 import { SecretReferences } from './binding/secret-references.js';
 import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js';
 import { type Content, content, jsonContent, list, text, wrong } from './checks.js';
+import { bytesOf, invalidName, publishRequest } from './config-changes.js';
 import { type ConfigSelection, ConfigSource, configViewModel } from './config-watch.js';
 import type { Connection } from './connection.js';
 import type { ForAllOption } from './consumer.js';
-import { ConfigDocument, type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
+import { ConfigDocument, type DocumentName, parseDocumentName } from './document.js';
 import type { ConfigChangesEvent, ConfigEvent, WatchOptions } from './events.js';
 import type { CallOptions, ReadOptions } from './options.js';
 import { readMessage } from './read.js';
+import { type BegunRelease, ReleaseClient } from './releases.js';
 import { type Uptake, uptakeOf, type WaitOptions, waitingCall } from './uptake.js';
 import { LiveView, type ViewOptions } from './view.js';
 import { Watch } from './watch.js';
@@ -42,7 +44,14 @@ export interface MutationOptions extends CallOptions {
   readonly comment?: string;
 }
 
-export interface ConditionalOptions extends MutationOptions, WaitOptions {
+export interface InsistOptions {
+  /** Take back the release that has the document, instead of RELEASE_RUNNING. */
+  readonly replace?: boolean;
+  /** Also a content that a guard has taken back, instead of TAKEN_BACK. */
+  readonly again?: boolean;
+}
+
+export interface ConditionalOptions extends MutationOptions, InsistOptions, WaitOptions {
   /** Only if this is the current version (0: only if the document does not exist), else VERSION_MISMATCH. */
   readonly ifVersion?: number;
 }
@@ -52,6 +61,8 @@ export interface PutOptions extends ConditionalOptions {
   readonly secret?: boolean;
   readonly contentType?: string;
 }
+
+export interface ReleaseOptions extends Omit<PutOptions, 'waitMs'>, RolloutOptions {}
 
 /** A mutation that was committed. */
 export interface Published {
@@ -75,7 +86,7 @@ export type PublishChange = {
   | { readonly delete: true }
 );
 
-export interface PublishOptions extends MutationOptions, WaitOptions {
+export interface PublishOptions extends MutationOptions, InsistOptions, WaitOptions {
   /** Conditions on documents that the publication does not change; version 0: must not exist. */
   readonly preconditions?: readonly { readonly name: DocumentName; readonly version: number }[];
 }
@@ -124,8 +135,12 @@ export interface ConfigWatchOptions extends ConfigSelection, WatchOptions {}
 
 /** `quorate.config`. Every call fails with a QuorateError; mutations are never applied twice, whatever happens on the way. */
 export class ConfigClient {
+  readonly releases: ReleaseClient;
+
   /** Made by connect(). */
-  constructor(private readonly connection: Connection) {}
+  constructor(private readonly connection: Connection) {
+    this.releases = new ReleaseClient(connection);
+  }
 
   /** The document in its newest or in an older version; undefined when there is none. */
   async get(name: DocumentName, options?: GetOptions): Promise<ConfigDocument | undefined> {
@@ -164,6 +179,8 @@ export class ConfigClient {
       ifVersion: options?.ifVersion,
       author: options?.author,
       comment: options?.comment,
+      replace: options?.replace,
+      again: options?.again,
       requestId: this.connection.nextRequestId(),
     };
     return waitingCall(this.connection, procedures.put, request, options);
@@ -189,6 +206,8 @@ export class ConfigClient {
       ifVersion: options?.ifVersion,
       author: options?.author,
       comment: options?.comment,
+      replace: options?.replace,
+      again: options?.again,
       requestId: this.connection.nextRequestId(),
     };
     return waitingCall(this.connection, procedures.delete, request, options);
@@ -199,35 +218,13 @@ export class ConfigClient {
     changes: readonly PublishChange[],
     options?: PublishOptions,
   ): Promise<{ readonly versions: readonly number[]; readonly revision: number; readonly uptake?: Uptake }> {
-    const changeMessages: ConfigChangeIn[] = [];
-    for (const [i, change] of list(changes, 'changes').entries()) {
-      const ref = parseDocumentName(change.name);
-      if (!ref) return refused(change.name);
-      const { namespace, key } = ref;
-      const { ifVersion } = change;
-      if ('put' in change) {
-        const { value, contentType } = content(change.put, change.contentType, `changes[${i}].put`);
-        const put = { value: bytesOf(value), secret: change.secret, contentType };
-        changeMessages.push({ namespace, key, ifVersion, put });
-      } else {
-        if (change.delete !== true) throw wrong(`changes[${i}]`, 'a change with `put` or `delete: true`', change);
-        changeMessages.push({ namespace, key, ifVersion, delete: true });
-      }
-    }
-    const preconditions: (DocumentRef & { version: number })[] = [];
-    for (const { name, version } of options?.preconditions ?? []) {
-      const ref = parseDocumentName(name);
-      if (!ref) return refused(name);
-      preconditions.push({ namespace: ref.namespace, key: ref.key, version });
-    }
-    const request = {
-      changes: changeMessages,
-      preconditions,
-      author: options?.author,
-      comment: options?.comment,
-      requestId: this.connection.nextRequestId(),
-    };
+    const request = publishRequest(this.connection, changes, options);
     return waitingCall(this.connection, procedures.publish, request, options);
+  }
+
+  /** As `put`, but to some consumers first. `releases.begin` takes several documents, and deletions. */
+  release(name: DocumentName, value: DocumentValue, options?: ReleaseOptions): Promise<BegunRelease> {
+    return this.releases.begin([{ ...options, name, put: value }], options);
   }
 
   /** Those with documents or services that the caller may read, by name. */
@@ -307,6 +304,8 @@ export class ConfigClient {
       ifVersion: options?.ifVersion,
       author: options?.author,
       comment: options?.comment,
+      replace: options?.replace,
+      again: options?.again,
       requestId: this.connection.nextRequestId(),
     };
     return waitingCall(this.connection, procedures.rollback, request, options);
@@ -355,13 +354,8 @@ export class ConfigClient {
   }
 }
 
-function bytesOf(value: string | Uint8Array): Uint8Array {
-  return typeof value === 'string' ? Buffer.from(value, 'utf8') : value;
-}
-
 function refused(name: DocumentName): Promise<never> {
-  const text = `'${String(name)}' is not the name of a document: namespace/key is`;
-  return Promise.reject(new QuorateError('INVALID_NAME', text));
+  return Promise.reject(invalidName(name));
 }
 
 function placeOf(namespace: string, at: string | { readonly key: string }): Place {

@@ -1,6 +1,7 @@
 /** The TypeScript client of Quorate: what `import … from 'quorate'` gives. */
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
+export type { ConsumerCounts, Judgement, Release, ReleaseStep, RolloutOptions } from '../proto/plain-release.js';
 export type {
   AuditClient,
   AuditEntry,
@@ -51,6 +52,7 @@ export type {
   DocumentValue,
   GetOptions,
   HistoryOptions,
+  InsistOptions,
   ListOptions,
   ListPageOptions,
   MutationOptions,
@@ -59,6 +61,7 @@ export type {
   Published,
   PublishOptions,
   PutOptions,
+  ReleaseOptions,
 } from './config.js';
 export type { ConfigSelection } from './config-watch.js';
 export type { ForAllOption } from './consumer.js';
@@ -102,6 +105,15 @@ export type {
   StatusSet,
 } from './registry.js';
 export type { RegistrySelection } from './registry-watch.js';
+export type {
+  BeginReleaseOptions,
+  BegunRelease,
+  ListReleasesOptions,
+  MoveReleaseOptions,
+  ReleaseClient,
+  ReleaseMove,
+  ReleaseRef,
+} from './releases.js';
 export type { MasterKeyStatus, SecretsClient, SecretsStatus } from './secrets.js';
 export type { BalancingPolicy, GuardSettings, ServiceInfo, ServiceSettings } from './service.js';
 export type { TlsOptions } from './tls.js';

@@ -9,7 +9,7 @@ import { enteredAt, placeOf } from './place.js';
 
 export interface Census {
   /** Rising, each once: of the consumers that follow one of the keys and are in the step's audience. */
-  places(query: PlacesQuery): Promise<{ readonly places: number[] } & Coverage>;
+  places(query: PlacesQuery): Promise<Places & Coverage>;
   followers(namespace: string, release: number): Promise<{ readonly followers: Follower[] } & Coverage>;
 }
 
@@ -18,6 +18,12 @@ export interface Coverage {
   readonly tooMany: boolean;
   /** Members whose consumers are left out. */
   readonly silent: string[];
+}
+
+export interface Places {
+  readonly places: number[];
+  /** An instance of each of their services, which tells how that is checked. */
+  readonly samples: Pick<Consumer, 'service' | 'instance'>[];
 }
 
 export interface PlacesQuery {
@@ -51,15 +57,17 @@ export interface WatchRow extends Omit<Follower, 'live' | 'brokenMs'> {
 /** One more than the limit tells that there are too many. */
 const mostRows = limits.censusConsumers + 1;
 
-export function ownPlaces(subscriptions: Subscriptions, { namespace, keys, salt, step }: PlacesQuery): number[] {
+export function ownPlaces(subscriptions: Subscriptions, { namespace, keys, salt, step }: PlacesQuery): Places {
+  const samples = new Map<string, string>();
   const places = new Set<number>();
   for (const { subject } of subscriptions) {
     if (subject.kind !== 'documents' || subject.namespace !== namespace || !subject.consumer) continue;
     if (!keys.some(subject.selects) || !inAudience(step.who, subject.consumer)) continue;
+    if (subject.consumer.instance !== '') samples.set(subject.consumer.service, subject.consumer.instance);
     const place = placeOf(salt, subject.consumer, step.by);
     if (place !== undefined && places.add(place).size === mostRows) break;
   }
-  return [...places];
+  return { places: [...places], samples: [...samples].map(([service, instance]) => ({ service, instance })) };
 }
 
 export function ownWatches(subscriptions: Subscriptions, release: Release): WatchRow[] {

@@ -23,7 +23,7 @@ export interface Audience {
   readonly services: readonly string[];
   readonly zones: readonly string[];
   readonly versions: readonly string[];
-  /** Over labels, as in expression.ts. */
+  /** Over labels, and over `zone`, `version` and `instance` where no label has that name; as in expression.ts. */
   readonly expressions: readonly string[];
 }
 
@@ -123,6 +123,7 @@ export function currentLimit({ admissions }: Release): number {
 /** What the rules of a release ask of a consumer. */
 export interface Candidate {
   readonly service: string;
+  readonly instance: string;
   readonly zone: string;
   readonly version: string;
   readonly labels: Metadata;
@@ -142,11 +143,15 @@ export function inAudience(who: Audience, candidate: Candidate): boolean {
 function audienceFilter({ services, zones, versions, expressions }: Audience): (candidate: Candidate) => boolean {
   const conditions = expressions.map((expression) => metadataFilter(expression, 'expressions'));
   const among = (list: readonly string[], value: string) => list.length === 0 || list.includes(value);
-  return ({ service, zone, version, labels }) =>
-    among(services, service) &&
-    among(zones, zone) &&
-    among(versions, version) &&
-    conditions.every((fulfilled) => fulfilled(labels));
+  return (candidate) =>
+    among(services, candidate.service) &&
+    among(zones, candidate.zone) &&
+    among(versions, candidate.version) &&
+    conditions.every((fulfilled) => fulfilled(factsOf(candidate)));
+}
+
+function factsOf({ zone, version, instance, labels }: Candidate): Metadata {
+  return { ...(zone && { zone }), ...(version && { version }), ...(instance && { instance }), ...labels };
 }
 
 /**

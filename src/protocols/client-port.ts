@@ -44,6 +44,7 @@ import { serveCluster } from './quorate/cluster.js';
 import { serveConfig } from './quorate/config.js';
 import { answerInquiries } from './quorate/inquiry/answers.js';
 import { serveRegistry } from './quorate/registry.js';
+import { serveReleases } from './quorate/release.js';
 import { serveSecrets } from './quorate/secrets.js';
 
 export interface ClientPortOptions {
@@ -100,6 +101,7 @@ const pollMs = 10;
 const services = [
   'quorate.v1.ConfigService',
   'quorate.v1.RegistryService',
+  'quorate.v1.ReleaseService',
   'quorate.v1.ClusterService',
   'quorate.v1.BulkService',
   'quorate.v1.SecretService',
@@ -145,6 +147,7 @@ export class ClientPort {
     );
     const table = new HandlerTable(this.server, this.calls);
     serveConfig(table);
+    serveReleases(table);
     serveRegistry(table, replica);
     serveCluster(table, replica, options.clusterName ?? '', tls?.credentials);
     serveBulk(table);

@@ -68,6 +68,8 @@ const beginning: Record<string, Way> = {
   ...inTurn('cluster wait', 'config put', 'config edit', 'config pull'),
   'config rollback': after('config put prod/db/url 3'),
   'config diff': after('config put prod/app.json {}'),
+  ...inTurn('config release', 'config hold', 'config next', 'config back'),
+  'config finish': after('config release prod/web/limits.json {}'),
   'config watch': untilCtrlC,
   'service register': untilCtrlC,
   'service instances': after('service register prod/compute 10.0.0.5:8080 --id i1 --ttl 1h --detach'),

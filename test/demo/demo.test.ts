@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-it('the demo loses no request while a provider and the leader are killed, and leaves nothing behind', async () => {
+it('the demo loses no request while a bad release is taken back and a provider and the leader are killed, and leaves nothing behind', async () => {
   const temporary = await mkdtemp(path.join(tmpdir(), 'quorate-demo-test-'));
   try {
     const demo = spawn(process.execPath, ['--import', 'tsx', 'demo/main.ts'], {
@@ -29,6 +29,7 @@ it('the demo loses no request while a provider and the leader are killed, and le
     expect(demo.exitCode, `${output}\n${errors}`).toBe(0);
     expect(errors).toBe('');
     expect(output).toContain('Nothing failed.');
+    expect(output).toMatch(/goes to 1 of 4 providers.*TAKEN_BACK.*1 of 1 that had it FAILING, 0 of 3 others/s);
     const [, asked, answered, failed] = /^in all +(\d+) +(\d+) +\d+ +(\d+)$/m.exec(output) ?? [];
     expect(Number(asked)).toBeGreaterThan(100);
     expect(answered).toBe(asked);

@@ -1,6 +1,6 @@
 import { type Input, partsOf, type RouteName } from '../../../src/api/routes.js';
 import { requestOf } from '../../support/http-api.js';
-import { document, registration } from './native-rows.js';
+import { document, noRelease, registration } from './native-rows.js';
 import { http, type Needs, type Options, type Row } from './row.js';
 
 function row<Name extends RouteName>(name: Name, needs: Needs, input: Input<Name>, options?: Options): Row {
@@ -38,6 +38,10 @@ export const httpRows: readonly Row[] = [
   row('DELETE /documents/{namespace}/{key...}', writes, document),
   row('GET /history/{namespace}/{key...}', reads, document),
   row('POST /rollback/{namespace}/{key...}', writes, { ...document, toVersion: 1 }),
+  row('GET /releases/{namespace}', reads, document),
+  row('POST /releases/{namespace}', writes, { namespace: 'prod', changes: [{ key: document.key, delete: true }] }),
+  row('GET /releases/{namespace}/{id}', reads, { namespace: 'prod', id: '1' }, noRelease),
+  row('POST /releases/{namespace}/{id}/move', writes, { namespace: 'prod', id: '1', move: 'BACK' }, noRelease),
   row('GET /subscribers/services', finds, {}, lists),
   row('GET /subscribers/services/{namespace}/{service}', finds, service),
   row('GET /consumers/{namespace}/{key...}', reads, document),

@@ -3,11 +3,14 @@ import { auditService } from '../../../src/proto/audit.js';
 import { authService } from '../../../src/proto/auth.js';
 import { bulkService } from '../../../src/proto/bulk.js';
 import { clusterService, configService, registryService } from '../../../src/proto/quorate.js';
+import { releaseService } from '../../../src/proto/release.js';
 import { secretService } from '../../../src/proto/secret.js';
 import { consolePaths } from '../../../src/protocols/console/console.js';
 import { grpc, http, type Row } from './row.js';
 
 const value = Buffer.from('1');
+/** test/config/releases.test.ts has the rights to a release that exists. */
+export const noRelease = { fails: /has no release/, lists: true } as const;
 export const document = { namespace: 'prod', key: 'web/a' };
 const instance = { namespace: 'prod', service: 'web', id: 'w1' };
 export const registration = { instance: { ...instance, address: '127.0.0.1', port: 80 }, ttlMs: 60_000 };
@@ -53,6 +56,10 @@ export const nativeRows: readonly Row[] = [
   grpc(configService.put, writes, { ...document, value }),
   grpc(configService.delete, writes, document),
   grpc(configService.rollback, writes, { ...document, toVersion: 1 }),
+  grpc(releaseService.begin, writes, { changes: [{ ...document, delete: true }] }),
+  grpc(releaseService.list, reads, document),
+  grpc(releaseService.get, reads, { namespace: 'prod', id: 1 }, noRelease),
+  grpc(releaseService.move, writes, { namespace: 'prod', id: 1, move: 3 }, noRelease),
   grpc(configService.publish, [...reads, 'config write test/b'], {
     changes: [{ namespace: 'test', key: 'b', put: { value } }],
     preconditions: [{ ...document, version: 1 }],

@@ -54,8 +54,14 @@ Examples:
 
 async function sides(client: QuorateClient, name: DocumentName, options: DiffOptions): Promise<[Side, Side]> {
   const to = options.to === undefined ? await newest(client, name) : await version(client, name, options.to);
-  const from = options.from ?? to.version - 1;
+  const from = options.from ?? (await versionBefore(client, to));
   return [from === 0 ? undefined : await version(client, name, from), to];
+}
+
+/** What was taken back was never the one before. */
+async function versionBefore(client: QuorateClient, { name, version }: ConfigDocument): Promise<number> {
+  const older = await client.config.history(name, { beforeVersion: version, withoutValues: true });
+  return older.find(({ release }) => !release)?.version ?? version - older.length - 1;
 }
 
 async function newest(client: QuorateClient, name: DocumentName): Promise<ConfigDocument> {

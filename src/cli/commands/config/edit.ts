@@ -14,7 +14,7 @@ import { runInForeground } from '../../run/foreground.js';
 import { asMeant } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
-import { addAuthorOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { syntaxProblem } from './syntax.js';
 
 interface EditOptions extends ChangeOptions {
@@ -32,7 +32,7 @@ export function editCommand(terminal: Terminal): Command {
   const command = callCommand('edit', 'change a document in your editor, or write a new one')
     .argument('<document>', 'namespace/key', documentName)
     .option('--content-type <type>', 'such as application/json (default: as before)');
-  return addAuthorOptions(command)
+  return addPublishOptions(command)
     .addHelpText(
       'after',
       `

@@ -1,7 +1,9 @@
 import { Argument, type Command } from 'commander';
+import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { documentJson, documentWithValueJson, publication, valuePreview } from '../../document-shape.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
+import { releaseText } from '../../release-text.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -32,17 +34,39 @@ Examples:
           beforeVersion: options.before,
           withoutValues: options.values !== true,
         });
+        const releases = await releaseTexts(client.config, name, versions);
         answer({ versions: versions.map(options.values ? documentWithValueJson : documentJson) }, () =>
           table(
-            ['VERSION', 'PUBLISHED', 'AUTHOR', 'COMMENT', 'TYPE', options.values ? 'VALUE' : 'SHA-256'],
+            [
+              'VERSION',
+              'PUBLISHED',
+              'AUTHOR',
+              'COMMENT',
+              'TYPE',
+              options.values ? 'VALUE' : 'SHA-256',
+              ...(releases.size > 0 ? ['RELEASE'] : []),
+            ],
             versions.map((document) => [
               document.version,
               ...publication(document),
               document.contentType,
               options.values || document.sha256 === '' ? valuePreview(document) : document.sha256.slice(0, 12),
+              releases.get(document.release) ?? 'for all',
             ]),
           ),
         );
       }),
     );
+}
+
+/** By id. Asked for only if a version is not for all. */
+async function releaseTexts(
+  config: ConfigClient,
+  { namespace, key }: DocumentName,
+  versions: readonly ConfigDocument[],
+): Promise<Map<number, string>> {
+  const texts = new Map<number, string>();
+  if (versions.some(({ release }) => release > 0))
+    for await (const release of config.releases.list(namespace, { key })) texts.set(release.id, releaseText(release));
+  return texts;
 }

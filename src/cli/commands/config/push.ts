@@ -17,7 +17,7 @@ import { asMeant } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
 import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
-import { addAuthorOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { warnOfSyntax } from './syntax.js';
 
 interface PushOptions extends ChangeOptions, CompareOptions {
@@ -41,7 +41,7 @@ export function pushCommand(terminal: Terminal): Command {
       '--verbatim',
       'keep what editors add: byte order marks, UTF-16, CRLF, a newline after a value that had none',
     );
-  return addAuthorOptions(command)
+  return addPublishOptions(command)
     .addHelpText(
       'after',
       `

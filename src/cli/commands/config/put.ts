@@ -1,33 +1,19 @@
 import { Argument, type Command } from 'commander';
-import { strangeEncoding, toUtf8 } from '../../../base/people-text.js';
 import { callCommand } from '../../call.js';
-import { CommandError, CommandExit } from '../../exit-codes.js';
-import { type DocumentName, documentName, filePath } from '../../parse.js';
+import { type DocumentName, documentName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { hint, type Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
-import { warnOfSyntax } from './syntax.js';
+import { addContentOptions, type ContentOptions, givenContent } from './content-options.js';
 import { concludeWait, waitOption } from './uptake-text.js';
 
-interface PutOptions extends ChangeOptions {
-  readonly file?: string;
-  readonly contentType?: string;
-  readonly secret?: boolean;
-  readonly toUtf8?: boolean;
-}
-
-/** Of these nobody expects text. */
-const noText = /^(?:image|audio|video|font)\/|octet-stream/i;
+interface PutOptions extends ContentOptions, ChangeOptions {}
 
 export function putCommand(terminal: Terminal): Command {
-  const command = callCommand('put', 'publish a document')
-    .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
-    .argument('[value]', 'the value; - reads it from standard input')
-    .option('--file <file>', 'take the value from a file', filePath)
-    .option('--secret', 'keep it sealed, and its later versions too; without a value it is asked for')
-    .option('--content-type <type>', 'such as application/json')
-    .option('--to-utf8', 'convert text in UTF-16 or Windows-1252 to UTF-8, and drop a byte order mark');
-  return addChangeOptions(command)
+  const command = callCommand('put', 'publish a document').addArgument(
+    new Argument('<document>', 'namespace/key').argParser(documentName),
+  );
+  return addChangeOptions(addContentOptions(command))
     .addOption(waitOption())
     .addHelpText(
       'after',
@@ -44,18 +30,11 @@ Examples:
   quorate config put prod/lock me --if-version 0`,
     )
     .action(async (name: DocumentName, value: string | undefined, options: PutOptions, self: Command) => {
-      const asks = options.secret && value === undefined && options.file === undefined;
-      const typed = asks && (await terminal.ask(`Value of ${name.namespace}/${name.key}: `, 'hidden'));
-      const given = typed ? Buffer.from(typed) : await bytesOf(value, options.file, terminal);
-      const bytes = options.toUtf8 ? converted(given) : given;
-      const strange = noText.test(options.contentType ?? '') ? undefined : strangeEncoding(bytes);
-      if (strange !== undefined) terminal.complain(`warning: the value ${strange}; --to-utf8 converts it`);
-      if (!options.secret) warnOfSyntax(`${name.namespace}/${name.key}`, bytes, options.contentType, terminal);
+      const { put, ...content } = await givenContent(name, value, options, terminal);
       await withClient(self, terminal, async ({ client, format, ownName, answer }) => {
-        const published = await client.config.put(name, bytes, {
+        const published = await client.config.put(name, put, {
           ...(await changeOptions(options, ownName)),
-          secret: options.secret,
-          ...(options.contentType === undefined ? {} : { contentType: options.contentType }),
+          ...content,
         });
         answer({ ...name, ...published }, () => `${name.namespace}/${name.key}: version ${published.version}`);
         concludeWait(published.uptake, format, terminal);
@@ -66,25 +45,4 @@ Examples:
           );
       });
     });
-}
-
-function converted(bytes: Uint8Array): Uint8Array {
-  const text = toUtf8(bytes);
-  if (!text)
-    throw new CommandError('the value seems to be no text, so it cannot be converted to UTF-8', CommandExit.USAGE);
-  return text;
-}
-
-async function bytesOf(value: string | undefined, file: string | undefined, terminal: Terminal): Promise<Uint8Array> {
-  if (file !== undefined) {
-    if (value !== undefined) throw new CommandError('give either a value or --file, not both', CommandExit.USAGE);
-    try {
-      return terminal.readFile(file);
-    } catch (error) {
-      throw new CommandError(`${file} cannot be read: ${(error as Error).message}`, CommandExit.USAGE);
-    }
-  }
-  if (value === undefined)
-    throw new CommandError('give the value as an argument, with --file, or - for standard input', CommandExit.USAGE);
-  return value === '-' ? terminal.readInput() : Buffer.from(value, 'utf8');
 }

@@ -60,6 +60,6 @@ function health(text: string): Health {
 }
 
 /** Not lists: a condition may have commas of its own. */
-function conditions(text: string, previous: readonly string[] = []): string[] {
+export function conditions(text: string, previous: readonly string[] = []): string[] {
   return [...previous, text];
 }

@@ -1,4 +1,4 @@
-import type { DocumentSummary } from '../../../api/documents.js';
+import type { DocumentChange, DocumentSummary } from '../../../api/documents.js';
 import type { Input, Output } from '../../../api/routes.js';
 import { present } from '../../../base/assert.js';
 import type { Key } from '../../../base/ids.js';
@@ -10,8 +10,7 @@ import { CONFIG_ROOT, parseConfigKey } from '../../../model/config-keys.js';
 import { namesBelow, need } from '../../../model/grant.js';
 import { isSecret } from '../../../model/secret.js';
 import { checkConfigKey, checkNamespace } from '../../../model/validate.js';
-import type { Document } from '../../../proto/quorate.js';
-import { configService } from '../../../proto/quorate.js';
+import { type ConfigChangeIn, configService, type Document } from '../../../proto/quorate.js';
 import type { Access } from '../../../server/access.js';
 import type { UnaryCall } from '../../../server/unary-call.js';
 import { notFound, onGet } from '../config.js';
@@ -83,6 +82,22 @@ function signed<In extends { readonly author?: string }>(input: In, call: Access
   return { ...input, author: authorOf(input, call) };
 }
 
+export function changesFrom({
+  namespace,
+  changes,
+}: {
+  readonly namespace: string;
+  readonly changes: readonly DocumentChange[];
+}): ConfigChangeIn[] {
+  return changes.map(({ key, ifVersion, delete: deletes, value, ...content }, i) => ({
+    namespace,
+    key,
+    ifVersion,
+    delete: deletes,
+    put: value && { ...content, value: bytesFrom(value, `changes[${i}].value`) },
+  }));
+}
+
 export function requireDocument(call: Access, { namespace, key }: Pick<DocumentSummary, 'namespace' | 'key'>): void {
   checkNamespace(namespace);
   checkConfigKey(key);
@@ -104,6 +119,7 @@ function documentSummary(document: ConfigVersion | Document): DocumentSummary {
     key,
     version,
     revision,
+    release: document.release || undefined,
     deleted,
     contentType,
     size: secret ? 0 : value.length,

@@ -49,6 +49,12 @@ export function bytesFrom(bytes: Bytes, field: string): Buffer {
   throw new QuorateError('INVALID_FIELD', `${field} must be pairs of hex digits`, { field });
 }
 
+/** A number in a path. @throws QuorateError INVALID_FIELD */
+export function idFrom({ id }: { readonly id: string }): number {
+  if (/^\d{1,15}$/.test(id)) return Number(id);
+  throw new QuorateError('INVALID_FIELD', 'id must be a whole number', { field: 'id' });
+}
+
 export function leaseJson(machine: Machine, id: LeaseId): Lease | undefined {
   const times = machine.leaseTimes(id);
   return times && { id, ttlMs: times.ttlMs, remainingMs: Math.floor(times.remainingMs) };

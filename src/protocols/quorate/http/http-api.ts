@@ -16,6 +16,7 @@ import { keyRoutes } from './keys.js';
 import { overviewRoutes } from './overview.js';
 import { onDocument } from './plain-document.js';
 import { onService } from './plain-service.js';
+import { releaseRoutes } from './releases.js';
 import { bindRoutes, json } from './router.js';
 import { searchRoutes } from './search.js';
 import { secretRoutes } from './secrets.js';
@@ -38,6 +39,7 @@ export function serveHttpApi(side: HttpSide, calls: Calls, instances: InstanceMi
     ...serviceRoutes(catalogs),
     ...instanceRoutes(calls, catalogs),
     ...documentRoutes,
+    ...releaseRoutes,
     ...subscriberRoutes(calls, catalogs),
     ...keyRoutes(calls),
     ...sessionRoutes(clusterName),

@@ -9,8 +9,9 @@ export function censusOf(replica: Pick<Replica, 'members' | 'inquiries'>): Censu
   return {
     async places(query) {
       const { answers, silent } = await new Inquirer(replica, 'places').askEach(() => query);
-      const places = [...new Set([...answers.values()].flat())].sort((a, b) => a - b);
-      return { places, tooMany: isTooLong(places), silent };
+      const parts = [...answers.values()];
+      const places = [...new Set(parts.flatMap((part) => part.places))].sort((a, b) => a - b);
+      return { places, samples: parts.flatMap((part) => part.samples), tooMany: isTooLong(places), silent };
     },
     async followers(namespace, id) {
       const { answers, silent } = await new Inquirer(replica, 'releaseWatches').askEach(() => ({ namespace, id }));

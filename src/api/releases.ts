@@ -1,0 +1,68 @@
+import * as z from 'zod';
+import { count, time } from './common.js';
+
+const texts = z.array(z.string()).readonly().optional();
+
+export const ReleaseStep = z
+  .strictObject({
+    count: z.int32().optional().describe('So many consumers. With neither this nor `percent`: all that it selects.'),
+    percent: z.int32().optional(),
+    services: texts.describe('`namespace/service`.'),
+    zones: texts,
+    versions: texts,
+    expressions: texts.describe('Over labels, such as `tier=beta`.'),
+    by: z.string().optional().describe('A label: consumers with the same value are chosen together.'),
+    forMs: count.optional().describe('Good time before the guard goes on; 5 minutes by default.'),
+  })
+  .meta({ id: 'ReleaseStep' });
+export type ReleaseStep = z.infer<typeof ReleaseStep>;
+
+export const Rollout = z.object({
+  steps: z
+    .array(ReleaseStep)
+    .readonly()
+    .describe('After the last one it is for all. By default one consumer, then 25 %.'),
+  byHand: z.boolean().describe('No guard takes it on or back.'),
+  acceptRefusals: z.int32(),
+});
+
+export const insisting = {
+  replace: z.boolean().optional().describe('Take back the release that has the document.'),
+  again: z.boolean().optional().describe('Also a content that the guard has taken back.'),
+};
+
+const ConsumerCounts = z
+  .object({ consumers: count, failing: count, unchecked: count, refused: count, calls: count, errors: count })
+  .meta({ id: 'ConsumerCounts' });
+
+export const Release = z
+  .object({
+    namespace: z.string(),
+    id: count.describe('The revision in which it began.'),
+    state: z.enum(['RUNNING', 'WAITING', 'FOR_ALL', 'TAKEN_BACK']),
+    versions: z
+      .array(z.object({ key: z.string(), version: count, base: count.describe('For all when it began.') }))
+      .readonly(),
+    ...Rollout.shape,
+    step: count.describe('The last one that was taken, from 1.'),
+    author: z.string(),
+    comment: z.string(),
+    beganAtMs: time,
+    movedAtMs: time,
+    movedBy: z.string(),
+    byGuard: z.boolean(),
+    why: z.string().describe('Of its last change.'),
+    judgement: z
+      .object({
+        verdict: z.enum(['GOOD', 'BAD', 'UNSURE']),
+        why: z.string(),
+        chosen: ConsumerCounts,
+        rest: ConsumerCounts,
+        goodMs: count.describe('Good time of the current step so far.'),
+        atMs: time,
+      })
+      .optional()
+      .describe("The guard's last one."),
+  })
+  .meta({ id: 'Release' });
+export type Release = z.infer<typeof Release>;

@@ -1,0 +1,33 @@
+/** Releases in words. */
+import type { Release, ReleaseStep } from '../client/index.js';
+import { escapeControls } from './table.js';
+
+/** "41 s", "5 min". */
+export function span(ms: number): string {
+  const seconds = Math.max(0, Math.round(ms / 1_000));
+  if (seconds < 120) return `${seconds} s`;
+  return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
+}
+
+export function share({ count, percent }: ReleaseStep): string {
+  return percent ? `${percent} %` : `${count ?? 'all that are selected'}`;
+}
+
+/** Where it stands, and why. */
+export function releaseText(release: Release): string {
+  const { state, step, steps, judgement, movedBy } = release;
+  const by = movedBy && ` by ${movedBy}`;
+  const why = release.why && `: ${release.why}`;
+  const current = steps[step - 1] ?? {};
+  const at = `step ${step} of ${steps.length}, to ${share(current)}`;
+  if (state === 'FOR_ALL') return 'for all';
+  if (state === 'TAKEN_BACK') return `taken back${by} after ${span(release.movedAtMs - release.beganAtMs)}${why}`;
+  if (state === 'WAITING') return `held${by} at ${at}${why}`;
+  if (!judgement) return release.byHand ? `${at}, by hand` : at;
+  if (judgement.verdict === 'GOOD') return `${at}, good for ${span(judgement.goodMs)} of ${span(current.forMs ?? 0)}`;
+  return `${at}, ${judgement.verdict.toLowerCase()}: ${judgement.why}`;
+}
+
+export function releaseLine(release: Release): string {
+  return `release ${release.id}: ${escapeControls(releaseText(release))}`;
+}

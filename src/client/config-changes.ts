@@ -1,0 +1,43 @@
+/** Changes of documents as the requests have them that publish, now or later. */
+import { QuorateError } from '../base/errors.js';
+import type { ConfigChangeIn } from '../proto/quorate.js';
+import { content, list, wrong } from './checks.js';
+import type { PublishChange, PublishOptions } from './config.js';
+import type { Connection } from './connection.js';
+import { type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
+
+export function publishRequest(connection: Connection, changes: readonly PublishChange[], options?: PublishOptions) {
+  return {
+    changes: list(changes, 'changes').map(changeMessage),
+    preconditions: options?.preconditions?.map(({ name, version }) => ({ ...refOf(name), version })),
+    author: options?.author,
+    comment: options?.comment,
+    replace: options?.replace,
+    again: options?.again,
+    requestId: connection.nextRequestId(),
+  };
+}
+
+function changeMessage(change: PublishChange, i: number): ConfigChangeIn {
+  const named = { ...refOf(change.name), ifVersion: change.ifVersion };
+  if ('put' in change) {
+    const { value, contentType } = content(change.put, change.contentType, `changes[${i}].put`);
+    return { ...named, put: { value: bytesOf(value), secret: change.secret, contentType } };
+  }
+  if (change.delete !== true) throw wrong(`changes[${i}]`, 'a change with `put` or `delete: true`', change);
+  return { ...named, delete: true };
+}
+
+function refOf(name: DocumentName): DocumentRef {
+  const ref = parseDocumentName(name);
+  if (!ref) throw invalidName(name);
+  return { namespace: ref.namespace, key: ref.key };
+}
+
+export function invalidName(name: DocumentName): QuorateError {
+  return new QuorateError('INVALID_NAME', `'${String(name)}' is not the name of a document: namespace/key is`);
+}
+
+export function bytesOf(value: string | Uint8Array): Uint8Array {
+  return typeof value === 'string' ? Buffer.from(value, 'utf8') : value;
+}

@@ -1,0 +1,133 @@
+/** Releases: changes of documents that go to some consumers first. */
+import { Code, QuorateError } from '../base/errors.js';
+import {
+  moveNumbers,
+  plainRelease,
+  type Release,
+  type RolloutOptions,
+  rolloutRequest,
+} from '../proto/plain-release.js';
+import {
+  type BeginReleaseResponse,
+  type GetReleaseResponse,
+  type ListReleasesResponse,
+  type RolloutIn,
+  type releaseMoves,
+  releaseService,
+} from '../proto/release.js';
+import { list, wrong } from './checks.js';
+import type { MutationOptions, PublishChange, PublishOptions } from './config.js';
+import { publishRequest } from './config-changes.js';
+import type { Connection } from './connection.js';
+import type { CallOptions, ReadOptions } from './options.js';
+import { readMessage } from './read.js';
+
+export type ReleaseRef = Pick<Release, 'namespace' | 'id'>;
+export type ReleaseMove = (typeof releaseMoves)[number];
+
+export interface BeginReleaseOptions extends Omit<PublishOptions, 'waitMs'>, RolloutOptions {}
+
+export interface BegunRelease extends Release {
+  /** The first step has chosen so many of so many consumers. */
+  readonly chosen: number;
+  readonly of: number;
+  /** Members whose consumers are not counted. */
+  readonly silent: readonly string[];
+  /** See ReleaseClient.ended. */
+  ended(options?: Pick<CallOptions, 'signal'>): Promise<Release>;
+}
+
+export interface MoveReleaseOptions extends MutationOptions {
+  /** Only if this is the last step that was taken, else RELEASE_MOVED. */
+  readonly ifStep?: number;
+}
+
+export interface ListReleasesOptions extends ReadOptions {
+  /** Only those of this document. */
+  readonly key?: string;
+  /** Only those that have not ended. */
+  readonly open?: boolean;
+}
+
+const pollMs = 500;
+const stepFields = ['count', 'percent', 'services', 'zones', 'versions', 'expressions', 'by', 'forMs'];
+
+/** `quorate.config.releases`. */
+export class ReleaseClient {
+  /** Made by connect(). */
+  constructor(private readonly connection: Connection) {}
+
+  /** Up to 128 changes of one namespace, which go out together. @throws QuorateError RELEASE_RUNNING, TAKEN_BACK, and as a publish */
+  async begin(changes: readonly PublishChange[], options: BeginReleaseOptions = {}): Promise<BegunRelease> {
+    const request = { ...publishRequest(this.connection, changes, options), rollout: checkedRollout(options) };
+    const begun = await this.connection.unary(procedures.begin, request, options);
+    return { ...begun, ended: (waiting) => this.ended(begun, waiting) };
+  }
+
+  /** @throws QuorateError RELEASE_NOT_FOUND, RELEASE_MOVED */
+  async move({ namespace, id }: ReleaseRef, move: ReleaseMove, options: MoveReleaseOptions = {}): Promise<Release> {
+    const { ifStep, author, comment } = options;
+    const requestId = this.connection.nextRequestId();
+    const request = { namespace, id, move: moveNumbers[move], ifStep, author, comment, requestId };
+    return this.connection.unary(procedures.move, request, options);
+  }
+
+  /** @throws QuorateError RELEASE_NOT_FOUND */
+  async get({ namespace, id }: ReleaseRef, options?: ReadOptions): Promise<Release> {
+    return this.connection.unary(procedures.get, { namespace, id, read: readMessage(options) }, options);
+  }
+
+  /** Newest first; pages are fetched as needed. */
+  async *list(namespace: string, options?: ListReleasesOptions): AsyncGenerator<Release, void, undefined> {
+    const request = { namespace, key: options?.key, open: options?.open, read: readMessage(options) };
+    let beforeId = 0;
+    do {
+      const page: ListReleasesResponse = await this.connection.unary(
+        procedures.list,
+        { ...request, beforeId },
+        options,
+      );
+      yield* page.releases.map(plainRelease);
+      beforeId = page.nextBeforeId;
+    } while (beforeId > 0);
+  }
+
+  /** Resolves when it no longer runs: it is for all, taken back, or WAITING for a person. Outlasts failures of the cluster. */
+  async ended(release: ReleaseRef, options?: Pick<CallOptions, 'signal'>): Promise<Release> {
+    for (;;) {
+      const found = await this.get(release, options).catch(unlessPassing);
+      if (found && found.state !== 'RUNNING') return found;
+      await new Promise((resolve) => setTimeout(resolve, pollMs));
+    }
+  }
+}
+
+/** A step whose field is misspelt would be for everybody. @throws TypeError */
+export function checkedRollout(options: RolloutOptions): RolloutIn {
+  for (const [i, step] of list(options.steps ?? [], 'steps').entries())
+    if (typeof step !== 'object' || !step || Object.keys(step).some((name) => !stepFields.includes(name)))
+      throw wrong(`steps[${i}]`, `an object with nothing but ${stepFields.join(', ')}`, step);
+  return rolloutRequest(options);
+}
+
+function unlessPassing(error: unknown): undefined {
+  const passing: readonly Code[] = [Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.RESOURCE_EXHAUSTED];
+  if (!(error instanceof QuorateError && passing.includes(error.code))) throw error;
+}
+
+const releaseOf = ({ release }: GetReleaseResponse) => plainRelease(release);
+
+const procedures = {
+  begin: {
+    method: releaseService.begin,
+    convert: ({ release, chosen, of, silent }: BeginReleaseResponse) => ({
+      ...plainRelease(release),
+      chosen,
+      of,
+      silent,
+    }),
+  },
+  move: { method: releaseService.move, convert: releaseOf },
+  get: { method: releaseService.get, convert: releaseOf },
+  list: { method: releaseService.list, convert: (page: ListReleasesResponse) => page },
+};

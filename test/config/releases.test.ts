@@ -1,0 +1,187 @@
+import { expect, it, vi } from 'vitest';
+import { z } from 'zod';
+import type { ReleaseOptions } from '../../src/client/index.js';
+import { Tally } from '../../src/config/release-evidence.js';
+import { instanceKey } from '../../src/model/registry-keys.js';
+import { KEYED_HASH } from '../../src/model/secret.js';
+import { ReleaseDriver } from '../machine/release-words.js';
+import { deregister, register, setHealth } from '../machine/words.js';
+import { HttpApi } from '../support/http-api.js';
+import { until } from '../support/until.js';
+import { Users } from '../support/users.js';
+import { guardedApi } from './guarded-api.js';
+
+const name = 'prod/limits.json';
+
+/** Checked instances of prod/web, each of which follows the document. */
+async function fleet(size: number) {
+  const api = await guardedApi();
+  const { config, registry } = api.client();
+  await config.put(name, { limit: 1 });
+  const say = (id: string, health: 'PASSING' | 'FAILING') =>
+    api.replica.apply(
+      setHealth(id, health, api.replica.machine.leaseOf(instanceKey('prod', 'web', id)) ?? '', 'NOT_SERVING'),
+    );
+  const start = async (id: string) => {
+    await registry.grant(
+      { namespace: 'prod', service: 'web', id, address: '127.0.0.1', port: 1, checks: [{ kind: 'tcp' }] },
+      { ttlMs: 3_600_000 },
+    );
+    say(id, 'PASSING');
+    const client = api.client({ consumer: { service: 'prod/web', instance: id } });
+    const bound = client.config.bind('prod', { key: 'limits.json' }, z.object({ limit: z.number() }));
+    await bound.ready();
+    return { id, client, bound };
+  };
+  const all = await Promise.all(Array.from({ length: size }, (_, i) => start(`w${i}`)));
+  const having = (count: number) =>
+    until(`${count} have it`, () => {
+      const found = all.filter(({ bound }) => bound.current.limit === 2);
+      return found.length === count && found;
+    });
+  const judgeFor = async (ms: number) => {
+    for (let passed = 0; passed <= ms; passed += 10_000) await api.judge(10_000);
+  };
+  return { ...api, config, all, say, having, judgeFor };
+}
+
+it('goes to one, to a share and to all by itself', async () => {
+  const { quorate, having, judgeFor } = await fleet(4);
+  const command = quorate(...`config release ${name} {"limit":2} --to 1,60% --for 1m --follow`.split(' '));
+  for (const count of [1, 3]) {
+    await having(count);
+    await judgeFor(60_000);
+  }
+  await having(4);
+  const story = /version 2 goes to 1 of 4 now, 60 s later to 60 %, 60 s later to all\n.*\nrelease \d+: for all/;
+  expect(await command).toEqual({ code: 0, output: expect.stringMatching(story) });
+});
+
+it('is taken back when who has it fails, and comes again only when told', async () => {
+  const { config, quorate, having, judgeFor, say } = await fleet(4);
+  await config.release(name, { limit: 2 }, { steps: [{ expressions: ['instance=w2'] }] });
+  expect(await having(1)).toMatchObject([{ id: 'w2' }]);
+  say('w2', 'FAILING');
+  await judgeFor(10_000);
+  await having(0);
+  expect((await quorate('config', 'history', name)).output).toContain(
+    'taken back after 20 s: 1 of 1 that had it FAILING, 0 of 3 others (prod/web/w2: NOT_SERVING)',
+  );
+  await expect(config.rollback(name, 2)).rejects.toMatchObject({ reason: 'TAKEN_BACK' });
+  expect(await quorate('config', 'rollback', name, '--to', '2', '--again')).toMatchObject({ code: 0 });
+  expect((await quorate('config', 'diff', name)).output).toMatch(/version 1.*\n.*version 3/);
+});
+
+it('waits for a person when 70 % of the service fail for another reason', async () => {
+  const { config, all, having, judgeFor, say } = await fleet(10);
+  const release = await config.release(name, { limit: 2 });
+  for (const { id } of [...new Set([...(await having(1)), ...all])].slice(0, 7)) say(id, 'FAILING');
+  await judgeFor(890_000);
+  expect(await config.releases.get(release)).toMatchObject({ state: 'RUNNING', judgement: { verdict: 'UNSURE' } });
+  await judgeFor(0);
+  expect(await release.ended()).toMatchObject({
+    state: 'WAITING',
+    why: 'the guard cannot tell: 6 of 9 fail without it',
+  });
+  await config.releases.move(release, 'NEXT');
+  await having(3);
+});
+
+it('finds another consumer when the only one that had it has left', async () => {
+  const { config, having, judge } = await fleet(3);
+  const release = await config.release(name, { limit: 2 }, { byHand: true });
+  await (await having(1))[0]?.client.close();
+  await until('the limit is raised', () =>
+    judge().then(async () => (await config.releases.get(release)).why === 'nobody had it'),
+  );
+  await having(2);
+});
+
+it('says what is wrong with its steps', async () => {
+  const { config } = await fleet(1);
+  const wrong: [ReleaseOptions, string][] = [
+    [{ steps: [{ count: 1 }, { percent: 120 }] }, 'steps[1].percent 120 must be 1 to 100'],
+    [{ steps: [{ percent: 0 }] }, 'steps[0].percent 0 must be 1 to 100'],
+    [{ steps: [{ count: 0 }] }, 'steps[0].count 0 must be 1 or more'],
+    [{ steps: [{ forMs: 20_000 }] }, 'steps[0] of 20 s is over before a check of prod/web can fail: 47 s at least'],
+    [{ steps: [{ forMs: 60_000 }], byHand: true }, 'a release by hand has none'],
+    [{ steps: [{ services: ['web'] }] }, 'must be namespace/service'],
+    [{ steps: [{ expressions: ['a b'] }] }, 'steps[0].who.expressions "a b" must be'],
+    [{ steps: Array(11).fill({}) }, 'steps of 11 entries must have at most 10'],
+    [JSON.parse('{"steps": [{"percentage": 5}]}'), 'nothing but count, percent'],
+  ];
+  for (const [options, sentence] of wrong) await expect(config.release(name, '2', options)).rejects.toThrow(sentence);
+});
+
+it('answers a repeat alike, lists in pages, and goes by the rights to its documents', async () => {
+  const { replica, endpoint } = await guardedApi();
+  const users = new Users(replica).enable();
+  const as = (grant: string) => new HttpApi(endpoint).as(users.with(grant).secret);
+  const [ofAll, ofOne, ofOthers] = [as('config write prod/*'), as('config write prod/a'), as('config write prod/z')];
+  const namespace = 'prod';
+  const begin = async (...keys: string[]) => {
+    const changes = keys.map((key) => ({ key, value: { text: '1' } }));
+    return (await ofAll.call('POST /releases/{namespace}', { namespace, changes, requestId: keys.join() })).release;
+  };
+  const [first, second] = [await begin('a', 'b'), await begin('c')];
+  expect(await begin('a', 'b')).toEqual(first);
+  const page = (beforeId?: number) => ofAll.call('GET /releases/{namespace}', { namespace, limit: 1, beforeId });
+  expect(await page()).toMatchObject({ releases: [second], nextBeforeId: second.id });
+  expect(await page(second.id)).toEqual({ revision: second.id, releases: [first] });
+  const both = { namespace, changes: [{ key: 'd', value: { text: '' }, delete: true as const }] };
+  await expect(ofAll.call('POST /releases/{namespace}', both)).rejects.toMatchObject({ reason: 'INVALID_FIELD' });
+
+  const named = { namespace, id: String(first.id) };
+  const move = (who: HttpApi, to: 'FINISH' | 'BACK') =>
+    who.call('POST /releases/{namespace}/{id}/move', { ...named, move: to });
+  expect((await ofOthers.call('GET /releases/{namespace}', { namespace })).releases).toEqual([]);
+  await expect(move(ofOthers, 'BACK')).rejects.toMatchObject({ reason: 'RELEASE_NOT_FOUND' });
+  await expect(move(ofOne, 'FINISH')).rejects.toMatchObject({ reason: 'PERMISSION_DENIED' });
+  expect(await move(ofOne, 'BACK')).toMatchObject({ state: 'TAKEN_BACK', versions: [{ key: 'a' }] });
+});
+
+const registered = (status: string) => register('w', { namespace: 'prod', service: 'web', id: 'w', status }, '');
+const [up, drained] = [registered('UP'), registered('DRAINING')];
+
+it.each([
+  ['has crashed', [up, deregister('w')], false, 1_000, { failing: 1 }],
+  ['has crashed and is back', [up, up], true, 1_000, { failing: 1 }],
+  ['was drained and stopped', [drained, deregister('w')], false, 60_000, { consumers: 0 }],
+  ['was drained and is back', [drained, deregister('w'), up, up], true, 60_000, { consumers: 1, failing: 0 }],
+  ['may be moving', [up], false, 14_000, { unchecked: 1 }],
+  ['has no instance and stays away', [], false, 15_000, { failing: 1 }],
+])('counts a consumer without a goodbye that %s', (_what, commands, live, brokenMs, counts) => {
+  const driver = new ReleaseDriver();
+  const tally = new Tally(driver.release(driver.begin({ a: '1' })), '');
+  for (const command of commands) driver.run(command);
+  tally.add(driver.machine, {
+    name: 'w',
+    service: 'prod/web',
+    instance: 'w',
+    has: true,
+    live,
+    brokenMs,
+    calls: 0,
+    errors: 0,
+  });
+  expect(tally.evidence.chosen).toMatchObject(counts);
+});
+
+it('keeps the reason for which a secret is refused out of the log', () => {
+  const driver = new ReleaseDriver();
+  const release = driver.release(driver.begin({ a: '1' }));
+  const version = driver.machine.configVersion('prod', 'a', 1);
+  vi.spyOn(driver.machine, 'configVersion').mockReturnValue(version && { ...version, sha256: `${KEYED_HASH}00` });
+  const tally = new Tally(release, '');
+  tally.add(driver.machine, {
+    name: 'w',
+    service: '',
+    instance: '',
+    has: true,
+    live: true,
+    refusal: 'hunter2 is short',
+    calls: 0,
+    errors: 0,
+  });
+  expect(tally.evidence.refusal).toBe('w: (secret)');
+});

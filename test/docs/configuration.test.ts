@@ -1,0 +1,46 @@
+/** docs/configuration.md from top to bottom. Its program runs on while the commands between its parts are carried out. */
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { guardedApi } from '../config/guarded-api.js';
+import { until } from '../support/until.js';
+import { Page } from './page.js';
+import { callsIn } from './shell.js';
+import { UserProject } from './user-project.js';
+
+it('leads from a first document to a release that the guard takes back', async () => {
+  const page = new Page('docs/configuration.md');
+  const { endpoint, quorate, client, judge } = await guardedApi();
+  const project = await UserProject.make();
+  onTestFinished(() => project.remove());
+  const carryOut = async (block = '') => {
+    for (const step of block.split(/^\$ /m).slice(1)) {
+      const [[, ...words] = []] = await callsIn(step);
+      const { code, output } = await quorate(...words);
+      expect(code, output).toBe(0);
+      for (const part of step.split(/\n|…/).slice(1)) expect(output).toContain(part);
+    }
+  };
+  const [first, byHand, last, ...others] = page.blocks('console');
+  expect(others).toEqual([]);
+  const pause = `while (!(await import('node:fs')).existsSync('go')) await new Promise((done) => setTimeout(done, 10));`;
+  const code = page
+    .blocks('ts')
+    .join(pause)
+    .replace(/127[\d.:,]+/, endpoint);
+  await project.compile(new Map([['page', code]]));
+
+  await carryOut(first);
+  const running = project.run('page');
+  const { config } = client();
+  await until('the program follows', async () => (await config.consumers('live/web/limits.json')).total > 0);
+  await carryOut(byHand);
+  await writeFile(path.join(project.directory, 'go'), '');
+  await until('it is taken back', async () => {
+    await judge(0);
+    return (await config.releases.list('live').next()).value?.state === 'TAKEN_BACK';
+  });
+  const promised = [...code.matchAll(/\); \/\/ (.+\n)/g)].map(([, line]) => line);
+  expect((await running).stdout).toBe(promised.join(''));
+  await carryOut(last);
+});

@@ -1,0 +1,113 @@
+/** One guarded release after the other, under the product's own guard. Its consumers are made up, and leaders die between two bad judgements. */
+import { since } from '../../src/base/levels.js';
+import type { Random } from '../../src/base/random.js';
+import type { Census, Follower } from '../../src/config/census.js';
+import { ReleaseGuard } from '../../src/config/release-guard.js';
+import type { MemberReplica } from '../../src/replica/replica.js';
+import { begin, step } from '../machine/release-words.js';
+import { guardedNamespace as namespace, stepMs } from './checkers/judgements.js';
+import type { SimMember } from './members.js';
+import type { Surroundings } from './traffic.js';
+
+export function drawGuardedReleases(random: Random): boolean {
+  return random() < 0.15;
+}
+
+const times = { judgeEveryMs: 150, youngLeaderMs: 300 };
+/** How likely the one who has a release fails, by the release's id. */
+const failureRates = [0, 0.4, 1];
+
+export class GuardedReleases {
+  private readonly random: Random;
+  private readonly guards = new WeakMap<MemberReplica, ReleaseGuard>();
+  private readonly halfJudged = new Set<number>();
+  private made = 0;
+
+  constructor(private readonly around: Surroundings) {
+    this.random = around.world.random('guarded releases');
+    this.later();
+  }
+
+  private get isOver(): boolean {
+    return this.around.world.now >= this.around.swarm.faultyMs;
+  }
+
+  private later(): void {
+    const { world, members } = this.around;
+    world.after(50, world.always, () => {
+      for (const member of members) world.after(0, member.scope, () => this.act(member));
+      if (!this.isOver) this.later();
+    });
+  }
+
+  private act(member: SimMember): void {
+    const { replica } = member;
+    if (!replica || this.isOver || replica.machine.level < since.releaseGuard) return;
+    const { releases } = replica.machine;
+    const [release] = releases.open(namespace);
+    if (!release) {
+      if (this.random() < 0.2) this.begin(member);
+      return;
+    }
+    if (
+      replica.leadsSinceMs !== undefined &&
+      releases.judgementOf(release)?.verdict === 'BAD' &&
+      this.strikes(release.id)
+    ) {
+      member.crash(this.random() < 0.5);
+      return;
+    }
+    const guard = this.guardOf(member, replica);
+    if (guard.isDue) guard.round().catch((error) => member.fail(error));
+  }
+
+  private strikes(id: number): boolean {
+    if (this.halfJudged.has(id)) return false;
+    this.halfJudged.add(id);
+    return this.random() < 0.5;
+  }
+
+  private begin(member: SimMember): void {
+    const { calls, nextTag } = this.around;
+    const steps = [step({ count: 1, forMs: stepMs }), step({ percent: 50, forMs: stepMs })];
+    const command = begin({ limits: `content ${this.made++}` }, { steps });
+    const changes = command.changes.map((change) => ({ ...change, namespace }));
+    calls.write(member, { tag: nextTag(), command: { ...command, changes }, requestId: '' }, 2_000, () => {});
+  }
+
+  private guardOf(member: SimMember, replica: MemberReplica): ReleaseGuard {
+    const clock = { now: () => member.clock.now(), wall: () => member.wallMs };
+    const guard =
+      this.guards.get(replica) ?? new ReleaseGuard({ replica, census: this.censusAt(member), clock, times });
+    this.guards.set(replica, guard);
+    return guard;
+  }
+
+  private censusAt({ scope }: SimMember): Census {
+    const whole = { tooMany: false, silent: [] };
+    return {
+      places: async () => ({ ...whole, places: [100, 200, 300, 400], samples: [] }),
+      followers: async (asked, id) => {
+        // Releases of others in this world are left as they are.
+        if (asked !== namespace) return { ...whole, followers: [consumer(true, false)] };
+        await this.around.world.sleep(this.random() * 50, scope);
+        const isOutage = this.random() < 0.15;
+        const chosen = consumer(true, isOutage || this.random() < (failureRates[id % failureRates.length] ?? 0));
+        return { ...whole, followers: [chosen, ...[isOutage, isOutage, false].map((fails) => consumer(false, fails))] };
+      },
+    };
+  }
+}
+
+function consumer(has: boolean, fails: boolean): Follower {
+  return {
+    name: 'c',
+    service: '',
+    instance: '',
+    has,
+    live: !fails,
+    brokenMs: fails ? 60_000 : undefined,
+    calls: 0,
+    errors: 0,
+  };
+}
