@@ -16,7 +16,7 @@ export class ProviderRun {
   /** Resolves when the provider is registered. */
   static async start(id: string, endpoints: string): Promise<ProviderRun> {
     const options = ['--service', 'demo/compute', '--id', id, '--port', 'auto', '--ttl', '2s', '--check', 'grpc'];
-    options.push('--check-interval', '250ms');
+    options.push('--check-interval', '500ms');
     const program = ['--', process.execPath, '--import', 'tsx', provider];
     const child = spawn(process.execPath, [quorate, 'run', ...options, '--endpoints', endpoints, ...program], {
       stdio: ['ignore', 'pipe', 'pipe'],
