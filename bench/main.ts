@@ -44,7 +44,9 @@ async function main(): Promise<number> {
   const results = new Results();
   await runAll(stages, ceilings, stores, options, results, (line) => console.error(line));
   const { rows, ceilingRows, failures } = results;
-  if (rows.length > 0) console.log(`\n${tableOf(rows)}`);
+  const costs = rows.filter(({ isCost }) => isCost);
+  if (rows.length > costs.length) console.log(`\n${tableOf(rows.filter(({ isCost }) => !isCost))}`);
+  if (costs.length > 0) console.log(`\n${tableOf(costs, 'etcd / Quorate')}`);
   if (ceilingRows.length > 0) console.log(`\n${ceilingTableOf(ceilingRows)}`);
   if (failures.length > 0) console.log(`\nNot a result, because of failures:\n${failures.join('\n')}`);
   results.save(options, stores);

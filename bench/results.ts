@@ -46,9 +46,9 @@ export class Results {
       const failures = entries.flatMap(({ store, run, failures: sentences }) =>
         sentences.map((sentence) => `${row.name}, ${store}, run ${run}: ${sentence}`),
       );
-      const { name, about, unit, better, bar, absolute = false } = row;
+      const { name, about, unit, better, bar, absolute = false, isCost = false } = row;
       return {
-        ...{ name, about, unit, better, absolute, failures },
+        ...{ name, about, unit, better, absolute, isCost, failures },
         ...(bar === undefined ? {} : { bar }),
         etcd: of('etcd'),
         quorate: of('quorate'),

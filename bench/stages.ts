@@ -1,5 +1,6 @@
 import { bulk } from './rows/bulk.js';
 import { callRows, prepareCalls } from './rows/calls.js';
+import { callCosts, scanCosts } from './rows/costs.js';
 import { diskBytes } from './rows/disk.js';
 import { failover } from './rows/failover.js';
 import { h2load } from './rows/h2load.js';
@@ -16,6 +17,8 @@ export const stages: readonly Stage[] = [
     prepare: prepareCalls,
     rows: [...callRows, ...bulk, h2load, latencyAtHalf, ...watches, ...leases, diskBytes, overload],
   },
+  callCosts,
+  scanCosts,
   failover,
   million,
 ];

@@ -11,6 +11,7 @@ export interface RowResult {
   readonly bar?: number;
   /** The bar is for what Quorate shows, not for the ratio. */
   readonly absolute?: boolean;
+  readonly isCost?: boolean;
   readonly etcd: readonly number[];
   readonly quorate: readonly number[];
   /** What went wrong in any run. */
@@ -20,19 +21,19 @@ export interface RowResult {
 export interface Verdict {
   readonly etcd: number | undefined;
   readonly quorate: number | undefined;
-  /** Quorate's median divided by etcd's. */
+  /** Quorate's median divided by etcd's; of a cost, etcd's divided by Quorate's. */
   readonly ratio: number | undefined;
   /** Undefined where there is no bar, nothing to compare, or a failure. */
   readonly met: boolean | undefined;
 }
 
-export function verdictOf({ etcd, quorate, better, bar, absolute, failures }: RowResult): Verdict {
+export function verdictOf({ etcd, quorate, better, bar, absolute, isCost, failures }: RowResult): Verdict {
   const ours = quorate.length > 0 ? median(quorate) : undefined;
   const theirs = etcd.length > 0 ? median(etcd) : undefined;
-  const ratio = ours !== undefined && theirs !== undefined ? ours / theirs : undefined;
+  const ratio = ours !== undefined && theirs !== undefined ? (isCost ? theirs / ours : ours / theirs) : undefined;
   const judged = absolute ? ours : ratio;
   const known = judged !== undefined && bar !== undefined && failures.length === 0;
-  const met = known ? (better === 'higher' ? judged >= bar : judged <= bar) : undefined;
+  const met = known ? (better === 'higher' || isCost ? judged >= bar : judged <= bar) : undefined;
   return { etcd: theirs, quorate: ours, ratio, met };
 }
 
@@ -45,7 +46,7 @@ export function quantity(value: number | undefined, unit: Unit): string {
 }
 
 /** Lines of text, one for each row. */
-export function tableOf(rows: readonly RowResult[]): string {
+export function tableOf(rows: readonly RowResult[], ratioName = 'ratio'): string {
   const lines = rows.map((row) => {
     const { etcd, quorate, ratio, met } = verdictOf(row);
     return [
@@ -57,7 +58,7 @@ export function tableOf(rows: readonly RowResult[]): string {
       row.failures.length > 0 ? 'FAILED' : verdictText(met),
     ];
   });
-  return aligned([['', 'etcd', 'Quorate', 'ratio', 'should be', ''], ...lines]);
+  return aligned([['', 'etcd', 'Quorate', ratioName, 'should be', ''], ...lines]);
 }
 
 /** What the machine can do, and how much of that a row of Quorate reached. */
@@ -96,9 +97,9 @@ function times(ratio: number | undefined): string {
   return ratio === undefined ? '' : `${ratio.toFixed(2)} ×`;
 }
 
-function barOf({ bar, better, absolute, unit }: RowResult): string {
+function barOf({ bar, better, absolute, isCost, unit }: RowResult): string {
   if (bar === undefined) return '';
-  return `${better === 'higher' ? '≥' : '≤'} ${absolute ? quantity(bar, unit) : bar.toFixed(1)}`;
+  return `${better === 'higher' || isCost ? '≥' : '≤'} ${absolute ? quantity(bar, unit) : bar.toFixed(1)}`;
 }
 
 function verdictText(met: boolean | undefined): string {

@@ -1,4 +1,5 @@
 /** Three member processes of one store with fresh data, whichever store it is. Stopped by pid, whatever happens. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
@@ -10,6 +11,7 @@ import { freePorts } from '../../test/support/ports.js';
 import { until } from '../../test/support/until.js';
 import { ask } from '../driver/ask.js';
 import { encrypted, sessions } from '../driver/connection.js';
+import { usage } from '../usage.js';
 import { enableUsers } from './users.js';
 
 const startMs = 180_000;
@@ -113,6 +115,12 @@ export class Cluster {
 
   others(member: MemberPlan): MemberPlan[] {
     return this.members.filter((one) => one !== member);
+  }
+
+  /** Of all members that run, since they started. */
+  async cpuSeconds(): Promise<number> {
+    const used = await Promise.all(this.running.map((member) => usage(this.pid(member))));
+    return used.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
   }
 
   pid(member: MemberPlan): number {

@@ -4,7 +4,6 @@ import { Cluster, type StoreKind } from '../cluster/cluster.js';
 import { runOnce } from '../loads/closed-loop.js';
 import { median } from '../loads/samples.js';
 import { puts } from '../rows/calls.js';
-import { usage } from '../usage.js';
 import type { Comparison, Side } from './comparison.js';
 import type { Load, Session, Slice } from './loads.js';
 import { OpenPages } from './pages.js';
@@ -45,9 +44,9 @@ class Player {
 
   /** Counts what the members use until the function that this returns is called. Work in the background counts, also that of after a slice. */
   async meter(): Promise<() => Promise<void>> {
-    const before = await cpuSecondsOf(this.cluster);
+    const before = await this.cluster.cpuSeconds();
     return async () => {
-      this.cpuSeconds += (await cpuSecondsOf(this.cluster)) - before;
+      this.cpuSeconds += (await this.cluster.cpuSeconds()) - before;
     };
   }
 
@@ -77,11 +76,6 @@ class Player {
     this.pages.close();
     return this.session.close();
   }
-}
-
-async function cpuSecondsOf(cluster: Cluster): Promise<number> {
-  const used = await Promise.all(cluster.members.map((member) => usage(cluster.pid(member))));
-  return used.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
 }
 
 /** Every key that the rows read is there. */

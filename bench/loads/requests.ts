@@ -6,7 +6,7 @@ import {
   _etcdserverpb_Compare_CompareTarget as CompareTarget,
 } from '../../src/proto/gen/etcdserverpb/Compare.js';
 import { prefixed } from '../driver/frames.js';
-import { checkPut, checkRange, checkTxn, type Expected } from './answers.js';
+import { checkPut, checkRange, checkTxn, checkWrite, type Expected } from './answers.js';
 
 export interface Request {
   readonly path: string;
@@ -45,12 +45,22 @@ export class Pairs {
     return this.all.map((pair) => range({ key: pair.key, serializable }, [pair]));
   }
 
-  /** Ranges of so many consecutive keys, from each key that has so many after it. */
-  ranges(length: number): Request[] {
-    return this.all.slice(0, this.count - length).map(({ key }, n) => {
+  /** Ranges of so many consecutive keys, from each `step`-th key that has so many after it. */
+  ranges(length: number, step = 1): Request[] {
+    return this.all.slice(0, this.count - length).flatMap(({ key }, n) => {
+      if (n % step !== 0) return [];
       const expected = this.all.slice(n, n + length);
       const end = this.all[n + length]?.key ?? Buffer.alloc(0);
       return range({ key, range_end: end }, expected);
+    });
+  }
+
+  /** Txns that put so many consecutive keys each. */
+  batches(length: number): Request[] {
+    return Array.from({ length: Math.ceil(this.count / length) }, (_, n) => {
+      const success = this.all.slice(n * length, (n + 1) * length).map((pair) => ({ request_put: pair }));
+      const message = prefixed(kVService.txn.request.encode({ success }));
+      return { path: kVService.txn.path, message, writes: true, check: checkWrite };
     });
   }
 

@@ -28,7 +28,7 @@ export interface Setting {
   readonly onEnd?: () => Promise<void>;
 }
 
-export type Unit = '/s' | 'ms' | 'MiB' | 's' | 'bytes' | '%';
+export type Unit = '/s' | 'µs' | 'ms' | 'MiB' | 's' | 'bytes' | '%';
 
 /** One line of the table. */
 export interface Row {
@@ -40,6 +40,8 @@ export interface Row {
   readonly bar?: number;
   /** The bar is for what Quorate shows, whatever etcd does. */
   readonly absolute?: boolean;
+  /** The ratio is etcd's divided by Quorate's, and should reach the bar. */
+  readonly isCost?: boolean;
   /** Part of a quick run. */
   readonly quick?: boolean;
   measure(setting: Setting): Promise<Measured>;
