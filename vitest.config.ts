@@ -8,7 +8,7 @@ const alone = [
   'test/base/complaints.test.ts',
   'test/machine/footprint.test.ts',
   'test/client/client.test.ts',
-  'test/transport/grpc.test.ts',
+  'test/transport/{grpc,commit-notices}.test.ts',
 ];
 
 export default defineConfig({

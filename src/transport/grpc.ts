@@ -62,7 +62,8 @@ export class GrpcTransport implements Transport {
     const isGuest = (peer: MemberId) => this.guests.has(peer);
     const level = () => this.level;
     const known = { self, clusterId, peerNames, removed, standing, level };
-    const options = { ...known, log, connections, tls, onCaller, onUnknown, isGuest };
+    const onForward = (peer: MemberId) => this.links.get(peer)?.notices.onForward();
+    const options = { ...known, log, connections, tls, onCaller, onForward, onUnknown, isGuest };
     this.server = new PeerServer(options, handlers);
     if (this.links.size === 0) this.setPeers(peers, []);
     await this.server.start();

@@ -11,6 +11,7 @@ import { ABORTED, FAILED_PRECONDITION, UNAUTHENTICATED, UNIMPLEMENTED } from '..
 import { peer as service } from '../proto/peer.js';
 import type { PeerTls } from '../tls/member-tls.js';
 import { sessionOptions } from './channel.js';
+import { CommitNotices } from './commit-notices.js';
 import { dial } from './dial.js';
 import {
   type Handshake,
@@ -51,6 +52,7 @@ export interface LinkEvents {
  * nobody answers where it should be, it is looked for there, too, so that one that has moved is found whichever side hears of it first.
  */
 export class PeerLink {
+  readonly notices = new CommitNotices((message) => this.outbox?.send(message));
   private stopped = false;
   private call: ClientStream | undefined;
   private outbox: Outbox | undefined;
@@ -104,7 +106,7 @@ export class PeerLink {
 
   /** Dropped unless the stream is open. */
   send(message: PeerMessage): void {
-    this.outbox?.send(message);
+    this.notices.send(message);
   }
 
   /** Hands what was sent to the system. */
@@ -171,6 +173,7 @@ export class PeerLink {
 
   stop(): void {
     this.stopped = true;
+    this.notices.stop();
     clearTimeout(this.retryTimer);
     this.cancelDial?.();
     this.closeStream();

@@ -61,6 +61,8 @@ export interface PeerServerOptions {
   readonly onCaller: (caller: Handshake) => void;
   /** Somebody calls who is in the cluster and not among the peers. Returns whether it is one from now on. `name`: as its certificate says. */
   readonly onUnknown: (caller: Handshake, name: string | undefined) => boolean;
+  /** A peer has passed writes on. */
+  readonly onForward: (peer: MemberId) => void;
   /** A peer that only itself has told of. */
   readonly isGuest: (peer: MemberId) => boolean;
 }
@@ -190,6 +192,7 @@ export class PeerServer {
     if (this.stopped) return;
     for (const message of this.decoded(kept(bytes), from, stream)) {
       this.runs.onMessage(message, stream);
+      if (message.kind === 'forward') this.options.onForward(from);
       // Whom a member may ask to write knows it: it leads, and has the entry by which it was added.
       const wants = message.kind === 'forward' || message.kind === 'change';
       if (!wants || !this.options.isGuest(from)) this.handlers.onMessage(message);
