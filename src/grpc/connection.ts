@@ -35,6 +35,8 @@ export class Connection extends Session implements StreamHost {
   private readonly heads = new Map<string, RequestHead>();
   /** The state of the table of headers with which `heads` are right. */
   private headsAt = 0;
+  /** Most calls are like the one before: that is told without making a string. */
+  private lastHead: { readonly key: string; readonly head: RequestHead } | undefined;
   private readonly open = new StreamTable<Stream>();
   private readonly scheduler = new SendScheduler();
   /** The highest that the other side has opened. */
@@ -182,13 +184,18 @@ export class Connection extends Session implements StreamHost {
   /** Undefined: no request. */
   private headOf(block: Buffer): RequestHead | undefined {
     const { decoder, heads } = this;
-    const key = block.length <= knownHeadBytes ? block.toString('latin1') : undefined;
     if (this.headsAt !== decoder.changes) {
       heads.clear();
+      this.lastHead = undefined;
       this.headsAt = decoder.changes;
     }
+    if (this.lastHead && isSame(block, this.lastHead.key)) return this.lastHead.head;
+    const key = block.length <= knownHeadBytes ? block.toString('latin1') : undefined;
     const known = key === undefined ? undefined : heads.get(key);
-    if (known) return known;
+    if (known && key !== undefined) {
+      this.lastHead = { key, head: known };
+      return known;
+    }
     const head = parseHead(decoder.decode(block));
     if (head && key !== undefined && this.headsAt === decoder.changes) {
       if (heads.size >= knownHeads) heads.clear();
@@ -215,4 +222,10 @@ export class Connection extends Session implements StreamHost {
     else if (bytes === 0) stream.abort(ErrorCode.PROTOCOL_ERROR);
     else stream.addWindow(bytes);
   }
+}
+
+function isSame(block: Buffer, key: string): boolean {
+  if (block.length !== key.length) return false;
+  for (let i = 0; i < key.length; i++) if (block[i] !== key.charCodeAt(i)) return false;
+  return true;
 }

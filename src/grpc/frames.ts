@@ -75,14 +75,15 @@ export class FrameReader {
   /** @throws ConnectionError for bytes that are no HTTP/2, and what onFrame throws */
   push(chunk: Buffer): void {
     const bytes = this.begun ? this.complete(chunk) : this.begin(chunk);
+    const { length } = bytes;
     let at = 0;
-    while (bytes.length - at >= frameHeadBytes) {
+    while (length - at >= frameHeadBytes) {
       const end = at + frameBytes(bytes, at);
-      if (bytes.length < end) break;
+      if (length < end) break;
       this.deliver(bytes, at, end);
       at = end;
     }
-    if (at < bytes.length) this.rest = bytes.subarray(at);
+    if (at < length) this.rest = bytes.subarray(at);
   }
 
   /** Of what comes in pieces only the frame that was cut is copied. @returns what follows it */
@@ -105,8 +106,8 @@ export class FrameReader {
   }
 
   private deliver(bytes: Buffer, at: number, end: number): void {
-    const stream = bytes.readUInt32BE(at + 5) & 0x7fff_ffff;
-    this.onFrame(bytes.readUInt8(at + 3), bytes.readUInt8(at + 4), stream, bytes.subarray(at + frameHeadBytes, end));
+    const stream = wordAt(bytes, at + 5) & 0x7fff_ffff;
+    this.onFrame(bytes[at + 3] as number, bytes[at + 4] as number, stream, bytes.subarray(at + frameHeadBytes, end));
   }
 
   /** @returns what follows the preface */
@@ -121,9 +122,26 @@ export class FrameReader {
   }
 }
 
+/** Four bytes, big-endian and signed. Node 20 inlines no method of a Buffer, and each call has a dozen such words. */
+function wordAt(bytes: Buffer, at: number): number {
+  return (
+    ((bytes[at] as number) << 24) |
+    ((bytes[at + 1] as number) << 16) |
+    ((bytes[at + 2] as number) << 8) |
+    (bytes[at + 3] as number)
+  );
+}
+
+export function putWord(bytes: Buffer, at: number, word: number): void {
+  bytes[at] = word >>> 24;
+  bytes[at + 1] = word >>> 16;
+  bytes[at + 2] = word >>> 8;
+  bytes[at + 3] = word;
+}
+
 /** Of the whole frame that begins there. */
 function frameBytes(bytes: Buffer, at: number): number {
-  const length = bytes.readUInt32BE(at) >>> 8;
+  const length = wordAt(bytes, at) >>> 8;
   if (length > defaultFrameBytes) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, `a frame of ${length} bytes`);
   return frameHeadBytes + length;
 }
@@ -132,6 +150,7 @@ const none = Buffer.alloc(0);
 
 /** What a frame holds beside its padding and, for headers, its priority (RFC 9113 §6.1, §6.2). */
 export function contentOf(flags: number, payload: Buffer, mayHavePriority: boolean): Buffer {
+  if ((flags & (Flag.PADDED | Flag.PRIORITY)) === 0) return payload;
   let start = 0;
   let end = payload.length;
   if ((flags & Flag.PADDED) !== 0) {

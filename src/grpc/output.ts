@@ -3,7 +3,7 @@
  * than all of them.
  */
 import type { Socket } from 'node:net';
-import { defaultFrameBytes, type ErrorCode, Flag, FrameType, frameHeadBytes, preface } from './frames.js';
+import { defaultFrameBytes, type ErrorCode, Flag, FrameType, frameHeadBytes, preface, putWord } from './frames.js';
 import { TableSize } from './table-size.js';
 
 /** All connections take their room from the same slab, and quiet ones hold none of it. */
@@ -51,20 +51,22 @@ export class Output {
 
   /** A frame with its payload. */
   frame(type: number, flags: number, stream: number, payload: Buffer): void {
-    const copied = payload.length <= copiedBytes;
-    const at = this.room(frameHeadBytes + (copied ? payload.length : 0));
-    this.head(at, payload.length, type, flags, stream);
+    const { length } = payload;
+    const copied = length <= copiedBytes;
+    const at = this.room(frameHeadBytes + (copied ? length : 0));
+    this.head(at, length, type, flags, stream);
     if (copied) this.buffer.set(payload, at + frameHeadBytes);
     else this.append(payload);
   }
 
   /** A whole message of gRPC in one frame of data. */
   message(flags: number, stream: number, message: Buffer): void {
-    const copied = message.length <= copiedBytes;
-    const at = this.room(frameHeadBytes + 5 + (copied ? message.length : 0));
-    this.head(at, 5 + message.length, FrameType.DATA, flags, stream);
+    const { length } = message;
+    const copied = length <= copiedBytes;
+    const at = this.room(frameHeadBytes + 5 + (copied ? length : 0));
+    this.head(at, 5 + length, FrameType.DATA, flags, stream);
     this.buffer[at + frameHeadBytes] = 0;
-    this.buffer.writeUInt32BE(message.length, at + frameHeadBytes + 1);
+    putWord(this.buffer, at + frameHeadBytes + 1, length);
     if (copied) this.buffer.set(message, at + frameHeadBytes + 5);
     else this.append(message);
   }
@@ -72,9 +74,12 @@ export class Output {
   /** A whole header block: what is longer than a frame goes on in others (RFC 9113 §6.10). */
   headers(flags: number, stream: number, fields: Buffer): void {
     const block = this.table.hasShrunk ? Buffer.concat([this.table.update(), fields]) : fields;
-    let rest = block.length > defaultFrameBytes ? block.subarray(defaultFrameBytes) : none;
-    const last = rest.length === 0 ? Flag.END_HEADERS : 0;
-    this.frame(FrameType.HEADERS, flags | last, stream, last ? block : block.subarray(0, defaultFrameBytes));
+    if (block.length <= defaultFrameBytes) {
+      this.frame(FrameType.HEADERS, flags | Flag.END_HEADERS, stream, block);
+      return;
+    }
+    this.frame(FrameType.HEADERS, flags, stream, block.subarray(0, defaultFrameBytes));
+    let rest = block.subarray(defaultFrameBytes);
     while (rest.length > 0) {
       const part = rest.subarray(0, defaultFrameBytes);
       rest = rest.subarray(defaultFrameBytes);
@@ -134,14 +139,14 @@ export class Output {
   private word(type: number, stream: number, word: number): void {
     const at = this.room(frameHeadBytes + 4);
     this.head(at, 4, type, 0, stream);
-    this.buffer.writeUInt32BE(word, at + frameHeadBytes);
+    putWord(this.buffer, at + frameHeadBytes, word);
   }
 
   private head(at: number, length: number, type: number, flags: number, stream: number): void {
     const { buffer } = this;
-    buffer.writeUInt32BE(length * 256 + type, at);
+    putWord(buffer, at, length * 256 + type);
     buffer[at + 4] = flags;
-    buffer.writeUInt32BE(stream, at + 5);
+    putWord(buffer, at + 5, stream);
   }
 
   /** Where so many bytes can be written in `buffer`. */
@@ -157,9 +162,20 @@ export class Output {
   }
 
   private grow(bytes: number): void {
+    const wanted = Math.max(bytes, this.usual);
+    // One piece is written with less ado than several.
+    if (
+      this.buffer === slab &&
+      this.limit === slabUsed &&
+      slabUsed + wanted <= slab.length &&
+      this.end - this.start < 4 * mostRoom
+    ) {
+      slabUsed += wanted;
+      this.limit = slabUsed;
+      return;
+    }
     this.setAside();
     this.giveBack();
-    const wanted = Math.max(bytes, this.usual);
     if (slabUsed + wanted > slab.length) {
       slab = Buffer.allocUnsafeSlow(Math.max(slabBytes, wanted));
       slabUsed = 0;
