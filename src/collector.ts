@@ -13,6 +13,8 @@ const growthPercent = 300;
 export function tuneCollector(): void {
   // Loaded, a member allocates little between two collections of young garbage: waking helper threads for them costs more than they do.
   setFlagsFromString('--no-parallel-scavenge');
+  // Calls that wait for a commit outlive a collection now and then. V8 would make all later ones in the old generation, where they keep their buffers alive.
+  setFlagsFromString('--no-allocation-site-pretenuring');
   allowGrowth();
   new PerformanceObserver((collections) => {
     if (collections.getEntries().some(isOfWholeHeap)) allowGrowth();
