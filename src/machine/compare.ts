@@ -11,6 +11,12 @@ import type { Compare } from './types.js';
  * create revision, mod revision and lease 0 but no value: any compare of its value is false, even "not equal" (etcd).
  */
 export function holds(keys: KeySpace, compare: Compare): boolean {
+  if (compare.end !== undefined || compare.hidesReserved) return holdsForAll(keys, compare);
+  const entry = keys.index.get(compare.key);
+  return entry?.live ? accepts(compare.operator, difference(keys, compare, entry)) : holdsForMissing(compare);
+}
+
+function holdsForAll(keys: KeySpace, compare: Compare): boolean {
   let any = false;
   let all = true;
   eachVisibleKey(keys, compare, (_key, entry) => {
@@ -19,7 +25,10 @@ export function holds(keys: KeySpace, compare: Compare): boolean {
     all = accepts(compare.operator, difference(keys, compare, entry));
     return all;
   });
-  if (any) return all;
+  return any ? all : holdsForMissing(compare);
+}
+
+function holdsForMissing(compare: Compare): boolean {
   return compare.target.kind !== 'value' && accepts(compare.operator, missingDifference(compare));
 }
 

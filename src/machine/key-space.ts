@@ -83,7 +83,9 @@ export class KeySpace {
     else this.values.replace(changed, current);
     this.pending.add(current);
     this.journal.write({ kind: 'version', version: current });
-    this.open.push({ current, previous });
+    // Most revisions have one change and are kept for watches; an empty array that grows takes room for seventeen.
+    if (this.open.length === 0) this.open = [{ current, previous }];
+    else this.open.push({ current, previous });
   }
 
   /** Ends the revision that is being made; without changes there is none. */

@@ -40,7 +40,15 @@ function compacted(keys: KeySpace, revision: Revision): ErrorResult {
  * `count` stops at the page's end.
  */
 export function rangeOf(keys: KeySpace, query: RangeQuery, maxBytes: number, counting: boolean): RangeResult {
-  return isPlain(query) ? plainRange(keys, query, maxBytes, counting) : arrangedRange(keys, query);
+  if (!isPlain(query)) return arrangedRange(keys, query);
+  const isGet = query.end === undefined && !query.keysOnly && !query.countOnly && !query.hidesReserved;
+  return isGet ? oneKey(keys, query) : plainRange(keys, query, maxBytes, counting);
+}
+
+function oneKey(keys: KeySpace, { key, revision }: RangeQuery): RangeResult {
+  const entry = keys.index.get(key);
+  const found = entry && keys.at(entry, revision);
+  return { kind: 'range', items: found ? [found] : [], count: found ? 1 : 0, more: false };
 }
 
 /** In key order and unfiltered: answered in one pass, stopping to load values at the limit. */

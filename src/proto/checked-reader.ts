@@ -3,6 +3,14 @@ import protobuf from 'protobufjs/light.js';
 import { DecodeError } from './decode-error.js';
 
 export abstract class CheckedReader extends protobuf.BufferReader {
+  /** Tags and most lengths are one byte, for which protobufjs' method is too long to be inlined. */
+  override uint32(): number {
+    const byte = this.pos < this.len ? (this.buf[this.pos] as number) : 0x80;
+    if (byte >= 0x80) return super.uint32();
+    this.pos++;
+    return byte;
+  }
+
   /** The next 64-bit number, whatever its length. Readers take the short ones, which are nearly all, by ways of their own. */
   protected longVarint(signed: boolean): bigint {
     let result = 0n;

@@ -18,16 +18,19 @@ const longestVarint = 8;
 export class WireWriter {
   protected memory: Buffer;
   protected length = 0;
+  /** The length of `memory`: to ask a typed array for it is a call in Node 20, also in optimized code. */
+  protected capacity: number;
 
   /** @param bytes that there is room for at first; if it is exact, `written` has no spare memory behind it */
   constructor(bytes: number) {
     this.memory = Buffer.allocUnsafe(bytes);
+    this.capacity = bytes;
   }
 
   /** All that was written, as a view. */
   get written(): Buffer {
     const { memory, length } = this;
-    return length === memory.length ? memory : memory.subarray(0, length);
+    return length === this.capacity ? memory : memory.subarray(0, length);
   }
 
   get writtenBytes(): number {
@@ -41,14 +44,15 @@ export class WireWriter {
 
   varint(value: number): void {
     // Only near the end it matters how long it is.
-    if (this.length + longestVarint > this.memory.length) this.reserve(varintLength(value));
+    if (this.length + longestVarint > this.capacity) this.reserve(varintLength(value));
     this.length = writeVarint(this.memory, this.length, value);
   }
 
   bytes(value: Uint8Array): void {
-    this.reserve(value.length);
+    const { length } = value;
+    this.reserve(length);
     this.memory.set(value, this.length);
-    this.length += value.length;
+    this.length += length;
   }
 
   /** Characters that stand for one byte each. */
@@ -87,8 +91,9 @@ export class WireWriter {
   }
 
   bytesField(field: number, value: Uint8Array): void {
-    if (value.length === 0) return;
-    this.section(field, value.length);
+    const { length } = value;
+    if (length === 0) return;
+    this.section(field, length);
     this.bytes(value);
   }
 
@@ -106,7 +111,7 @@ export class WireWriter {
   /** In one go where there is room: most of what is written is such a pair. */
   private tagged(tag: number, value: number): void {
     const { memory, length } = this;
-    if (tag < 0x80 && length + 1 + longestVarint <= memory.length) {
+    if (tag < 0x80 && length + 1 + longestVarint <= this.capacity) {
       memory[length] = tag;
       this.length = writeVarint(memory, length + 1, value);
       return;
@@ -116,11 +121,19 @@ export class WireWriter {
   }
 
   protected reserve(bytes: number): void {
-    const needed = this.length + bytes;
-    if (needed <= this.memory.length) return;
+    if (this.length + bytes > this.capacity) this.grow(this.length + bytes);
+  }
+
+  private grow(needed: number): void {
     assert(needed < 2 ** 31, 'a message is smaller than 2 GiB');
-    const larger = Buffer.allocUnsafe(Math.max(needed, this.memory.length * 2));
-    this.memory.copy(larger, 0, 0, this.length);
-    this.memory = larger;
+    const { memory } = this;
+    this.renew(Math.max(needed, this.capacity * 2));
+    memory.copy(this.memory, 0, 0, this.length);
+  }
+
+  /** Takes other memory, and leaves what was written in the old. */
+  protected renew(bytes: number): void {
+    this.memory = Buffer.allocUnsafe(bytes);
+    this.capacity = bytes;
   }
 }

@@ -1,17 +1,18 @@
 /** The data of a log entry: runs of commands under one stamp of the cluster clock. */
 import { asBuffer } from '../base/bytes.js';
-import type { ClusterTime, MemberId } from '../base/ids.js';
+import type { ClusterTime, MemberId, Principal } from '../base/ids.js';
 import type { Batch, Request, Run } from '../machine/types.js';
 import { reading } from '../proto/bulk-fields.js';
 import { Batch as BatchMessage } from '../proto/command.js';
-import { DecodeError } from '../proto/decode-error.js';
-import { NumberReader } from '../proto/number-reader.js';
 import { Level } from '../proto/record.js';
 import { fieldSize, sectionSize } from '../proto/varint.js';
 import { BYTES, FIXED64, WireWriter } from '../proto/wire-writer.js';
 import type { Entry } from '../raft/types.js';
 import { decodeCommand } from './command-codec.js';
-import { putTag, readPut } from './put-codec.js';
+import { EntryReader } from './entry-reader.js';
+import { principalTag } from './principal-codec.js';
+import { putTag, REQUEST_ID, readPut } from './put-codec.js';
+import { readTxn, txnTag } from './txn-codec.js';
 
 /** Consecutive encoded commands of one origin on their way into the log. */
 export interface EncodedRun {
@@ -66,7 +67,7 @@ export function decodeBatch(entry: Entry): Batch {
   if (entry.kind !== 'commands') return { ...noCommands, index, term };
   return reading('batch', () => {
     const bytes = asBuffer(data);
-    const reader = new NumberReader(bytes);
+    const reader = new EntryReader(bytes);
     const runs: Run[] = [];
     let clock = 0;
     let wallMs = 0;
@@ -74,21 +75,19 @@ export function decodeBatch(entry: Entry): Batch {
       const tag = reader.uint32();
       if (tag === clockTag) clock = reader.fixed64();
       else if (tag === wallTag) wallMs = reader.fixed64();
-      else if (tag === runTag) {
-        const length = reader.uint32();
-        runs.push(readRun(reader, bytes, reader.pos + length));
-      } else reader.skipType(tag & 7);
+      else if (tag === runTag) runs.push(readRun(reader, bytes));
+      else reader.skipType(tag & 7);
     }
     return { index, term, clock: clock as ClusterTime, wallMs, runs };
   });
 }
 
-function readRun(reader: NumberReader, bytes: Buffer, end: number): Run {
+function readRun(reader: EntryReader, bytes: Buffer): Run {
   let member = 0;
   let incarnation = 0;
   let firstSequence = 0;
   const requests: Request[] = [];
-  while (reader.pos < end) {
+  for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     switch (tag) {
       case memberTag:
@@ -100,27 +99,37 @@ function readRun(reader: NumberReader, bytes: Buffer, end: number): Run {
       case sequenceTag:
         firstSequence = reader.uint64();
         break;
-      case commandTag: {
-        const length = reader.uint32();
-        requests.push(readRequest(reader, bytes, reader.pos + length));
+      case commandTag:
+        requests.push(readRequest(reader, bytes));
         break;
-      }
       default:
         reader.skipType(tag & 7);
     }
   }
-  if (reader.pos !== end) throw new DecodeError('a run does not end where it should');
   return { member: member as MemberId, incarnation, firstSequence, requests };
 }
 
-function readRequest(reader: NumberReader, bytes: Buffer, end: number): Request {
+function readRequest(reader: EntryReader, bytes: Buffer): Request {
+  const end = reader.enter();
   const start = reader.pos;
-  if (end > start && bytes[start] === putTag) return readPut(reader, bytes, end);
-  if (end > reader.len) throw new DecodeError('a command is cut off');
-  reader.pos = end;
-  return decodeCommand(bytes.subarray(start, end));
+  const kind = end > start ? reader.uint32() : 0;
+  if (kind !== putTag && kind !== txnTag) {
+    reader.pos = end;
+    return decodeCommand(bytes.subarray(start, end));
+  }
+  const command = kind === putTag ? readPut(reader) : readTxn(reader);
+  let requestId = '';
+  let principal: Principal | undefined;
+  while (reader.isBefore(end)) {
+    const tag = reader.uint32();
+    if (tag === requestIdTag) requestId = reader.string();
+    else if (tag === principalTag) principal = reader.uint64() as Principal;
+    else reader.skipType(tag & 7);
+  }
+  return { command, requestId, principal };
 }
 
+const requestIdTag = (REQUEST_ID << 3) | BYTES;
 const clockTag = (field.clock << 3) | FIXED64;
 const runTag = (field.run << 3) | BYTES;
 const wallTag = (field.wall << 3) | FIXED64;

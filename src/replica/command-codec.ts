@@ -7,13 +7,15 @@ import * as wire from '../proto/command.js';
 import { decodeBulk, encodeBulk, isBulk } from './bulk-codec.js';
 import { withPrincipal } from './principal-codec.js';
 import { encodePut } from './put-codec.js';
+import { emptyTxn, encodeTxn } from './txn-codec.js';
 
 /** A command that does nothing: takes the place of one whose caller has gone, so that the sequence has no gap. */
 export const voidCommand: Uint8Array = Buffer.alloc(0);
-const nothing: Request = { command: { kind: 'txn', compares: [], success: [], failure: [] }, requestId: '' };
+const nothing: Request = { command: emptyTxn, requestId: '' };
 
 export function encodeCommand(command: Command, requestId: string, principal = ANONYMOUS): Uint8Array {
   if (command.kind === 'put') return encodePut(command, requestId, principal);
+  if (command.kind === 'txn') return encodeTxn(command, requestId, principal);
   if (command.kind === 'bulk') return withPrincipal(encodeBulk(command), principal);
   const message = commandToMessage(command);
   if (requestId !== '') message.requestId = requestId;

@@ -2,25 +2,22 @@
  * Puts between the machine's types and the bytes in the log, by hand: they are the most frequent commands, each is encoded once and decoded by every
  * member, and the objects that protobufjs makes in between cost more than all the rest. The bytes are those of the messages Command and Put.
  */
-import { ANONYMOUS, type LeaseId, type Principal } from '../base/ids.js';
+import { ANONYMOUS, type LeaseId } from '../base/ids.js';
 import type { PutCommand } from '../machine/commands/put.js';
-import type { Request } from '../machine/types.js';
-import { DecodeError } from '../proto/decode-error.js';
-import type { NumberReader } from '../proto/number-reader.js';
 import { sectionSize } from '../proto/varint.js';
 import { BYTES, WireWriter } from '../proto/wire-writer.js';
-import { principalBytes, principalTag, writePrincipal } from './principal-codec.js';
+import type { EntryReader } from './entry-reader.js';
+import { principalBytes, writePrincipal } from './principal-codec.js';
 
 /** Fields of Command. */
 const PUT = 1;
-const REQUEST_ID = 15;
+export const REQUEST_ID = 15;
 /** Of Put. */
 const field = { key: 1, value: 2, lease: 3, prevKv: 4, ignoreValue: 5, ignoreLease: 6 } as const;
 const flagBytes = 2;
 
 /** First byte of a Command that is a put. */
 export const putTag = (PUT << 3) | BYTES;
-const requestIdTag = (REQUEST_ID << 3) | BYTES;
 const keyTag = (field.key << 3) | BYTES;
 const valueTag = (field.value << 3) | BYTES;
 const leaseTag = (field.lease << 3) | BYTES;
@@ -29,25 +26,13 @@ const ignoreValueTag = field.ignoreValue << 3;
 const ignoreLeaseTag = field.ignoreLease << 3;
 
 export function encodePut(put: PutCommand, requestId: string, principal = ANONYMOUS): Buffer {
-  const { key, value, lease, prevKv, ignoreValue, ignoreLease } = put;
-  const inner =
-    sectionSize(key.length) +
-    sectionSize(value.length) +
-    (lease === '' ? 0 : sectionSize(lease.length)) +
-    flagBytes * (Number(prevKv) + Number(ignoreValue) + Number(ignoreLease));
+  const inner = putLength(put);
   const idBytes = requestId === '' ? 0 : Buffer.byteLength(requestId);
   const writer = new WireWriter(
     sectionSize(inner) + (idBytes === 0 ? 0 : sectionSize(idBytes)) + principalBytes(principal),
   );
   writer.section(PUT, inner);
-  writer.section(field.key, key.length);
-  writer.latin1(key);
-  writer.section(field.value, value.length);
-  writer.bytes(value);
-  writer.latin1Field(field.lease, lease);
-  writer.flagField(field.prevKv, prevKv);
-  writer.flagField(field.ignoreValue, ignoreValue);
-  writer.flagField(field.ignoreLease, ignoreLease);
+  writePut(writer, put);
   if (idBytes > 0) {
     writer.section(REQUEST_ID, idBytes);
     writer.utf8(requestId, idBytes);
@@ -56,52 +41,46 @@ export function encodePut(put: PutCommand, requestId: string, principal = ANONYM
   return writer.written;
 }
 
-/**
- * Reads a Command that begins with putTag.
- * @param bytes what the reader reads
- * @param end of the command
- * @throws DecodeError or RangeError when it is none
- */
-export function readPut(reader: NumberReader, bytes: Buffer, end: number): Request {
-  const { pos: start } = reader;
-  let requestId = '';
-  let principal: Principal | undefined;
-  let command: PutCommand | undefined;
-  while (reader.pos < end) {
-    const tag = reader.uint32();
-    if (tag === putTag) {
-      const inner = reader.uint32();
-      command = readFields(reader, bytes, reader.pos + inner);
-    } else if (tag === requestIdTag) requestId = reader.string();
-    else if (tag === principalTag) principal = reader.uint64() as Principal;
-    else reader.skipType(tag & 7);
-  }
-  if (reader.pos !== end || !command) throw new DecodeError(`no put at ${start}`);
-  return { command, requestId, principal };
+export function putLength({ key, value, lease, prevKv, ignoreValue, ignoreLease }: PutCommand): number {
+  return (
+    sectionSize(key.length) +
+    sectionSize(value.length) +
+    (lease === '' ? 0 : sectionSize(lease.length)) +
+    flagBytes * (Number(prevKv) + Number(ignoreValue) + Number(ignoreLease))
+  );
 }
 
-function readFields(reader: NumberReader, bytes: Buffer, end: number): PutCommand {
+export function writePut(
+  writer: WireWriter,
+  { key, value, lease, prevKv, ignoreValue, ignoreLease }: PutCommand,
+): void {
+  writer.section(field.key, key.length);
+  writer.latin1(key);
+  writer.section(field.value, value.length);
+  writer.bytes(value);
+  writer.latin1Field(field.lease, lease);
+  writer.flagField(field.prevKv, prevKv);
+  writer.flagField(field.ignoreValue, ignoreValue);
+  writer.flagField(field.ignoreLease, ignoreLease);
+}
+
+/** The reader stands at its length. @throws DecodeError or RangeError when it is none */
+export function readPut(reader: EntryReader): PutCommand {
   let key = '';
   let value: Uint8Array = nothing;
   let lease = '';
   let prevKv = false;
   let ignoreValue = false;
   let ignoreLease = false;
-  while (reader.pos < end) {
+  for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     switch (tag) {
-      case keyTag: {
-        const length = reader.uint32();
-        key = bytes.toString('latin1', reader.pos, reader.pos + length);
-        reader.pos += length;
+      case keyTag:
+        key = reader.key();
         break;
-      }
-      case valueTag: {
-        const length = reader.uint32();
-        value = bytes.subarray(reader.pos, reader.pos + length);
-        reader.pos += length;
+      case valueTag:
+        value = reader.bytes();
         break;
-      }
       case leaseTag:
         lease = reader.string();
         break;
@@ -118,7 +97,6 @@ function readFields(reader: NumberReader, bytes: Buffer, end: number): PutComman
         reader.skipType(tag & 7);
     }
   }
-  if (reader.pos !== end) throw new DecodeError('a put does not end where it should');
   return {
     kind: 'put',
     key: key as PutCommand['key'],

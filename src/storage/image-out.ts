@@ -6,6 +6,7 @@ import { SIGNING_KEY_RECORD } from '../machine/auth/table.js';
 import type { SnapshotMeta } from '../raft/types.js';
 import { ChainHash } from './chain.js';
 import { type Disk, type DiskRecord, type DiskSnapshot, forEachPage } from './disk.js';
+import { isSameKey } from './files/run.js';
 import { GENERATION_BYTES, generationKey, Kind, Prefix } from './schema.js';
 import type { Image } from './store.js';
 
@@ -40,7 +41,7 @@ export class ImageOut implements Image {
       for (;;) {
         const page = await scan.next();
         for (const record of page)
-          if (use === 'member' || !secret.equals(record[0])) cutter.add(record[0], this.check(record));
+          if (use === 'member' || !isSameKey(secret, record[0])) cutter.add(record[0], this.check(record));
         for (const chunk of page.length === 0 ? cutter.rest() : cutter.cut()) {
           hash.update(chunk);
           yield chunk;
@@ -100,6 +101,22 @@ class Cutter {
   private readonly frame = Buffer.allocUnsafe(FRAME_BYTES);
 
   add(key: Buffer, value: Buffer): void {
+    const { chunk, filled } = this;
+    const keyBytes = key.length - GENERATION_BYTES;
+    const valueAt = filled + FRAME_BYTES + keyBytes;
+    if (valueAt + value.length >= limits.snapshotChunkBytes) {
+      this.addAcross(key, value);
+      return;
+    }
+    // The frame is written over the key's generation.
+    chunk.set(key, filled + FRAME_BYTES - GENERATION_BYTES);
+    chunk.writeUInt32BE(keyBytes, filled);
+    chunk.writeUInt32BE(value.length, filled + 4);
+    chunk.set(value, valueAt);
+    this.filled = valueAt + value.length;
+  }
+
+  private addAcross(key: Buffer, value: Buffer): void {
     this.frame.writeUInt32BE(key.length - GENERATION_BYTES, 0);
     this.frame.writeUInt32BE(value.length, 4);
     this.append(this.frame, 0);

@@ -1,7 +1,6 @@
 /** A reusable piece of memory in which one record after the other is laid out: key, value, checksum, side by side. */
 import { crc32 } from 'node:zlib';
 import { WireWriter } from '../proto/wire-writer.js';
-import { CHECKSUM_BYTES } from './checksum.js';
 
 /** A buffer that grew beyond this for one large record is given back afterwards. */
 const KEEP_BYTES = 2 * 1024 * 1024;
@@ -43,7 +42,7 @@ export class RecordBuffer extends WireWriter {
 
   /** Begins a record. The checksum covers the key from byte `covered` on. */
   start(covered: number): void {
-    if (this.memory.length > KEEP_BYTES) this.memory = Buffer.allocUnsafe(FIRST_BYTES);
+    if (this.capacity > KEEP_BYTES) this.renew(FIRST_BYTES);
     this.length = 0;
     this.valueStart = 0;
     this.covered = covered;
@@ -56,9 +55,8 @@ export class RecordBuffer extends WireWriter {
 
   /** Ends the record with its checksum and returns it. */
   finish(): number {
-    this.reserve(CHECKSUM_BYTES);
     const checksum = crc32(this.checked.of(this.memory, this.covered, this.length));
-    this.length = this.memory.writeUInt32BE(checksum, this.length);
+    this.uint32(checksum);
     return checksum;
   }
 
@@ -77,14 +75,17 @@ export class RecordBuffer extends WireWriter {
 
   uint32(value: number): void {
     this.reserve(4);
-    this.length = this.memory.writeUInt32BE(value, this.length);
+    const { memory, length } = this;
+    memory[length] = value >>> 24;
+    memory[length + 1] = value >>> 16;
+    memory[length + 2] = value >>> 8;
+    memory[length + 3] = value;
+    this.length = length + 4;
   }
 
   /** A safe integer as eight bytes, so that byte order is number order. */
   uint64(value: number): void {
-    this.reserve(8);
-    const high = Math.floor(value / 4_294_967_296);
-    this.memory.writeUInt32BE(high, this.length);
-    this.length = this.memory.writeUInt32BE(value - high * 4_294_967_296, this.length + 4);
+    this.uint32(Math.floor(value / 4_294_967_296));
+    this.uint32(value >>> 0);
   }
 }

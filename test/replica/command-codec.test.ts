@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Key, LeaseId, Revision } from '../../src/base/ids.js';
+import type { ClusterTime, Index, Key, LeaseId, MemberId, Principal, Revision, Term } from '../../src/base/ids.js';
 import { seededRandom } from '../../src/base/random.js';
+import { commandToMessage } from '../../src/machine/commands/all.js';
 import type { TxnCommand } from '../../src/machine/commands/txn.js';
 import type { Compare, CompareTarget, Operation } from '../../src/machine/types.js';
+import { Command } from '../../src/proto/command.js';
+import { decodeBatch, encodeBatch } from '../../src/replica/batch-codec.js';
 import { decodeCommand, encodeCommand } from '../../src/replica/command-codec.js';
 
 const random = seededRandom(11);
@@ -12,9 +15,9 @@ const pick = <T>(values: readonly T[]): T => values[below(values.length)] as T;
 const key = (): Key => String.fromCharCode(...Array.from({ length: 1 + below(12) }, () => below(256))) as Key;
 const end = (): Key | undefined => (chance() ? undefined : pick(['\0' as Key, key()]));
 /** Often what is left out. */
-const number = (): number => (chance() ? 0 : below(2 ** 31) * 1_000);
+const number = (): number => (chance() ? 0 : (below(2 ** 31) - 2 ** 29) * 1_000);
 const revision = (): Revision => number() as Revision;
-const bytes = (): Buffer => Buffer.from(Array.from({ length: below(50) }, () => below(256)));
+const bytes = (): Buffer => Buffer.alloc(pick([0, below(50), 100 + below(50)]), key(), 'latin1');
 const lease = (): LeaseId => (chance() ? '' : below(2 ** 31).toString(16)) as LeaseId;
 
 function target(): CompareTarget {
@@ -80,4 +83,32 @@ test('txns, and operations alone, are decoded as they were encoded', () => {
   }
   const erase = { kind: 'deleteRange', key: key(), end: end(), prevKv: true } as const;
   expect(decodeCommand(encodeCommand(erase, ''))).toEqual({ command: erase, requestId: '' });
+});
+
+function throughEntry(commands: Uint8Array[]) {
+  const data = encodeBatch(1 as ClusterTime, 1, [
+    { member: 1 as MemberId, incarnation: 1, firstSequence: 1, commands },
+  ]);
+  return decodeBatch({ kind: 'commands', index: 1 as Index, term: 1 as Term, data }).runs[0]?.requests;
+}
+
+test('an entry gives the same txn, whether protobufjs has encoded it, as in older members, or not', () => {
+  for (let n = 0; n < 300; n++) {
+    const command: TxnCommand = chance() ? txn(2) : { ...txn(1), ownsRecords: true, needs: [{ kind: 'session' }] };
+    const caller = { requestId: 'größe', principal: 300 as Principal };
+    const theirs = Command.encode({ ...commandToMessage(command), ...caller });
+    const ours = encodeCommand(command, caller.requestId, caller.principal);
+    expect(throughEntry([theirs, ours])).toEqual(Array(2).fill({ command, ...caller }));
+  }
+});
+
+test('a large txn is not written over by the next', () => {
+  const commands = [20_000, 300_000, 10].map(
+    (length): TxnCommand => ({
+      ...txn(0),
+      compares: [{ ...compare(), key: 'k'.repeat(length) as Key }],
+    }),
+  );
+  const requests = throughEntry(commands.map((command) => encodeCommand(command, '')));
+  expect(requests?.map(({ command }) => command)).toEqual(commands);
 });

@@ -85,7 +85,7 @@ export class PacketWriter extends WireWriter {
     this.operations = 0;
     // A short packet is copied, so that it does not hold the memory of a long one.
     if (length < fullBytes / 2) return Buffer.from(memory.subarray(0, length));
-    this.memory = Buffer.allocUnsafe(2 * fullBytes);
+    this.renew(2 * fullBytes);
     return memory.subarray(0, length);
   }
 

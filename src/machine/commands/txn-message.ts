@@ -1,4 +1,4 @@
-/** Txns to and from their messages in the log. What has its default is left out: it would be written and read by every member all the same. */
+/** Txns to and from their messages in the log. Members use src/replica/txn-codec.ts, which is quicker and is tested against this. */
 import { unreachable } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, type Revision } from '../../base/ids.js';
@@ -9,9 +9,9 @@ import { deleteRangeFromMessage, deleteRangeToMessage, endOf } from './delete-ra
 import { putFromMessage, putToMessage } from './put.js';
 import type { TxnCommand } from './txn.js';
 
-const operators = ['equal', 'greater', 'less', 'notEqual'] as const;
-const sortOrders = ['none', 'ascend', 'descend'] as const;
-const sortTargets = ['key', 'version', 'create', 'mod', 'value'] as const;
+export const operators = ['equal', 'greater', 'less', 'notEqual'] as const;
+export const sortOrders = ['none', 'ascend', 'descend'] as const;
+export const sortTargets = ['key', 'version', 'create', 'mod', 'value'] as const;
 
 export function txnToMessage(txn: TxnCommand): wire.TxnIn {
   return {

@@ -19,8 +19,21 @@ export function validateTxn(txn: TxnCommand): ErrorResult | undefined {
       `a txn has at most ${limits.changesPerPublish} compares and operations in each list`,
     );
   }
+  if (isPlainlyValid(txn.success) && isPlainlyValid(txn.failure)) return undefined;
   const footprint = footprintOf(txn);
   return footprint === undefined ? failure('DUPLICATE_KEY', 'a txn changes a key twice') : undefined;
+}
+
+/** As most branches are, and told without making anything: beside ranges it has one delete, or puts of rising keys. */
+function isPlainlyValid(operations: readonly Operation[]): boolean {
+  let last: Operation | undefined;
+  for (const operation of operations) {
+    if (operation.kind === 'range') continue;
+    if (operation.kind === 'txn') return false;
+    if (last && !(last.kind === 'put' && operation.kind === 'put' && last.key < operation.key)) return false;
+    last = operation;
+  }
+  return true;
 }
 
 function fits(txn: TxnCommand, most: number): boolean {

@@ -12,9 +12,9 @@ import type { Member } from '../../server/access.js';
 import { checkAnswerSize } from '../../server/answer-size.js';
 
 /** Fields of the answers and of what is in them. */
-const HEADER = 1;
-const ofHeader = { clusterId: 1, memberId: 2, revision: 3, term: 4 } as const;
-const ofRange = { kvs: 2, more: 3, count: 4 } as const;
+export const HEADER = 1;
+export const ofHeader = { clusterId: 1, memberId: 2, revision: 3, term: 4 } as const;
+export const ofRange = { kvs: 2, more: 3, count: 4 } as const;
 const ofItem = { key: 1, createRevision: 2, modRevision: 3, version: 4, value: 5, lease: 6 } as const;
 
 /** Answers a put that asked for no previous version. */
@@ -22,6 +22,22 @@ export function putAnswer(replica: Member, revision: Revision): Buffer {
   const header = headerOf(replica, revision);
   const writer = new WireWriter(sectionSize(header.length));
   writeHeader(writer, header);
+  return writer.written;
+}
+
+/** Answers a range of one key. */
+export function getAnswer({ items, more, count }: RangeResult, replica: Member, revision: Revision): Buffer {
+  const header = headerOf(replica, revision);
+  const item = items[0];
+  const length = item ? keyValueLength(item) : 0;
+  const writer = new WireWriter(sectionSize(header.length) + textSize(length) + fieldSize(count));
+  writeHeader(writer, header);
+  if (item) {
+    writer.section(ofRange.kvs, length);
+    writeItem(writer, item);
+  }
+  writer.flagField(ofRange.more, more);
+  writer.numberField(ofRange.count, count);
   return writer.written;
 }
 
@@ -107,24 +123,24 @@ function idsOf(clusterId: number, memberId: number): Buffer {
   return known.ids;
 }
 
-function headerOf({ clusterId, memberId, term }: Member, revision: Revision): Header {
+export function headerOf({ clusterId, memberId, term }: Member, revision: Revision): Header {
   const ids = idsOf(clusterId, memberId);
   return { ids, revision, term, length: ids.length + fieldSize(revision) + fieldSize(term) };
 }
 
-function writeHeader(writer: WireWriter, { ids, revision, term, length }: Header): void {
+export function writeHeader(writer: WireWriter, { ids, revision, term, length }: Header): void {
   writer.section(HEADER, length);
   writer.bytes(ids);
   writer.numberField(ofHeader.revision, revision);
   writer.numberField(ofHeader.term, term);
 }
 
-function keyValueLength({ key, value, createRevision, modRevision, version, lease }: KeyVersion): number {
+export function keyValueLength({ key, value, createRevision, modRevision, version, lease }: KeyVersion): number {
   const numbers = fieldSize(createRevision) + fieldSize(modRevision) + fieldSize(version);
-  return textSize(key.length) + numbers + textSize(value.byteLength) + leaseSize(lease);
+  return textSize(key.length) + numbers + textSize(value.length) + leaseSize(lease);
 }
 
-function writeItem(writer: WireWriter, item: KeyVersion): void {
+export function writeItem(writer: WireWriter, item: KeyVersion): void {
   writer.latin1Field(ofItem.key, item.key);
   writer.numberField(ofItem.createRevision, item.createRevision);
   writer.numberField(ofItem.modRevision, item.modRevision);

@@ -22,6 +22,7 @@ export function int64OfLease(id: LeaseId): string {
 
 /** A number as near to an int64 as safe integers come. What is counted here never gets so far, so every comparison with it stays true. */
 export function numberOf(int64: string): number {
+  if (int64 === '0') return 0;
   const number = Number(int64);
   return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, number));
 }

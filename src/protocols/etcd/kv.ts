@@ -19,12 +19,13 @@ import type { Handlers } from '../../server/handlers.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { onCompact } from './compact.js';
 import { etcdHeader } from './header.js';
-import { putAnswer, RangeAnswer } from './hot-answers.js';
+import { getAnswer, putAnswer, RangeAnswer } from './hot-answers.js';
 import { checkDeleteSize, checkPutSize, checkTxnSize } from './kv-size.js';
 import { deleteCommandOf, deleteResponseOf, putCommandOf, putResponseOf } from './put.js';
 import { rangeQueryOf } from './range.js';
 import { readRange } from './range-pages.js';
-import { isSerializable, txnCommandOf, txnResponseOf } from './txn.js';
+import { isSerializable, txnCommandOf } from './txn.js';
+import { txnAnswer } from './txn-answer.js';
 
 const newest = revisionOf(0);
 /** Nested txns can have more ranges than a function can have arguments. */
@@ -45,7 +46,12 @@ function onRange(request: RangeRequest, call: UnaryCall<RangeResponseIn>): void 
   // A revision that another member has told of is on its way here: etcd's clients read several keys so, from whichever member.
   const isHere = query.revision <= call.revision;
   call.readAt(request.serializable && isHere ? asItIs : undefined, (machine) => {
-    readRange(call, machine, confined(call.rights, query), (result, revision) => {
+    const allowed = confined(call.rights, query);
+    if (allowed.end === undefined) {
+      call.replyEncoded(getAnswer(machine.range(allowed), call.replica, machine.revision));
+      return;
+    }
+    readRange(call, machine, allowed, (result, revision) => {
       const answer = new RangeAnswer(result, call.replica, revision);
       return () => {
         const bytes = answer.next();
@@ -80,13 +86,13 @@ function onTxn(request: TxnRequest, call: UnaryCall<TxnResponseIn>): void {
     call.readAt(isSerializable(request) ? asItIs : undefined, (machine) => {
       const { revision } = machine;
       const result = machine.readTxn(confinedTxn(call.rights, command));
-      call.reply(txnResponseOf(result, etcdHeader(call.replica, revision), revision));
+      call.replyEncoded(txnAnswer(result, call.replica, revision));
     });
     return;
   }
   checkTxnSize(request);
   call.apply(command, '', 'txn', (result, revision) => {
-    call.reply(txnResponseOf(result, etcdHeader(call.replica, revision), revision));
+    call.replyEncoded(txnAnswer(result, call.replica, revision));
   });
 }
 

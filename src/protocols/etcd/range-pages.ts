@@ -24,10 +24,6 @@ export function readRange(
   query: RangeQuery,
   answer: (result: RangeResult, revision: Revision) => Step,
 ): void {
-  if (query.end === undefined) {
-    call.inTurns(answer(machine.range(query), machine.revision));
-    return;
-  }
   const begin = ({ revision }: Machine): Pages => {
     return isPlain(query) ? new PlainPages(query, revision) : new ArrangedPages(query, revision);
   };

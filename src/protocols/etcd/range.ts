@@ -1,11 +1,10 @@
-/** etcd's Range: what it asks for, and its answer. */
+/** etcd's Range: what it asks for. */
 import type { Key } from '../../base/ids.js';
 import { keyOf } from '../../base/ids.js';
-import type { RangeQuery, RangeResult } from '../../machine/types.js';
-import type { RangeRequest, RangeResponseIn, ResponseHeaderIn } from '../../proto/etcd.js';
+import type { RangeQuery } from '../../machine/types.js';
+import type { RangeRequest } from '../../proto/etcd.js';
 import { etcdError } from './errors.js';
 import { numberOf, revisionOfInt64 } from './int64.js';
-import { keyValueOf } from './key-value.js';
 
 const sortOrders = ['none', 'ascend', 'descend'] as const;
 const sortTargets = ['key', 'version', 'create', 'mod', 'value'] as const;
@@ -45,8 +44,4 @@ export function keyOfRequest(bytes: Buffer): Key {
 /** Undefined for an empty range end: the one key. */
 export function endOfRequest(bytes: Buffer): Key | undefined {
   return bytes.length === 0 ? undefined : keyOf(bytes);
-}
-
-export function rangeResponseOf(result: RangeResult, header: ResponseHeaderIn): RangeResponseIn {
-  return { header, kvs: result.items.map(keyValueOf), more: result.more, count: result.count };
 }

@@ -1,14 +1,12 @@
-/** etcd's Txn: what it asks for, and its answer. */
-import { unreachable } from '../../base/assert.js';
-import { type Revision, revision as revisionOf } from '../../base/ids.js';
+/** etcd's Txn: what it asks for. */
 import { limits } from '../../base/limits.js';
 import type { TxnCommand } from '../../machine/commands/txn.js';
 import { validateTxn } from '../../machine/commands/txn-validation.js';
-import type { Operation, OperationResult, TxnResult } from '../../machine/types.js';
-import type { RequestOp, ResponseHeaderIn, ResponseOpIn, TxnRequest, TxnResponseIn } from '../../proto/etcd.js';
+import type { Operation } from '../../machine/types.js';
+import type { RequestOp, TxnRequest } from '../../proto/etcd.js';
 import { etcdError } from './errors.js';
-import { deleteCommandOf, deleteResponseOf, putCommandOf, putResponseOf } from './put.js';
-import { rangeQueryOf, rangeResponseOf } from './range.js';
+import { deleteCommandOf, putCommandOf } from './put.js';
+import { rangeQueryOf } from './range.js';
 import { compareOf } from './txn-compare.js';
 
 /**
@@ -54,59 +52,4 @@ function rangesOf({ success, failure }: TxnRequest): boolean[] {
     if (request_range) return [request_range.serializable];
     return request_txn ? rangesOf(request_txn) : [];
   });
-}
-
-/** @param after the store's revision after the txn */
-export function txnResponseOf(result: TxnResult, header: ResponseHeaderIn, after: Revision): TxnResponseIn {
-  return new Answer(result, after).of(result, header);
-}
-
-/**
- * The answers inside a txn have a header with the revision only: before the txn's first change the one that it found, then the one that it makes. That
- * of a nested txn is empty (etcd).
- */
-class Answer {
-  private current: ResponseHeaderIn;
-
-  constructor(
-    result: TxnResult,
-    private readonly after: Revision,
-  ) {
-    this.current = { revision: changes(result) ? revisionOf(after - 1) : after };
-  }
-
-  of({ succeeded, responses }: TxnResult, header: ResponseHeaderIn): TxnResponseIn {
-    return { header, succeeded, responses: responses.map((response) => this.ofOperation(response)) };
-  }
-
-  private ofOperation(result: OperationResult): ResponseOpIn {
-    if (result.kind !== 'txn' && changes(result)) this.current = { revision: this.after };
-    switch (result.kind) {
-      case 'range':
-        return { response_range: rangeResponseOf(result, this.current) };
-      case 'put':
-        return { response_put: putResponseOf(result, this.current) };
-      case 'deleteRange':
-        return { response_delete_range: deleteResponseOf(result, this.current) };
-      case 'txn':
-        return { response_txn: this.of(result, {}) };
-      default:
-        return unreachable(result);
-    }
-  }
-}
-
-function changes(result: OperationResult): boolean {
-  switch (result.kind) {
-    case 'range':
-      return false;
-    case 'put':
-      return true;
-    case 'deleteRange':
-      return result.deleted > 0;
-    case 'txn':
-      return result.responses.some(changes);
-    default:
-      return unreachable(result);
-  }
 }

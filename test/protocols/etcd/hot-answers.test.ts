@@ -7,8 +7,8 @@ import type { KeyVersion } from '../../../src/model/key-version.js';
 import { kVService } from '../../../src/proto/etcd.js';
 import { etcdHeader } from '../../../src/protocols/etcd/header.js';
 import { putAnswer, RangeAnswer } from '../../../src/protocols/etcd/hot-answers.js';
+import { keyValueOf } from '../../../src/protocols/etcd/key-value.js';
 import { putResponseOf } from '../../../src/protocols/etcd/put.js';
-import { rangeResponseOf } from '../../../src/protocols/etcd/range.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 
 const random = seededRandom(3);
@@ -88,7 +88,11 @@ test('the answer to a range says what protobufjs would', () => {
     const revision = number() as Revision;
     const items = Array.from({ length: below(5) }, version);
     const result: RangeResult = { kind: 'range', items, more: below(2) === 0, count: number() };
-    const theirs = kVService.range.response.encode(rangeResponseOf(result, etcdHeader(replica, revision)));
+    const theirs = kVService.range.response.encode({
+      ...result,
+      header: etcdHeader(replica, revision),
+      kvs: items.map(keyValueOf),
+    });
     expect(saidBy(answered(result, replica, revision).bytes)).toEqual(saidBy(theirs));
   }
 });

@@ -31,7 +31,7 @@ const bugs: readonly Mutant[] = [
     why: 'Puts have a codec of their own, which must know every field.',
     edits: [
       {
-        file: 'src/replica/put-codec.ts',
+        file: 'src/replica/batch-codec.ts',
         find: 'return { command, requestId, principal };',
         replace: 'return { command, requestId };',
       },

@@ -1,0 +1,120 @@
+/** The answer to a txn, by hand as those of hot-answers.ts. The bytes are those of TxnResponse. */
+import { unreachable } from '../../base/assert.js';
+import type { Revision } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { OperationResult, TxnResult } from '../../machine/types.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import { fieldSize, sectionSize } from '../../proto/varint.js';
+import { WireWriter } from '../../proto/wire-writer.js';
+import type { Member } from '../../server/access.js';
+import { checkAnswerSize } from '../../server/answer-size.js';
+import { HEADER, headerOf, keyValueLength, ofHeader, ofRange, writeHeader, writeItem } from './hot-answers.js';
+
+const ofTxn = { succeeded: 2, response: 3 } as const;
+const ofResponse = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
+const ofPut = { previous: 2 } as const;
+const ofDelete = { deleted: 2, previous: 3 } as const;
+
+/** An operation's answer, measured. */
+interface Response {
+  readonly result: OperationResult;
+  readonly revision: number;
+  readonly inner: readonly Response[];
+  readonly length: number;
+}
+
+const none: readonly Response[] = [];
+
+/**
+ * @param after the store's revision after the txn
+ * @throws QuorateError ANSWER_TOO_LARGE
+ */
+export function txnAnswer(result: TxnResult, replica: Member, after: Revision): Buffer {
+  const header = headerOf(replica, after);
+  const responses = measure(result, { now: changes(result) ? after - 1 : after, after });
+  const length = sectionSize(header.length) + bodyLength(result, responses);
+  checkAnswerSize(length, limits.etcdAnswerBytes);
+  const writer = new WireWriter(length);
+  writeHeader(writer, header);
+  writeBody(writer, result, responses);
+  return writer.written;
+}
+
+/**
+ * The answers inside a txn have a header with the revision only: before the txn's first change the one that it found, then the one that it makes. That
+ * of a nested txn is empty (etcd).
+ */
+function measure({ responses }: TxnResult, revisions: { now: number; readonly after: number }): Response[] {
+  return responses.map((result) => {
+    const isNested = result.kind === 'txn';
+    if (!isNested && changes(result)) revisions.now = revisions.after;
+    const revision = isNested ? 0 : revisions.now;
+    const inner = isNested ? measure(result, revisions) : none;
+    return { result, revision, inner, length: sectionSize(fieldSize(revision)) + bodyLength(result, inner) };
+  });
+}
+
+function changes(result: OperationResult): boolean {
+  if (result.kind === 'txn') return result.responses.some(changes);
+  return result.kind === 'put' || (result.kind === 'deleteRange' && result.deleted > 0);
+}
+
+function bodyLength(result: OperationResult, inner: readonly Response[]): number {
+  switch (result.kind) {
+    case 'range':
+      return itemsLength(result.items) + fieldSize(Number(result.more)) + fieldSize(result.count);
+    case 'put':
+      return result.previous ? itemsLength([result.previous]) : 0;
+    case 'deleteRange':
+      return fieldSize(result.deleted) + itemsLength(result.previous);
+    case 'txn':
+      return inner.reduce(
+        (sum, { length }) => sum + sectionSize(sectionSize(length)),
+        fieldSize(Number(result.succeeded)),
+      );
+    default:
+      return unreachable(result);
+  }
+}
+
+function writeBody(writer: WireWriter, result: OperationResult, inner: readonly Response[]): void {
+  switch (result.kind) {
+    case 'range':
+      writeItems(writer, ofRange.kvs, result.items);
+      writer.flagField(ofRange.more, result.more);
+      writer.numberField(ofRange.count, result.count);
+      return;
+    case 'put':
+      if (result.previous) writeItems(writer, ofPut.previous, [result.previous]);
+      return;
+    case 'deleteRange':
+      writer.numberField(ofDelete.deleted, result.deleted);
+      writeItems(writer, ofDelete.previous, result.previous);
+      return;
+    case 'txn':
+      writer.flagField(ofTxn.succeeded, result.succeeded);
+      for (const response of inner) writeResponse(writer, response);
+      return;
+    default:
+      unreachable(result);
+  }
+}
+
+function writeResponse(writer: WireWriter, { result, revision, inner, length }: Response): void {
+  writer.section(ofTxn.response, sectionSize(length));
+  writer.section(ofResponse[result.kind], length);
+  writer.section(HEADER, fieldSize(revision));
+  writer.numberField(ofHeader.revision, revision);
+  writeBody(writer, result, inner);
+}
+
+function itemsLength(items: readonly KeyVersion[]): number {
+  return items.reduce((sum, item) => sum + sectionSize(keyValueLength(item)), 0);
+}
+
+function writeItems(writer: WireWriter, field: number, items: readonly KeyVersion[]): void {
+  for (const item of items) {
+    writer.section(field, keyValueLength(item));
+    writeItem(writer, item);
+  }
+}
