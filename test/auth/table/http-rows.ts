@@ -59,7 +59,7 @@ export const httpRows: readonly Row[] = [
   row('DELETE /users/{user}/roles/{role}', ['admin'], { user: 'user1', role: 'user1' }),
   row('GET /roles', ['admin'], {}),
   row('GET /secrets', ['admin'], {}),
-  row('POST /forget/{namespace}/{key...}', ['admin'], { ...document, version: 1 }),
+  row('POST /forget/{namespace}/{key...}', ['admin'], { ...document, version: 1 }, { fails: /is in force/ }),
   row('GET /audit', ['audit'], {}),
   row('GET /openapi.json', 'nothing', {}),
 ];

@@ -103,10 +103,10 @@ export const nativeRows: readonly Row[] = [
   ...['users', 'roles', 'tokens'].map((kind) =>
     grpc(authService.list, ['admin'], { kind, name: 'user1' }, { variant: kind }),
   ),
-  grpc(configService.forget, ['admin'], { ...document, version: 1 }),
+  grpc(configService.forget, ['admin'], { ...document, version: 1 }, { fails: /is in force/ }),
   grpc(secretService.status, ['admin'], {}),
-  grpc(secretService.useMasterKey, ['admin'], { name: 'k1' }),
-  grpc(secretService.rotateDataKey, ['admin'], { namespace: 'prod' }),
+  grpc(secretService.useMasterKey, ['admin'], { name: 'k1' }, { fails: /no key file/ }),
+  grpc(secretService.rotateDataKey, ['admin'], { namespace: 'prod' }, { fails: /never had a secret/ }),
   grpc(auditService.list, ['audit'], {}),
   grpc(auditService.verify, ['audit'], {}),
   grpc(authService.whoCan, ['audit'], { grant: 'admin' }),
