@@ -40,7 +40,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'storage',
     'replica',
   ],
-  config: ['secrets', 'base', 'proto', 'model', 'machine', 'instances', 'watch', 'replica', 'server'],
+  content: ['base'],
+  config: ['content', 'secrets', 'base', 'proto', 'model', 'machine', 'instances', 'watch', 'replica', 'server'],
   protocols: [
     'config',
     'secrets',

@@ -46,9 +46,11 @@ async function bundle() {
     outputFiles.filter((file) => /(?<!reading-thread)\.js$/.test(file.path)).map(asScript),
   );
   mkdirSync(parts, { recursive: true });
-  const licenses = { path: path.join(parts, 'LICENSES.txt'), contents: licensesOf(Object.keys(metafile.inputs)) };
+  const thread = await contentThread();
+  const inputs = Object.keys({ ...metafile.inputs, ...thread.metafile.inputs });
+  const licenses = { path: path.join(parts, 'LICENSES.txt'), contents: licensesOf(inputs) };
   const made = new Map(
-    [...outputFiles, licenses, ...scripts, ...(await launchers(entry))].map((file) => [
+    [...outputFiles, ...thread.outputFiles, licenses, ...scripts, ...(await launchers(entry))].map((file) => [
       file.path,
       Buffer.from(file.contents),
     ]),
@@ -58,6 +60,21 @@ async function bundle() {
     const file = path.join(parts, name);
     if (!made.has(file) && statSync(file).mtimeMs < Date.now() - keptMs) rmSync(file);
   }
+}
+
+/** In one file: what it shared with the command would cut that into more parts. */
+function contentThread() {
+  return build({
+    absWorkingDir: root,
+    entryPoints: ['src/content/content-thread.ts'],
+    outdir: parts,
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    target: 'node20',
+    metafile: true,
+    write: false,
+  });
 }
 
 /** esbuild would give each part helpers of its own for this, and define each name twice. */

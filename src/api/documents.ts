@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Bytes, count, ifVersion, revision, time } from './common.js';
+import { Layer, layering } from './config-rules.js';
 
 export const DocumentSummary = z
   .object({
@@ -11,6 +12,7 @@ export const DocumentSummary = z
     deleted: z.boolean().describe('This version records a deletion.'),
     contentType: z.string(),
     size: count,
+    layers: z.array(Layer).optional().describe('What it was merged from; absent if it is not layered.'),
     secret: z.boolean().optional().describe('It is kept sealed; its size is given as 0.'),
     forgotten: z.boolean().optional().describe('This version was emptied.'),
     author: z.string(),
@@ -32,6 +34,7 @@ export const DocumentChange = z
     value: Bytes.optional(),
     contentType: z.string().optional(),
     secret: z.boolean().optional(),
+    ...layering,
     delete: z.literal(true).optional().describe('Instead of a value.'),
     ifVersion,
   })

@@ -18,6 +18,7 @@ import {
   Written,
   writing,
 } from './common.js';
+import { layering, Merged, NamespaceSettings, SchemaSummary, Source } from './config-rules.js';
 import { Document, DocumentChange, DocumentSummary } from './documents.js';
 import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
@@ -134,6 +135,40 @@ export const routes = {
     Drain,
   ),
 
+  'GET /namespaces/{namespace}/settings': route('The settings of a namespace', reading, NamespaceSettings),
+  'PUT /namespaces/{namespace}/settings': route(
+    'Change them; what is left out stays',
+    { ...NamespaceSettings.partial().shape, ...writing },
+    NamespaceSettings,
+  ),
+  'GET /schemas/{namespace}': route(
+    'The schemas of a namespace',
+    { key: text.describe('Only those that cover this document.'), ...reading },
+    z.object({ schemas: z.array(SchemaSummary) }),
+  ),
+  'GET /schemas/{namespace}/{pattern...}': route('A schema', reading, SchemaSummary.extend({ text: z.string() })),
+  'PUT /schemas/{namespace}/{pattern...}': route(
+    'Set a schema',
+    {
+      text: z.string(),
+      fromNowOn: flag.describe('Do not check the documents that are there.'),
+      dryRun: flag,
+      ...writing,
+    },
+    Written,
+  ),
+  'DELETE /schemas/{namespace}/{pattern...}': route('Delete a schema', writing, Written),
+  'POST /check/{namespace}/{key...}': route(
+    'Merge and check a document, and publish nothing',
+    { value: Bytes, contentType: text, ...layering },
+    z.object({ merged: z.array(Merged) }),
+  ),
+  'GET /source/{namespace}/{key...}': route(
+    'The layers and own part of a document, and what builds on it',
+    { version: count.optional(), origins: flag.describe('Also where each value came from.'), ...reading },
+    Source,
+  ),
+
   'GET /config/{namespace}/{key...}': route('The bytes of a document', { wait, ...reading }, '*/*'),
   'GET /documents': route(
     'Documents without their values, by name',
@@ -151,7 +186,13 @@ export const routes = {
   ),
   'PUT /documents/{namespace}/{key...}': route(
     'Publish a document',
-    { value: Bytes, contentType: text, secret: flag.describe('Keep it sealed. A secret stays one.'), ...publishing },
+    {
+      value: Bytes,
+      contentType: text,
+      ...layering,
+      secret: flag.describe('Keep it sealed. A secret stays one.'),
+      ...publishing,
+    },
     Published,
   ),
   'DELETE /documents/{namespace}/{key...}': route('Delete a document; its history stays', publishing, Published),

@@ -37,6 +37,13 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
       );
     case 'configRollback':
       return [on('config rollback', `${command.namespace}/${command.key}`, `to version ${command.toVersion}`)];
+    case 'putSchema':
+      return [
+        {
+          action: command.text === undefined ? 'schema delete' : 'schema put',
+          name: `${command.namespace}/${command.pattern}`,
+        },
+      ];
     case 'putNamespace':
       return [on('config namespace', command.namespace, JSON.stringify(command.change))];
     case 'releaseBegin':

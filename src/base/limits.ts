@@ -17,6 +17,23 @@ export const limits = {
   changesPerPublish: 128,
   /** So often a member prepares a command anew whose schemas or layers others change meanwhile. */
   preparations: 20,
+  schemaBytes: 256 * KiB,
+  schemasPerNamespace: 1_000,
+  /** That a new schema is checked against, and that its refusal names. */
+  documentsPerSchema: 5_000,
+  misfitsListed: 5,
+  layersPerDocument: 16,
+  layerDepth: 8,
+  /** Values that a null has removed, as the answer to a publication lists them for each document. */
+  removalsListed: 20,
+  /** A document or schema that is parsed: how deep it is nested, and its size with the aliases of YAML written out. */
+  contentDepth: 64,
+  expandedCharacters: 2 * MiB,
+  /** One job of the thread that merges and checks: its time, its heap, and what it reads; and what all jobs that wait have read. */
+  contentJobMs: 2_000,
+  contentHeapMiB: 256,
+  contentJobBytes: 16 * MiB,
+  contentWaitingBytes: 64 * MiB,
   /** The same in txns by which protocols write records of their own. */
   recordsPerTxn: 1_024,
   /** Longest author, content type, zone, version string; characters. */

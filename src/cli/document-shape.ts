@@ -19,6 +19,7 @@ export function documentJson(document: ConfigDocument): object {
     ...(document.forgotten && { forgotten: true }),
     author: document.author,
     comment: document.comment,
+    layers: document.layers,
     publishedAt: new Date(document.publishedAtMs).toISOString(),
     revision: document.revision,
     ...(document.since === document.revision ? {} : { since: document.since }),

@@ -80,6 +80,7 @@ const hints = new Map([
 ]);
 
 const nextSteps = new Map([
+  ['PART_NEEDED', '"quorate config edit DOCUMENT" changes the own part, "quorate config get DOCUMENT --own" prints it'],
   ['UNREACHABLE', '"quorate up" runs a cluster in this folder; "quorate doctor" looks for what is wrong'],
   ['NO_QUORUM', '"quorate status" shows which members are missing'],
   ['CONFIG_NOT_FOUND', '"quorate config namespaces" and "quorate config ls NAMESPACE" show what there is'],

@@ -1,10 +1,12 @@
 /** Changes of documents as the requests have them that publish, now or later. */
+
 import { QuorateError } from '../base/errors.js';
 import type { ConfigChangeIn } from '../proto/quorate.js';
 import { content, list, wrong } from './checks.js';
 import type { PublishChange, PublishOptions } from './config.js';
 import type { Connection } from './connection.js';
 import { type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
+import { layeringMessage } from './layers.js';
 
 export function publishRequest(connection: Connection, changes: readonly PublishChange[], options?: PublishOptions) {
   return {
@@ -22,13 +24,13 @@ function changeMessage(change: PublishChange, i: number): ConfigChangeIn {
   const named = { ...refOf(change.name), ifVersion: change.ifVersion };
   if ('put' in change) {
     const { value, contentType } = content(change.put, change.contentType, `changes[${i}].put`);
-    return { ...named, put: { value: bytesOf(value), secret: change.secret, contentType } };
+    return { ...named, put: { value: bytesOf(value), secret: change.secret, contentType, ...layeringMessage(change) } };
   }
   if (change.delete !== true) throw wrong(`changes[${i}]`, 'a change with `put` or `delete: true`', change);
   return { ...named, delete: true };
 }
 
-function refOf(name: DocumentName): DocumentRef {
+export function refOf(name: DocumentName): DocumentRef {
   const ref = parseDocumentName(name);
   if (!ref) throw invalidName(name);
   return { namespace: ref.namespace, key: ref.key };

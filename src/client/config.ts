@@ -1,4 +1,5 @@
 /** Config documents: read, publish, follow. */
+
 import { present } from '../base/assert.js';
 import { QuorateError } from '../base/errors.js';
 import type { ConsumerIn, ConsumersResponse } from '../proto/consumer.js';
@@ -20,15 +21,27 @@ import type { Place } from './binding/document-tree.js';
 import { SecretReferences } from './binding/secret-references.js';
 import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js';
 import { type Content, content, jsonContent, list, text, wrong } from './checks.js';
-import { bytesOf, invalidName, publishRequest } from './config-changes.js';
+import { bytesOf, invalidName, publishRequest, refOf } from './config-changes.js';
 import { type ConfigSelection, ConfigSource, configViewModel } from './config-watch.js';
 import type { Connection } from './connection.js';
 import type { ForAllOption } from './consumer.js';
 import { ConfigDocument, type DocumentName, parseDocumentName } from './document.js';
 import type { ConfigChangesEvent, ConfigEvent, WatchOptions } from './events.js';
+import {
+  check,
+  type DocumentSource,
+  getSource,
+  type LayerOptions,
+  layeringMessage,
+  type Merged,
+  mergedOf,
+  type SourceOptions,
+} from './layers.js';
+import { getNamespace, type NamespaceSettings, putNamespace } from './namespace-settings.js';
 import type { CallOptions, ReadOptions } from './options.js';
 import { readMessage } from './read.js';
 import { type BegunRelease, ReleaseClient } from './releases.js';
+import { SchemaClient } from './schemas.js';
 import { type Uptake, uptakeOf, type WaitOptions, waitingCall } from './uptake.js';
 import { LiveView, type ViewOptions } from './view.js';
 import { Watch } from './watch.js';
@@ -56,7 +69,7 @@ export interface ConditionalOptions extends MutationOptions, InsistOptions, Wait
   readonly ifVersion?: number;
 }
 
-export interface PutOptions extends ConditionalOptions {
+export interface PutOptions extends ConditionalOptions, LayerOptions {
   /** Keep it sealed (docs/config-secrets.md). A secret stays one until it is deleted. */
   readonly secret?: boolean;
   readonly contentType?: string;
@@ -72,6 +85,8 @@ export interface Published {
   readonly revision: number;
   /** Only with `waitMs`. */
   readonly uptake?: Uptake;
+  /** The layered documents that were published with it, if any. */
+  readonly merged?: readonly Merged[];
 }
 
 /** Text, bytes, or any other object, which is written as JSON (content type application/json unless told otherwise). */
@@ -82,7 +97,7 @@ export type PublishChange = {
   readonly name: DocumentName;
   readonly ifVersion?: number;
 } & (
-  | { readonly put: DocumentValue; readonly secret?: boolean; readonly contentType?: string }
+  | ({ readonly put: DocumentValue; readonly secret?: boolean; readonly contentType?: string } & LayerOptions)
   | { readonly delete: true }
 );
 
@@ -136,10 +151,12 @@ export interface ConfigWatchOptions extends ConfigSelection, WatchOptions {}
 /** `quorate.config`. Every call fails with a QuorateError; mutations are never applied twice, whatever happens on the way. */
 export class ConfigClient {
   readonly releases: ReleaseClient;
+  readonly schemas: SchemaClient;
 
   /** Made by connect(). */
   constructor(private readonly connection: Connection) {
     this.releases = new ReleaseClient(connection);
+    this.schemas = new SchemaClient(connection);
   }
 
   /** The document in its newest or in an older version; undefined when there is none. */
@@ -175,6 +192,7 @@ export class ConfigClient {
       key: ref.key,
       value: bytesOf(value),
       secret: options?.secret,
+      ...layeringMessage(options),
       contentType,
       ifVersion: options?.ifVersion,
       author: options?.author,
@@ -217,7 +235,7 @@ export class ConfigClient {
   async publish(
     changes: readonly PublishChange[],
     options?: PublishOptions,
-  ): Promise<{ readonly versions: readonly number[]; readonly revision: number; readonly uptake?: Uptake }> {
+  ): Promise<Omit<Published, 'version'> & { readonly versions: readonly number[] }> {
     const request = publishRequest(this.connection, changes, options);
     return waitingCall(this.connection, procedures.publish, request, options);
   }
@@ -225,6 +243,39 @@ export class ConfigClient {
   /** As `put`, but to some consumers first. `releases.begin` takes several documents, and deletions. */
   release(name: DocumentName, value: DocumentValue, options?: ReleaseOptions): Promise<BegunRelease> {
     return this.releases.begin([{ ...options, name, put: value }], options);
+  }
+
+  /** Merges and checks changes as `publish` would, and publishes nothing. @throws QuorateError SCHEMA_MISMATCH, DOCUMENT_MALFORMED */
+  async check(changes: readonly PublishChange[], options?: CallOptions): Promise<Pick<Published, 'merged'>> {
+    return this.connection.unary(check, publishRequest(this.connection, changes), options);
+  }
+
+  /** What a document is made of, and what builds on it. @throws QuorateError CONFIG_NOT_FOUND, VERSION_NOT_FOUND */
+  async source(name: DocumentName, options?: SourceOptions): Promise<DocumentSource> {
+    const request = {
+      ...refOf(name),
+      version: options?.version,
+      origins: options?.origins,
+      read: readMessage(options),
+    };
+    return this.connection.unary(getSource, request, options);
+  }
+
+  async namespace(namespace: string, options?: ReadOptions): Promise<NamespaceSettings> {
+    return this.connection.unary(getNamespace, { namespace, read: readMessage(options) }, options);
+  }
+
+  /** For administrators. What is left out stays as it is. */
+  async putNamespace(
+    namespace: string,
+    settings: Partial<NamespaceSettings>,
+    options?: CallOptions,
+  ): Promise<NamespaceSettings> {
+    return this.connection.unary(
+      putNamespace,
+      { namespace, settings, requestId: this.connection.nextRequestId() },
+      options,
+    );
   }
 
   /** Those with documents or services that the caller may read, by name. */
@@ -365,11 +416,21 @@ function placeOf(namespace: string, at: string | { readonly key: string }): Plac
 }
 
 function publishedOf(response: PutConfigResponse | DeleteConfigResponse | RollbackResponse): Published {
-  return { version: response.version, revision: response.header?.revision ?? 0, ...waitedFor(response) };
+  return {
+    version: response.version,
+    revision: response.header?.revision ?? 0,
+    ...waitedFor(response),
+    ...mergedOf('merged' in response ? response.merged : []),
+  };
 }
 
-function publicationOf(response: PublishResponse): { versions: number[]; revision: number; uptake?: Uptake } {
-  return { versions: response.versions, revision: response.header?.revision ?? 0, ...waitedFor(response) };
+function publicationOf(response: PublishResponse): Omit<Published, 'version'> & { versions: number[] } {
+  return {
+    versions: response.versions,
+    revision: response.header?.revision ?? 0,
+    ...waitedFor(response),
+    ...mergedOf(response.merged),
+  };
 }
 
 function waitedFor({ uptake }: Pick<PublishResponse, 'uptake'>): { uptake?: Uptake } {

@@ -25,6 +25,11 @@ type FirstFields =
   | 'revision'
   | 'deleted';
 
+/** A version of a document that another builds on. */
+export interface Layer extends DocumentRef {
+  readonly version: number;
+}
+
 const nothing = Buffer.alloc(0);
 
 /** One version of a config document. */
@@ -46,6 +51,8 @@ export class ConfigDocument {
   declare readonly forgotten?: true;
   readonly author: string;
   readonly comment: string;
+  /** What the value was merged from, the lowest first; absent if the document is not layered. */
+  declare readonly layers?: readonly Layer[];
   /** Wall-clock time of the publication, milliseconds since 1970. */
   readonly publishedAtMs: number;
   /** Revision of the key space in which this version was published. */
@@ -69,6 +76,8 @@ export class ConfigDocument {
     if (document.forgotten) this.forgotten = true;
     this.author = document.author;
     this.comment = document.comment;
+    if (document.layers?.length)
+      this.layers = document.layers.map(({ namespace, key, version }) => ({ namespace, key, version }));
     this.publishedAtMs = document.publishedAtMs;
     this.revision = document.revision;
     this.deleted = document.deleted;

@@ -66,7 +66,7 @@ export type {
 export type { ConfigSelection } from './config-watch.js';
 export type { ForAllOption } from './consumer.js';
 export type { Credentials } from './credentials.js';
-export { ConfigDocument, type DocumentName } from './document.js';
+export { ConfigDocument, type DocumentName, type Layer } from './document.js';
 export type { Drained, DrainOptions } from './drain.js';
 export type {
   ConfigChangesEvent,
@@ -89,6 +89,8 @@ export {
   type ServiceSummary,
   type StatusMark,
 } from './instance.js';
+export type { DocumentSource, LayerOptions, Merged, Origin, SourceOptions } from './layers.js';
+export type { NamespaceSettings } from './namespace-settings.js';
 export type { CallOptions, ConnectOptions, ConsumerOptions, ReadOptions } from './options.js';
 export type { Registration, RegistrationOptions, RegistrationState } from './registration.js';
 export type {
@@ -114,6 +116,7 @@ export type {
   ReleaseMove,
   ReleaseRef,
 } from './releases.js';
+export type { ConfigSchema, PutSchemaOptions, SchemaClient, SchemaSummary } from './schemas.js';
 export type { MasterKeyStatus, SecretsClient, SecretsStatus } from './secrets.js';
 export type { BalancingPolicy, GuardSettings, ServiceInfo, ServiceSettings } from './service.js';
 export type { TlsOptions } from './tls.js';

@@ -2,13 +2,16 @@
  * The way of every change of documents into the log. The member that took the call does the work, by the state that it has; the machine refuses the command as
  * stale if that has moved meanwhile, and the member begins again.
  */
+
 import type { Revision } from '../base/ids.js';
+import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
 import type { Publication } from '../model/publication.js';
 import type { Call, ResultKind, ResultOf } from '../server/call.js';
-import { needsPreparing, prepare } from './prepare.js';
+import { atLevel } from '../server/level.js';
+import { needsPreparing, type Prepared, prepare } from './prepare.js';
 import type { Wish } from './wish.js';
 
 export interface Submission<Kind extends ResultKind> {
@@ -20,7 +23,7 @@ export interface Submission<Kind extends ResultKind> {
   /** May be called several times, and must have no effect. */
   command(publication: Publication): Command;
   /** @param publication has no changes if the result is the remembered one of an earlier request */
-  done(result: ResultOf<Kind>, revision: Revision, publication: Publication): void;
+  done(result: ResultOf<Kind>, revision: Revision, publication: Prepared): void;
 }
 
 /** What goes wrong, and what `done` throws, is the answer. */
@@ -32,7 +35,7 @@ export function submitPublication<Answer, Kind extends ResultKind>(
   const wishAt = (machine: Machine): Wish => (typeof wish === 'function' ? wish(machine) : wish);
   let tries = 0;
 
-  function send(publication: Publication): void {
+  function send(publication: Prepared): void {
     const onStale = ++tries < limits.preparations ? prepareAndSend : undefined;
     const onResult = (result: ResultOf<Kind>, revision: Revision) => done(result, revision, publication);
     call.apply(command(publication), requestId, kind, onResult, onStale);
@@ -51,6 +54,6 @@ export function submitPublication<Answer, Kind extends ResultKind>(
   const first = wishAt(call.machine);
   if (first.changes.some((change) => needsPreparing(call.machine, change))) {
     call.checkCommand(command(first), requestId);
-    prepareAndSend();
+    atLevel(call, since.layers, prepareAndSend);
   } else send(first);
 }

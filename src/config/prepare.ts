@@ -3,8 +3,14 @@
 import type { Machine } from '../machine/machine.js';
 import type { Publication } from '../model/publication.js';
 import type { Access } from '../server/access.js';
+import { type Merged, mergeAndCheck } from './merge-and-check.js';
 import { markSecrets, mayBeSecret, seal } from './seal.js';
 import type { Wish, WishedChange } from './wish.js';
+
+export interface Prepared extends Publication {
+  /** For the answer; the log does not have it. */
+  readonly merged?: Merged[];
+}
 
 /** False: it goes into the log as it is. Should the member lag and be wrong, the machine says so. */
 export function needsPreparing(machine: Machine, change: WishedChange): boolean {
@@ -15,9 +21,8 @@ export function needsPreparing(machine: Machine, change: WishedChange): boolean 
 }
 
 /** By the state that the member has when this is called. */
-export async function prepare(call: Access, wish: Wish): Promise<Publication> {
+export async function prepare(call: Access, wish: Wish): Promise<Prepared> {
   const preparedAt = call.revision;
-  const changes = markSecrets(call, wish.changes);
-
-  return { ...wish, changes: await seal(call, changes), preparedAt };
+  const { changes, merged } = await mergeAndCheck(call, markSecrets(call, wish.changes));
+  return { ...wish, changes: await seal(call, changes), preparedAt, merged };
 }

@@ -1,4 +1,6 @@
 /** A publication as its caller has asked for it: before layers are merged and schemas checked. */
+import { QuorateError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
 import type { DocumentName } from '../model/config-keys.js';
 import type { ConfigChange, ConfigContent, Publication } from '../model/publication.js';
 
@@ -17,4 +19,24 @@ export interface WishedChange extends ConfigChange {
 
 export interface Wish extends Publication {
   readonly changes: readonly WishedChange[];
+}
+
+/** What protobuf adds to the texts and bytes of one change in a command, at most. */
+const changeOverheadBytes = 160;
+
+/** All of a publication travels and is stored as one command. */
+export function checkSize(changes: readonly ConfigChange[]): void {
+  let bytes = limits.commentLength * 3 + limits.labelLength * 3;
+  for (const { namespace, key, content } of changes) {
+    bytes += changeOverheadBytes + namespace.length + key.length;
+    if (content === 'delete') continue;
+    bytes += content.value.length + content.contentType.length * 3;
+    if (content.source) bytes += Buffer.byteLength(JSON.stringify(content.source));
+  }
+  const advice = changes.at(-1)?.derived ? 'that counts the documents which build on them' : 'publish in parts';
+  if (bytes > limits.commandBytes)
+    throw new QuorateError(
+      'REQUEST_TOO_LARGE',
+      `changes of about ${bytes} bytes in all must have at most ${limits.commandBytes}: ${advice}`,
+    );
 }

@@ -32,6 +32,7 @@ import { DocumentVersions } from './config/document-versions.js';
 import { ReleaseTable } from './config/release-table.js';
 import { ConfigRules } from './config/rules.js';
 import { SecretView } from './config/secret-view.js';
+import { checkFreshPacket } from './config/staleness.js';
 import { RequestDeduplication } from './deduplication.js';
 import { expire } from './expiry.js';
 import { asError, failure } from './failure.js';
@@ -287,7 +288,7 @@ export class Machine {
     if (denial) return denial;
     if (command.kind !== 'bulk') return applyCommand(parts, command, detail);
     const stream = nameOfUser(this.auth, parts.principal, command.stream);
-    return this.bulk.apply({ ...command, stream }, this.runOperation);
+    return checkFreshPacket(parts, command) ?? this.bulk.apply({ ...command, stream }, this.runOperation);
   }
 
   /** An operation of a bulk command: a command as any other, of which nobody wants the details. */

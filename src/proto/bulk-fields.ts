@@ -24,6 +24,7 @@ export class BulkFields {
   contentType = '';
   ifVersion: number | undefined = undefined;
   sha256 = '';
+  preparedAt: number | undefined = undefined;
   /** The message BulkRefusal; undefined: it was not refused. */
   refusedStart: number | undefined = undefined;
   refusedEnd = 0;
@@ -45,7 +46,7 @@ export class BulkFields {
     this.action = 0;
     this.keyStart = this.keyEnd = this.valueStart = this.valueEnd = 0;
     this.lease = this.namespace = this.contentType = this.sha256 = '';
-    this.ifVersion = this.refusedStart = undefined;
+    this.ifVersion = this.preparedAt = this.refusedStart = undefined;
     while (reader.pos < end) this.field(reader.uint32());
     if (reader.pos !== end) throw new DecodeError('an operation does not end where it should');
   }
@@ -85,6 +86,9 @@ export class BulkFields {
         this.refusedEnd = this.length();
         this.refusedStart = reader.pos;
         reader.pos = this.refusedEnd;
+        return;
+      case 0x50:
+        this.preparedAt = reader.int64();
         return;
       default:
         reader.skipType(tag & 7);

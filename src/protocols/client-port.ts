@@ -42,6 +42,7 @@ import { serveUsers } from './quorate/auth.js';
 import { serveBulk } from './quorate/bulk.js';
 import { serveCluster } from './quorate/cluster.js';
 import { serveConfig } from './quorate/config.js';
+import { serveConfigRules } from './quorate/config-rules.js';
 import { answerInquiries } from './quorate/inquiry/answers.js';
 import { serveRegistry } from './quorate/registry.js';
 import { serveReleases } from './quorate/release.js';
@@ -146,6 +147,7 @@ export class ClientPort {
       new Keyring(replica, options.keyFile),
     );
     const table = new HandlerTable(this.server, this.calls);
+    serveConfigRules(table);
     serveConfig(table);
     serveReleases(table);
     serveRegistry(table, replica);

@@ -1,10 +1,10 @@
 /** Bulk commands between the machine's types and the bytes in the log. Read by hand: there are hundreds of operations in each. */
 import { asBuffer } from '../base/bytes.js';
 import { type Reason, reasons } from '../base/errors.js';
-import { type Key, keyBytes, type LeaseId, type Principal } from '../base/ids.js';
+import { type Key, keyBytes, type LeaseId, type Principal, type Revision } from '../base/ids.js';
 import type { BulkCommand, BulkOperation } from '../machine/commands/bulk.js';
-import type { ConfigPublishCommand } from '../machine/commands/config-publish.js';
 import type { ErrorResult, Request } from '../machine/types.js';
+import type { Publication } from '../model/publication.js';
 import { BulkFields, bulkActions, operationsTag, reading } from '../proto/bulk-fields.js';
 import * as wire from '../proto/command.js';
 import { varintLength } from '../proto/varint.js';
@@ -82,16 +82,16 @@ function operationToWire(operation: BulkOperation): wire.BulkOperationIn {
       return { action: bulkActions.delete, key: keyBytes(operation.key) };
     case 'error':
       return { refused: refusalToWire(operation) };
-    case 'configPublish': {
-      const [change] = operation.changes;
-      return change === undefined ? {} : changeToWire(change);
-    }
+    case 'configPublish':
+      return publicationToWire(operation);
   }
 }
 
-export function changeToWire(change: ConfigPublishCommand['changes'][number]): wire.BulkOperationIn {
+/** Of one change. */
+export function publicationToWire({ changes: [change], preparedAt }: Publication): wire.BulkOperationIn {
+  if (change === undefined) return {};
   const { namespace, key, content, ifVersion } = change;
-  const name = { namespace, key: Buffer.from(key), ...(ifVersion === undefined ? {} : { ifVersion }) };
+  const name = { namespace, key: Buffer.from(key), preparedAt, ...(ifVersion === undefined ? {} : { ifVersion }) };
   if (content === 'delete') return { action: bulkActions.unpublish, ...name };
   const { value, contentType, sha256 } = content;
   return { action: bulkActions.publish, ...name, value: asBuffer(value), contentType, sha256 };
@@ -181,7 +181,13 @@ class Decoder {
     const value = bytes.subarray(fields.valueStart, fields.valueEnd);
     const content = fields.action === bulkActions.publish ? { value, contentType, sha256 } : ('delete' as const);
     const changes = [{ namespace, key, content, ifVersion }];
-    return { kind: 'configPublish', changes, preconditions: [], ...label };
+    return {
+      kind: 'configPublish',
+      changes,
+      preconditions: [],
+      preparedAt: fields.preparedAt as Revision | undefined,
+      ...label,
+    };
   }
 }
 

@@ -22,6 +22,7 @@ export const publicFiles = [
   'quorate/v1/secret.proto',
   'quorate/v1/auth.proto',
   'quorate/v1/audit.proto',
+  'quorate/v1/schema.proto',
   'etcd/rpc.proto',
   'etcd/lock.proto',
   'etcd/election.proto',

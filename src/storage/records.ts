@@ -201,6 +201,7 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   releaseMove: 20,
   releaseJudge: 21,
   putNamespace: 24,
+  putSchema: 25,
   secretKeys: 34,
   configForget: 35,
 };

@@ -70,6 +70,7 @@ const beginning: Record<string, Way> = {
   'config diff': after('config put prod/app.json {}'),
   ...inTurn('config release', 'config hold', 'config next', 'config back'),
   'config finish': after('config release prod/web/limits.json {}'),
+  'config layers': after('config put base/defaults.yaml {}', 'config put env/eu.yaml {}'),
   'config watch': untilCtrlC,
   'service register': untilCtrlC,
   'service instances': after('service register prod/compute 10.0.0.5:8080 --id i1 --ttl 1h --detach'),
@@ -113,6 +114,7 @@ beforeAll(async () => {
   cluster = await TestCluster.prepare();
   process.chdir(cluster.directory);
   save('server.js', '// Ends at once.');
+  for (const file of ['web.schema.json', 'limits.json']) save(file, '{}');
   mkdirSync('new');
   const [port] = await freePorts(1);
   const { client, peer } = await cluster.newcomer('n4');

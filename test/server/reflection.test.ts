@@ -78,6 +78,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
       'quorate.v1.ConfigService',
       'quorate.v1.RegistryService',
       'quorate.v1.ReleaseService',
+      'quorate.v1.SchemaService',
       'quorate.v1.SecretService',
       'v3electionpb.Election',
       'v3lockpb.Lock',

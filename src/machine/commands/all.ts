@@ -22,6 +22,7 @@ import { type LeaseKeepAliveCommand, leaseKeepAlive } from './lease-keep-alive.j
 import { type LeaseRevokeCommand, leaseRevoke } from './lease-revoke.js';
 import { type PutCommand, put } from './put.js';
 import { type PutNamespaceCommand, putNamespace } from './put-namespace.js';
+import { type PutSchemaCommand, putSchema } from './put-schema.js';
 import { type PutServiceCommand, putService } from './put-service.js';
 import { type RegisterCommand, register } from './register.js';
 import { type ReleaseBeginCommand, releaseBegin } from './release-begin.js';
@@ -43,6 +44,7 @@ interface Commands {
   readonly configPublish: ConfigPublishCommand;
   readonly configRollback: ConfigRollbackCommand;
   readonly putNamespace: PutNamespaceCommand;
+  readonly putSchema: PutSchemaCommand;
   readonly releaseBegin: ReleaseBeginCommand;
   readonly releaseMove: ReleaseMoveCommand;
   readonly releaseJudge: ReleaseJudgeCommand;
@@ -74,6 +76,7 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   configPublish,
   configRollback,
   putNamespace,
+  putSchema,
   releaseBegin,
   releaseMove,
   releaseJudge,

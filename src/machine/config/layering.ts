@@ -1,8 +1,37 @@
-import { layersKey, type Source } from '../../model/layers.js';
+import { fullName } from '../../model/config-keys.js';
+import { type Layer, layersKey, type Source } from '../../model/layers.js';
+import type { ConfigChange, Publication } from '../../model/publication.js';
+import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
 
 /** Notes on what the document builds, with every version that becomes the one for all. */
 export function writeLayers({ rules }: Parts, namespace: string, key: string, source: Source | undefined): void {
   if (!source && rules.isEmpty) return;
   rules.write(layersKey(namespace, key), source && Buffer.from(JSON.stringify(source.layers)));
+}
+
+/** A release merges nothing when it ends, so nothing may begin to build on a document that it has. */
+export function checkNewLayers(parts: Parts, { changes }: Publication): ErrorResult | undefined {
+  if (parts.releases.openCount === 0) return undefined;
+  for (const { namespace, key } of changes.flatMap((change) => newLayersOf(parts, change))) {
+    const release = parts.releases.holding(namespace, key);
+    if (!release) continue;
+    const sentence = `release ${release.id} has the layer ${namespace}/${key}: finish it, or take it back`;
+    return failure('RELEASE_RUNNING', sentence, { namespace, key, release: String(release.id) });
+  }
+  return undefined;
+}
+
+/** For a release: a layer knows its dependents only once they are for all, and would change without them meanwhile. */
+export function checkSameLayers(parts: Parts, { changes }: Publication): ErrorResult | undefined {
+  const change = changes.find((each) => newLayersOf(parts, each).length > 0);
+  if (!change) return undefined;
+  const document = fullName(change);
+  return failure('LAYERS_INVALID', `a release cannot give ${document} new layers: set them first`, { document });
+}
+
+function newLayersOf({ rules }: Parts, change: ConfigChange): readonly Layer[] {
+  const layers = change.content === 'delete' ? undefined : change.content.source?.layers;
+  return layers?.filter((layer) => !rules.buildsOn(change, layer)) ?? [];
 }

@@ -9,6 +9,7 @@ import { failure } from '../failure.js';
 import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
+import { checkNewLayers } from './layering.js';
 import { checkVersion, publish } from './publishing.js';
 import { checkAgainstReleases, takeBackReplaced } from './release-conflicts.js';
 import { checkSealed } from './secrecy.js';
@@ -30,6 +31,7 @@ export function checkPublication(
     checkVersions(parts, publication) ??
     checkFresh(parts, publication, stored) ??
     checkAgainstReleases(parts, publication) ??
+    checkNewLayers(parts, publication) ??
     checkSealed(parts, publication) ??
     checkDeletions(parts, publication)
   );

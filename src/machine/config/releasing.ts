@@ -1,4 +1,5 @@
 /** The beginning of a release, for all commands that make one. */
+
 import { present } from '../../base/assert.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
@@ -8,6 +9,7 @@ import type { ReleasePlan } from '../../model/rollout.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
+import { checkSameLayers } from './layering.js';
 import { addVersion } from './publishing.js';
 import { replacedBy, takeBackReplaced } from './release-conflicts.js';
 
@@ -25,6 +27,8 @@ export function checkRelease(parts: Parts, publication: Publication): ErrorResul
       field: 'changes',
     });
   }
+  const relayered = checkSameLayers(parts, publication);
+  if (relayered) return relayered;
   if (replacedBy(parts, publication).length > 0) return undefined;
   if (releases.openCount >= limits.openReleases) return tooMany('the cluster', limits.openReleases);
   const isFull = releases.open(namespace).length >= limits.openReleasesPerNamespace;

@@ -37,11 +37,6 @@ export class ConfigRules {
     return this.namespaces.get(namespace)?.settings ?? defaultNamespaceSettings;
   }
 
-  /** Those that have schemas or settings, in order. */
-  namespaceNames(): string[] {
-    return [...new Set([...this.schemas.keys(), ...this.namespaces.keys()])].sort();
-  }
-
   /** In the order of their patterns. */
   schemasIn(namespace: string): readonly SchemaHead[] {
     return this.schemas.get(namespace) ?? [];
@@ -54,6 +49,10 @@ export class ConfigRules {
   /** Undefined: it is not layered. */
   layersOf(name: DocumentName): readonly Layer[] | undefined {
     return this.layered.get(fullName(name))?.layers;
+  }
+
+  buildsOn(name: DocumentName, { namespace, key }: DocumentName): boolean {
+    return this.layersOf(name)?.some((layer) => layer.key === key && layer.namespace === namespace) ?? false;
   }
 
   /** Those that name it as a layer, in the order of their last publications. */
@@ -76,9 +75,8 @@ export class ConfigRules {
 
   /** Sets one of the records in the revision that is being made. @param value undefined: it is deleted, if it is there */
   write(key: Key, value: Uint8Array | undefined): void {
-    const entry = this.keys.index.get(key);
     if (value) this.keys.put(key, value, NO_LEASE);
-    else if (entry?.live) this.keys.delete(key, entry);
+    else this.keys.deleteIfLive(key);
     this.note(key, value, revisionOf(this.keys.revision + 1));
   }
 

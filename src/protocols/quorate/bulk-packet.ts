@@ -1,12 +1,14 @@
 /** Messages of bulk writes on their way into the log: read once, checked, and copied as they are where nothing is to be added. */
+
 import { QuorateError } from '../../base/errors.js';
 import { keyOf, type LeaseId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Command } from '../../machine/commands/all.js';
-import type { ConfigChange } from '../../model/publication.js';
+import type { ConfigPublishCommand } from '../../machine/commands/config-publish.js';
+import type { ConfigChange, Publication } from '../../model/publication.js';
 import { checkComment, checkLabel, checkLease, checkStream } from '../../model/validate.js';
 import { BulkFields, bulkActions, operationsTag, reading } from '../../proto/bulk-fields.js';
-import { changeToWire, encodeOperation, packBulk, refusalToWire } from '../../replica/bulk-codec.js';
+import { encodeOperation, packBulk, publicationToWire, refusalToWire } from '../../replica/bulk-codec.js';
 import { changeOf, contentOf } from './config-publish.js';
 
 export interface BulkPacket {
@@ -21,14 +23,24 @@ export interface BulkPacket {
 /** Why a command may not be done now. */
 export type Refuse = (command: Command) => QuorateError | undefined;
 
+/** What the log is to have for a change of a document, or why nothing; undefined: the change as it is. */
+export type Substitute = (change: ConfigChange, position: number) => Publication | QuorateError | undefined;
+
 /**
  * Reads a BulkWriteRequest. Operations that are refused are told so by the outcome of the command, as those are that the machine refuses.
  * @param publishedAtMs for the history of documents
  * @param refuse is asked about each operation; undefined: all are taken
  * @throws DecodeError, QuorateError INVALID_FIELD, TOO_MANY_CHANGES, REQUEST_TOO_LARGE: the message as a whole is wrong
  */
-export function readPacket(request: Buffer, publishedAtMs: number, refuse?: Refuse): BulkPacket {
-  return reading('quorate.v1.BulkWriteRequest', () => new PacketReader(request, refuse).read(publishedAtMs));
+export function readPacket(
+  request: Buffer,
+  publishedAtMs: number,
+  refuse?: Refuse,
+  substitute?: Substitute,
+): BulkPacket {
+  return reading('quorate.v1.BulkWriteRequest', () =>
+    new PacketReader(request, refuse, substitute).read(publishedAtMs),
+  );
 }
 
 class PacketReader {
@@ -44,6 +56,7 @@ class PacketReader {
   constructor(
     private readonly request: Buffer,
     private readonly refuse: Refuse | undefined,
+    private readonly substitute: Substitute | undefined,
   ) {
     this.fields = new BulkFields(request);
   }
@@ -157,8 +170,11 @@ class PacketReader {
     const content = action === bulkActions.publish ? contentOf(value, contentType, '') : 'delete';
     const key = this.request.toString('utf8', keyStart, keyEnd);
     const change = changeOf(namespace, key, content, ifVersion, '');
-    this.mayBe(publicationOf(change));
-    return encodeOperation(changeToWire(change));
+    const command = publicationOf(change);
+    const publication = this.substitute?.(change, this.count) ?? command;
+    if (publication instanceof QuorateError) throw publication;
+    this.mayBe(command);
+    return encodeOperation(publicationToWire(publication));
   }
 
   private mayBe(command: Command): void {
@@ -191,6 +207,6 @@ function putOf(key: Buffer, value: Buffer, lease: string): Command {
   return { kind: 'put', key: keyOf(key), value, lease: lease as LeaseId, ...options };
 }
 
-function publicationOf(change: ConfigChange): Command {
+function publicationOf(change: ConfigChange): ConfigPublishCommand {
   return { kind: 'configPublish', changes: [change], preconditions: [], author: '', comment: '', publishedAtMs: 0 };
 }

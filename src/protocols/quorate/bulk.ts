@@ -1,11 +1,15 @@
 /** `quorate.v1.BulkService`: many small writes over one stream, acknowledged in order. */
+
 import { assert } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import { QuorateError, reasons } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
+import { prepareOperations } from '../../config/bulk-changes.js';
+import { needsPreparing } from '../../config/prepare.js';
 import type { BulkRefused, Outcome } from '../../machine/types.js';
 import { need } from '../../model/grant.js';
+import type { ConfigChange } from '../../model/publication.js';
 import { type BulkRefusalIn, BulkWriteResponse, bulkService } from '../../proto/bulk.js';
 import type { Message } from '../../proto/schema.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
@@ -13,7 +17,7 @@ import type { Handlers } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import type { Conversation } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
-import { type BulkPacket, type Refuse, readPacket } from './bulk-packet.js';
+import { type BulkPacket, type Refuse, readPacket, type Substitute } from './bulk-packet.js';
 
 /** Requests are read by hand, from their bytes. */
 const asBytes: Message<object, Buffer> = {
@@ -33,6 +37,8 @@ class BulkConversation implements Conversation<Buffer> {
   private halfClosed = false;
   private over = false;
   private paused = false;
+  /** The documents of a packet are being checked; no other is taken meanwhile. */
+  private preparing = false;
   /** The caller reads its answers. */
   private room = true;
 
@@ -46,7 +52,31 @@ class BulkConversation implements Conversation<Buffer> {
 
   onMessage(request: Buffer): void {
     if (this.over) return;
-    const packet = readPacket(request, Date.now(), this.call.replica.isFull ? this.refuse : undefined);
+    const unprepared = new Map<number, ConfigChange>();
+    const packet = this.read(request, (change, position) => {
+      if (needsPreparing(this.call.machine, change)) unprepared.set(position, change);
+      return undefined;
+    });
+    if (unprepared.size === 0) this.send(packet);
+    else this.prepareAndSend(request, unprepared);
+  }
+
+  private read(request: Buffer, substitute: Substitute): BulkPacket {
+    return readPacket(request, Date.now(), this.call.replica.isFull ? this.refuse : undefined, substitute);
+  }
+
+  private prepareAndSend(request: Buffer, changes: ReadonlyMap<number, ConfigChange>): void {
+    this.preparing = true;
+    this.call.after(
+      prepareOperations(this.call, changes, () => this.over),
+      (prepared) => {
+        this.preparing = false;
+        if (!this.over) this.send(this.read(request, (_change, position) => prepared.get(position)));
+      },
+    );
+  }
+
+  private send(packet: BulkPacket): void {
     const deadline = performance.now() + limits.bulkDeadlineMs;
     const onOutcome: OutcomeCallback = (error, outcome) => {
       if (this.over) return;
@@ -68,7 +98,7 @@ class BulkConversation implements Conversation<Buffer> {
 
   onHalfClose(): void {
     this.halfClosed = true;
-    if (this.waiting.length === 0) this.end();
+    if (this.waiting.length === 0 && !this.preparing) this.end();
   }
 
   /** What is on its way is given up: the client sends it again elsewhere. */
@@ -88,7 +118,7 @@ class BulkConversation implements Conversation<Buffer> {
     const header = headerOf(this.call.replica, result.revision);
     const refusals = result.refusals.map((refused) => refusalOf(first, refused));
     this.room = this.call.write(BulkWriteResponse.encode({ header, upTo: last, refusals }));
-    if (this.halfClosed && this.waiting.length === 0) this.end();
+    if (this.halfClosed && this.waiting.length === 0 && !this.preparing) this.end();
     else this.holdInput();
   }
 

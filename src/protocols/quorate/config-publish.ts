@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { type Submission, submitPublication } from '../../config/pipeline.js';
-import type { Wish, WishedChange, WishedContent } from '../../config/wish.js';
+import { checkSize, type Wish, type WishedChange, type WishedContent } from '../../config/wish.js';
 import type { Machine } from '../../machine/machine.js';
 import type { DocumentName } from '../../model/config-keys.js';
 import type { ConfigChange, Label } from '../../model/publication.js';
@@ -33,13 +33,11 @@ import type {
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { replyToPublisher, requireWait } from './consumers.js';
-
-/** What protobuf adds to the texts and bytes of one change in a command, at most. */
-const changeOverheadBytes = 160;
+import { layeringOf } from './layers.js';
 
 export function onPut(request: PutConfigRequest, call: UnaryCall<PutConfigResponseIn>): void {
   checkProvenance(request);
-  const content = contentOf(request.value, request.contentType, '', request.secret);
+  const content = { ...contentOf(request.value, request.contentType, '', request.secret), ...layeringOf(request, '') };
   const change = changeOf(request.namespace, request.key, content, request.ifVersion, '');
   publish(call, { changes: [change], preconditions: [] }, request, oneVersion);
 }
@@ -163,9 +161,10 @@ function answering<Response extends object>(
   wished: readonly DocumentName[],
   answer: Answer<Response>,
 ): Submission<'configPublish'>['done'] {
-  return (result, revision, { changes }) => {
+  return (result, revision, { changes, merged }) => {
     const documents = changes.length > 0 ? changes : wished;
-    replyToPublisher(call, waitMs, { documents, revision }, answer(result, headerOf(call.replica, revision)));
+    const response = answer(result, headerOf(call.replica, revision));
+    replyToPublisher(call, waitMs, { documents, revision }, merged ? { ...response, merged } : response);
   };
 }
 
@@ -196,7 +195,7 @@ function checkedChange(change: ChangeRequest, i: number): WishedChange {
   const { put } = change;
   if (Boolean(put) === Boolean(change.delete))
     throw new QuorateError('INVALID_FIELD', `changes[${i}] must either put or delete`, { field: `changes[${i}]` });
-  const content = put ? contentOf(put.value, put.contentType, at, put.secret) : 'delete';
+  const content = put ? { ...contentOf(put.value, put.contentType, at, put.secret), ...layeringOf(put, at) } : 'delete';
   return changeOf(change.namespace, change.key, content, change.ifVersion, at);
 }
 
@@ -217,20 +216,6 @@ function checkDistinct(changes: readonly ConfigChange[]): void {
       throw new QuorateError('DUPLICATE_KEY', `changes names ${name} more than once`, { namespace, key });
     seen.add(name);
   }
-}
-
-/** All of a publication travels and is stored as one command. */
-function checkSize(changes: readonly ConfigChange[]): void {
-  let bytes = limits.commentLength * 3 + limits.labelLength * 3;
-  for (const { namespace, key, content } of changes) {
-    bytes += changeOverheadBytes + namespace.length + key.length;
-    if (content !== 'delete') bytes += content.value.length + content.contentType.length * 3;
-  }
-  if (bytes > limits.commandBytes)
-    throw new QuorateError(
-      'REQUEST_TOO_LARGE',
-      `changes of about ${bytes} bytes in all must have at most ${limits.commandBytes}: publish in parts`,
-    );
 }
 
 function oneVersion(

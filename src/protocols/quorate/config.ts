@@ -59,7 +59,7 @@ export function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigRespon
   });
 }
 
-function missing(machine: Machine, namespace: string, key: string, version: number): QuorateError {
+export function missing(machine: Machine, namespace: string, key: string, version: number): QuorateError {
   if (version === 0 || machine.configHistory(namespace, key, 0, 1).length === 0) return notFound(namespace, key);
   return new QuorateError('VERSION_NOT_FOUND', `${namespace}/${key} has no version ${version}, or none any more`, {
     namespace,

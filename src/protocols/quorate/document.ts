@@ -8,6 +8,7 @@ import type { Access } from '../../server/access.js';
 const noValue = Buffer.alloc(0);
 /** Upper bounds for the encoded message: bytes of one UTF-16 unit, and of numbers, tags, lengths and the hash together. */
 const bytesPerChar = 3;
+const layerBytes = 20;
 const fixedBytes = 180;
 
 /** The message for one version of a config document. @param call undefined: a secret is withheld */
@@ -20,6 +21,7 @@ export function documentOf(version: Given, withValue: boolean, call?: Access): D
     contentType: version.contentType,
     sha256: version.sha256,
     author: version.author,
+    layers: version.source?.layers.slice(),
     comment: version.comment,
     publishedAtMs: version.publishedAtMs,
     revision: version.revision,
@@ -38,6 +40,7 @@ export function documentOf(version: Given, withValue: boolean, call?: Access): D
 /** At most how many bytes the message takes: pages are bounded by it. */
 export function documentSize(version: ConfigVersion, withValue: boolean): number {
   const texts = version.contentType.length + version.author.length + version.comment.length;
-  const names = version.namespace.length + version.key.length;
+  let names = version.namespace.length + version.key.length;
+  for (const layer of version.source?.layers ?? []) names += layerBytes + layer.namespace.length + layer.key.length;
   return fixedBytes + names + texts * bytesPerChar + (withValue ? version.value.length : 0);
 }

@@ -1,6 +1,6 @@
 import { type Input, partsOf, type RouteName } from '../../../src/api/routes.js';
 import { requestOf } from '../../support/http-api.js';
-import { document, noRelease, registration } from './native-rows.js';
+import { document, noRelease, registration, schema } from './native-rows.js';
 import { http, type Needs, type Options, type Row } from './row.js';
 
 function row<Name extends RouteName>(name: Name, needs: Needs, input: Input<Name>, options?: Options): Row {
@@ -32,6 +32,14 @@ export const httpRows: readonly Row[] = [
   row('PUT /services/{namespace}/{service}/instances/{id}/status', manages, { ...instance, status: 'DOWN' }),
   row('POST /services/{namespace}/{service}/instances/{id}/drain', manages, instance),
   row('GET /services/{namespace}/{service}/instances/{id}/drain', finds, instance),
+  row('GET /namespaces/{namespace}/settings', reads, { namespace: 'prod' }, lists),
+  row('PUT /namespaces/{namespace}/settings', ['admin'], { namespace: 'prod', checkForm: true }),
+  row('GET /schemas/{namespace}', reads, { namespace: 'prod' }, lists),
+  row('GET /schemas/{namespace}/{pattern...}', reads, schema, { ...lists, fails: /no schema/ }),
+  row('PUT /schemas/{namespace}/{pattern...}', ['config write prod/web/*'], { ...schema, text: '{}' }),
+  row('DELETE /schemas/{namespace}/{pattern...}', ['config write prod/web/*'], schema, { fails: /no schema/ }),
+  row('POST /check/{namespace}/{key...}', writes, { ...document, value: { text: '2' } }),
+  row('GET /source/{namespace}/{key...}', reads, document),
   row('GET /documents', reads, {}, lists),
   row('GET /documents/{namespace}/{key...}', reads, document),
   row('PUT /documents/{namespace}/{key...}', writes, { ...document, value: { text: '2' } }),

@@ -2,6 +2,7 @@ import { tokenHash } from '../../../src/base/token-secret.js';
 import { auditService } from '../../../src/proto/audit.js';
 import { authService } from '../../../src/proto/auth.js';
 import { bulkService } from '../../../src/proto/bulk.js';
+import { configRulesService, schemaService } from '../../../src/proto/config-rules.js';
 import { clusterService, configService, registryService } from '../../../src/proto/quorate.js';
 import { releaseService } from '../../../src/proto/release.js';
 import { secretService } from '../../../src/proto/secret.js';
@@ -12,6 +13,7 @@ const value = Buffer.from('1');
 /** test/config/releases.test.ts has the rights to a release that exists. */
 export const noRelease = { fails: /has no release/, lists: true } as const;
 export const document = { namespace: 'prod', key: 'web/a' };
+export const schema = { namespace: 'prod', pattern: 'web/*' };
 const instance = { namespace: 'prod', service: 'web', id: 'w1' };
 export const registration = { instance: { ...instance, address: '127.0.0.1', port: 80 }, ttlMs: 60_000 };
 const member = { name: 'n4', clientAddress: '127.0.0.1:1', peerAddress: '127.0.0.1:2' };
@@ -40,6 +42,14 @@ const changes = [
 
 export const nativeRows: readonly Row[] = [
   grpc(configService.get, reads, document),
+  grpc(configRulesService.getSource, reads, document),
+  grpc(configRulesService.getNamespace, reads, document, { lists: true }),
+  grpc(configRulesService.putNamespace, ['admin'], { namespace: 'prod', settings: { checkForm: true } }),
+  grpc(schemaService.put, ['config write prod/web/*'], { ...schema, text: '{}' }),
+  grpc(schemaService.delete, ['config write prod/web/*'], schema, { fails: /no schema/ }),
+  grpc(schemaService.get, reads, schema, { fails: /no schema/, lists: true }),
+  grpc(schemaService.list, reads, schema, { lists: true }),
+  grpc(schemaService.check, writes, { changes: [{ ...document, put: { value } }] }),
   grpc(configService.history, reads, document),
   grpc(configService.list, ['config read prod/web/*'], { namespace: 'prod', prefix: 'web/' }),
   grpc(configService.watch, reads, document, { streams: true }),

@@ -1,5 +1,5 @@
 /** How commands take the content of a document. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { strangeEncoding, toUtf8 } from '../../../base/people-text.js';
 import type { PublishChange } from '../../../client/index.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
@@ -11,6 +11,7 @@ export interface ContentOptions {
   readonly file?: string;
   readonly contentType?: string;
   readonly secret?: boolean;
+  readonly part?: 'own' | 'whole';
   readonly toUtf8?: boolean;
 }
 
@@ -25,6 +26,12 @@ export function addContentOptions(command: Command): Command {
     .option('--file <file>', 'take the value from a file', filePath)
     .option('--secret', 'keep it sealed, and its later versions too; without a value it is asked for')
     .option('--content-type <type>', 'such as application/json')
+    .addOption(
+      new Option('--part <part>', 'what the value is of a layered document; whole ends the layering').choices([
+        'own',
+        'whole',
+      ]),
+    )
     .option('--to-utf8', 'convert text in UTF-16 or Windows-1252 to UTF-8, and drop a byte order mark');
 }
 
@@ -41,7 +48,7 @@ export async function givenContent(
   const strange = noText.test(options.contentType ?? '') ? undefined : strangeEncoding(bytes);
   if (strange !== undefined) terminal.complain(`warning: the value ${strange}; --to-utf8 converts it`);
   if (!options.secret) warnOfSyntax(`${name.namespace}/${name.key}`, bytes, options.contentType, terminal);
-  return { put: bytes, secret: options.secret, contentType: options.contentType };
+  return { put: bytes, secret: options.secret, contentType: options.contentType, part: options.part };
 }
 
 function converted(bytes: Uint8Array): Uint8Array {
@@ -51,7 +58,11 @@ function converted(bytes: Uint8Array): Uint8Array {
   return text;
 }
 
-async function bytesOf(value: string | undefined, file: string | undefined, terminal: Terminal): Promise<Uint8Array> {
+export async function bytesOf(
+  value: string | undefined,
+  file: string | undefined,
+  terminal: Terminal,
+): Promise<Uint8Array> {
   if (file !== undefined) {
     if (value !== undefined) throw new CommandError('give either a value or --file, not both', CommandExit.USAGE);
     try {

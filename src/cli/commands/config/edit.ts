@@ -15,6 +15,7 @@ import { asMeant } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { asWritten, mergedText } from './layering.js';
 import { syntaxProblem } from './syntax.js';
 
 interface EditOptions extends ChangeOptions {
@@ -24,6 +25,8 @@ interface EditOptions extends ChangeOptions {
 interface Draft {
   readonly name: DocumentName;
   readonly before: ConfigDocument | undefined;
+  /** What the editor was given. */
+  readonly old: Uint8Array | undefined;
   readonly contentType: string;
   readonly file: string;
 }
@@ -45,7 +48,8 @@ Examples:
     )
     .action((name: DocumentName, options: EditOptions, self: Command) =>
       withClient(self, terminal, async (session) => {
-        const draft = newDraft(name, await session.client.config.get(name), options);
+        const before = await session.client.config.get(name);
+        const draft = newDraft({ name, before, old: await asWritten(before, session) }, options);
         const discard = () => rmSync(path.dirname(draft.file), { recursive: true, force: true });
         try {
           await publish(draft, await edit(draft, terminal), options, session, terminal);
@@ -60,20 +64,19 @@ Examples:
 }
 
 /** In a folder that only the user can open, and named so that the editor knows the syntax. */
-function newDraft(name: DocumentName, before: ConfigDocument | undefined, options: EditOptions): Draft {
+function newDraft({ name, before, old }: Pick<Draft, 'name' | 'before' | 'old'>, options: EditOptions): Draft {
   if (before) checkHasValue(before);
   const contentType = options.contentType ?? before?.contentType ?? contentTypeFor(name.key);
   const syntax = /json|yaml/.exec(contentType)?.[0];
   const ending = syntax && contentTypeFor(name.key) === '' ? `.${syntax}` : '';
   const fileName = `${name.namespace}-${name.key}`.replace(/[^\w.]/g, '-').slice(-100) + ending;
   const file = path.join(mkdtempSync(path.join(tmpdir(), 'quorate-edit-')), fileName);
-  writeFileSync(file, before?.value ?? '', { mode: 0o600 });
-  return { name, before, contentType, file };
+  writeFileSync(file, old ?? '', { mode: 0o600 });
+  return { name, before, old, contentType, file };
 }
 
-function changedValue({ file, before }: Draft): Uint8Array | undefined {
+function changedValue({ file, old = new Uint8Array() }: Draft): Uint8Array | undefined {
   if (!existsSync(file)) return undefined;
-  const old = before?.value ?? new Uint8Array();
   const value = asMeant(readFileSync(file), old);
   return Buffer.compare(value, old) === 0 ? undefined : value;
 }
@@ -104,7 +107,7 @@ async function runEditor(file: string, { environment, interactive }: Terminal): 
 }
 
 async function publish(
-  { name, before, contentType }: Draft,
+  { name, before, old, contentType }: Draft,
   value: Uint8Array | undefined,
   options: EditOptions,
   session: Session,
@@ -114,11 +117,18 @@ async function publish(
   const ifVersion = before?.version ?? 0;
   if (!value) return session.answer({ ...name, version: ifVersion, changed: false }, () => `${title}: not changed`);
   await session.tellCluster();
-  if (!session.format && !before?.secret) terminal.write(`${diffText(difference(before?.value, value), terminal)}\n`);
+  if (!session.format && !before?.secret) terminal.write(`${diffText(difference(old, value), terminal)}\n`);
   const strange = strangeEncoding(value);
   if (strange !== undefined) terminal.complain(`warning: the value ${strange}`);
   const comment = options.comment ?? (await terminal.ask('Comment (Enter publishes, Ctrl-C does not): ', 'shown'));
   const said = await changeOptions({ ...options, comment, ifVersion }, session.ownName);
-  const published = await session.client.config.put(name, value, { ...said, contentType });
-  session.answer({ ...name, ...published, changed: true }, () => `${title}: version ${published.version}`);
+  const published = await session.client.config.put(name, value, {
+    ...said,
+    contentType,
+    part: before?.layers && 'own',
+  });
+  session.answer(
+    { ...name, ...published, changed: true },
+    () => `${title}: version ${published.version}${mergedText(name, published.merged)}`,
+  );
 }

@@ -1,4 +1,4 @@
-import { Argument, type Command } from 'commander';
+import { Argument, type Command, Option } from 'commander';
 import { checkHasValue } from '../../../client/document.js';
 import { callCommand } from '../../call.js';
 import { consumerOption } from '../../consumer-option.js';
@@ -7,11 +7,14 @@ import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
+import { type SourceFlags, showSource } from './layering.js';
 
 export function getCommand(terminal: Terminal): Command {
   return callCommand('get', 'print the value of a document, byte for byte')
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
     .option('--version <n>', 'an older version', positive)
+    .option('--own', 'of a layered document: only its own part')
+    .addOption(new Option('--origins', 'of a layered document: where each value came from').conflicts('own'))
     .addOption(consumerOption())
     .addHelpText(
       'after',
@@ -21,11 +24,13 @@ Examples:
   quorate config get prod/logo.png > logo.png
   quorate config get prod/db/url --version 3 --json`,
     )
-    .action((name: DocumentName, options: { version?: number }, command: Command) =>
-      withClient(command, terminal, async ({ client, format, answer }) => {
+    .action((name: DocumentName, options: SourceFlags & { version?: number }, command: Command) =>
+      withClient(command, terminal, async (session) => {
+        const { client, format, answer } = session;
         const document = await client.config.get(name, options);
         if (!document) throw notFound(name, options.version);
         checkHasValue(document);
+        if (options.own || options.origins) return showSource(document, options, session, terminal);
         if (format) return answer(revealedJson(document), String);
         terminal.write(document.value);
         // A person's prompt should begin on its own line; programs get the bytes and nothing else.

@@ -7,6 +7,7 @@ import { releaseText } from '../../release-text.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
+import { layersText } from './layering.js';
 
 interface HistoryOptions {
   readonly limit?: number;
@@ -35,6 +36,7 @@ Examples:
           withoutValues: options.values !== true,
         });
         const releases = await releaseTexts(client.config, name, versions);
+        const isLayered = versions.some(({ layers }) => layers);
         answer({ versions: versions.map(options.values ? documentWithValueJson : documentJson) }, () =>
           table(
             [
@@ -44,6 +46,7 @@ Examples:
               'COMMENT',
               'TYPE',
               options.values ? 'VALUE' : 'SHA-256',
+              ...(isLayered ? ['LAYERS'] : []),
               ...(releases.size > 0 ? ['RELEASE'] : []),
             ],
             versions.map((document) => [
@@ -51,6 +54,7 @@ Examples:
               ...publication(document),
               document.contentType,
               options.values || document.sha256 === '' ? valuePreview(document) : document.sha256.slice(0, 12),
+              ...(isLayered ? [layersText(document.layers ?? [])] : []),
               releases.get(document.release) ?? 'for all',
             ]),
           ),

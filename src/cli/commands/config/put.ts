@@ -5,6 +5,7 @@ import { withClient } from '../../session.js';
 import { hint, type Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { addContentOptions, type ContentOptions, givenContent } from './content-options.js';
+import { mergedText } from './layering.js';
 import { concludeWait, waitOption } from './uptake-text.js';
 
 interface PutOptions extends ContentOptions, ChangeOptions {}
@@ -36,7 +37,10 @@ Examples:
           ...(await changeOptions(options, ownName)),
           ...content,
         });
-        answer({ ...name, ...published }, () => `${name.namespace}/${name.key}: version ${published.version}`);
+        answer(
+          { ...name, ...published },
+          () => `${name.namespace}/${name.key}: version ${published.version}${mergedText(name, published.merged)}`,
+        );
         concludeWait(published.uptake, format, terminal);
         if (published.version === 1 && !format)
           hint(

@@ -4,6 +4,7 @@ import { type DocumentName, documentName, positive } from '../../parse.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { mergedText } from './layering.js';
 import { concludeWait, waitOption } from './uptake-text.js';
 
 export function rollbackCommand(terminal: Terminal): Command {
@@ -23,7 +24,8 @@ Example:
         const published = await client.config.rollback(name, options.to, await changeOptions(options, ownName));
         answer(
           { ...name, ...published, toVersion: options.to },
-          () => `${name.namespace}/${name.key}: version ${published.version} with the content of version ${options.to}`,
+          () =>
+            `${name.namespace}/${name.key}: version ${published.version} with the content of version ${options.to}${mergedText(name, published.merged)}`,
         );
         concludeWait(published.uptake, format, terminal);
       }),

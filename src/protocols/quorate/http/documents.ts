@@ -10,6 +10,7 @@ import { CONFIG_ROOT, parseConfigKey } from '../../../model/config-keys.js';
 import { namesBelow, need } from '../../../model/grant.js';
 import { isSecret } from '../../../model/secret.js';
 import { checkConfigKey, checkNamespace } from '../../../model/validate.js';
+import { parts } from '../../../proto/config-rules.js';
 import { type ConfigChangeIn, configService, type Document } from '../../../proto/quorate.js';
 import type { Access } from '../../../server/access.js';
 import type { UnaryCall } from '../../../server/unary-call.js';
@@ -36,7 +37,11 @@ export const documentRoutes = {
   'PUT /documents/{namespace}/{key...}': native(
     configService.put,
     onPut,
-    (input, call) => ({ ...signed(input, call), value: bytesFrom(input.value, 'value') }),
+    (input, call) => ({
+      ...signed(input, call),
+      value: bytesFrom(input.value, 'value'),
+      part: input.part && parts[input.part],
+    }),
     published,
   ),
   'DELETE /documents/{namespace}/{key...}': native(configService.delete, onDelete, signed, published),
@@ -89,12 +94,12 @@ export function changesFrom({
   readonly namespace: string;
   readonly changes: readonly DocumentChange[];
 }): ConfigChangeIn[] {
-  return changes.map(({ key, ifVersion, delete: deletes, value, ...content }, i) => ({
+  return changes.map(({ key, ifVersion, delete: deletes, value, part, ...content }, i) => ({
     namespace,
     key,
     ifVersion,
     delete: deletes,
-    put: value && { ...content, value: bytesFrom(value, `changes[${i}].value`) },
+    put: value && { ...content, part: part && parts[part], value: bytesFrom(value, `changes[${i}].value`) },
   }));
 }
 
@@ -114,6 +119,7 @@ export function newestSummary(key: Key, machine: Machine): DocumentSummary | und
 function documentSummary(document: ConfigVersion | Document): DocumentSummary {
   const secret = 'secret' in document ? document.secret : isSecret(document);
   const { namespace, key, version, revision, deleted, contentType, value, author, comment, publishedAtMs } = document;
+  const layers = 'layers' in document ? document.layers : document.source?.layers;
   return {
     namespace,
     key,
@@ -123,6 +129,9 @@ function documentSummary(document: ConfigVersion | Document): DocumentSummary {
     deleted,
     contentType,
     size: secret ? 0 : value.length,
+    layers: layers?.length
+      ? layers.map((each) => ({ namespace: each.namespace, key: each.key, version: each.version }))
+      : undefined,
     secret: secret || undefined,
     forgotten: document.forgotten ? true : undefined,
     author,

@@ -8,6 +8,7 @@ import { auditRoutes } from './audit.js';
 import { SharedCatalog } from './catalog.js';
 import { clusterRoutes } from './cluster.js';
 import { ClusterSurvey } from './cluster-survey.js';
+import { configRuleRoutes } from './config-rules.js';
 import { documentRoutes } from './documents.js';
 import { EventFeed } from './event-feed.js';
 import { eventRoutes } from './events.js';
@@ -38,6 +39,7 @@ export function serveHttpApi(side: HttpSide, calls: Calls, instances: InstanceMi
     ...eventRoutes(new EventFeed(calls, catalogs, survey)),
     ...serviceRoutes(catalogs),
     ...instanceRoutes(calls, catalogs),
+    ...configRuleRoutes,
     ...documentRoutes,
     ...releaseRoutes,
     ...subscriberRoutes(calls, catalogs),

@@ -1,0 +1,50 @@
+/** What the commands share that publish or show layered documents. */
+
+import type { ConfigDocument, Layer, Merged } from '../../../client/index.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import type { DocumentName } from '../../parse.js';
+import type { Session } from '../../session.js';
+import { escapeControls, table } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+export function layersText(layers: readonly Layer[]): string {
+  return layers.map(({ namespace, key, version }) => `${namespace}/${key}@${version}`).join(', ');
+}
+
+/** Further lines for the answer to a publication of this document. */
+export function mergedText({ namespace, key }: DocumentName, merged: readonly Merged[] = []): string {
+  return merged
+    .filter(({ name, removed }) => name !== `${namespace}/${key}` || removed.length > 0)
+    .map(
+      ({ name, removed }) =>
+        `\n${name}: merged${removed.length > 0 ? `; null removes ${escapeControls(removed.join(', '))}` : ''}`,
+    )
+    .join('');
+}
+
+export interface SourceFlags {
+  readonly own?: boolean;
+  readonly origins?: boolean;
+}
+
+export async function showSource(
+  document: ConfigDocument,
+  { origins }: SourceFlags,
+  { client, format, answer }: Session,
+  terminal: Terminal,
+): Promise<void> {
+  if (!document.layers) throw new CommandError(`${document.name} has no layers`, CommandExit.PRECONDITION);
+  const source = await client.config.source(document, { version: document.version, origins });
+  const rows = source.origins.map(({ path, value, name, version }) => [path, value, `${name}@${version}`]);
+  if (origins || format) answer(source, () => table(['PATH', 'VALUE', 'FROM'], rows));
+  else terminal.write(terminal.interactive ? `${source.own.trimEnd()}\n` : source.own);
+}
+
+/** The document as people write it: of a layered one, the own part. */
+export async function asWritten(
+  document: ConfigDocument | undefined,
+  { client }: Session,
+): Promise<Uint8Array | undefined> {
+  if (!document?.layers) return document?.value;
+  return Buffer.from((await client.config.source(document, { version: document.version })).own);
+}

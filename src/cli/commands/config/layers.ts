@@ -1,0 +1,79 @@
+import type { Command } from 'commander';
+import { contentTypeFor } from '../../../base/content-type.js';
+import { checkHasValue } from '../../../client/document.js';
+import type { ConfigClient } from '../../../client/index.js';
+import { fullName } from '../../../model/config-keys.js';
+import { callCommand } from '../../call.js';
+import { notFound } from '../../not-found.js';
+import { type DocumentName, documentName } from '../../parse.js';
+import { type Session, withClient } from '../../session.js';
+import type { Terminal } from '../../terminal.js';
+import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { asWritten, layersText, mergedText } from './layering.js';
+
+interface LayersOptions extends ChangeOptions {
+  readonly none?: boolean;
+}
+
+export function layersCommand(terminal: Terminal): Command {
+  const command = callCommand('layers', 'show or set the documents that a document builds on')
+    .argument('<document>', 'namespace/key', documentName)
+    .argument('[layers...]', 'namespace/key of each, the lowest first', (text, before: DocumentName[] = []) => [
+      ...before,
+      documentName(text),
+    ])
+    .option('--none', 'end the layering; the document keeps its value');
+  return addChangeOptions(command)
+    .addHelpText(
+      'after',
+      `
+What the document had becomes its own part, which lies on top. It is merged anew whenever one of its layers is published.
+
+Examples:
+  quorate config layers prod/web/app.yaml base/defaults.yaml env/eu.yaml
+  quorate config layers prod/web/app.yaml
+  quorate config get prod/web/app.yaml --origins`,
+    )
+    .action((name: DocumentName, layers: DocumentName[], options: LayersOptions, self: Command) => {
+      if (options.none && layers.length > 0) self.error('error: give either layers or --none, not both');
+      return withClient(self, terminal, (session) =>
+        layers.length > 0 || options.none ? set(name, layers, options, session) : show(name, session),
+      );
+    });
+}
+
+async function show(name: DocumentName, { client, answer }: Session): Promise<void> {
+  const { version, layers, dependents } = await client.config.source(name);
+  answer({ ...name, version, layers, dependents }, () =>
+    [`builds on: ${layersText(layers) || 'nothing'}`, `layer of:  ${dependents.join(', ') || 'nothing'}`].join('\n'),
+  );
+}
+
+async function set(
+  name: DocumentName,
+  layers: DocumentName[],
+  options: LayersOptions,
+  session: Session,
+): Promise<void> {
+  const { config } = session.client;
+  const before = await config.get(name, { forAll: true });
+  if (!before && options.none) throw notFound(name, undefined);
+  if (before) checkHasValue(before);
+  const value = (options.none ? before?.value : await asWritten(before, session)) ?? '';
+  const published = await config.put(name, value, {
+    ifVersion: before?.version ?? 0,
+    ...(await changeOptions(options, session.ownName)),
+    contentType: before?.contentType || contentTypeFor(name.key) || (await typeOf(layers.at(-1), config)),
+    part: options.none ? 'whole' : 'own',
+    layers,
+  });
+  const title = fullName(name);
+  session.answer(
+    { ...name, ...published },
+    () => `${title}: version ${published.version}${mergedText(name, published.merged)}`,
+  );
+}
+
+async function typeOf(layer: DocumentName | undefined, config: ConfigClient): Promise<string> {
+  return layer ? (await config.get(layer))?.contentType || contentTypeFor(layer.key) : '';
+}

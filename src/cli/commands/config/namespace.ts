@@ -1,0 +1,33 @@
+import type { Command } from 'commander';
+import type { NamespaceSettings } from '../../../client/index.js';
+import { callCommand, hasOwnOptions } from '../../call.js';
+import { namespaceName } from '../../parse.js';
+import { withClient } from '../../session.js';
+import { table } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+export function namespaceCommand(terminal: Terminal): Command {
+  return callCommand('namespace', 'show or change what holds for all documents of a namespace')
+    .argument('<namespace>', 'such as prod', namespaceName)
+    .option('--check-form', 'refuse JSON, YAML and TOML that is not well-formed, also without a schema')
+    .option('--no-check-form', 'take any bytes where no schema covers them')
+    .addHelpText(
+      'after',
+      `
+Only administrators change the settings. Documents that are there stay as they are.
+
+Examples:
+  quorate config namespace staging --check-form
+  quorate config namespace prod`,
+    )
+    .action((namespace: string, options: Partial<NamespaceSettings>, self: Command) =>
+      withClient(self, terminal, async ({ client: { config }, answer }) => {
+        const settings = await (hasOwnOptions(options)
+          ? config.putNamespace(namespace, options)
+          : config.namespace(namespace));
+        answer({ namespace, ...settings }, () =>
+          table(['NAMESPACE', 'CHECK FORM'], [[namespace, settings.checkForm ? 'yes' : 'no']]),
+        );
+      }),
+    );
+}

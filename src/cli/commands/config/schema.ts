@@ -1,0 +1,101 @@
+import { type Command, InvalidArgumentError } from 'commander';
+import { QuorateError } from '../../../base/errors.js';
+import { readPeopleText } from '../../../base/people-text.js';
+import type { PutSchemaOptions } from '../../../client/index.js';
+import { callCommand } from '../../call.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import { type DocumentName, documentPrefix, filePath } from '../../parse.js';
+import { withClient } from '../../session.js';
+import { withSubcommands } from '../../subcommands.js';
+import { table } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+import { bytesOf } from './content-options.js';
+
+const nameHelp = "namespace/key, or 'namespace/prefix*'";
+
+/** `quorate config schema …` */
+export function schemaCommands(): Command {
+  return withSubcommands(callCommand('schema', 'JSON Schemas that documents must fit'), {
+    put: async () => putCommand,
+    get: async () => getCommand,
+    list: async () => listCommand,
+    delete: async () => deleteCommand,
+  });
+}
+
+function schemaName(text: string): string {
+  if (!/^[^/]+\/.*[^/]$/.test(text))
+    throw new InvalidArgumentError("Name a document, or a prefix and a star: prod/app.json, 'prod/web/*', 'prod/*'.");
+  return text;
+}
+
+function putCommand(terminal: Terminal): Command {
+  return callCommand('put', 'set the schema of a document, or of all under a prefix')
+    .argument('<name>', nameHelp, schemaName)
+    .argument('<file>', 'JSON Schema 2020-12 or draft-07; - reads it from standard input', filePath)
+    .option('--from-now-on', 'do not check the documents that are there')
+    .option('--dry-run', 'check, and set nothing')
+    .addHelpText(
+      'after',
+      `
+If documents are there that do not fit, nothing is set and the exit code is 4.
+
+Examples:
+  quorate config schema put 'prod/web/*' web.schema.json
+  quorate config schema put prod/app.json app.schema.json --dry-run`,
+    )
+    .action(async (name: string, file: string, { fromNowOn, dryRun }: PutSchemaOptions, self: Command) => {
+      const { text, problem } = readPeopleText(
+        await (file === '-' ? terminal.readInput() : bytesOf(undefined, file, terminal)),
+      );
+      if (problem) throw new CommandError(`${file} ${problem}`, CommandExit.USAGE);
+      await withClient(self, terminal, async ({ client, answer }) => {
+        const { revision } = await client.config.schemas.put(name, text, { fromNowOn, dryRun });
+        answer({ name, revision, applied: !dryRun }, () => `schema ${name} ${dryRun ? 'would be' : 'is'} set`);
+      });
+    });
+}
+
+function getCommand(terminal: Terminal): Command {
+  return callCommand('get', 'print a schema')
+    .argument('<name>', nameHelp, schemaName)
+    .addHelpText('after', "\nExample:\n  quorate config schema get 'prod/web/*'")
+    .action((name: string, _options: object, self: Command) =>
+      withClient(self, terminal, async ({ client, answer }) => {
+        const schema = await client.config.schemas.get(name);
+        if (!schema) throw new QuorateError('SCHEMA_NOT_FOUND', `there is no schema ${name}`);
+        answer(schema, () => schema.text.trimEnd());
+      }),
+    );
+}
+
+function listCommand(terminal: Terminal): Command {
+  return callCommand('list', 'list the schemas of a namespace, or those that cover a document')
+    .argument('<prefix>', 'namespace, or namespace/key', documentPrefix)
+    .addHelpText(
+      'after',
+      '\nExamples:\n  quorate config schema list prod\n  quorate config schema list prod/web/limits.json',
+    )
+    .action(({ namespace, key }: DocumentName, _options: object, self: Command) =>
+      withClient(self, terminal, async ({ client, answer }) => {
+        const schemas = await client.config.schemas.list(namespace, { key });
+        answer({ schemas }, () =>
+          table(
+            ['SCHEMA', 'REVISION'],
+            schemas.map(({ name, revision }) => [name, revision]),
+          ),
+        );
+      }),
+    );
+}
+
+function deleteCommand(terminal: Terminal): Command {
+  return callCommand('delete', 'delete a schema; its documents stay')
+    .argument('<name>', nameHelp, schemaName)
+    .addHelpText('after', "\nExample:\n  quorate config schema delete 'prod/web/*'")
+    .action((name: string, _options: object, self: Command) =>
+      withClient(self, terminal, async ({ client, answer }) => {
+        answer({ name, ...(await client.config.schemas.delete(name)) }, () => `schema ${name} is deleted`);
+      }),
+    );
+}

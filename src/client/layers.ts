@@ -1,0 +1,80 @@
+/** Documents that build on others. */
+import {
+  type CheckConfigResponse,
+  configRulesService,
+  type GetSourceResponse,
+  parts,
+  schemaService,
+} from '../proto/config-rules.js';
+import { list, oneOf } from './checks.js';
+import type { DocumentName, Layer } from './document.js';
+import type { ReadOptions } from './options.js';
+
+export interface LayerOptions {
+  /** What the document builds on from now on, the lowest first. The value is its own part. */
+  readonly layers?: readonly DocumentName[];
+  /** Needed for a document that has layers: the value is its own part, or the whole, which ends the layering. */
+  readonly part?: 'own' | 'whole';
+}
+
+/** A layered document that a publication has merged. */
+export interface Merged {
+  readonly name: string;
+  /** JSON Pointers of the values that a null has removed; the first 20. */
+  readonly removed: readonly string[];
+}
+
+export interface SourceOptions extends ReadOptions {
+  /** One of the kept versions instead of the one for all. */
+  readonly version?: number;
+  readonly origins?: boolean;
+}
+
+export interface Origin {
+  /** JSON Pointer of a value, and the beginning of that as JSON. */
+  readonly path: string;
+  readonly value: string;
+  /** The document that has set it. */
+  readonly name: string;
+  readonly version: number;
+}
+
+export interface DocumentSource {
+  readonly version: number;
+  /** The lowest first; none if the document is not layered. */
+  readonly layers: readonly Layer[];
+  /** What it lays over them. */
+  readonly own: string;
+  /** Only if they were asked for. */
+  readonly origins: readonly Origin[];
+  /** Documents that name it as a layer. */
+  readonly dependents: readonly string[];
+}
+
+export function layeringMessage(options: LayerOptions | undefined) {
+  const { part, layers } = options ?? {};
+  return {
+    part: part == null ? undefined : oneOf(parts, part, 'part'),
+    layers:
+      layers &&
+      list(layers, 'layers').map((name) => (typeof name === 'string' ? name : `${name.namespace}/${name.key}`)),
+  };
+}
+
+/** Nothing where no layers are concerned. */
+export function mergedOf(merged: readonly Merged[]): { readonly merged?: readonly Merged[] } {
+  return merged.length === 0 ? {} : { merged: merged.map(({ name, removed }) => ({ name, removed })) };
+}
+
+export const getSource = {
+  method: configRulesService.getSource,
+  convert: (source: GetSourceResponse): DocumentSource => ({
+    version: source.version,
+    layers: source.layers.map(({ namespace, key, version }) => ({ namespace, key, version })),
+    own: source.own,
+    origins: source.origins.map(({ path, value, name, version }) => ({ path, value, name, version })),
+    dependents: source.dependents,
+  }),
+};
+
+export const check = { method: schemaService.check, convert: ({ merged }: CheckConfigResponse) => mergedOf(merged) };

@@ -1,0 +1,61 @@
+import { present } from '../base/assert.js';
+import { asBuffer } from '../base/bytes.js';
+import { QuorateError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
+import type { JobDocument, JobInput, JobKind, JobOutput, JobSchema } from '../content/jobs.js';
+import { current } from '../instances/range-query.js';
+import { type DocumentName, fullName } from '../model/config-keys.js';
+import { schemaKey } from '../model/config-schema.js';
+import { need } from '../model/grant.js';
+import { isSecret } from '../model/secret.js';
+import type { Access } from '../server/access.js';
+import type { WishedContent } from './wish.js';
+
+/** Gathers what one job of the content thread needs, up to a limit, and runs it. */
+export class ContentJob {
+  bytes = 0;
+  private readonly schemas = new Map<string, JobSchema>();
+
+  constructor(private readonly call: Access) {}
+
+  document(name: DocumentName, content: WishedContent): JobDocument {
+    const { namespace, key } = name;
+    const { value, contentType } = content;
+    this.count(value.length + (content.source?.own.length ?? 0));
+    const confidential =
+      content.secret || isSecret(content) || !this.call.rights.allows(need.document('read', namespace, key));
+    // Of a view, the whole buffer would be sent to the thread.
+    return { name: fullName(name), key, contentType, value: new Uint8Array(value), confidential };
+  }
+
+  schema(namespace: string, pattern: string): JobSchema {
+    const name = `${namespace}/${pattern}`;
+    const known = this.schemas.get(name);
+    if (known) return known;
+    const { value } = present(current(this.call.machine, schemaKey(namespace, pattern)), 'a schema has its record');
+    this.count(value.length);
+    const schema = { name, text: asBuffer(value).toString() };
+    this.schemas.set(name, schema);
+    return schema;
+  }
+
+  async run<Kind extends JobKind>(kind: Kind, input: JobInput<Kind>): Promise<JobOutput<Kind>> {
+    const { contentWorker } = await import('./content-worker.js');
+    return contentWorker.run(kind, input, this.bytes, this.call.waitUntil);
+  }
+
+  private count(bytes: number): void {
+    this.bytes += bytes;
+    if (this.bytes > limits.contentJobBytes)
+      throw new QuorateError(
+        'CHECK_TOO_COSTLY',
+        `the documents, layers and schemas that this needs have more than ${limits.contentJobBytes} bytes`,
+      );
+  }
+}
+
+/** Whether a stored secret fits a schema tells something of it, and enough schemas tell all. */
+export function checkMayValidate(call: Access, { namespace, key }: DocumentName, content: WishedContent): void {
+  const denial = isSecret(content) && call.denialOf([need.document('secrets', namespace, key)]);
+  if (denial) throw denial;
+}

@@ -1,0 +1,124 @@
+/** A new schema is checked against all that it covers, and again against what has changed when the machine finds the command stale. */
+import { QuorateError } from '../base/errors.js';
+import { type Revision, revision as revisionOf } from '../base/ids.js';
+import { limits } from '../base/limits.js';
+import type { JobDocument } from '../content/jobs.js';
+import { type DocumentName, parseConfigKey } from '../model/config-keys.js';
+import { coveredKeys, covers, type SchemaName } from '../model/config-schema.js';
+import type { ConfigContent } from '../model/publication.js';
+import type { Access } from '../server/access.js';
+import type { Call } from '../server/call.js';
+import { ContentJob, checkMayValidate } from './content-job.js';
+
+export interface NewSchema extends SchemaName {
+  readonly text: string;
+  readonly fromNowOn: boolean;
+  readonly dryRun: boolean;
+  readonly requestId: string;
+}
+
+interface Covered extends DocumentName, ConfigContent {
+  /** Of what is not for all yet: "release 41207". */
+  readonly waitsIn?: string;
+}
+
+/** A job is full with either: other calls get their turns between jobs, here and in the thread. */
+const documentsPerJob = 100;
+const bytesPerJob = 128 * 1024;
+
+/** What goes wrong is the answer. */
+export function setSchema<Answer>(call: Call<Answer>, schema: NewSchema, done: (revision: Revision) => void): void {
+  const { namespace, pattern, text, fromNowOn, dryRun, requestId } = schema;
+  let checkedUpTo = revisionOf(0);
+  let tries = 0;
+
+  function checkAndSend(): void {
+    const { revision } = call;
+    // A repeat gets the first answer, even if it would be refused by now.
+    const checksAll = !fromNowOn && !call.machine.remembers(requestId, call.principal);
+    call.after(checkAll(call, schema, checksAll ? coveredContents(call, schema, checkedUpTo) : []), () => {
+      if (checksAll) checkedUpTo = revision;
+      if (dryRun) done(revision);
+      else send();
+    });
+  }
+
+  function send(): void {
+    const command = {
+      kind: 'putSchema',
+      namespace,
+      pattern,
+      text,
+      checkedAt: fromNowOn ? undefined : checkedUpTo,
+    } as const;
+    const onStale = ++tries < limits.preparations ? checkAndSend : undefined;
+    call.apply(command, requestId, 'configPublish', (_result, revision) => done(revision), onStale);
+  }
+
+  call.readAt(undefined, checkAndSend);
+}
+
+async function checkAll<Answer>(
+  call: Call<Answer>,
+  { namespace, pattern, text }: NewSchema,
+  contents: Iterable<Covered>,
+): Promise<void> {
+  const schema = { name: `${namespace}/${pattern}`, text };
+  const misfits: string[] = [];
+  for (const { job, documents } of inJobs(call, contents)) {
+    misfits.push(...(await job.run('misfits', { schema, documents })));
+    if (misfits.length > limits.misfitsListed || call.over) break;
+  }
+  if (misfits.length === 0) return;
+  const listed = misfits
+    .slice(0, limits.misfitsListed)
+    .map((each) => (each.length > 300 ? `${each.slice(0, 300)}…` : each));
+  if (misfits.length > listed.length) listed.push('and more');
+  const sentence = `not all that ${schema.name} covers fits it; correct that, or say --from-now-on: ${listed.join('; ')}`;
+  throw new QuorateError('SCHEMA_MISMATCH', sentence, { schema: schema.name });
+}
+
+/** At least one, which reads the schema. */
+function* inJobs(call: Access, contents: Iterable<Covered>): Generator<{ job: ContentJob; documents: JobDocument[] }> {
+  let job = new ContentJob(call);
+  let documents: JobDocument[] = [];
+  for (const content of contents) {
+    checkMayValidate(call, content, content);
+    const document = job.document(content, { ...content, value: call.keyring.open(content) });
+    documents.push(content.waitsIn ? { ...document, name: `${document.name} in ${content.waitsIn}` } : document);
+    if (documents.length < documentsPerJob && job.bytes < bytesPerJob) continue;
+    yield { job, documents };
+    [job, documents] = [new ContentJob(call), []];
+  }
+  yield { job, documents };
+}
+
+/** What is in force or will come into force without another check, and is newer than a revision. Each is read when its turn comes. */
+function* coveredContents(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
+  yield* coveredDocuments(call, name, after);
+  yield* coveredInReleases(call, name, after);
+}
+
+function* coveredDocuments(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
+  const limit = limits.documentsPerSchema;
+  const { keys, more } = call.machine.keysAt({ ...coveredKeys(name), revision: revisionOf(0), limit });
+  if (more)
+    throw new QuorateError(
+      'CHECK_TOO_COSTLY',
+      `${name.namespace}/${name.pattern} covers more than ${limit} documents: take a longer prefix, or say --from-now-on`,
+    );
+  for (const key of keys) {
+    const document = call.machine.lastChange({ key, end: undefined }) > after && parseConfigKey(key);
+    const found = document && call.machine.config(document.namespace, document.key);
+    if (found) yield found;
+  }
+}
+
+function* coveredInReleases(call: Access, { namespace, pattern }: SchemaName, after: Revision): Generator<Covered> {
+  for (const { id, versions } of call.machine.releases.open(namespace)) {
+    for (const { key, version } of versions) {
+      const found = id > after && covers(pattern, key) && call.machine.configVersion(namespace, key, version);
+      if (found && !found.deleted) yield { ...found, waitsIn: `release ${id}` };
+    }
+  }
+}

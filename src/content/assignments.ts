@@ -1,0 +1,47 @@
+/** Java's properties and env files. Readers differ in quoting and interpolation, so a merge passes each assignment on as it was written. */
+import { Malformed } from './tree.js';
+
+export interface Assignment {
+  readonly key: string;
+  readonly value: string;
+  readonly written: string;
+}
+
+/** A comment, or a line with those that a backslash joins to it. */
+const propertiesLine = /[#!][^\n]*|((?:[^\\ \t\f\n]|\\.)(?:[^\\\n]|\\.)*)/gs;
+const property = /^((?:[^\\=: \t\f]|\\.)*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s;
+const escapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
+
+export function readProperties(text: string): Assignment[] {
+  return [...withLineFeeds(text).matchAll(propertiesLine)].flatMap(([, written]) => {
+    if (written === undefined) return [];
+    const [, key = '', value = ''] = property.exec(written.replace(/\\\n[ \t\f]*/g, '')) ?? [];
+    return { key: unescaped(key), value: unescaped(value), written };
+  });
+}
+
+function unescaped(text: string): string {
+  return text.replace(/\\(u[\da-fA-F]{4}|.)/gs, (_all, code: string) =>
+    code.length > 1 ? String.fromCharCode(Number.parseInt(code.slice(1), 16)) : (escapes[code] ?? code),
+  );
+}
+
+/** A comment; an assignment, which in quotes may have several lines; or another line. */
+const envLine = /#[^\n]*|(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(?:"((?:[^"\\]|\\.)*)"|'([^']*)')?([^\n]*)|\S[^\n]*/gs;
+
+/** @throws Malformed */
+export function readEnv(text: string): Assignment[] {
+  return [...withLineFeeds(text).matchAll(envLine)].flatMap((match) => {
+    const [written, key, doubleQuoted, singleQuoted, rest = ''] = match;
+    if (written.startsWith('#')) return [];
+    if (key === undefined)
+      throw new Malformed(`has no NAME=value in line ${match.input.slice(0, match.index).split('\n').length}`);
+    const value =
+      doubleQuoted === undefined ? (singleQuoted ?? rest.replace(/\s#.*/, '').trimEnd()) : unescaped(doubleQuoted);
+    return { key, value, written };
+  });
+}
+
+function withLineFeeds(text: string): string {
+  return text.replace(/\r\n?/g, '\n');
+}

@@ -1,0 +1,56 @@
+import type { NamespaceSettings, SchemaSummary } from '../../../api/config-rules.js';
+import { present } from '../../../base/assert.js';
+import { configRulesService, type NamespaceResponse, parts, schemaService } from '../../../proto/config-rules.js';
+import { onGetSource } from '../config-source.js';
+import { onGetNamespace, onPutNamespace } from '../namespace-settings.js';
+import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from '../schemas.js';
+import { bytesFrom, readOf, written } from './fields.js';
+import { native, type RouteHandlers } from './router.js';
+
+export const configRuleRoutes = {
+  'GET /schemas/{namespace}': native(schemaService.list, onListSchemas, withRead, ({ schemas }) => ({
+    schemas: schemas.map(summaryOf),
+  })),
+  'GET /schemas/{namespace}/{pattern...}': native(schemaService.get, onGetSchema, withRead, (response) => {
+    const schema = present(response.schema ?? undefined, 'an answer has its schema');
+    return { ...summaryOf(schema), text: schema.text };
+  }),
+  'PUT /schemas/{namespace}/{pattern...}': native(schemaService.put, onPutSchema, (input) => input, written),
+  'DELETE /schemas/{namespace}/{pattern...}': native(schemaService.delete, onDeleteSchema, (input) => input, written),
+  'POST /check/{namespace}/{key...}': native(
+    schemaService.check,
+    onCheck,
+    ({ namespace, key, value, part, ...rest }) => ({
+      changes: [{ namespace, key, put: { ...rest, value: bytesFrom(value, 'value'), part: part && parts[part] } }],
+    }),
+    ({ merged }) => ({ merged: merged.map(({ name, removed }) => ({ name, removed })) }),
+  ),
+  'GET /source/{namespace}/{key...}': native(configRulesService.getSource, onGetSource, withRead, (source) => ({
+    version: source.version,
+    layers: source.layers.map(({ namespace, key, version }) => ({ namespace, key, version })),
+    own: source.own,
+    origins: source.origins.map(({ path, value, name, version }) => ({ path, value, name, version })),
+    dependents: source.dependents,
+  })),
+  'GET /namespaces/{namespace}/settings': native(configRulesService.getNamespace, onGetNamespace, withRead, settingsOf),
+  'PUT /namespaces/{namespace}/settings': native(
+    configRulesService.putNamespace,
+    onPutNamespace,
+    ({ namespace, requestId, ...settings }) => ({ namespace, requestId, settings }),
+    settingsOf,
+  ),
+} satisfies Partial<RouteHandlers>;
+
+function withRead<In extends Parameters<typeof readOf>[0]>(input: In) {
+  return { ...input, read: readOf(input) };
+}
+
+function summaryOf({ namespace, pattern, revision }: SchemaSummary): SchemaSummary {
+  return { namespace, pattern, revision };
+}
+
+function settingsOf({ settings }: NamespaceResponse): NamespaceSettings {
+  return {
+    checkForm: settings?.checkForm ?? false,
+  };
+}

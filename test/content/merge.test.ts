@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import { document, outcome } from './jobs.js';
+
+/** The last is the own part. */
+function merged(parts: object): string {
+  const keys = Object.keys(parts);
+  return outcome(
+    Object.entries(parts).map(([key, text]) =>
+      document(key, text, key === keys.at(-1) ? { layers: keys.slice(0, -1) } : {}),
+    ),
+  );
+}
+
+it.each([
+  ['{"a":{"b":1,"c":2}}', '{"a":{"b":null,"d":3}}', '{"a":{"c":2,"d":3}}'],
+  ['{"a":[1,2]}', '{"a":[null]}', '{"a":[null]}'],
+  ['{"a":1,"e":null}', '{"a":{"b":{"c":null}}}', '{"a":{"b":{}},"e":null}'],
+  ['{"a":1}', '[1]', '[1]'],
+  ['{"a":1}', ' \n', '{"a":1}'],
+  ['{"__proto__":{"a":1}}', '{"__proto__":{"b":2}}', '{"__proto__":{"a":1,"b":2}}'],
+])('%s under %s is %s', (layer, own, result) => {
+  expect(merged({ 'l.json': layer, 'd.json': own }).replace(/\s/g, '')).toBe(result);
+});
+
+it.each([
+  [{ 'a.toml': 'a = 1', 'b.json': '{"b": "no"}', 'd.yaml': '# nothing' }, "a: 1\nb: 'no'\n"],
+  [{ 'l.yaml': 'a: &x {n: 1}\nb: *x', 'd.yaml': 'a: {n: 2}' }, "a:\n  'n': 2\nb:\n  'n': 1\n"],
+  [{ 'l.yaml': 'i: 1', 'd.toml': 'f = 1.0\nd = 2027-03-01' }, 'i = 1\nf = 1.0\nd = 2027-03-01\n'],
+  [{ 'l.properties': 'a=1\n# c\nb=x,\\\n  y', 'd.properties': 'a : 2' }, 'a : 2\nb=x,\\\n  y\n'],
+  [{ 'l.env': "A='$x'\nB=1", 'd.env': 'export B="$A"' }, `A='$x'\nexport B="$A"\n`],
+  [{ 'a.txt': 'low', 'b.txt': 'high', 'd.txt': '' }, 'high'],
+])('merges %j', (parts, result) => expect(merged(parts)).toBe(result));
+
+it.each([
+  [
+    { 'l.json': '{"id": 9007199254740993}', 'd.json': '' },
+    'l.json has a whole number beyond 2^53, which a merge would round: put /id in quotes',
+  ],
+  [{ 'l.yaml': 'id: 9007199254740993', 'd.json': '' }, 'beyond 2^53'],
+  [{ 'l.yaml': 'a: 1\n---\na: 2', 'd.yaml': '' }, 'l.yaml has several documents'],
+  [{ 'l.yaml': 'a: .inf', 'd.json': '' }, 'which JSON cannot say: at /a'],
+  [{ 'l.json': '{"a": null}', 'd.toml': '' }, 'which TOML cannot say: at /a'],
+  [{ 'l.env': 'A=1', 'd.json': '{}' }, 'd.json is JSON and cannot build on l.env, which is env'],
+])('refuses %j', (parts, sentence) => expect(merged(parts)).toContain(sentence));

@@ -1,0 +1,60 @@
+/** Schemas and layers, changed on two members at once. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { ConfigClient } from '../../src/client/index.js';
+import { said } from '../config/ruled-member.js';
+import { TestCluster } from '../support/cluster.js';
+import { until } from '../support/until.js';
+
+let cluster: TestCluster;
+let one: ConfigClient;
+let other: ConfigClient;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  one = cluster.pinned('n1').config;
+  other = cluster.pinned('n2').config;
+  await Promise.all([one.schemas.put('prod/*', {}), other.schemas.put('prod/app', { required: ['a'] })]);
+  await one.publish([
+    { name: 'prod/a', put: { a: 0 } },
+    { name: 'prod/b', put: { b: 0 } },
+    { name: 'prod/app', put: {}, layers: ['prod/a', 'prod/b'] },
+  ]);
+});
+afterAll(() => cluster.stop());
+
+async function reasons(...calls: Promise<unknown>[]): Promise<string[]> {
+  return (await Promise.all(calls.map(said))).map((answer) => answer.replace(/:.*/, '')).sort();
+}
+
+it('of a document and a schema that refuses it, one comes into force', async () => {
+  for (let i = 0; i < 10; i++) {
+    const [writer, ruler] = i % 2 === 0 ? [one, other] : [other, one];
+    const name = `prod/race${i}`;
+    expect(await reasons(writer.put(name, '9'), ruler.schemas.put(name, { maximum: 5 }))).toEqual([
+      'SCHEMA_MISMATCH',
+      'ok',
+    ]);
+  }
+});
+
+it('every result of two layers is that of one order, and half of a cycle is refused', async () => {
+  for (let i = 1; i <= 10; i++) await Promise.all([one.put('prod/a', { a: i }), other.put('prod/b', { b: i })]);
+  const history = await one.history('prod/app');
+  const sums = history.map((each) => each.json() as { a: number; b: number }).map(({ a, b }) => a + b);
+  expect(sums).toEqual(Array.from({ length: 21 }, (_, i) => 20 - i));
+  await one.publish(['prod/x', 'prod/y'].map((name) => ({ name, put: {} })));
+  expect(
+    await reasons(one.put('prod/x', {}, { layers: ['prod/y'] }), other.put('prod/y', {}, { layers: ['prod/x'] })),
+  ).toEqual(['LAYER_CYCLE', 'ok']);
+});
+
+it('a leader that was killed knows schemas and layers when it is back', async () => {
+  const leader = await cluster.leader();
+  await cluster.kill(leader);
+  cluster.boot(leader);
+  const { config } = cluster.pinned(leader);
+  await until('it answers', () => config.get('prod/a'));
+  expect(await said(config.put('prod/a', {}))).toContain('prod/app: "a" is missing');
+  await config.put('prod/a', { a: 99 });
+  expect((await config.get('prod/app'))?.json()).toMatchObject({ a: 99 });
+});
