@@ -12,6 +12,7 @@ import type { Log } from './base/log.js';
 import { packageVersion } from './base/package.js';
 import { notifyReady } from './base/service-manager.js';
 import { tuneCollector } from './collector.js';
+import { ProposalSchedule } from './config/proposal-schedule.js';
 import { ReleaseGuard } from './config/release-guard.js';
 import type { Connections } from './connections/connections.js';
 import { shareFiles } from './connections/files.js';
@@ -22,6 +23,7 @@ import { InstanceMirror } from './instances/mirror.js';
 import { ClientPort } from './protocols/client-port.js';
 import { AgentChecks } from './protocols/consul/probing/agent-checks.js';
 import { censusOf } from './protocols/quorate/inquiry/census.js';
+import { Inquirer } from './protocols/quorate/inquiry/inquirer.js';
 import { OtherHistory } from './raft/accepted-loss.js';
 import { boundsFor } from './replica/bounds.js';
 import { MemberReplica } from './replica/replica.js';
@@ -203,6 +205,8 @@ export class Member {
     const [dns, consulDns] = this.dnsServers(replica, instances, connections, api);
     const agentChecks = new AgentChecks({ replica, instances, isConnected, log, probes });
     const releaseGuard = new ReleaseGuard({ replica, census: censusOf(replica), clock });
+    const askClocks = async () => (await new Inquirer(replica, 'wallClock').askAll(null)).answers;
+    const schedule = new ProposalSchedule({ replica, audit, log, askClocks });
     this.hasBegun = true;
     await replica.start();
     audit.start();
@@ -212,6 +216,7 @@ export class Member {
     const ticks = setInterval(() => {
       for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
       if (releaseGuard.isDue && !api.calls.stopping) releaseGuard.round().catch(this.fail);
+      if (schedule.isDue && !api.calls.stopping) schedule.round().catch(this.fail);
       const latest = replica.machine.originState(identity.memberId)?.incarnation ?? 0;
       if (latest > stored.incarnation) this.fail(superseded(self, latest));
     }, tickMs);

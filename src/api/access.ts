@@ -26,7 +26,7 @@ export const Session = z
 export type Session = z.infer<typeof Session>;
 
 export const User = z
-  .object({ name: z.string(), roles: z.array(z.string()), hasPassword: z.boolean() })
+  .object({ name: z.string(), roles: z.array(z.string()), hasPassword: z.boolean(), person: z.string().optional() })
   .meta({ id: 'User' });
 export type User = z.infer<typeof User>;
 

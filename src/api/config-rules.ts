@@ -36,6 +36,7 @@ export const layering = {
 export const NamespaceSettings = z
   .object({
     checkForm: z.boolean().describe('JSON, YAML and TOML must be well-formed, also without a schema.'),
+    approvals: z.uint32().describe('Above 0, documents change only by proposals that so many other people approve.'),
   })
   .meta({ id: 'NamespaceSettings' });
 export type NamespaceSettings = z.infer<typeof NamespaceSettings>;

@@ -22,6 +22,7 @@ import { layering, Merged, NamespaceSettings, SchemaSummary, Source } from './co
 import { Document, DocumentChange, DocumentSummary } from './documents.js';
 import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
+import { Proposal, proposing } from './proposals.js';
 import { insisting, Release, Rollout } from './releases.js';
 import { SecretsStatus } from './secrets.js';
 import {
@@ -240,6 +241,20 @@ export const routes = {
     },
     Release,
   ),
+
+  'GET /proposals': route(
+    'Changes that wait for approvals or a time, newest first',
+    { namespace: text, all: flag.describe('Also those that have ended.'), ...paging, ...reading },
+    z.object({ revision, proposals: z.array(Proposal), nextPageToken: text.describe('Absent on the last page.') }),
+  ),
+  'POST /proposals': route('Propose changes', { ...proposing, comment: text, author, ...writing }, Proposal),
+  'GET /proposals/{id}': route(
+    'A proposal with its contents',
+    { reveal: flag.describe('Also the values of secrets.'), ...reading },
+    Proposal,
+  ),
+  'POST /proposals/{id}/approve': route('Approve a proposal', writing, Proposal),
+  'POST /proposals/{id}/withdraw': route('Drop a proposal, or undo a temporary one now', marking, Proposal),
 
   'GET /subscribers/services': route(
     'How many subscribers each service has, also one without instances',

@@ -50,6 +50,14 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
       return command.changes.map(({ namespace, key }) => on('config release', `${namespace}/${key}`));
     case 'releaseMove':
       return [on(`config ${command.move.toLowerCase()}`, `${command.namespace}/`, `release ${command.id}`)];
+    case 'propose': {
+      const { override } = command.terms;
+      return command.changes.map(({ namespace, key }) =>
+        on(override ? 'config override' : 'config propose', `${namespace}/${key}`, override || undefined),
+      );
+    }
+    case 'proposalMove':
+      return command.names.map((name) => on(`config ${command.move}`, name, `proposal ${command.id}`));
     case 'register':
     case 'deregister':
       return [onService(command.kind, command, command.instance)];
@@ -161,6 +169,8 @@ function ofAuth(change: AuthChange): readonly Action[] {
       return [on('user add', change.user), ...(change.roles ?? []).map((role) => on('user grant', change.user, role))];
     case 'setPassword':
       return [on('user password', change.user)];
+    case 'setPerson':
+      return [on('user person', change.user, change.person)];
     case 'deleteUser':
       return [on('user delete', change.user)];
     case 'grantRole':

@@ -347,6 +347,16 @@ export const limits = {
   auditFloodAddresses: 8,
   /** Refusals whose repeats are counted. */
   auditFolded: 10_000,
+  /** Proposals of a namespace, and how long after a version was replaced a rollback to it needs no review. The machine goes by all three. */
+  openProposals: 1_000,
+  endedProposals: 1_000,
+  freeRollbackMs: 24 * 3_600_000,
+  /** That a namespace or a proposal asks for. */
+  approvals: 10,
+  scheduleAheadMs: 366 * 24 * 3_600_000,
+  /** Of an export of Apollo or Nacos, unpacked. */
+  archiveEntries: 100_000,
+  archiveBytes: 256 * MiB,
   /** Releases that have not ended. The machine goes by both. */
   openReleases: 1_000,
   openReleasesPerNamespace: 100,

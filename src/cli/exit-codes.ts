@@ -86,6 +86,7 @@ const nextSteps = new Map([
   ['CONFIG_NOT_FOUND', '"quorate config namespaces" and "quorate config ls NAMESPACE" show what there is'],
   ['VERSION_NOT_FOUND', '"quorate config history DOCUMENT" shows the versions'],
   ['VERSION_MISMATCH', '"quorate config diff DOCUMENT" shows the last change'],
+  ['PROPOSAL_NOT_FOUND', '"quorate config proposals --all" shows the ids'],
   ['INSTANCE_NOT_FOUND', '"quorate service instances NAMESPACE/SERVICE" shows the ids'],
 ]);
 

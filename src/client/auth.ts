@@ -21,6 +21,8 @@ export interface UserInfo {
   readonly name: string;
   readonly roles: readonly string[];
   readonly hasPassword: boolean;
+  /** Whose account it is, where an administrator has said so. */
+  readonly person?: string;
 }
 
 export interface RoleInfo {
@@ -134,6 +136,11 @@ export class AuthClient {
     await this.change({ deleteUser: user }, options);
   }
 
+  /** In the review of a proposal, the accounts of one person count as one. Empty: the person is called like the user. */
+  async setPerson(user: string, person: string, options?: CallOptions): Promise<void> {
+    await this.change({ setPerson: { user, person } }, options);
+  }
+
   async grantRole(user: string, role: string, options?: CallOptions): Promise<void> {
     await this.change({ grantRole: { user, role } }, options);
   }
@@ -176,7 +183,7 @@ export class AuthClient {
 
   users(options?: CallOptions & { readonly name?: string }): Promise<UserInfo[]> {
     return this.all('users', options?.name, options, ({ users }) =>
-      users.map(({ name, roles, hasPassword }) => ({ name, roles, hasPassword })),
+      users.map(({ name, roles, hasPassword, person }) => ({ name, roles, hasPassword, ...(person && { person }) })),
     );
   }
 

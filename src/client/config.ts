@@ -39,6 +39,7 @@ import {
 } from './layers.js';
 import { getNamespace, type NamespaceSettings, putNamespace } from './namespace-settings.js';
 import type { CallOptions, ReadOptions } from './options.js';
+import { ProposalClient } from './proposals.js';
 import { readMessage } from './read.js';
 import { type BegunRelease, ReleaseClient } from './releases.js';
 import { SchemaClient } from './schemas.js';
@@ -151,11 +152,13 @@ export interface ConfigWatchOptions extends ConfigSelection, WatchOptions {}
 /** `quorate.config`. Every call fails with a QuorateError; mutations are never applied twice, whatever happens on the way. */
 export class ConfigClient {
   readonly releases: ReleaseClient;
+  readonly proposals: ProposalClient;
   readonly schemas: SchemaClient;
 
   /** Made by connect(). */
   constructor(private readonly connection: Connection) {
     this.releases = new ReleaseClient(connection);
+    this.proposals = new ProposalClient(connection);
     this.schemas = new SchemaClient(connection);
   }
 

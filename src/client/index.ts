@@ -92,6 +92,7 @@ export {
 export type { DocumentSource, LayerOptions, Merged, Origin, SourceOptions } from './layers.js';
 export type { NamespaceSettings } from './namespace-settings.js';
 export type { CallOptions, ConnectOptions, ConsumerOptions, ReadOptions } from './options.js';
+export type { ListProposalsOptions, Proposal, ProposalClient, ProposeOptions } from './proposals.js';
 export type { Registration, RegistrationOptions, RegistrationState } from './registration.js';
 export type {
   DeregisterOptions,

@@ -97,6 +97,7 @@ function* inJobs(call: Access, contents: Iterable<Covered>): Generator<{ job: Co
 function* coveredContents(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
   yield* coveredDocuments(call, name, after);
   yield* coveredInReleases(call, name, after);
+  yield* coveredInProposals(call, name, after);
 }
 
 function* coveredDocuments(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
@@ -119,6 +120,19 @@ function* coveredInReleases(call: Access, { namespace, pattern }: SchemaName, af
     for (const { key, version } of versions) {
       const found = id > after && covers(pattern, key) && call.machine.configVersion(namespace, key, version);
       if (found && !found.deleted) yield { ...found, waitsIn: `release ${id}` };
+    }
+  }
+}
+
+/** Of all namespaces: one for a layer has what builds on it. */
+function* coveredInProposals(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
+  for (const { id, isOpen, changedAt } of call.machine.proposals.heads()) {
+    const proposal = isOpen && changedAt > after && call.machine.proposals.get(id);
+    if (!proposal || call.machine.proposals.overtaken(proposal)) continue;
+    for (const [position, { namespace, key }] of proposal.changes.entries()) {
+      const content =
+        namespace === name.namespace && covers(name.pattern, key) && call.machine.proposals.pending(proposal, position);
+      if (content && content !== 'delete') yield { namespace, key, ...content, waitsIn: `proposal ${id}` };
     }
   }
 }

@@ -29,6 +29,7 @@ import { readTxn, type TxnCommand } from './commands/txn.js';
 import { Compaction } from './compaction.js';
 import { configAt, configHistory, configVersion } from './config/config-view.js';
 import { DocumentVersions } from './config/document-versions.js';
+import { ProposalTable } from './config/proposal-table.js';
 import { ReleaseTable } from './config/release-table.js';
 import { ConfigRules } from './config/rules.js';
 import { SecretView } from './config/secret-view.js';
@@ -110,6 +111,7 @@ export class Machine {
       compaction: this.compaction,
       documents,
       releases: new ReleaseTable(this.keys, documents),
+      proposals: new ProposalTable(this.keys, documents),
       auth: this.auth,
       rules: new ConfigRules(this.keys),
       principal: ANONYMOUS,
@@ -149,6 +151,9 @@ export class Machine {
   get releases(): ReleaseTable {
     return this.parts.releases;
   }
+  get proposals(): Omit<ProposalTable, 'write' | 'writeContent' | 'load'> {
+    return this.parts.proposals;
+  }
   get rules(): Omit<ConfigRules, 'write' | 'load'> {
     return this.parts.rules;
   }
@@ -170,6 +175,7 @@ export class Machine {
         this.parts.rules.load(record.version);
         this.parts.documents.load(record.version);
         this.parts.releases.load(record.version);
+        this.parts.proposals.load(record.version);
         return;
       case 'lease':
         if (record.lease !== undefined) this.parts.leases.load(record.id, record.lease);

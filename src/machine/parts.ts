@@ -5,6 +5,7 @@ import type { AuthTable } from './auth/table.js';
 import type { Bounds } from './bounds.js';
 import type { Compaction } from './compaction.js';
 import type { DocumentVersions } from './config/document-versions.js';
+import type { ProposalTable } from './config/proposal-table.js';
 import type { ReleaseTable } from './config/release-table.js';
 import type { ConfigRules } from './config/rules.js';
 import type { SecretView } from './config/secret-view.js';
@@ -17,6 +18,7 @@ export interface Parts {
   readonly leases: LeaseTable;
   readonly documents: DocumentVersions;
   readonly releases: ReleaseTable;
+  readonly proposals: ProposalTable;
   readonly services: ServiceTable;
   readonly rules: ConfigRules;
   readonly secrets: SecretView;

@@ -4,7 +4,13 @@ import { prefixRange, TO_THE_END } from '../base/ranges.js';
 
 /** The verbs of each kind that has names, with what each of them allows. Keys are etcd's: who writes them may not read them for that. */
 export const verbs = {
-  config: { read: ['read'], write: ['read', 'write'], secrets: ['read', 'secrets'] },
+  config: {
+    read: ['read'],
+    write: ['read', 'write'],
+    secrets: ['read', 'secrets'],
+    approve: ['read', 'approve'],
+    override: ['read', 'write', 'override'],
+  },
   service: { read: ['read'], register: ['read', 'register'], manage: ['read', 'register', 'manage'] },
   key: { read: ['read'], write: ['write'], readwrite: ['read', 'write'] },
 } as const;

@@ -6,9 +6,11 @@ export const NAMESPACE_ROOT = '/quorate/namespace/';
 export interface NamespaceSettings {
   /** JSON, YAML and TOML must be well-formed, also where no schema covers them. */
   readonly checkForm: boolean;
+  /** Above 0, documents change only by proposals that so many other people approve. */
+  readonly approvals: number;
 }
 
-export const defaultNamespaceSettings: NamespaceSettings = { checkForm: false };
+export const defaultNamespaceSettings: NamespaceSettings = { checkForm: false, approvals: 0 };
 
 export function namespaceKey(namespace: string): Key {
   return `${NAMESPACE_ROOT}${namespace}` as Key;

@@ -17,6 +17,8 @@ export interface User {
   readonly name: string;
   /** Sorted. */
   readonly roles: readonly string[];
+  /** Whose account it is: in a review, the accounts of one person count as one. Undefined: the person is called like the user. */
+  readonly person?: string | undefined;
   /** Each password is a principal of its own, so that sessions end with it. */
   readonly password?: { readonly id: Principal; readonly hash: string } | undefined;
 }

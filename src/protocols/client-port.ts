@@ -44,6 +44,7 @@ import { serveCluster } from './quorate/cluster.js';
 import { serveConfig } from './quorate/config.js';
 import { serveConfigRules } from './quorate/config-rules.js';
 import { answerInquiries } from './quorate/inquiry/answers.js';
+import { serveProposals } from './quorate/proposals/proposals.js';
 import { serveRegistry } from './quorate/registry.js';
 import { serveReleases } from './quorate/release.js';
 import { serveSecrets } from './quorate/secrets.js';
@@ -103,6 +104,7 @@ const services = [
   'quorate.v1.ConfigService',
   'quorate.v1.RegistryService',
   'quorate.v1.ReleaseService',
+  'quorate.v1.ProposalService',
   'quorate.v1.ClusterService',
   'quorate.v1.BulkService',
   'quorate.v1.SecretService',
@@ -150,6 +152,7 @@ export class ClientPort {
     serveConfigRules(table);
     serveConfig(table);
     serveReleases(table);
+    serveProposals(table);
     serveRegistry(table, replica);
     serveCluster(table, replica, options.clusterName ?? '', tls?.credentials);
     serveBulk(table);

@@ -13,7 +13,7 @@ export function changeAuth<Answer>(
   requestId: string,
   answer: (revision: Revision) => Answer,
 ): void {
-  atLevel(call, since.users, () =>
+  atLevel(call, change.action === 'setPerson' ? since.proposals : since.users, () =>
     call.apply({ kind: 'changeAuth', change }, requestId, 'changeAuth', (_result, revision) =>
       call.reply(answer(revision)),
     ),

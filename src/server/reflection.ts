@@ -16,6 +16,7 @@ const healthFile = 'grpc/health/v1/health.proto';
 export const publicFiles = [
   'quorate/v1/config.proto',
   'quorate/v1/registry.proto',
+  'quorate/v1/proposal.proto',
   'quorate/v1/release.proto',
   'quorate/v1/cluster.proto',
   'quorate/v1/bulk.proto',

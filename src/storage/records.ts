@@ -202,6 +202,8 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   releaseJudge: 21,
   putNamespace: 24,
   putSchema: 25,
+  propose: 28,
+  proposalMove: 29,
   secretKeys: 34,
   configForget: 35,
 };

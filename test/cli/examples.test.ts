@@ -53,6 +53,14 @@ const after =
 /** For what is refused until a member has caught up. */
 const whenReady: Way = (words) => until('it is taken', async () => (await begin(words).ended) === 0 || undefined);
 
+const ofProposal =
+  (options = ''): Way =>
+  async (words) => {
+    const { id } = JSON.parse(await toItsEnd(wordsOf(`config propose prod/motd hi --at +1h --json ${options}`.trim())));
+    replaced.set('41310', String(id));
+    await toItsEnd(words);
+  };
+
 const inTurn = (...names: string[]) => Object.fromEntries(names.map((name) => [name, toItsEnd]));
 
 const beginning: Record<string, Way> = {
@@ -71,6 +79,8 @@ const beginning: Record<string, Way> = {
   ...inTurn('config release', 'config hold', 'config next', 'config back'),
   'config finish': after('config release prod/web/limits.json {}'),
   'config layers': after('config put base/defaults.yaml {}', 'config put env/eu.yaml {}'),
+  'config proposal': ofProposal(),
+  'config withdraw': ofProposal(),
   'config watch': untilCtrlC,
   'service register': untilCtrlC,
   'service instances': after('service register prod/compute 10.0.0.5:8080 --id i1 --ttl 1h --detach'),
@@ -86,6 +96,10 @@ const beginning: Record<string, Way> = {
 const ending: Record<string, Way> = {
   ...inTurn('config delete', 'service deregister'),
   'auth reset': (words) => toItsEnd(['auth', 'enable']).then(() => whenReady(words)),
+  async 'config approve'(words) {
+    await toItsEnd(wordsOf('user add author --role root --user root'));
+    await ofProposal('--user author')(words);
+  },
   ...inTurn('user passwd', 'auth disable', 'token revoke', 'revoke', 'user revoke', 'user delete', 'role delete'),
   'cluster replace': whenReady,
   'cluster add': after('cluster remove n4'),

@@ -76,6 +76,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
       'quorate.v1.BulkService',
       'quorate.v1.ClusterService',
       'quorate.v1.ConfigService',
+      'quorate.v1.ProposalService',
       'quorate.v1.RegistryService',
       'quorate.v1.ReleaseService',
       'quorate.v1.SchemaService',

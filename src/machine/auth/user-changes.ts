@@ -47,6 +47,14 @@ export function setPassword(auth: AuthTable, { user: name, passwordHash }: NewUs
   return undefined;
 }
 
+export function setPerson(auth: AuthTable, name: string, person: string | undefined): ErrorResult | undefined {
+  const user = auth.users.get(name);
+  if (!user) return userNotFound(name);
+  // The password stays last: that is where a member adds it that has read the record from its disk without one.
+  auth.users.set(name, { id: user.id, name, roles: user.roles, person, password: user.password });
+  return undefined;
+}
+
 export function grantRole(auth: AuthTable, { user: name, role }: UserRole): ErrorResult | undefined {
   const user = auth.users.get(name);
   if (!user) return userNotFound(name);

@@ -20,6 +20,8 @@ import { type DeregisterCommand, deregister } from './deregister.js';
 import { type LeaseGrantCommand, leaseGrant } from './lease-grant.js';
 import { type LeaseKeepAliveCommand, leaseKeepAlive } from './lease-keep-alive.js';
 import { type LeaseRevokeCommand, leaseRevoke } from './lease-revoke.js';
+import { type ProposalMoveCommand, proposalMove } from './proposal-move.js';
+import { type ProposeCommand, propose } from './propose.js';
 import { type PutCommand, put } from './put.js';
 import { type PutNamespaceCommand, putNamespace } from './put-namespace.js';
 import { type PutSchemaCommand, putSchema } from './put-schema.js';
@@ -48,6 +50,8 @@ interface Commands {
   readonly releaseBegin: ReleaseBeginCommand;
   readonly releaseMove: ReleaseMoveCommand;
   readonly releaseJudge: ReleaseJudgeCommand;
+  readonly propose: ProposeCommand;
+  readonly proposalMove: ProposalMoveCommand;
   readonly register: RegisterCommand;
   readonly deregister: DeregisterCommand;
   readonly setStatus: SetStatusCommand;
@@ -80,6 +84,8 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   releaseBegin,
   releaseMove,
   releaseJudge,
+  propose,
+  proposalMove,
   register,
   deregister,
   setStatus,

@@ -12,6 +12,7 @@ import {
   type NewUser,
   revokeRole,
   setPassword,
+  setPerson,
   type UserRole,
 } from '../auth/user-changes.js';
 import { failure } from '../failure.js';
@@ -29,6 +30,7 @@ export type AuthChange =
   | ({ readonly action: 'addUser'; readonly roles?: readonly string[] } & NewUser)
   /** `byUser`: the user itself may do it, too. */
   | ({ readonly action: 'setPassword'; readonly byUser?: true } & NewUser)
+  | { readonly action: 'setPerson'; readonly user: string; readonly person?: string | undefined }
   | { readonly action: 'deleteUser'; readonly user: string }
   | ({ readonly action: 'grantRole' | 'revokeRole' } & UserRole)
   | ({ readonly action: 'addRole' | 'addGrants' | 'revokeGrants' } & RoleGrants)
@@ -83,6 +85,8 @@ function make({ auth, wallMs }: Parts, change: AuthChange): ErrorResult | undefi
       return addUser(auth, change, change.roles);
     case 'setPassword':
       return setPassword(auth, change);
+    case 'setPerson':
+      return setPerson(auth, change.user, change.person);
     case 'deleteUser':
       return deleteUser(auth, change.user);
     case 'grantRole':

@@ -1,6 +1,7 @@
 import { since } from '../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { type NamespaceSettings, namespaceKey } from '../../model/namespace-settings.js';
+import { checkApprovals } from '../config/review.js';
 import { failure } from '../failure.js';
 import { type CommandType, isLive } from './command-type.js';
 
@@ -16,12 +17,19 @@ export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
   toMessage: (command) => ({ json: JSON.stringify(command) }),
   fromMessage: ({ json }) => JSON.parse(json) as PutNamespaceCommand,
   lacks: () => need.admin,
-  apply({ keys, rules, level }, { namespace, change }) {
-    if (level < since.schemas)
+  apply(parts, { namespace, change }) {
+    const { keys, rules, level } = parts;
+    if (level < levelFor(change))
       return failure('LEVEL_NOT_KNOWN', 'settings of namespaces need all members to know them');
+    const refused = change.approvals !== undefined && checkApprovals(parts, namespace, change.approvals);
+    if (refused) return refused;
     rules.write(namespaceKey(namespace), Buffer.from(JSON.stringify({ ...rules.settingsOf(namespace), ...change })));
     keys.commit();
     return { kind: 'configPublish', versions: [] };
   },
   growth: (keys, { namespace }) => (isLive(keys, namespaceKey(namespace)) ? 'change' : 'new'),
 };
+
+export function levelFor({ approvals }: PutNamespaceCommand['change']): number {
+  return approvals === undefined ? since.schemas : since.proposals;
+}

@@ -3,6 +3,7 @@ import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import { coveredBy, coveredKeys, type SchemaName, schemaKey } from '../../model/config-schema.js';
+import { PROPOSAL_ROOT } from '../../model/proposal.js';
 import { releasePrefix } from '../../model/release.js';
 import { stale } from '../config/staleness.js';
 import { failure } from '../failure.js';
@@ -56,7 +57,7 @@ function check({ keys, rules, level }: Parts, command: PutSchemaCommand): ErrorR
   return undefined;
 }
 
-/** Where contents come from that must fit. */
+/** Where contents come from that must fit. A proposal for a layer has documents of other namespaces, too. */
 function rangesOf(name: SchemaName): { readonly key: Key; readonly end: Key }[] {
-  return [coveredKeys(name), prefixRange(releasePrefix(name.namespace))];
+  return [coveredKeys(name), prefixRange(releasePrefix(name.namespace)), prefixRange(PROPOSAL_ROOT as Key)];
 }

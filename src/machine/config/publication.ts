@@ -12,22 +12,26 @@ import type { ErrorResult } from '../types.js';
 import { checkNewLayers } from './layering.js';
 import { checkVersion, publish } from './publishing.js';
 import { checkAgainstReleases, takeBackReplaced } from './release-conflicts.js';
+import { checkReview } from './review.js';
 import { checkSealed } from './secrecy.js';
 import { checkFresh } from './staleness.js';
 
 export interface Circumstances {
   /** It has waited in the state, and is published now. */
   readonly stored?: boolean;
+  /** It is a proposal, which counts its approvals itself, or a recent version that comes back. */
+  readonly needsNoReview?: boolean;
 }
 
 /** Undefined: it may be written. */
 export function checkPublication(
   parts: Parts,
   publication: Publication,
-  { stored = false }: Circumstances = {},
+  { stored = false, needsNoReview = false }: Circumstances = {},
 ): ErrorResult | undefined {
   return (
     checkNames(publication) ??
+    checkReview(parts, publication, needsNoReview) ??
     checkVersions(parts, publication) ??
     checkFresh(parts, publication, stored) ??
     checkAgainstReleases(parts, publication) ??

@@ -51,6 +51,11 @@ export class ConfigRules {
     return this.layered.get(fullName(name))?.layers;
   }
 
+  /** In the order of their last publications. */
+  layeredDocuments(): Iterable<LayeredDocument> {
+    return this.layered.values();
+  }
+
   buildsOn(name: DocumentName, { namespace, key }: DocumentName): boolean {
     return this.layersOf(name)?.some((layer) => layer.key === key && layer.namespace === namespace) ?? false;
   }

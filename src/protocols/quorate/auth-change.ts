@@ -51,6 +51,14 @@ function changeOf(request: ChangeAuthRequest, user: string): AuthChange {
   if (addUser) return { action: 'addUser', user: checkAuthName(addUser.user, 'user'), roles: rolesOf(addUser.roles) };
   if (request.setPassword) return { action: 'setPassword', user: checkAuthName(user, 'user'), byUser: true };
   if (deleteUser !== undefined) return { action: 'deleteUser', user: checkAuthName(deleteUser, 'user') };
+  if (request.setPerson) {
+    const { user: name, person } = request.setPerson;
+    return {
+      action: 'setPerson',
+      user: checkAuthName(name, 'user'),
+      person: person ? checkAuthName(person, 'person') : undefined,
+    };
+  }
   const userRole = grantRole ?? revokeRole;
   if (userRole) {
     const names = { user: checkAuthName(userRole.user, 'user'), role: checkAuthName(userRole.role, 'role') };

@@ -52,7 +52,12 @@ export function onList({ kind, name, pageToken }: ListAuthRequest, call: UnaryCa
     if (kind === 'users')
       answer.users = page.of(
         auth.users.all((user) => isAsked(user.name)),
-        ({ name, roles, password }) => ({ name, roles: [...roles], hasPassword: password !== undefined }),
+        ({ name, roles, password, person }) => ({
+          name,
+          person,
+          roles: [...roles],
+          hasPassword: password !== undefined,
+        }),
       );
     else if (kind === 'roles')
       answer.roles = page.of(

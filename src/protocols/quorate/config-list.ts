@@ -16,7 +16,7 @@ import type { UnaryCall } from '../../server/unary-call.js';
 import { documentOf, documentSize } from './document.js';
 import { type PagePosition, pageToken, parsePageToken, readOfPage } from './page-token.js';
 
-const defaultPageSize = 100;
+export const defaultPageSize = 100;
 
 export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigResponseIn>): void {
   const { namespace, prefix } = request;

@@ -7,7 +7,7 @@ import { type Submission, submitPublication } from '../../config/pipeline.js';
 import { checkSize, type Wish, type WishedChange, type WishedContent } from '../../config/wish.js';
 import type { Machine } from '../../machine/machine.js';
 import type { DocumentName } from '../../model/config-keys.js';
-import type { ConfigChange, Label } from '../../model/publication.js';
+import type { ConfigChange, ConfigContent, Label } from '../../model/publication.js';
 import { type Insistence, insistenceOf } from '../../model/publication.js';
 import {
   checkComment,
@@ -104,15 +104,18 @@ export function onRollback(request: RollbackRequest, call: UnaryCall<RollbackRes
   });
 }
 
-/** A layered version comes back as its own part over its layers as they are now. Of a version that cannot come back, the machine says why. */
+/** Of a version that cannot come back, the machine says why. */
 function restoring(machine: Machine, { namespace, key, toVersion, ifVersion }: RollbackRequest): WishedChange[] {
   const target = machine.configVersion(namespace, key, toVersion);
   if (!target || target.deleted || target.forgotten) return [];
-  const { value, contentType, sha256, source } = target;
-  const content: WishedContent = source
+  return [{ namespace, key, content: wishedAgain(target), ifVersion }];
+}
+
+/** A layered content comes back as its own part over its layers as they are now. */
+export function wishedAgain({ value, contentType, sha256, source }: ConfigContent): WishedContent {
+  return source
     ? { ...contentOf(Buffer.from(source.own), contentType, ''), part: 'own', layers: source.layers }
     : { value, contentType, sha256, part: 'whole' };
-  return [{ namespace, key, content, ifVersion }];
 }
 
 interface Provenance {

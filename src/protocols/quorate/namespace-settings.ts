@@ -1,7 +1,8 @@
 /** GetNamespace and PutNamespace. */
-import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import { levelFor } from '../../machine/commands/put-namespace.js';
 import { need } from '../../model/grant.js';
-import { checkNamespace, checkRequestId } from '../../model/validate.js';
+import { checkNamespace, checkRequestId, checkSpan } from '../../model/validate.js';
 import type { GetNamespaceRequest, NamespaceResponseIn, PutNamespaceRequest } from '../../proto/config-rules.js';
 import { headerOf } from '../../server/header.js';
 import { atLevel } from '../../server/level.js';
@@ -19,11 +20,13 @@ export function onPutNamespace(request: PutNamespaceRequest, call: UnaryCall<Nam
   const { namespace, settings, requestId } = request;
   checkNamespace(namespace);
   checkRequestId(requestId);
+  checkSpan(settings?.approvals ?? 0, 'approvals', 1, limits.approvals);
   call.require(need.admin);
   const change = {
     ...(settings?.checkForm !== undefined && { checkForm: settings.checkForm }),
+    ...(settings?.approvals !== undefined && { approvals: settings.approvals }),
   };
-  atLevel(call, since.schemas, () =>
+  atLevel(call, levelFor(change), () =>
     call.submit({ kind: 'putNamespace', namespace, change }, requestId, 'configPublish', (_, header, { rules }) => ({
       header,
       settings: rules.settingsOf(namespace),

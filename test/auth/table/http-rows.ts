@@ -1,6 +1,6 @@
 import { type Input, partsOf, type RouteName } from '../../../src/api/routes.js';
 import { requestOf } from '../../support/http-api.js';
-import { document, noRelease, registration, schema } from './native-rows.js';
+import { approves, document, noProposal, noRelease, registration, schema } from './native-rows.js';
 import { http, type Needs, type Options, type Row } from './row.js';
 
 function row<Name extends RouteName>(name: Name, needs: Needs, input: Input<Name>, options?: Options): Row {
@@ -50,6 +50,11 @@ export const httpRows: readonly Row[] = [
   row('POST /releases/{namespace}', writes, { namespace: 'prod', changes: [{ key: document.key, delete: true }] }),
   row('GET /releases/{namespace}/{id}', reads, { namespace: 'prod', id: '1' }, noRelease),
   row('POST /releases/{namespace}/{id}/move', writes, { namespace: 'prod', id: '1', move: 'BACK' }, noRelease),
+  row('GET /proposals', reads, { namespace: 'prod' }, { lists: true }),
+  row('POST /proposals', writes, { namespace: 'prod', changes: [{ key: document.key, delete: true }], at: '+1h' }),
+  row('GET /proposals/{id}', reads, { id: '1' }, noProposal),
+  row('POST /proposals/{id}/approve', approves, { id: '1' }, noProposal),
+  row('POST /proposals/{id}/withdraw', writes, { id: '1' }, noProposal),
   row('GET /subscribers/services', finds, {}, lists),
   row('GET /subscribers/services/{namespace}/{service}', finds, service),
   row('GET /consumers/{namespace}/{key...}', reads, document),

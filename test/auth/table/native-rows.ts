@@ -3,6 +3,7 @@ import { auditService } from '../../../src/proto/audit.js';
 import { authService } from '../../../src/proto/auth.js';
 import { bulkService } from '../../../src/proto/bulk.js';
 import { configRulesService, schemaService } from '../../../src/proto/config-rules.js';
+import { proposalService } from '../../../src/proto/proposal.js';
 import { clusterService, configService, registryService } from '../../../src/proto/quorate.js';
 import { releaseService } from '../../../src/proto/release.js';
 import { secretService } from '../../../src/proto/secret.js';
@@ -12,6 +13,9 @@ import { grpc, http, type Row } from './row.js';
 const value = Buffer.from('1');
 /** test/config/releases.test.ts has the rights to a release that exists. */
 export const noRelease = { fails: /has no release/, lists: true } as const;
+/** test/config/review.test.ts has those to a proposal. */
+export const noProposal = { fails: /is no proposal/, lists: true } as const;
+export const approves = ['config approve prod'];
 export const document = { namespace: 'prod', key: 'web/a' };
 export const schema = { namespace: 'prod', pattern: 'web/*' };
 const instance = { namespace: 'prod', service: 'web', id: 'w1' };
@@ -70,6 +74,17 @@ export const nativeRows: readonly Row[] = [
   grpc(releaseService.list, reads, document),
   grpc(releaseService.get, reads, { namespace: 'prod', id: 1 }, noRelease),
   grpc(releaseService.move, writes, { namespace: 'prod', id: 1, move: 3 }, noRelease),
+  grpc(proposalService.propose, writes, { changes: [{ ...document, delete: true }], at: '+1h' }),
+  grpc(
+    proposalService.propose,
+    [`config override prod/${document.key}`],
+    { changes: [{ ...document, delete: true }], override: 'fire' },
+    { variant: 'override' },
+  ),
+  grpc(proposalService.list, reads, { namespace: 'prod' }, { lists: true }),
+  grpc(proposalService.get, reads, { id: 1 }, noProposal),
+  grpc(proposalService.approve, approves, { id: 1 }, noProposal),
+  grpc(proposalService.withdraw, writes, { id: 1 }, noProposal),
   grpc(configService.publish, [...reads, 'config write test/b'], {
     changes: [{ namespace: 'test', key: 'b', put: { value } }],
     preconditions: [{ ...document, version: 1 }],

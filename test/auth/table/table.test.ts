@@ -42,6 +42,8 @@ const widest = [
 ];
 const weaker: Readonly<Record<string, string>> = {
   'config write': 'config read *',
+  'config approve': 'config override *',
+  'config override': 'config write *',
   'service register': 'service read *',
   'service manage': 'service register *',
   'key read': 'key write *',

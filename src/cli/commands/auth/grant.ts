@@ -13,6 +13,7 @@ export function grantCommand(terminal: Terminal): Command {
       `
 Grants:
   config read|write NAMESPACE[/KEY]                  documents
+  config approve|override NAMESPACE[/KEY]            approve the proposals of others; publish without a review
   service read|register|manage NAMESPACE[/SERVICE]   services; each verb includes those before it
   key read|write|readwrite KEY [END]                 raw keys, of etcd's and Consul's clients
   session, members, metrics, snapshot, audit, admin

@@ -18,6 +18,7 @@ export function userCommands(terminal: Terminal): Command {
     .addCommand(addCommand(terminal))
     .addCommand(listCommand(terminal))
     .addCommand(passwdCommand(terminal))
+    .addCommand(personCommand(terminal))
     .addCommand(deleteCommand(terminal))
     .addCommand(grantCommand(terminal))
     .addCommand(revokeCommand(terminal));
@@ -62,8 +63,13 @@ Example:
         const users = await client.auth.users();
         answer({ users }, () =>
           table(
-            ['USER', 'PASSWORD', 'ROLES'],
-            users.map(({ name, hasPassword, roles }) => [name, hasPassword ? 'yes' : 'no', roles.join(', ')]),
+            ['USER', 'PASSWORD', 'ROLES', ...(users.some(({ person }) => person) ? ['PERSON'] : [])],
+            users.map(({ name, hasPassword, roles, person }) => [
+              name,
+              hasPassword ? 'yes' : 'no',
+              roles.join(', '),
+              person,
+            ]),
           ),
         );
       }),
@@ -91,6 +97,24 @@ Examples:
           { user, hasPassword: options.password },
           lines(`user ${user}: has ${options.password ? 'a new' : 'no'} password`),
         );
+      }),
+    );
+}
+
+function personCommand(terminal: Terminal): Command {
+  return callCommand('person', 'say whose account a user is: in reviews, those of one person count as one')
+    .argument('<name>', 'of the user', authName)
+    .argument('<person>', 'any name; a user without one is the person of its own name', authName)
+    .addHelpText(
+      'after',
+      `
+Example:
+  quorate user person ann "Ann Lee"`,
+    )
+    .action((user: string, person: string, _options: object, command: Command) =>
+      withClient(command, terminal, async ({ client, answer }) => {
+        await client.auth.setPerson(user, person);
+        answer({ user, person }, lines(`user ${user}: is an account of ${person}`));
       }),
     );
 }

@@ -16,9 +16,10 @@ import { type Session, withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { asWritten, mergedText } from './layering.js';
+import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
 import { syntaxProblem } from './syntax.js';
 
-interface EditOptions extends ChangeOptions {
+interface EditOptions extends ChangeOptions, TermOptions {
   readonly contentType?: string;
 }
 
@@ -35,7 +36,7 @@ export function editCommand(terminal: Terminal): Command {
   const command = callCommand('edit', 'change a document in your editor, or write a new one')
     .argument('<document>', 'namespace/key', documentName)
     .option('--content-type <type>', 'such as application/json (default: as before)');
-  return addPublishOptions(command)
+  return addProposingOptions(addPublishOptions(command))
     .addHelpText(
       'after',
       `
@@ -121,12 +122,11 @@ async function publish(
   const strange = strangeEncoding(value);
   if (strange !== undefined) terminal.complain(`warning: the value ${strange}`);
   const comment = options.comment ?? (await terminal.ask('Comment (Enter publishes, Ctrl-C does not): ', 'shown'));
+  const content = { contentType, part: before?.layers && ('own' as const) };
+  if (hasTerms(options))
+    return propose(session, [{ name, put: value, ...content, ifVersion }], { ...options, comment });
   const said = await changeOptions({ ...options, comment, ifVersion }, session.ownName);
-  const published = await session.client.config.put(name, value, {
-    ...said,
-    contentType,
-    part: before?.layers && 'own',
-  });
+  const published = await session.client.config.put(name, value, { ...said, ...content });
   session.answer(
     { ...name, ...published, changed: true },
     () => `${title}: version ${published.version}${mergedText(name, published.merged)}`,

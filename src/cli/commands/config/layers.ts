@@ -10,8 +10,9 @@ import { type Session, withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { asWritten, layersText, mergedText } from './layering.js';
+import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
 
-interface LayersOptions extends ChangeOptions {
+interface LayersOptions extends ChangeOptions, TermOptions {
   readonly none?: boolean;
 }
 
@@ -23,7 +24,7 @@ export function layersCommand(terminal: Terminal): Command {
       documentName(text),
     ])
     .option('--none', 'end the layering; the document keeps its value');
-  return addChangeOptions(command)
+  return addProposingOptions(addChangeOptions(command))
     .addHelpText(
       'after',
       `
@@ -60,13 +61,14 @@ async function set(
   if (!before && options.none) throw notFound(name, undefined);
   if (before) checkHasValue(before);
   const value = (options.none ? before?.value : await asWritten(before, session)) ?? '';
-  const published = await config.put(name, value, {
-    ifVersion: before?.version ?? 0,
-    ...(await changeOptions(options, session.ownName)),
+  const change = {
+    ifVersion: options.ifVersion ?? before?.version ?? 0,
     contentType: before?.contentType || contentTypeFor(name.key) || (await typeOf(layers.at(-1), config)),
     part: options.none ? 'whole' : 'own',
     layers,
-  });
+  } as const;
+  if (hasTerms(options)) return propose(session, [{ name, put: value, ...change }], options);
+  const published = await config.put(name, value, { ...(await changeOptions(options, session.ownName)), ...change });
   const title = fullName(name);
   session.answer(
     { ...name, ...published },

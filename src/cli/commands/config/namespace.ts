@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { NamespaceSettings } from '../../../client/index.js';
 import { callCommand, hasOwnOptions } from '../../call.js';
-import { namespaceName } from '../../parse.js';
+import { count, namespaceName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -11,6 +11,7 @@ export function namespaceCommand(terminal: Terminal): Command {
     .argument('<namespace>', 'such as prod', namespaceName)
     .option('--check-form', 'refuse JSON, YAML and TOML that is not well-formed, also without a schema')
     .option('--no-check-form', 'take any bytes where no schema covers them')
+    .option('--approvals <n>', 'every change needs the approval of so many other people; 0: of none', count)
     .addHelpText(
       'after',
       `
@@ -18,6 +19,7 @@ Only administrators change the settings. Documents that are there stay as they a
 
 Examples:
   quorate config namespace staging --check-form
+  quorate config namespace prod --approvals 1
   quorate config namespace prod`,
     )
     .action((namespace: string, options: Partial<NamespaceSettings>, self: Command) =>
@@ -26,7 +28,10 @@ Examples:
           ? config.putNamespace(namespace, options)
           : config.namespace(namespace));
         answer({ namespace, ...settings }, () =>
-          table(['NAMESPACE', 'CHECK FORM'], [[namespace, settings.checkForm ? 'yes' : 'no']]),
+          table(
+            ['NAMESPACE', 'CHECK FORM', 'APPROVALS'],
+            [[namespace, settings.checkForm ? 'yes' : 'no', settings.approvals]],
+          ),
         );
       }),
     );

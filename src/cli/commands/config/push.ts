@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
-import { limits } from '../../../base/limits.js';
 import { strangeEncoding } from '../../../base/people-text.js';
 import type { PublishChange } from '../../../client/index.js';
 import { confirmed } from '../../auth/questions.js';
+import { inBatches } from '../../batches.js';
 import { callCommand } from '../../call.js';
 import { difference, diffText } from '../../diff-text.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
@@ -18,9 +18,10 @@ import { type Session, withClient } from '../../session.js';
 import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
 import { warnOfSyntax } from './syntax.js';
 
-interface PushOptions extends ChangeOptions, CompareOptions {
+interface PushOptions extends ChangeOptions, CompareOptions, TermOptions {
   readonly delete?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
@@ -41,7 +42,7 @@ export function pushCommand(terminal: Terminal): Command {
       '--verbatim',
       'keep what editors add: byte order marks, UTF-16, CRLF, a newline after a value that had none',
     );
-  return addPublishOptions(command)
+  return addProposingOptions(addPublishOptions(command))
     .addHelpText(
       'after',
       `
@@ -78,6 +79,10 @@ async function push(
   if (!session.format) show(changes, options, terminal);
   for (const { name, value, document } of due) if (value) warnOfSyntax(name, value, document?.contentType, terminal);
   const applied = !options.dryRun && conflicts === 0;
+  if (applied && due.length > 0 && hasTerms(options)) {
+    if (!options.yes) await confirmed(`Propose ${counted(due.length, 'change')}?`, terminal);
+    return propose(session, due.map(publishChange), options);
+  }
   if (applied) {
     if (due.length > 0 && !options.yes) await confirmed(`Publish ${counted(due.length, 'change')}?`, terminal);
     try {
@@ -156,20 +161,4 @@ function publishChange({ name, document, value }: Pushed): PublishChange {
   const ifVersion = document?.version ?? 0;
   if (!value) return { name, ifVersion, delete: true };
   return { name, ifVersion, put: value, contentType: document?.contentType ?? contentTypeFor(name) };
-}
-
-/** As few as the limits of a publication allow: each is one revision. */
-function inBatches(changes: readonly Pushed[]): Pushed[][] {
-  const batches: Pushed[][] = [];
-  let room = 0;
-  for (const change of changes) {
-    const bytes = change.name.length + (change.value?.length ?? 0);
-    if (bytes > room || batches.at(-1)?.length === limits.changesPerPublish) {
-      batches.push([]);
-      room = limits.configValueBytes;
-    }
-    batches.at(-1)?.push(change);
-    room -= bytes;
-  }
-  return batches;
 }

@@ -6,15 +6,16 @@ import { hint, type Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { addContentOptions, type ContentOptions, givenContent } from './content-options.js';
 import { mergedText } from './layering.js';
+import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
 import { concludeWait, waitOption } from './uptake-text.js';
 
-interface PutOptions extends ContentOptions, ChangeOptions {}
+interface PutOptions extends ContentOptions, ChangeOptions, TermOptions {}
 
 export function putCommand(terminal: Terminal): Command {
   const command = callCommand('put', 'publish a document').addArgument(
     new Argument('<document>', 'namespace/key').argParser(documentName),
   );
-  return addChangeOptions(addContentOptions(command))
+  return addProposingOptions(addChangeOptions(addContentOptions(command)))
     .addOption(waitOption())
     .addHelpText(
       'after',
@@ -28,10 +29,13 @@ Examples:
   quorate config put prod/app.json --file app.json --content-type application/json --comment "raise limits"
   jq .limits app.json | quorate config put prod/limits -
   quorate config put prod/db/password --secret
+  quorate config put prod/web/log-level debug --until +30m
   quorate config put prod/lock me --if-version 0`,
     )
     .action(async (name: DocumentName, value: string | undefined, options: PutOptions, self: Command) => {
       const { put, ...content } = await givenContent(name, value, options, terminal);
+      if (hasTerms(options))
+        return withClient(self, terminal, (session) => propose(session, [{ name, put, ...content }], options));
       await withClient(self, terminal, async ({ client, format, ownName, answer }) => {
         const published = await client.config.put(name, put, {
           ...(await changeOptions(options, ownName)),

@@ -54,7 +54,11 @@ Examples:
     });
 }
 
-async function changeOf(config: ConfigClient, name: DocumentName, content?: GivenContent): Promise<PublishChange> {
+export async function changeOf(
+  config: ConfigClient,
+  name: DocumentName,
+  content?: GivenContent,
+): Promise<PublishChange> {
   if (!content) return { name, delete: true };
   return { name, ...content, contentType: content.contentType ?? (await contentTypeOf(config, name)) };
 }

@@ -38,6 +38,10 @@ export function addRolloutOptions(command: Command): Command {
     );
 }
 
+export function hasRollout({ to, for: forMs, service, where, by, byHand, acceptRefusals }: StepOptions): boolean {
+  return (to ?? forMs ?? service ?? where ?? by ?? byHand ?? acceptRefusals) !== undefined;
+}
+
 export function rolloutOptions(options: StepOptions): RolloutOptions {
   const {
     to = [{ count: 1 }, { percent: 25 }],

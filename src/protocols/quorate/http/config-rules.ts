@@ -52,5 +52,6 @@ function summaryOf({ namespace, pattern, revision }: SchemaSummary): SchemaSumma
 function settingsOf({ settings }: NamespaceResponse): NamespaceSettings {
   return {
     checkForm: settings?.checkForm ?? false,
+    approvals: settings?.approvals ?? 0,
   };
 }

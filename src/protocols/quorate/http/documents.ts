@@ -25,14 +25,7 @@ export const documentRoutes = {
     configService.get,
     onGet,
     (input) => ({ ...input, read: readOf(input), withoutSecret: !input.reveal }),
-    (response) => {
-      const document = present(response.document ?? undefined, 'an answer has its document');
-      return {
-        ...documentSummary(document),
-        value: bytesJson(document.value),
-        withheld: document.withheld || undefined,
-      };
-    },
+    ({ document }) => documentJson(present(document ?? undefined, 'an answer has its document')),
   ),
   'PUT /documents/{namespace}/{key...}': native(
     configService.put,
@@ -114,6 +107,10 @@ export function newestSummary(key: Key, machine: Machine): DocumentSummary | und
   const name = parseConfigKey(key);
   const found = name && machine.configForAll(name.namespace, name.key);
   return found && documentSummary(found);
+}
+
+export function documentJson(document: Document): Output<'GET /documents/{namespace}/{key...}'> {
+  return { ...documentSummary(document), value: bytesJson(document.value), withheld: document.withheld || undefined };
 }
 
 function documentSummary(document: ConfigVersion | Document): DocumentSummary {

@@ -17,6 +17,7 @@ import { keyRoutes } from './keys.js';
 import { overviewRoutes } from './overview.js';
 import { onDocument } from './plain-document.js';
 import { onService } from './plain-service.js';
+import { proposalRoutes } from './proposals.js';
 import { releaseRoutes } from './releases.js';
 import { bindRoutes, json } from './router.js';
 import { searchRoutes } from './search.js';
@@ -42,6 +43,7 @@ export function serveHttpApi(side: HttpSide, calls: Calls, instances: InstanceMi
     ...configRuleRoutes,
     ...documentRoutes,
     ...releaseRoutes,
+    ...proposalRoutes,
     ...subscriberRoutes(calls, catalogs),
     ...keyRoutes(calls),
     ...sessionRoutes(clusterName),

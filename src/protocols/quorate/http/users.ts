@@ -10,7 +10,12 @@ export const userRoutes = {
     onList,
     (input) => ({ ...input, kind: 'users' }),
     ({ users, nextPageToken }) => ({
-      users: users.map(({ name, roles, hasPassword }) => ({ name, roles, hasPassword })),
+      users: users.map(({ name, roles, hasPassword, person }) => ({
+        name,
+        roles,
+        hasPassword,
+        ...(person && { person }),
+      })),
       nextPageToken: nextPageToken || undefined,
     }),
   ),

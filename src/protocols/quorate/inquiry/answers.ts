@@ -24,6 +24,7 @@ export function answerInquiries(calls: Calls, checks: Pick<HealthChecks, 'lastPr
       return release ? ownWatches(replica.subscribers.all, release) : null;
     },
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
+    wallClock: () => Date.now(),
     masterKeys() {
       const { keys, problem } = calls.keyring.readFile();
       return { keys: keys.map(({ id }) => id), problem };

@@ -22,6 +22,7 @@ export interface Questions {
   releaseWatches: { namespace: string; id: number };
   probes: Key;
   masterKeys: null;
+  wallClock: null;
   audit: { request: ListAuditRequest; scanBytes?: number };
 }
 
@@ -41,6 +42,8 @@ export interface Answers {
   releaseWatches: WatchRow[] | null;
   probes: (LastProbe | null)[];
   masterKeys: { keys: MasterKeyId[]; problem: string };
+  /** Milliseconds since 1970. */
+  wallClock: number;
   audit: Page & { recording: boolean };
 }
 

@@ -1,0 +1,22 @@
+import { limits } from '../base/limits.js';
+
+interface Sized {
+  readonly name: string;
+  readonly value?: Uint8Array | undefined;
+}
+
+/** As few as the limits of a publication allow: each is one revision. */
+export function inBatches<Change extends Sized>(changes: readonly Change[]): Change[][] {
+  const batches: Change[][] = [];
+  let room = 0;
+  for (const change of changes) {
+    const bytes = change.name.length + (change.value?.length ?? 0);
+    if (bytes > room || batches.at(-1)?.length === limits.changesPerPublish) {
+      batches.push([]);
+      room = limits.configValueBytes;
+    }
+    batches.at(-1)?.push(change);
+    room -= bytes;
+  }
+  return batches;
+}

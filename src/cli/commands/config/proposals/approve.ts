@@ -1,0 +1,34 @@
+import type { Command } from 'commander';
+import { confirmed } from '../../../auth/questions.js';
+import { callCommand } from '../../../call.js';
+import { positive } from '../../../parse.js';
+import { withClient } from '../../../session.js';
+import type { Terminal } from '../../../terminal.js';
+import { differences } from './differences.js';
+import { proposalJson, proposalText } from './text.js';
+
+export function approveCommand(terminal: Terminal): Command {
+  return callCommand('approve', "approve somebody else's proposal; the last approval publishes it")
+    .argument('<id>', 'of the proposal', positive)
+    .option('--yes', 'do not show it and ask at a terminal')
+    .addHelpText(
+      'after',
+      `
+It needs the grant "config approve", and a login by password or certificate.
+
+Example:
+  quorate config approve 41310 --user root`,
+    )
+    .action((id: number, { yes }: { yes?: boolean }, self: Command) =>
+      withClient(self, terminal, async ({ client: { config }, format, tellCluster, answer }) => {
+        const shown = terminal.interactive && !yes && !format && (await config.proposals.get(id));
+        if (shown && shown.state === 'WAITING') {
+          await tellCluster();
+          terminal.write(`${proposalText(shown)}\n\n${await differences(config, shown, terminal)}\n\n`);
+          await confirmed('Approve?', terminal);
+        }
+        const proposal = await config.proposals.approve(id);
+        answer(proposalJson(proposal), () => proposalText(proposal));
+      }),
+    );
+}

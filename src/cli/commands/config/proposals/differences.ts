@@ -1,0 +1,40 @@
+import type { ConfigClient, ConfigDocument, Proposal } from '../../../../client/index.js';
+import { fullName } from '../../../../model/config-keys.js';
+import { difference, diffText } from '../../../diff-text.js';
+import { standIn } from '../../../document-shape.js';
+import { escapeControls } from '../../../table.js';
+import type { Terminal } from '../../../terminal.js';
+
+type Change = Proposal['changes'][number];
+
+/** What a proposal changes: of the versions that it was made for or, once it is outdated, of the present ones. */
+export async function differences(config: ConfigClient, proposal: Proposal, terminal: Terminal): Promise<string> {
+  const texts = proposal.changes.map(async (change) => {
+    const { document, deleted, baseVersion } = change;
+    const hidden = document || deleted ? standIn(document) : '(its content is not kept)';
+    if (hidden) return `${fullName(change)}\n${hidden}`;
+    const version = proposal.state === 'OUTDATED' ? undefined : baseVersion;
+    const before = version === 0 ? undefined : await config.get(change, { version });
+    const lines = standIn(before) ?? diffText(difference(before?.value, document?.value), terminal);
+    return `${escapeControls(title(change, before))}\n${lines}`;
+  });
+  return (await Promise.all(texts)).join('\n\n');
+}
+
+function title(change: Change, before: ConfigDocument | undefined): string {
+  const { document, deleted, derived } = change;
+  const moved = (what: string, from = '', to = '') =>
+    !deleted && from !== to && `${what} ${from || 'none'} -> ${to || 'none'}`;
+  const notes = [
+    before && `against version ${before.version}`,
+    deleted && 'deleted',
+    derived && 'follows its layer',
+    moved('type', before?.contentType, document?.contentType),
+    moved('layers', layersOf(before), layersOf(document)),
+  ];
+  return [fullName(change), ...notes.filter(Boolean)].join(', ');
+}
+
+function layersOf(document: ConfigDocument | undefined): string | undefined {
+  return document?.layers?.map(fullName).join(' ');
+}

@@ -1,0 +1,36 @@
+import type { Command } from 'commander';
+import type { Proposal } from '../../../../client/index.js';
+import { callCommand } from '../../../call.js';
+import { namespaceName } from '../../../parse.js';
+import { withClient } from '../../../session.js';
+import { type Cell, table, time } from '../../../table.js';
+import type { Terminal } from '../../../terminal.js';
+import { documentsText } from './text.js';
+
+const header = ['ID', 'STATE', 'DOCUMENTS', 'APPROVALS', 'AT (UTC)', 'UNTIL (UTC)', 'AUTHOR', 'COMMENT'];
+
+export function proposalsCommand(terminal: Terminal): Command {
+  return callCommand('proposals', 'list the changes that wait for approvals or a time, newest first')
+    .argument('[namespace]', 'only those of this one', namespaceName)
+    .option('--all', 'also those that have ended')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  quorate config proposals
+  quorate config proposals prod --all`,
+    )
+    .action((namespace: string | undefined, { all }: { all?: boolean }, self: Command) =>
+      withClient(self, terminal, async ({ client, answer }) => {
+        const proposals: Proposal[] = [];
+        for await (const proposal of client.config.proposals.list({ namespace, all })) proposals.push(proposal);
+        answer({ proposals }, () => table(header, proposals.map(rowOf)));
+      }),
+    );
+}
+
+function rowOf(proposal: Proposal): Cell[] {
+  const { id, state, approvers, approvalsNeeded, override, atMs = 0, untilMs = 0, author, comment } = proposal;
+  const approvals = approvalsNeeded > 0 ? `${approvers.length} of ${approvalsNeeded}` : override && 'override';
+  return [id, state, documentsText(proposal), approvals, time(atMs), time(untilMs), author, comment];
+}

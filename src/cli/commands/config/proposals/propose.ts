@@ -1,0 +1,73 @@
+import { type Command, Option } from 'commander';
+import { confirmed } from '../../../auth/questions.js';
+import { callCommand } from '../../../call.js';
+import { CommandError, CommandExit } from '../../../exit-codes.js';
+import { type DocumentName, documentName, positive } from '../../../parse.js';
+import { type Session, withClient } from '../../../session.js';
+import type { Terminal } from '../../../terminal.js';
+import { addChangeOptions, type ChangeOptions } from '../change-options.js';
+import { addContentOptions, type ContentOptions, givenContent } from '../content-options.js';
+import { changeOf } from '../release.js';
+import { addRolloutOptions, hasRollout, rolloutOptions, type StepOptions } from '../rollout-options.js';
+import { differences } from './differences.js';
+import { addTermOptions, propose, type TermOptions } from './terms.js';
+
+interface Options extends ContentOptions, TermOptions, StepOptions, ChangeOptions {
+  readonly delete?: boolean;
+  readonly approvals?: number;
+  readonly renew?: number;
+  readonly yes?: boolean;
+}
+
+export function proposeCommand(terminal: Terminal): Command {
+  const command = callCommand('propose', 'have a change wait for approvals, for a time, or both').argument(
+    '[document]',
+    'namespace/key',
+    documentName,
+  );
+  addContentOptions(command)
+    .addOption(new Option('--delete', 'propose its deletion').conflicts(['file', 'contentType']))
+    .option('--approvals <n>', 'at least so many (default: as the namespace asks; without a time at least 1)', positive)
+    .option('--renew <id>', 'in place of this proposal; without a document, its changes once more', positive)
+    .option('--yes', 'do not ask at a terminal');
+  return addChangeOptions(addRolloutOptions(addTermOptions(command)))
+    .addHelpText(
+      'after',
+      `
+With --to, or another option of "config release", it begins a release. The content type stays as it was unless one is
+given. "config push --propose" proposes several documents together.
+
+Examples:
+  quorate config propose prod/web/banner.txt sale --at +2h
+  quorate config propose prod/web/limits.json --file limits.json --to 1 --to 25% --comment "raise limits"
+  quorate config propose --renew 41310`,
+    )
+    .action(async (name: DocumentName | undefined, value: string | undefined, options: Options, self: Command) => {
+      const mistake = mistakeIn(name, value, options);
+      if (mistake) throw new CommandError(mistake, CommandExit.USAGE);
+      const content = name && !options.delete ? await givenContent(name, value, options, terminal) : undefined;
+      const rollout = hasRollout(options) ? rolloutOptions(options) : undefined;
+      await withClient(self, terminal, async (session) => {
+        if (!name && options.renew) await confirmRenewal(options.renew, options, session, terminal);
+        const changes = name ? [await changeOf(session.client.config, name, content)] : [];
+        await propose(session, changes, { ...options, rollout, replaces: options.renew });
+      });
+    });
+}
+
+function mistakeIn(name: DocumentName | undefined, value: string | undefined, options: Options): string | undefined {
+  if (options.replace) return 'a proposal cannot replace a release: take that back first, which needs no approval';
+  if (options.delete && value !== undefined) return 'give either a value or --delete, not both';
+  if (name) return undefined;
+  if (!options.renew) return 'name a document, or a proposal with --renew';
+  const ofDocument = options.file ?? options.delete ?? options.secret ?? options.contentType ?? options.ifVersion;
+  return ofDocument === undefined ? undefined : 'name the document that these options are for';
+}
+
+async function confirmRenewal(id: number, { yes }: Options, session: Session, terminal: Terminal): Promise<void> {
+  if (session.format) return;
+  const { config } = session.client;
+  terminal.write(`${await differences(config, await config.proposals.get(id), terminal)}\n\n`);
+  await session.tellCluster();
+  if (!yes) await confirmed('Propose this?', terminal);
+}

@@ -1,0 +1,25 @@
+import type { Command } from 'commander';
+import { callCommand } from '../../../call.js';
+import { positive } from '../../../parse.js';
+import { withClient } from '../../../session.js';
+import type { Terminal } from '../../../terminal.js';
+import { differences } from './differences.js';
+import { proposalJson, proposalText } from './text.js';
+
+export function proposalCommand(terminal: Terminal): Command {
+  return callCommand('proposal', 'show a proposal and the lines that it changes')
+    .argument('<id>', 'of the proposal', positive)
+    .addHelpText(
+      'after',
+      `
+Example:
+  quorate config proposal 41310`,
+    )
+    .action((id: number, _options: object, self: Command) =>
+      withClient(self, terminal, async ({ client: { config }, format, answer }) => {
+        const proposal = await config.proposals.get(id);
+        const lines = format ? '' : await differences(config, proposal, terminal);
+        answer(proposalJson(proposal), () => `${proposalText(proposal)}\n\n${lines}`);
+      }),
+    );
+}

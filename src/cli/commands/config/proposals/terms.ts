@@ -1,0 +1,47 @@
+/** The options that make a proposal of a change, in every command that has them. */
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { ProposeOptions, PublishChange } from '../../../../client/index.js';
+import type { Session } from '../../../session.js';
+import { type ChangeOptions, changeOptions } from '../change-options.js';
+import { proposalJson, proposalText } from './text.js';
+
+export interface TermOptions extends Pick<ProposeOptions, 'at' | 'until' | 'override'> {
+  readonly propose?: boolean;
+}
+
+/** For a command that otherwise publishes at once. */
+export function addProposingOptions(command: Command): Command {
+  return addTermOptions(command).addOption(
+    new Option('--propose', 'have it wait for approval').conflicts(['wait', 'replace', 'override']),
+  );
+}
+
+export function addTermOptions(command: Command): Command {
+  const term = (flags: string, description: string) =>
+    new Option(flags, description).argParser(filled).conflicts(['wait', 'replace']);
+  return command
+    .addOption(term('--at <time>', 'not before: "2027-03-01 09:00 Europe/Paris", RFC 3339 with an offset, or +90m'))
+    .addOption(term('--until <time>', 'then what was there before comes back'))
+    .addOption(term('--override <reason>', 'go without the approvals that the namespace asks for'));
+}
+
+function filled(text: string): string {
+  if (text.trim() === '') throw new InvalidArgumentError('It must not be empty.');
+  return text;
+}
+
+export function hasTerms({ at, until, override, propose }: TermOptions): boolean {
+  return (at ?? until ?? override ?? propose) !== undefined;
+}
+
+export async function propose(
+  { client, ownName, answer }: Session,
+  changes: readonly PublishChange[],
+  options: ProposeOptions & ChangeOptions & TermOptions,
+): Promise<void> {
+  const proposal = await client.config.proposals.propose(
+    changes.map((change) => ({ ifVersion: options.ifVersion, ...change })),
+    { approvals: options.propose ? 1 : undefined, ...options, ...(await changeOptions(options, ownName)) },
+  );
+  answer(proposalJson(proposal), () => proposalText(proposal));
+}

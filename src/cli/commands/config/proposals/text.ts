@@ -1,0 +1,65 @@
+/** Proposals in words. */
+import { describeInstant } from '../../../../base/instant.js';
+import type { Proposal, ReleaseStep } from '../../../../client/index.js';
+import { fullName } from '../../../../model/config-keys.js';
+import { documentWithValueJson } from '../../../document-shape.js';
+import { share, span } from '../../../release-text.js';
+import { counted, escapeControls } from '../../../table.js';
+
+export function proposalJson(proposal: Proposal): object {
+  const changes = proposal.changes.map((change) => ({
+    ...change,
+    document: change.document && documentWithValueJson(change.document),
+  }));
+  return { ...proposal, changes };
+}
+
+/** All that an approval is for, but the contents. */
+export function proposalText(proposal: Proposal): string {
+  const { id, state, why, atMs, untilMs, rollout } = proposal;
+  const facts = {
+    documents: documentsText(proposal),
+    by: proposal.authors.join(', ') || proposal.author,
+    comment: proposal.comment,
+    at: atMs && describeInstant(atMs, Date.now()),
+    until: untilMs && describeInstant(untilMs, Date.now()),
+    steps: rollout && rolloutText(rollout),
+    override: proposal.override,
+    approved: proposal.approvers.join(', '),
+    approve: state === 'WAITING' && missing(proposal) > 0 && `quorate config approve ${id}`,
+    renew: state === 'OUTDATED' && `quorate config propose --renew ${id}`,
+  };
+  const lines = Object.entries(facts).flatMap(([name, text]) => (text ? `  ${`${name}:`.padEnd(11)}${text}` : []));
+  return [`proposal ${id} ${stateText(proposal)}${why && `: ${why}`}`, ...lines].map(escapeControls).join('\n');
+}
+
+export function documentsText({ changes: [first, ...others] }: Proposal): string {
+  const name = first ? `${fullName(first)}${first.deleted ? ' (deletion)' : ''}` : '';
+  return others.length > 0 ? `${name} and ${others.length} more` : name;
+}
+
+function missing({ approvalsNeeded, approvers }: Proposal): number {
+  return approvalsNeeded - approvers.length;
+}
+
+function stateText(proposal: Proposal): string {
+  const { state, changes, rollout, revision } = proposal;
+  if (state === 'WAITING')
+    return `waits for ${missing(proposal) > 0 ? counted(missing(proposal), 'approval') : 'its time'}`;
+  if (state === 'OUTDATED') return 'is outdated';
+  if (state === 'EXPIRED') return 'is undone';
+  if (state === 'WITHDRAWN') return 'has ended';
+  if (rollout) return `has begun release ${revision}`;
+  return `is published ${changes.length === 1 ? `as version ${changes[0]?.version}` : `in revision ${revision}`}`;
+}
+
+function rolloutText({ steps, byHand, acceptRefusals }: NonNullable<Proposal['rollout']>): string {
+  const each = steps.map((step) => `to ${audienceText(step)}${byHand ? '' : ` for ${span(step.forMs ?? 0)}`}`);
+  const accepts = acceptRefusals > 0 ? `; accepts ${counted(acceptRefusals, 'refusal')}` : '';
+  return `${each.join(', ')}, then to all${byHand ? '; by hand' : accepts}`;
+}
+
+function audienceText(step: ReleaseStep): string {
+  const among = [step.services, step.zones, step.versions, step.expressions].flatMap((list) => list ?? []).join(' ');
+  return `${share(step)}${among && ` among ${among}`}${step.by ? ` by ${step.by}` : ''}`;
+}

@@ -1,0 +1,24 @@
+import type { Command } from 'commander';
+import { callCommand } from '../../../call.js';
+import { positive } from '../../../parse.js';
+import { withClient } from '../../../session.js';
+import type { Terminal } from '../../../terminal.js';
+import { addAuthorOptions, type ChangeOptions, changeOptions } from '../change-options.js';
+import { proposalJson, proposalText } from './text.js';
+
+export function withdrawCommand(terminal: Terminal): Command {
+  return addAuthorOptions(callCommand('withdraw', 'drop or turn down a proposal, or undo a temporary one now'))
+    .argument('<id>', 'of the proposal', positive)
+    .addHelpText(
+      'after',
+      `
+Example:
+  quorate config withdraw 41310 --comment "the sale is off"`,
+    )
+    .action((id: number, options: ChangeOptions, self: Command) =>
+      withClient(self, terminal, async ({ client, ownName, answer }) => {
+        const proposal = await client.config.proposals.withdraw(id, await changeOptions(options, ownName));
+        answer(proposalJson(proposal), () => proposalText(proposal));
+      }),
+    );
+}

@@ -1,0 +1,149 @@
+/** The records of proposals. Of each, memory has what it takes to find, count and schedule it. */
+import { type Key, NO_LEASE } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { fullName } from '../../model/config-keys.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import {
+  contentKey,
+  contentRecord,
+  isUnpublished,
+  nextTimeOf,
+  type Proposal,
+  type ProposedChange,
+  parseContent,
+  parseProposal,
+  proposalIdOf,
+  proposalKey,
+} from '../../model/proposal.js';
+import type { ConfigChange, ConfigContent } from '../../model/publication.js';
+import type { KeySpace } from '../key-space.js';
+import { configVersion } from './config-view.js';
+import type { DocumentVersions } from './document-versions.js';
+
+export interface ProposalHead extends Pick<Proposal, 'namespace' | 'id'> {
+  /** Somebody, or time, has yet to act on it. */
+  readonly isOpen: boolean;
+  readonly nextTimeMs: number;
+  readonly changedAt: number;
+}
+
+export class ProposalTable {
+  private readonly byId = new Map<number, ProposalHead>();
+  private readonly byNamespace = new Map<string, Set<ProposalHead>>();
+  private readonly timed = new Set<ProposalHead>();
+
+  constructor(
+    private readonly keys: KeySpace,
+    private readonly documents: DocumentVersions,
+  ) {}
+
+  get(id: number): Proposal | undefined {
+    const head = this.byId.get(id);
+    const record = head && this.read(proposalKey(head));
+    return record && parseProposal(record);
+  }
+
+  /** The newest first. @param namespace empty: of all */
+  heads(namespace = ''): ProposalHead[] {
+    const heads = namespace === '' ? this.byId.values() : (this.byNamespace.get(namespace) ?? []);
+    return [...heads].sort((a, b) => b.id - a.id);
+  }
+
+  get hasTimed(): boolean {
+    return this.timed.size > 0;
+  }
+
+  /** Those whose time has come by then, the earliest first. */
+  dueAt(ms: number): ProposalHead[] {
+    const due = [...this.timed].filter(({ nextTimeMs }) => nextTimeMs <= ms);
+    return due.sort((a, b) => a.nextTimeMs - b.nextTimeMs || a.id - b.id);
+  }
+
+  /** What a change proposes, which history has once it is published. Undefined: that is not kept. */
+  proposed(proposal: Proposal, position: number): ConfigChange['content'] | undefined {
+    const change = proposal.changes[position];
+    if (change?.deleted) return 'delete';
+    if (change?.version) return this.kept(change, change.version);
+    const record = this.read(contentKey(proposal, position));
+    return record && parseContent(record);
+  }
+
+  /** What a change would publish next: of a temporary one, what was there before. */
+  pending(proposal: Proposal, position: number): ConfigChange['content'] | undefined {
+    const change = proposal.changes[position];
+    if (proposal.state === 'WAITING') return this.proposed(proposal, position);
+    if (proposal.state !== 'TEMPORARY' || !change) return undefined;
+    return change.base === 0 ? 'delete' : this.kept(change, change.base);
+  }
+
+  /** Says which document somebody else has published since; undefined: none. */
+  overtaken({ changes }: Proposal): string | undefined {
+    for (const change of changes) {
+      const expected = change.version || change.base;
+      const actual = this.documents.versionForAll(change.namespace, change.key);
+      if (actual !== expected)
+        return `${fullName(change)} has version ${actual} now, the proposal was made for ${expected || 'a new document'}`;
+    }
+    return undefined;
+  }
+
+  /** Into the revision that is being made, like the following. */
+  write(proposal: Proposal): void {
+    const { keys } = this;
+    keys.put(proposalKey(proposal), Buffer.from(JSON.stringify(proposal)), NO_LEASE);
+    this.note(proposal, keys.revision + 1);
+    if (isUnpublished(proposal)) return;
+    for (const position of proposal.changes.keys()) keys.deleteIfLive(contentKey(proposal, position));
+    this.prune(proposal.namespace);
+  }
+
+  writeContent(proposal: Proposal, position: number, content: ConfigContent): void {
+    this.keys.put(contentKey(proposal, position), contentRecord(content), NO_LEASE);
+  }
+
+  /** Sees every version of an image, in revision order. */
+  load(version: KeyVersion): void {
+    const id = proposalIdOf(version.key);
+    if (id === undefined) return;
+    if (version.deleted) this.forget(id);
+    else this.note(parseProposal(version.value), version.modRevision);
+  }
+
+  private prune(namespace: string): void {
+    const ended = this.heads(namespace).filter(({ isOpen }) => !isOpen);
+    for (const head of ended.sort((a, b) => b.changedAt - a.changedAt).slice(limits.endedProposals)) {
+      this.keys.deleteIfLive(proposalKey(head));
+      this.forget(head.id);
+    }
+  }
+
+  private note(proposal: Proposal, changedAt: number): void {
+    const { namespace, id, state } = proposal;
+    const isOpen = isUnpublished(proposal) || state === 'TEMPORARY';
+    const head = { namespace, id, isOpen, nextTimeMs: nextTimeOf(proposal), changedAt };
+    this.forget(id);
+    this.byId.set(id, head);
+    this.byNamespace.set(namespace, (this.byNamespace.get(namespace) ?? new Set<ProposalHead>()).add(head));
+    if (Number.isFinite(head.nextTimeMs)) this.timed.add(head);
+  }
+
+  private forget(id: number): void {
+    const head = this.byId.get(id);
+    if (!head) return;
+    this.byId.delete(id);
+    this.byNamespace.get(head.namespace)?.delete(head);
+    this.timed.delete(head);
+  }
+
+  private kept({ namespace, key }: ProposedChange, version: number): ConfigChange['content'] | undefined {
+    const found = configVersion(this.keys, namespace, key, version);
+    if (!found || found.forgotten) return undefined;
+    const { value, contentType, sha256, source } = found;
+    return found.deleted ? 'delete' : { value, contentType, sha256, source };
+  }
+
+  private read(key: Key): Uint8Array | undefined {
+    const entry = this.keys.index.get(key);
+    return entry?.live ? this.keys.newest(entry).value : undefined;
+  }
+}
