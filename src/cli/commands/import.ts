@@ -6,6 +6,7 @@ import { readPem } from '../../client/tls.js';
 import type { Format } from '../call.js';
 import { answer, type CallSettings, callCommand, callSettings, type Servers } from '../call.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
+import { type ArchiveOptions, withArchiveOptions, zipOf } from '../import/archive/options.js';
 import { type Check, check } from '../import/check.js';
 import { type ConsulOptions, importConsul } from '../import/consul/import-consul.js';
 import { type Copied, type CopyParties, copy } from '../import/copy.js';
@@ -35,10 +36,8 @@ interface EtcdOptions extends EtcdLoginOptions {
   readonly etcdCert?: string;
   readonly etcdKey?: string;
 }
-interface ImportOptions extends Partial<EtcdOptions> {
+interface ImportOptions extends Partial<EtcdOptions>, ArchiveOptions {
   readonly fromConsul?: readonly string[];
-  readonly author?: string;
-  readonly comment?: string;
 }
 
 const reservedRoot = '/quorate/';
@@ -46,9 +45,9 @@ const reservedRoot = '/quorate/';
 const mostChecks = 5;
 
 export function importCommand(terminal: Terminal): Command {
-  return callCommand(
+  const command = callCommand(
     'import',
-    'copy what a running etcd or Consul has, and keep up with it; or write what "quorate export" printed',
+    'copy what a running etcd or Consul has, and keep up with it; or write an export of Quorate, Apollo or Nacos',
   )
     .argument('[file]', 'lines that "quorate export" printed; - reads standard input', filePath)
     .option('--from-etcd <endpoints>', 'client addresses of the etcd: host:port,host:port', endpoints)
@@ -67,7 +66,8 @@ export function importCommand(terminal: Terminal): Command {
       filePath,
     )
     .option('--author <name>', 'of a file: who publishes its documents (default: the user)')
-    .option('--comment <text>', 'of a file: why')
+    .option('--comment <text>', 'of a file: why');
+  return withArchiveOptions(command)
     .addHelpText(
       'after',
       `
@@ -86,13 +86,23 @@ Users and roles that the cluster lacks are added, without passwords; those that 
 From a Consul: copies keys with their flags, and services with their nodes and checks; sessions and locks stay where they are. Services that
 come this way are as Consul says, until their programs register here. A token is taken from CONSUL_HTTP_TOKEN.
 
+From Apollo or Nacos: shows what would change, then publishes up to 128 documents a revision. Documents are named ENV/APP/[CLUSTER/]NAMESPACE
+or NAMESPACE/[GROUP/]DATA-ID; --rename, --skip and --secret may be repeated, and patterns mean the names after --rename.
+
 Examples:
   quorate import everything.jsonl
   quorate import --from-etcd 10.0.0.1:2379,10.0.0.2:2379
   quorate import --from-etcd 10.0.0.1:2379 --prefix /service/ --follow
-  quorate import --from-consul 127.0.0.1:8500 --follow`,
+  quorate import --from-consul 127.0.0.1:8500 --follow
+  quorate import --from-apollo export.zip --rename '^pro/=prod/' --dry-run
+  quorate import --from-nacos export.zip --namespace prod --secret '*/datasource*'`,
     )
     .action(async (file: string | undefined, options: ImportOptions, self: Command) => {
+      const zip = zipOf(file, options);
+      if (zip !== undefined) {
+        const { importArchive } = await import('../import/archive/import-archive.js');
+        return withClient(self, terminal, (session) => importArchive(zip, options, session, terminal));
+      }
       if (file !== undefined) return importFile(file, options, self, terminal);
       const settings = callSettings(self, terminal);
       if (terminal.interactive) await withConnection(settings, (client) => tellCluster(client, settings, terminal));
@@ -114,7 +124,10 @@ function ofConsul(
 
 function ofEtcd({ fromEtcd, prefix = '', ...options }: ImportOptions): EtcdOptions {
   if (fromEtcd === undefined)
-    throw new CommandError('name a file, an etcd with --from-etcd, or a Consul with --from-consul', CommandExit.USAGE);
+    throw new CommandError(
+      'name a file, an etcd with --from-etcd, a Consul with --from-consul, or a zip with --from-apollo or --from-nacos',
+      CommandExit.USAGE,
+    );
   return { ...options, fromEtcd, prefix };
 }
 

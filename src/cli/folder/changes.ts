@@ -5,7 +5,14 @@ import { documentFolder, filePath } from '../parse.js';
 import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
-const colourOf = { add: 'green', change: 'cyan', delete: 'red', keep: undefined, conflict: 'yellow' } as const;
+const colourOf = {
+  add: 'green',
+  change: 'cyan',
+  delete: 'red',
+  keep: undefined,
+  skip: undefined,
+  conflict: 'yellow',
+} as const;
 
 export interface Change {
   readonly name: string;
@@ -25,7 +32,7 @@ export function withFolderArguments(command: Command): Command {
 }
 
 export function takesEffect({ action }: Change): boolean {
-  return action !== 'keep' && action !== 'conflict';
+  return action !== 'keep' && action !== 'skip' && action !== 'conflict';
 }
 
 export function changeLine({ name, action, note }: Change, { colours }: Terminal): string {
