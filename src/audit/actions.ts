@@ -11,6 +11,7 @@ import type { TxnCommand } from '../machine/commands/txn.js';
 import type { Operation, Result } from '../machine/types.js';
 import { cutNames, type Grant, type Names, type Need } from '../model/grant.js';
 import { grantText, namesText } from '../model/grant-text.js';
+import type { ZnodeOperation } from '../model/znode.js';
 import type { MemberChange, MemberInfo } from '../replica/types.js';
 import type { Action } from './entry.js';
 
@@ -58,6 +59,10 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
     }
     case 'proposalMove':
       return command.names.map((name) => on(`config ${command.move}`, name, `proposal ${command.id}`));
+    case 'znodeSession':
+      return [];
+    case 'znodeWrite':
+      return command.transactions.flat().flatMap((operation) => onZnode(operation));
     case 'register':
     case 'deregister':
       return [onService(command.kind, command, command.instance)];
@@ -102,6 +107,20 @@ export function actionOfMemberChange(change: MemberChange, members: readonly Mem
 
 export function memberName(id: MemberId, members: readonly MemberInfo[]): string {
   return members.find((member) => member.id === id)?.name || String(id);
+}
+
+const znodeActions: Partial<Record<ZnodeOperation['kind'], string>> = {
+  create: 'key put',
+  setData: 'key put',
+  restore: 'key put',
+  delete: 'key delete',
+  setAcl: 'key acl',
+};
+
+/** @param key of a sequential node, with its number */
+export function onZnode({ kind, path }: ZnodeOperation, key = path): readonly Action[] {
+  const action = znodeActions[kind];
+  return action === undefined ? [] : [onNames(action, { key })];
 }
 
 export function onLease(action: string, id: LeaseId): Action {

@@ -271,6 +271,25 @@ export const limits = {
   /** How long a peer may take for an answer, and how large that may be. */
   eurekaPeerWaitMs: 15_000,
   eurekaPeerAnswerBytes: 64 * MiB,
+  /** The path of a znode: bytes, and names in it. The machine goes by both, so other numbers need a level. */
+  znodePathBytes: 16_000,
+  znodeDepth: 128,
+  /** Entries of an ACL, and characters of each. */
+  znodeAclEntries: 64,
+  znodeIdentityLength: 512,
+  /** ZooKeeper's protocol: a request (its `jute.maxbuffer`), a reply, and operations in a multi. */
+  zookeeperRequestBytes: 1 * MiB - 1,
+  zookeeperReplyBytes: 8 * MiB,
+  zookeeperMultiOperations: 10_000,
+  /** Of one connection: what it has not read, the memory of its watches, and the passwords that it shows. */
+  zookeeperUnsentBytes: 16 * MiB,
+  zookeeperWatchBytes: 64 * MiB,
+  zookeeperDigests: 16,
+  /** Timeouts of sessions, by how much at most their leases are longer, and how long a handshake or sync waits for the cluster. */
+  zookeeperMinTimeoutMs: 4_000,
+  zookeeperMaxTimeoutMs: 300_000,
+  zookeeperSlackMs: 1_000,
+  zookeeperWaitMs: 5_000,
   /** Objects and arrays inside one another in such a body. */
   jsonDepth: 100,
   /**

@@ -50,3 +50,5 @@ export const BAD_JUDGEMENTS = 2;
 export const JUDGED_GAP_MS = 10_000;
 /** A release whose guard has been unsure for so long waits for a person. */
 export const UNSURE_MS = 900_000;
+/** How long a container znode outlasts its last child. Curator's recipes race with a much shorter time. */
+export const EMPTY_CONTAINER_MS = 60_000;

@@ -1,19 +1,19 @@
 /** A heap of what ends by the cluster clock: the next deadline in O(1), moving one in O(log n). */
 import type { ClusterTime, LeaseId } from '../base/ids.js';
 
-export interface Timed {
-  readonly id: LeaseId;
+export interface Timed<Id extends string = LeaseId> {
+  readonly id: Id;
   deadline: ClusterTime;
   /** Where the heap holds it; kept by the heap. */
   slot: number;
 }
 
 /** The order is total (ties go by id), so it does not depend on how the heap came to be: every member expires in the same order. */
-function before(a: Timed, b: Timed): boolean {
+function before(a: Timed<string>, b: Timed<string>): boolean {
   return a.deadline < b.deadline || (a.deadline === b.deadline && a.id < b.id);
 }
 
-export class DeadlineHeap<T extends Timed> {
+export class DeadlineHeap<T extends Timed<string>> {
   private readonly items: T[] = [];
 
   get first(): T | undefined {

@@ -7,6 +7,7 @@
  */
 
 import { REGISTRY_ROOT } from '../model/registry-keys.js';
+import { type Acl, OPEN_ACL } from '../model/znode-acl.js';
 
 /** A key beside its characters: with its entry, its places in both maps, and the version that its deletion will add. So deletions never need room. */
 const KEY_BYTES = 300;
@@ -17,6 +18,11 @@ const LEASE_BYTES = 400;
 const LEASED_KEY_BYTES = 64;
 /** An instance beside its key and lease. */
 const INSTANCE_BYTES = 2_048;
+/** A znode: its record, an entry of its ACL, its place among its siblings, and the set of its children. */
+const ZNODE_BYTES = 320;
+const ACL_ENTRY_BYTES = 200;
+export const CHILD_BYTES = 64;
+export const PARENT_BYTES = 300;
 
 export interface Contents {
   /** Keys of which a version is kept, those of them that exist, and their characters. */
@@ -46,6 +52,12 @@ export function memoryOf({ keys, live, characters, older, leases, leased, instan
 /** Of a key with one version, and of the instance that it may be. */
 export function memoryOfKey(key: string): number {
   return KEY_BYTES + key.length + (key.startsWith(REGISTRY_ROOT) ? INSTANCE_BYTES + LEASED_KEY_BYTES : 0);
+}
+
+export function memoryOfZnode(path: string, acl: Acl): number {
+  let bytes = ZNODE_BYTES + path.length;
+  if (acl !== OPEN_ACL) for (const { scheme, id } of acl) bytes += ACL_ENTRY_BYTES + 2 * (scheme.length + id.length);
+  return bytes;
 }
 
 /** Bytes of it, at least, that a compaction gives back: keys that are deleted, and versions that were replaced. */

@@ -18,6 +18,8 @@ export class KeySpace {
   readonly pending = new PendingVersions();
   revision = FIRST_REVISION;
   compactedRevision = revisionOf(0);
+  /** Hears of each change, once the index has it. */
+  observer: ((current: KeyVersion) => void) | undefined;
   private readonly values: ValueCache;
   /** Changes of the revision that is being made. */
   private open: Change[] = [];
@@ -86,6 +88,7 @@ export class KeySpace {
     // Most revisions have one change and are kept for watches; an empty array that grows takes room for seventeen.
     if (this.open.length === 0) this.open = [{ current, previous }];
     else this.open.push({ current, previous });
+    this.observer?.(current);
   }
 
   /** Ends the revision that is being made; without changes there is none. */

@@ -4,10 +4,12 @@ import { type ClusterTime, clusterTime, type Key, type LeaseId } from '../base/i
 import { type LeasedKeys, onKeyLeased } from './auth/lease-rights.js';
 import { DeadlineHeap, type Timed } from './deadlines.js';
 import type { Journal } from './journal.js';
-import type { LeaseState } from './types.js';
+import type { LeaseState, SessionState } from './types.js';
 
 export interface Lease extends Timed, LeasedKeys {
-  readonly ttlMs: number;
+  /** Only that of a session changes. */
+  ttlMs: number;
+  session?: SessionState;
   readonly ofRegistration: boolean;
   readonly ofMachine: boolean;
   /** Keys whose newest version hangs on the lease. */
@@ -50,6 +52,11 @@ export class LeaseTable {
 
   idsByDeadline(): LeaseId[] {
     return [...this.leases.values()].sort((a, b) => a.deadline - b.deadline).map(({ id }) => id);
+  }
+
+  countSessions(): { sessions: number; ephemerals: number } {
+    const sessions = [...this.leases.values()].filter(({ session }) => session);
+    return { sessions: sessions.length, ephemerals: sessions.reduce((sum, { keys }) => sum + keys.size, 0) };
   }
 
   /** The lease that ends first. */
@@ -102,13 +109,15 @@ export class LeaseTable {
   load(id: LeaseId, state: LeaseState): Lease {
     const { ttlMs, deadline, ofRegistration, ofMachine } = state;
     const lease: Lease = { id, ttlMs, deadline, ofRegistration, ofMachine, slot: 0, keys: new Set() };
+    if (state.session) lease.session = state.session;
     this.leases.set(id, lease);
     this.deadlines.add(lease);
     return lease;
   }
 
   private record(lease: Lease): void {
-    const { ttlMs, deadline, ofRegistration, ofMachine } = lease;
-    this.journal.write({ kind: 'lease', id: lease.id, lease: { ttlMs, deadline, ofRegistration, ofMachine } });
+    const { ttlMs, deadline, ofRegistration, ofMachine, session } = lease;
+    const state = { ttlMs, deadline, ofRegistration, ofMachine };
+    this.journal.write({ kind: 'lease', id: lease.id, lease: session ? { ...state, session } : state });
   }
 }

@@ -61,11 +61,13 @@ import type {
   Request,
   Result,
   Run,
+  SessionState,
   TxnResult,
   VersionReader,
   VersionRef,
   Write,
 } from './types.js';
+import { ZnodeTree } from './znodes/tree.js';
 
 /** Records of the machine's image. */
 type ImageRecord = Exclude<Write, { kind: 'dropVersion' }>;
@@ -105,6 +107,7 @@ export class Machine {
     const documents = new DocumentVersions(this.keys);
     this.parts = {
       keys: this.keys,
+      znodes: new ZnodeTree(this.keys, this.journal, () => this.parts),
       leases,
       services,
       secrets: new SecretView(this.keys, documents),
@@ -137,7 +140,7 @@ export class Machine {
   }
   /** What it takes of a member's memory, and what of that a compaction gives back; bytes, the same on all members (footprint.ts). */
   get memoryBytes(): number {
-    return memoryOf(this.contents);
+    return memoryOf(this.contents) + this.znodes.memoryBytes;
   }
   get historyBytes(): number {
     return historyOf(this.contents);
@@ -156,6 +159,10 @@ export class Machine {
   }
   get rules(): Omit<ConfigRules, 'write' | 'load'> {
     return this.parts.rules;
+  }
+  /** Others only read it. */
+  get znodes(): ZnodeTree {
+    return this.parts.znodes;
   }
   get clock(): Parts['clock'] {
     return this.parts.clock;
@@ -180,6 +187,9 @@ export class Machine {
       case 'lease':
         if (record.lease !== undefined) this.parts.leases.load(record.id, record.lease);
         return;
+      case 'znode':
+        if (record.record !== undefined) this.znodes.records.load(record.path, record.record);
+        return;
       case 'request':
         if (record.record !== undefined) this.deduplication.load(record.id, record.record);
         return;
@@ -201,6 +211,7 @@ export class Machine {
   finishLoad(meta: MachineMeta | undefined): void {
     if (meta !== undefined) this.raise(meta.level);
     this.deduplication.finishLoad();
+    this.znodes.finishLoad();
     this.bulk.finishLoad();
     this.parts.services.finishLoad();
     if (meta === undefined) return;
@@ -233,10 +244,11 @@ export class Machine {
     for (const run of batch.runs) this.applyRun(run, own(run.member, run.incarnation) ? outcomes : undefined);
     expire(parts);
     passOn(parts);
+    const znodeEvents = parts.znodes.endBatch(parts.bounds.expiriesPerEntry);
     this.compaction.scrub();
     this.keys.pending.endBatch(batch.index);
     const { writes, changes } = this.journal.take();
-    return { meta: this.meta(), outcomes, changes, writes };
+    return { meta: this.meta(), outcomes, changes, znodeEvents, writes };
   }
 
   private raise(level: number): void {
@@ -383,6 +395,15 @@ export class Machine {
     return lease && { ttlMs: lease.ttlMs, remainingMs: Math.max(0, lease.deadline - this.clock) };
   }
 
+  /** Undefined: there is no such lease, or it is no session of ZooKeeper's protocol. */
+  sessionOf(id: LeaseId): SessionState | undefined {
+    return this.parts.leases.get(id)?.session;
+  }
+
+  countSessions(): ReturnType<LeaseTable['countSessions']> {
+    return this.parts.leases.countSessions();
+  }
+
   /** What would become of the state's size if the command were applied now. */
   growthOf(command: Command): Growth {
     return command.kind === 'bulk' ? 'none' : growthOf(this.keys, command);
@@ -434,7 +455,8 @@ export class Machine {
 
   status(): MachineStatus {
     const { leases, services } = this.parts;
-    const next = leases.next?.deadline;
+    const [lease, znode] = [leases.next, this.znodes.next];
+    const next = (znode && !(lease && lease.deadline < znode.deadline) ? znode : lease)?.deadline;
     return {
       keys: this.keys.index.live,
       leases: leases.size,

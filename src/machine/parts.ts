@@ -12,10 +12,12 @@ import type { SecretView } from './config/secret-view.js';
 import type { KeySpace } from './key-space.js';
 import type { LeaseTable } from './leases.js';
 import type { ServiceTable } from './services.js';
+import type { ZnodeTree } from './znodes/tree.js';
 
 export interface Parts {
   readonly keys: KeySpace;
   readonly leases: LeaseTable;
+  readonly znodes: ZnodeTree;
   readonly documents: DocumentVersions;
   readonly releases: ReleaseTable;
   readonly proposals: ProposalTable;

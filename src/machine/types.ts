@@ -2,6 +2,7 @@
 import type { Reason } from '../base/errors.js';
 import type { ClusterTime, Index, Key, LeaseId, MemberId, Principal, Revision, Term } from '../base/ids.js';
 import type { KeyVersion } from '../model/key-version.js';
+import type { Stat, ZnodeCode, ZnodeEvent, ZnodeRecord } from '../model/znode.js';
 import type { Command } from './commands/all.js';
 import type { DeleteRangeCommand } from './commands/delete-range.js';
 import type { PutCommand } from './commands/put.js';
@@ -135,6 +136,19 @@ export interface BulkRefused {
   readonly position: number;
   readonly error: ErrorResult;
 }
+/** What became of a write or multi of a ZooKeeper client. */
+export interface ZnodeOutcome {
+  readonly code: ZnodeCode;
+  /** Of the operation that has failed. */
+  readonly position: number;
+  /** By operation, if none has. */
+  readonly written: readonly ZnodeWritten[];
+  readonly revision: Revision;
+}
+export interface ZnodeWritten {
+  readonly path: Key;
+  readonly stat: Stat | undefined;
+}
 export interface TxnResult {
   readonly kind: 'txn';
   readonly succeeded: boolean;
@@ -152,6 +166,7 @@ export type Result =
   /** New version of each change. */
   | { readonly kind: 'configPublish'; readonly versions: readonly number[] }
   | { readonly kind: 'register'; readonly lease: LeaseId; readonly ttlMs: number }
+  | { readonly kind: 'znodeWrite'; readonly outcomes: readonly ZnodeOutcome[] }
   | { readonly kind: 'deregister' }
   | { readonly kind: 'setStatus' }
   | { readonly kind: 'setHealth' }
@@ -171,6 +186,7 @@ export type Write =
   | { readonly kind: 'version'; readonly version: KeyVersion }
   | { readonly kind: 'dropVersion'; readonly ref: VersionRef }
   | { readonly kind: 'lease'; readonly id: LeaseId; readonly lease: LeaseState | undefined }
+  | { readonly kind: 'znode'; readonly path: Key; readonly record: Readonly<ZnodeRecord> | undefined }
   | { readonly kind: 'request'; readonly id: string; readonly record: RequestState | undefined }
   | { readonly kind: 'origin'; readonly member: MemberId; readonly state: OriginState }
   | { readonly kind: 'auth'; readonly name: string; readonly json: string | undefined }
@@ -183,6 +199,13 @@ export interface LeaseState {
   readonly ofRegistration: boolean;
   /** Granted by the machine itself, for the guard of a service: nobody renews it. */
   readonly ofMachine: boolean;
+  readonly session?: SessionState;
+}
+/** Of a lease that is a session of ZooKeeper's protocol. */
+export interface SessionState {
+  /** Counts its connections. Writes of an earlier one are refused, however long they were on their way. */
+  readonly epoch: number;
+  readonly passwordHash: string;
 }
 export interface RequestState {
   /** Entry that applied it and its place among the requests remembered there: the order in which requests are forgotten. */
@@ -235,6 +258,7 @@ export interface Applied {
     readonly outcome: Outcome;
   }[];
   readonly changes: readonly RevisionChanges[];
+  readonly znodeEvents: readonly ZnodeEvent[];
   readonly writes: readonly Write[];
 }
 
@@ -246,7 +270,7 @@ export interface VersionReader {
 export interface MachineStatus {
   readonly keys: number;
   readonly leases: number;
-  /** Deadline of the lease that expires first; undefined: no leases. */
+  /** Deadline of the lease or znode that expires first; undefined: there is none. */
   readonly nextDeadline: ClusterTime | undefined;
   /** More leases are due, or a compaction is in progress: another batch (even an empty one) is wanted. */
   readonly backlog: boolean;

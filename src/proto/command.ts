@@ -23,6 +23,7 @@ import type * as RegisterType from './gen/quorate/internal/Register.js';
 import type * as RunType from './gen/quorate/internal/Run.js';
 import type * as SetStatusType from './gen/quorate/internal/SetStatus.js';
 import type * as TxnType from './gen/quorate/internal/Txn.js';
+import type * as ZnodeOperationType from './gen/quorate/internal/ZnodeOperation.js';
 
 export const Batch = message<BatchType.Batch, BatchType.Batch__Output>('quorate.internal.Batch');
 export type Batch = BatchType.Batch__Output;
@@ -107,6 +108,8 @@ export const SetStatus = message<SetStatusType.SetStatus, SetStatusType.SetStatu
 );
 export type SetStatus = SetStatusType.SetStatus__Output;
 export type SetStatusIn = SetStatusType.SetStatus;
+export type ZnodeOperation = ZnodeOperationType.ZnodeOperation__Output;
+export type ZnodeOperationIn = ZnodeOperationType.ZnodeOperation;
 export const Bulk = message<BulkType.Bulk, BulkType.Bulk__Output>('quorate.internal.Bulk');
 export type BulkOperationIn = BulkOperationType.BulkOperation;
 export const BulkRefusal = message<BulkRefusalType.BulkRefusal, BulkRefusalType.BulkRefusal__Output>(

@@ -19,6 +19,7 @@ import type * as OriginRecordType from './gen/quorate/internal/OriginRecord.js';
 import type * as OutcomeType from './gen/quorate/internal/Outcome.js';
 import type * as RangeResultType from './gen/quorate/internal/RangeResult.js';
 import type * as RequestRecordType from './gen/quorate/internal/RequestRecord.js';
+import type * as ZnodeRecordType from './gen/quorate/internal/ZnodeRecord.js';
 
 export const Identity = message<IdentityType.Identity, IdentityType.Identity__Output>('quorate.internal.Identity');
 export type Identity = IdentityType.Identity__Output;
@@ -58,6 +59,9 @@ export const LeaseRecord = message<LeaseRecordType.LeaseRecord, LeaseRecordType.
 );
 export type LeaseRecord = LeaseRecordType.LeaseRecord__Output;
 export type LeaseRecordIn = LeaseRecordType.LeaseRecord;
+export const ZnodeRecord = message<ZnodeRecordType.ZnodeRecord, ZnodeRecordType.ZnodeRecord__Output>(
+  'quorate.internal.ZnodeRecord',
+);
 export const RequestRecord = message<RequestRecordType.RequestRecord, RequestRecordType.RequestRecord__Output>(
   'quorate.internal.RequestRecord',
 );

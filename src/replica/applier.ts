@@ -18,6 +18,7 @@ import type { Persister } from './persister.js';
 import type { Proposals } from './proposals.js';
 import type { Stages } from './stages.js';
 import type { Trimmer } from './trimmer.js';
+import type { ZnodeListener } from './types.js';
 
 /** Applying goes on in the next turn after this long, so that heartbeats and callers get their turn. */
 const applySliceMs = 5;
@@ -36,6 +37,7 @@ export class Applier {
   machine: Machine;
   readonly hub: Hub;
   readonly rightsListeners = new Set<() => void>();
+  readonly znodeListeners = new Set<ZnodeListener>();
   /** What the store holds of the machine; undefined: nothing yet. */
   private meta: MachineMeta | undefined;
   private waiting: Entry[] = [];
@@ -107,6 +109,7 @@ export class Applier {
     if (machine.auth.revision !== rights) this.onRightsChanged();
     if (applied.changes.length > 0) this.hub.publish(applied.changes, machine.revision);
     if (machine.compactedRevision !== compacted) this.hub.compacted(machine.compactedRevision);
+    for (const listener of this.znodeListeners) listener.onEvents(applied.znodeEvents);
     const appliedAt = scheduler.now();
     for (const { sequence, outcome } of applied.outcomes) proposals.settle(sequence, outcome);
     stages.onApplied(begunAt, appliedAt, applied.outcomes.length > 0);
@@ -151,6 +154,7 @@ export class Applier {
     this.machine = machine;
     this.meta = stored.machine;
     trimmer.reset();
+    for (const listener of this.znodeListeners) listener.onEventsLost();
     peers.setApplied(meta.membership);
     this.replacing = false;
     this.settleOwn(machine);

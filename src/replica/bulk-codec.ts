@@ -46,9 +46,12 @@ export function encodeOperation(operation: wire.BulkOperationIn): Buffer {
   return wire.Bulk.encode({ operations: [operation] });
 }
 
+/** Field 41 of Command, which begins with its count as Bulk does. */
+const znodeWriteTag = [0xca, 0x02];
+
 /** How many writes a command stands for, told from its first bytes. */
 export function writesOf(command: Uint8Array): number {
-  if (command[0] !== bulkTag[0] || command[1] !== bulkTag[1]) return 1;
+  if (!isBulk(command) && (command[0] !== znodeWriteTag[0] || command[1] !== znodeWriteTag[1])) return 1;
   let at = bulkTag.length;
   while ((command[at] ?? 0) >= 0x80) at++;
   at++;

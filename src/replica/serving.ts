@@ -49,6 +49,7 @@ import type {
   ReplicaLoad,
   ReplicaStatus,
   Waiting,
+  ZnodeListener,
 } from './types.js';
 
 /** Election timeouts for which a member that has lost data looks for a majority that has not. */
@@ -181,6 +182,10 @@ export abstract class ServingReplica implements Replica {
 
   get rightsListeners(): Set<() => void> {
     return this.applier.rightsListeners;
+  }
+
+  get znodeListeners(): Set<ZnodeListener> {
+    return this.applier.znodeListeners;
   }
 
   get term(): Term {

@@ -5,6 +5,7 @@ import type { ClusterId, ClusterTime, Index, MemberId, Principal, Revision, Term
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
 import type { Outcome } from '../machine/types.js';
+import type { ZnodeEvent } from '../model/znode.js';
 import type { Role } from '../raft/types.js';
 import type { Image } from '../storage/store.js';
 import type { Subscribers } from '../watch/subscribers.js';
@@ -98,6 +99,13 @@ export interface SubscribersKnown {
   readonly silent: readonly MemberId[];
 }
 
+/** Is told in the turn in which the state changes, before any caller is. */
+export interface ZnodeListener {
+  onEvents(events: readonly ZnodeEvent[]): void;
+  /** An image has taken the place of the state. */
+  onEventsLost(): void;
+}
+
 export interface Replica {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
@@ -112,6 +120,7 @@ export interface Replica {
   readonly hub: WatchHub;
   /** Are called when users or rights may have changed, before the hub hands out anything that came after that. */
   readonly rightsListeners: Set<() => void>;
+  readonly znodeListeners: Set<ZnodeListener>;
   /** It recovers from a loss, so its applied state may be older than what it has shown before: only what waits for readBarrier may be answered from it. */
   readonly isBehind: boolean;
   /**

@@ -44,7 +44,8 @@ export async function stage(
       key: Buffer.concat([Buffer.of(Kind.lease), Buffer.from(id, 'latin1')]),
       value: leaseValue(lease),
     });
-  for (const kind of [Kind.origin, Kind.request, Kind.auth, Kind.version]) await copy(files, contents, kind, image);
+  for (const kind of [Kind.znode, Kind.origin, Kind.request, Kind.auth, Kind.version])
+    await copy(files, contents, kind, image);
   const { appliedIndex, appliedTerm, membership } = state;
   return image.commit({ index: appliedIndex, term: appliedTerm, membership });
 }

@@ -1,7 +1,7 @@
 /** What is in a snapshot. */
 
 import type { Key } from '../base/ids.js';
-import { memoryOf } from '../machine/footprint.js';
+import { CHILD_BYTES, memoryOf, memoryOfZnode } from '../machine/footprint.js';
 import type { KeyVersion } from '../model/key-version.js';
 import { REGISTRY_ROOT } from '../model/registry-keys.js';
 import { DecodeError } from '../proto/decode-error.js';
@@ -28,7 +28,7 @@ export interface SnapshotSummary {
   readonly sha256: string;
 }
 
-type Verified = Omit<SnapshotSummary, 'keys' | 'memoryBytes'>;
+type Verified = Omit<SnapshotSummary, 'keys' | 'memoryBytes'> & { readonly znodeBytes: number };
 type OnVersion = (version: Pick<KeyVersion, 'key' | 'deleted'>) => void;
 
 /** Verifies a file and counts its keys, which takes memory for each. @throws FatalError */
@@ -36,8 +36,8 @@ export async function inspectSnapshot(path: string): Promise<SnapshotSummary> {
   const live = new Set<Key>();
   // They come in the order of revisions.
   const onVersion: OnVersion = ({ key, deleted }) => (deleted ? live.delete(key) : live.add(key));
-  const verified = await verifySnapshot(path, { onVersion });
-  return { ...verified, keys: live.size, memoryBytes: memoryFor(live, verified) };
+  const { znodeBytes, ...verified } = await verifySnapshot(path, { onVersion });
+  return { ...verified, keys: live.size, memoryBytes: memoryFor(live, verified) + znodeBytes };
 }
 
 /**
@@ -73,6 +73,7 @@ class Count {
   private state: MachineState | undefined;
   private versions = 0;
   private leases = 0;
+  private znodeBytes = 0;
 
   constructor(private readonly onVersion: OnVersion | undefined) {}
 
@@ -83,20 +84,22 @@ class Count {
     }
     const record = decodeImageRecord(Buffer.concat([generation, key]), value);
     if (record.kind === 'lease') this.leases++;
+    if (record.kind === 'znode' && record.record)
+      this.znodeBytes += CHILD_BYTES + memoryOfZnode(record.path, record.record.acl);
     if (record.kind !== 'version') return;
     this.versions++;
     this.onVersion?.(record.version);
   }
 
-  get result(): Pick<SnapshotSummary, 'state' | 'versions' | 'leases'> {
-    const { state, versions, leases } = this;
+  get result(): Pick<Verified, 'state' | 'versions' | 'leases' | 'znodeBytes'> {
+    const { state, versions, leases, znodeBytes } = this;
     if (!state) throw new DecodeError('it does not say where the state stands');
     if (state.versions !== versions) throw new DecodeError(`it has ${versions} versions, not ${state.versions}`);
-    return { state, versions, leases };
+    return { state, versions, leases, znodeBytes };
   }
 }
 
-function memoryFor(live: ReadonlySet<Key>, { versions, leases }: Verified): number {
+function memoryFor(live: ReadonlySet<Key>, { versions, leases }: Pick<Verified, 'versions' | 'leases'>): number {
   let characters = 0;
   let instances = 0;
   for (const key of live) {

@@ -22,6 +22,7 @@ import {
 import { begin, keys, logKey } from './schema.js';
 import type { AppliedWrites } from './store.js';
 import { writeVersion } from './version-record.js';
+import { writeZnode } from './znode-record.js';
 
 export class BatchEncoder {
   private readonly out = new RecordBuffer();
@@ -112,6 +113,15 @@ export class BatchEncoder {
           return;
         }
         writeLease(out, write.lease);
+        this.put(batch);
+        return;
+      case 'znode':
+        begin.znode(out, generation, write.path);
+        if (!write.record) {
+          this.del(batch);
+          return;
+        }
+        writeZnode(out, write.record);
         this.put(batch);
         return;
       case 'request':

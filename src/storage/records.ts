@@ -16,6 +16,7 @@ import { bulkFromRecord, bulkToRecord, outcomeFromRecord, outcomeToRecord } from
 import { GENERATION_BYTES, indexOf, Kind, originOf, versionRefOf } from './schema.js';
 import type { Identity, ImageRecord } from './store.js';
 import { decodeVersion } from './version-record.js';
+import { decodeZnode } from './znode-record.js';
 
 /** The machine's state with what storage keeps beside it. */
 export type MachineState = MachineMeta & {
@@ -133,6 +134,9 @@ export function writeLease(out: RecordBuffer, lease: LeaseState): void {
   out.numberField(2, lease.deadline);
   out.numberField(3, lease.ofRegistration ? 1 : 0);
   out.numberField(4, lease.ofMachine ? 1 : 0);
+  if (!lease.session) return;
+  out.numberField(5, lease.session.epoch);
+  out.latin1Field(6, lease.session.passwordHash);
 }
 export function writeOrigin(out: RecordBuffer, origin: OriginState): void {
   out.numberField(1, origin.incarnation);
@@ -154,9 +158,14 @@ export function decodeImageRecord(key: Buffer, value: Buffer): ImageRecord {
         deadline: clusterTime(record.deadlineMs),
         ofRegistration: record.ofRegistration,
         ofMachine: record.ofMachine,
+        ...(record.sessionEpoch > 0 && {
+          session: { epoch: record.sessionEpoch, passwordHash: record.sessionPasswordHash },
+        }),
       };
       return { kind: 'lease', id: key.toString('latin1', GENERATION_BYTES + 1) as LeaseId, lease };
     }
+    case Kind.znode:
+      return { kind: 'znode', path: keyOf(key.subarray(GENERATION_BYTES + 1)), record: decodeZnode(value) };
     case Kind.origin: {
       const record = wire.OriginRecord.decode(value);
       const member = originOf(key);
@@ -206,6 +215,8 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   proposalMove: 29,
   secretKeys: 34,
   configForget: 35,
+  znodeSession: 40,
+  znodeWrite: 41,
 };
 const commandKinds = new Map(
   (Object.keys(commandNumbers) as Command['kind'][]).map((kind) => [commandNumbers[kind], kind]),

@@ -1,5 +1,5 @@
 /** Outcomes of commands to and from their protobuf form: the deduplication of requests keeps them on disk. */
-import { assert, unreachable } from '../base/assert.js';
+import { AssertionFailure, assert, unreachable } from '../base/assert.js';
 import { type Reason, reasons } from '../base/errors.js';
 import { type Key, keyBytes, keyOf, type LeaseId, revision } from '../base/ids.js';
 import type { BulkResult, ErrorResult, OperationResult, Outcome, RangeResult, Result } from '../machine/types.js';
@@ -32,6 +32,8 @@ function resultToRecord(result: Result): wire.OutcomeIn {
       return { configPublish: { versions: [...result.versions] } };
     case 'register':
       return { register: { id: result.lease, ttlMs: result.ttlMs } };
+    case 'znodeWrite':
+      throw new AssertionFailure('writes of znodes have no request id');
     case 'deregister':
       return { deregister: true };
     case 'setStatus':

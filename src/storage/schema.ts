@@ -6,6 +6,7 @@
  *   M <gen u32> a                         where the machine stands
  *   M <gen u32> b <stream, UTF-8>         how far a stream of bulk writes came
  *   M <gen u32> l <lease id>              a lease
+ *   M <gen u32> n <path>                  what is kept of a znode beside its key
  *   M <gen u32> o <member u64>            an origin
  *   M <gen u32> r <request id, UTF-8>     a remembered request
  *   M <gen u32> u <name, UTF-8>           a user, role or token, or what is kept beside them
@@ -19,7 +20,7 @@
  * So the machine's records come with their state first and the versions last, in revision order; and the first record after the last
  * generation's machine is a log start, which shows that none is missing at the end.
  */
-import type { Index, LeaseId, MemberId } from '../base/ids.js';
+import type { Index, Key, LeaseId, MemberId } from '../base/ids.js';
 import type { VersionRef } from '../machine/types.js';
 import type { RecordBuffer } from './record-buffer.js';
 
@@ -40,6 +41,7 @@ export const Kind = {
   state: code('a'),
   bulk: code('b'),
   lease: code('l'),
+  znode: code('n'),
   origin: code('o'),
   request: code('r'),
   auth: code('u'),
@@ -142,6 +144,12 @@ export const begin = {
     out.latin1(id);
     out.startValue();
   },
+  znode(out: RecordBuffer, generation: number, path: Key): void {
+    startKey(out, Prefix.machine, generation);
+    out.byte(Kind.znode);
+    out.latin1(path);
+    out.startValue();
+  },
   origin(out: RecordBuffer, generation: number, member: MemberId): void {
     startKey(out, Prefix.machine, generation);
     out.byte(Kind.origin);
@@ -238,6 +246,8 @@ function describeMachine(key: Buffer): string {
       return "the machine's state";
     case Kind.lease:
       return `lease ${key.toString('latin1', GENERATION_BYTES + 1)}`;
+    case Kind.znode:
+      return `the record of the znode ${JSON.stringify(key.toString('utf8', GENERATION_BYTES + 1))}`;
     case Kind.origin:
       return `the origin record of member ${originOf(key) ?? '?'}`;
     case Kind.request:

@@ -4,10 +4,12 @@ import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { assert } from '../../src/base/assert.js';
 import { clusterTime, index, type MemberId, NO_LEASE, term } from '../../src/base/ids.js';
+import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import type { Command } from '../../src/machine/commands/all.js';
 import { Machine } from '../../src/machine/machine.js';
-import { Driver } from './driver.js';
-import { compact, del, document, grant, leaseId, publish, put, revoke } from './words.js';
+import { OPEN_ACL } from '../../src/model/znode-acl.js';
+import { Driver, WALL } from './driver.js';
+import { compact, del, document, grant, key, leaseId, publish, put, revoke } from './words.js';
 
 setFlagsFromString('--expose-gc');
 // Code that has not run for some collections is dropped, which would be taken off the bytes of the state that is measured just then.
@@ -36,6 +38,17 @@ const register = (i: number, service: string): Command => ({
   lease: NO_LEASE,
   ttlMs: 60_000,
 });
+const session = leaseId('1');
+const openSession: Command = { kind: 'znodeSession', id: session, epoch: 0, ttlMs: 1, passwordHash: '' };
+const createZnodes = (...paths: string[]): Command => ({
+  kind: 'znodeWrite',
+  session,
+  epoch: 1,
+  identities: [],
+  transactions: [
+    paths.map((path) => ({ kind: 'create', path: key(path), data: null, acl: OPEN_ACL, flags: 0, ttlMs: 1 })),
+  ],
+});
 const workloads: Record<string, (i: number) => readonly Command[]> = {
   'short keys': (i) => [put(spread(i), '')],
   'long keys': (i) => [put(spread(i).padEnd(300, 'k'), '')],
@@ -48,6 +61,7 @@ const workloads: Record<string, (i: number) => readonly Command[]> = {
     grant(`${i + 1}`, 60_000),
     put(spread(i), 'v', { lease: leaseId(`${i + 1}`) }),
   ],
+  znodes: (i) => [i === 0 ? openSession : createZnodes(i % 2 ? `/${spread(i)}` : `/${spread(i - 1)}/child`)],
   instances: (i) => [register(i, `s${i % 50}`)],
   'instances of services of their own': (i) => [register(i, `service-${i}`)],
   documents: (i) => [publish([document(`prod/apps/${spread(i)}`, 'v')])],
@@ -75,7 +89,10 @@ test.each(Object.entries(workloads))('%s', (_name, commandsOf) => {
     const run = { member: 1 as MemberId, incarnation: 1, firstSequence: sequence, requests };
     sequence += requests.length;
     const at = index(machine.appliedIndex + 1);
-    machine.apply({ index: at, term: term(1), clock: clusterTime(0), wallMs: 1, runs: [run] }, () => false);
+    machine.apply(
+      { index: at, term: term(1), clock: clusterTime(0), wallMs: WALL, runs: [run], level: KNOWN_LEVEL },
+      () => false,
+    );
     machine.persisted(at);
   }
   const taken = heapBytes() - before;

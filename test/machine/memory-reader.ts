@@ -1,6 +1,6 @@
 /** A machine's image in memory: fed with its writes, read by version, and given back in the order of Store.loadMachine. */
 import { present } from '../../src/base/assert.js';
-import type { LeaseId, MemberId } from '../../src/base/ids.js';
+import type { Key, LeaseId, MemberId } from '../../src/base/ids.js';
 import type {
   BulkState,
   LeaseState,
@@ -11,12 +11,14 @@ import type {
   Write,
 } from '../../src/machine/types.js';
 import type { KeyVersion } from '../../src/model/key-version.js';
+import type { ZnodeRecord } from '../../src/model/znode.js';
 
 export type ImageRecord = Exclude<Write, { kind: 'dropVersion' }>;
 
 export class MemoryReader implements VersionReader {
   readonly versions = new Map<string, KeyVersion>();
   readonly leases = new Map<LeaseId, LeaseState>();
+  readonly znodes = new Map<Key, ZnodeRecord>();
   readonly requests = new Map<string, RequestState>();
   readonly origins = new Map<MemberId, OriginState>();
   readonly streams = new Map<string, BulkState>();
@@ -40,6 +42,10 @@ export class MemoryReader implements VersionReader {
       case 'lease':
         if (write.lease === undefined) this.leases.delete(write.id);
         else this.leases.set(write.id, write.lease);
+        return;
+      case 'znode':
+        if (write.record === undefined) this.znodes.delete(write.path);
+        else this.znodes.set(write.path, write.record);
         return;
       case 'request':
         if (write.record === undefined) this.requests.delete(write.id);
@@ -69,6 +75,7 @@ export class MemoryReader implements VersionReader {
     const others: ImageRecord[] = [
       ...sorted(this.streams).map(([stream, state]) => ({ kind: 'bulk', stream, state }) as const),
       ...sorted(this.leases).map(([id, lease]) => ({ kind: 'lease', id, lease }) as const),
+      ...sorted(this.znodes).map(([path, record]) => ({ kind: 'znode', path, record }) as const),
       ...sorted(this.requests).map(([id, record]) => ({ kind: 'request', id, record }) as const),
       ...sorted(this.origins).map(([member, state]) => ({ kind: 'origin', member, state }) as const),
       ...sorted(this.auth).map(([name, json]) => ({ kind: 'auth', name, json }) as const),

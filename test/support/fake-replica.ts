@@ -39,6 +39,7 @@ import type {
   ReplicaLoad,
   ReplicaStatus,
   Waiting,
+  ZnodeListener,
 } from '../../src/replica/types.js';
 import type { Image } from '../../src/storage/store.js';
 import { StoredHistory } from '../../src/watch/history.js';
@@ -105,6 +106,7 @@ export class FakeReplica implements Replica {
   readonly machine: Machine;
   readonly hub: Hub;
   readonly rightsListeners = new Set<() => void>();
+  readonly znodeListeners = new Set<ZnodeListener>();
   readonly subscribers = new Subscribers(() => performance.now());
   /** The other members are silent. */
   readonly inquiries = new Inquiries({
@@ -383,6 +385,7 @@ export class FakeReplica implements Replica {
     this.machine.persisted(at);
     if (this.machine.auth.revision !== rights) for (const listener of this.rightsListeners) listener();
     this.hub.publish(applied.changes, this.machine.revision);
+    for (const listener of this.znodeListeners) listener.onEvents(applied.znodeEvents);
     this.hub.compacted(this.machine.compactedRevision);
     this.schedule();
     return applied.outcomes;

@@ -34,6 +34,8 @@ import { type SecretKeysCommand, secretKeys } from './secret-keys.js';
 import { type SetHealthCommand, setHealth } from './set-health.js';
 import { type SetStatusCommand, setStatus } from './set-status.js';
 import { type TxnCommand, txn } from './txn.js';
+import { type ZnodeSessionCommand, znodeSession } from './znode-session.js';
+import { type ZnodeWriteCommand, znodeWrite } from './znode-write.js';
 
 interface Commands {
   readonly put: PutCommand;
@@ -59,6 +61,8 @@ interface Commands {
   readonly putService: PutServiceCommand;
   readonly configForget: ConfigForgetCommand;
   readonly secretKeys: SecretKeysCommand;
+  readonly znodeSession: ZnodeSessionCommand;
+  readonly znodeWrite: ZnodeWriteCommand;
   readonly changeAuth: ChangeAuthCommand;
   readonly auditHeads: AuditHeadsCommand;
 }
@@ -93,6 +97,8 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   putService,
   configForget,
   secretKeys,
+  znodeSession,
+  znodeWrite,
   changeAuth,
   auditHeads,
 };

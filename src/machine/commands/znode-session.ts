@@ -1,0 +1,45 @@
+/** Begins, moves or ends a session of ZooKeeper's protocol, which is a lease. Members ask for it, after they have checked the password. */
+import type { LeaseId } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { need } from '../../model/grant.js';
+import { failure } from '../failure.js';
+import { leaseNotFound } from '../grant.js';
+import type { CommandType } from './command-type.js';
+import { leaseRevoke } from './lease-revoke.js';
+
+export interface ZnodeSessionCommand {
+  readonly kind: 'znodeSession';
+  readonly id: LeaseId;
+  /** That the session must have; it has the next one afterwards. 0: it is new. */
+  readonly epoch: number;
+  /** 0: it ends. */
+  readonly ttlMs: number;
+  readonly passwordHash: string;
+}
+
+export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
+  toMessage: ({ id, epoch, ttlMs, passwordHash }) => ({ id, epoch, ttlMs, passwordHash }),
+  fromMessage: ({ id, epoch, ttlMs, passwordHash }) => ({
+    kind: 'znodeSession',
+    id: id as LeaseId,
+    epoch,
+    ttlMs,
+    passwordHash,
+  }),
+  apply(parts, { id, epoch, ttlMs, passwordHash }) {
+    const { leases, clock } = parts;
+    if (parts.level < since.znodes) return failure('LEVEL_NOT_KNOWN', 'znodes need all members to know them');
+    const known = leases.get(id);
+    if (epoch !== (known ? known.session?.epoch : 0)) return leaseNotFound(id);
+    if (ttlMs === 0) return leaseRevoke.apply(parts, { kind: 'leaseRevoke', id }, false);
+    parts.znodes.activate();
+    const lease = known ?? leases.grant(id, ttlMs, clock, 'client');
+    lease.ttlMs = ttlMs;
+    lease.session = { epoch: epoch + 1, passwordHash };
+    leases.renew(lease, clock);
+    return { kind: 'leaseGrant', id, ttlMs };
+  },
+  lacks: () => need.admin,
+  // Without a session nobody could read, or delete to make room.
+  growth: (_keys, { epoch }) => (epoch === 0 ? 'change' : 'none'),
+};

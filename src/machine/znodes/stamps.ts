@@ -1,0 +1,26 @@
+/** What changes do to the record of a znode, whichever protocol they came by. */
+import type { ZnodeRecord } from '../../model/znode.js';
+import { EMPTY_CONTAINER_MS } from '../bounds.js';
+
+export interface Clocks {
+  readonly clock: number;
+  readonly wallMs: number;
+}
+
+export function stampData(record: ZnodeRecord, zxid: number, { clock, wallMs }: Clocks): void {
+  record.mzxid = zxid;
+  record.mtime = wallMs;
+  record.version = (record.version + 1) | 0;
+  record.isNull = false;
+  if (record.ttlMs > 0) record.deadline = clock + record.ttlMs;
+}
+
+export function stampChildCreated(record: ZnodeRecord, zxid: number): void {
+  record.pzxid = zxid;
+  record.childrenEver++;
+}
+
+export function stampChildDeleted(record: ZnodeRecord, zxid: number, { clock }: Clocks): void {
+  record.pzxid = zxid;
+  if (record.isContainer) record.deadline = clock + EMPTY_CONTAINER_MS;
+}
