@@ -6,6 +6,7 @@ cluster: quorate
 # The members. `name` may not change once the member has data; `client` is where programs connect, `peer` where the other members do.
 # With `dns: 127.0.0.1:7301` too a member answers DNS queries there, over UDP and TCP: compute.prod.service.quorate is the service compute of namespace prod.
 # With `probes: 127.0.0.1:7401` it has a port of its own for /livez, /readyz and /metrics, which never asks for a certificate.
+# With `zookeeper: 127.0.0.1:2181` it has one for ZooKeeper's clients, which may use the client port, too.
 # Three members survive the loss of one, five the loss of two. The list founds the cluster; later changes go through `quorate cluster`.
 members:
   - name: n1

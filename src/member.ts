@@ -192,6 +192,7 @@ export class Member {
       hosts: settings.http.hosts,
       tls: tls?.clientPort,
       probes: self.probesAddress && boundAddress(self.probesAddress, settings),
+      zookeeper: self.zookeeperAddress && boundAddress(self.zookeeperAddress, settings),
       consul: settings.consul,
       instances,
       checks,

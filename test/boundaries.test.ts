@@ -20,6 +20,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   transport: ['base', 'connections', 'proto', 'grpc', 'tls', 'model', 'raft', 'machine'],
   replica: ['base', 'proto', 'model', 'raft', 'machine', 'watch', 'storage', 'transport'],
   grpc: [],
+  jute: ['base', 'model'],
   instances: ['base', 'model', 'machine', 'watch'],
   secrets: ['base', 'model', 'machine'],
   auth: ['base', 'model', 'machine', 'replica'],
@@ -55,6 +56,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'server',
   ],
   protocols: [
+    'jute',
     'config',
     'secrets',
     'api',
@@ -115,6 +117,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'settings',
     'certs',
     'grpc',
+    'jute',
     'tls',
     'log',
     'storage',

@@ -13,6 +13,7 @@ export interface InvitedOptions {
   readonly settings: string | undefined;
   readonly dns: Address | undefined;
   readonly probes: Address | undefined;
+  readonly zookeeper: Address | undefined;
   readonly listen?: string | undefined;
   readonly stayLearner?: boolean | undefined;
 }
@@ -20,7 +21,7 @@ export interface InvitedOptions {
 /** @throws FatalError SETTINGS for what is no join file */
 export function invited(
   file: string,
-  { data, settings, dns, probes, listen, stayLearner }: InvitedOptions,
+  { data, settings, dns, probes, zookeeper, listen, stayLearner }: InvitedOptions,
   credentials: Credentials = {},
 ): Joining {
   const invitation = { stayLearner, ...invitationIn(file) };
@@ -31,6 +32,7 @@ export function invited(
       ...{ name, client, peer, data, joinFile: file, insecure: false, settingsPath: settings },
       dns: dns && formatAddress(dns),
       probes: probes && formatAddress(probes),
+      zookeeper: zookeeper && formatAddress(zookeeper),
     },
     founds,
     ask: (known) => (founds ? found(invitation, file, known, listen) : join(invitation, credentials, known)),

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { limits } from '../base/limits.js';
 
-export type Protocol = 'tls' | 'http2' | 'http1';
+export type Protocol = 'tls' | 'http2' | 'http1' | 'zookeeper';
 
 /** What every HTTP/2 connection without TLS begins with (RFC 9113 §3.4), as far as no HTTP/1.1 request can. */
 const preface = Buffer.from('PRI * HTTP/2.0\r\n');
@@ -43,6 +43,10 @@ export function tellProtocol(
 /** Undefined: more bytes are needed. */
 function protocolOf(bytes: Buffer): Protocol | undefined {
   if (bytes[0] === tlsHandshake) return 'tls';
+  // The length of its handshake, or one of its four-letter words.
+  const start = bytes.toString('latin1', 0, 5);
+  if (bytes[0] === 0 || /^[a-z]{4}[\r\n]?$/.test(start)) return 'zookeeper';
+  if (/^[a-z]{1,3}$/.test(start)) return undefined;
   const length = Math.min(bytes.length, preface.length);
   if (preface.compare(bytes, 0, length, 0, length) !== 0) return 'http1';
   return length < preface.length ? undefined : 'http2';

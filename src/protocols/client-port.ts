@@ -1,10 +1,11 @@
+import type { Socket } from 'node:net';
 import type { Audit } from '../audit/audit.js';
 import { Authenticator } from '../auth/authenticator.js';
 import type { PasswordHasher } from '../auth/password-hasher.js';
 import type { FatalError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
-import { Connections } from '../connections/connections.js';
+import { Connections, type Slot } from '../connections/connections.js';
 import { GrpcServer } from '../grpc/server.js';
 import type { HealthChecks } from '../health/health-checks.js';
 import { InstanceMirror } from '../instances/mirror.js';
@@ -48,6 +49,7 @@ import { serveProposals } from './quorate/proposals/proposals.js';
 import { serveRegistry } from './quorate/registry.js';
 import { serveReleases } from './quorate/release.js';
 import { serveSecrets } from './quorate/secrets.js';
+import type { ZooKeeper } from './zookeeper/zookeeper.js';
 
 export interface ClientPortOptions {
   /** host:port; port 0 lets the system choose. */
@@ -71,6 +73,8 @@ export interface ClientPortOptions {
     readonly connections?: number;
   };
   readonly eureka?: EurekaSettings;
+  /** host:port of a port for ZooKeeper's clients alone; undefined: there is none. */
+  readonly zookeeper?: string | undefined;
   /** host:port of a port without TLS for probes; undefined: there is none. */
   readonly probes?: string | undefined;
   /** That of the member; by default one of its own. */
@@ -121,6 +125,8 @@ export class ClientPort {
   private readonly consul: OwnPort | undefined;
   /** Undefined until it is called, unless it has peers. */
   private eureka: Eureka | undefined;
+  private zookeeper: Promise<ZooKeeper> | undefined;
+  private readonly zookeeperListener: Listener | undefined;
   readonly calls: Calls;
   private readonly health: HealthService;
   private serving = true;
@@ -195,9 +201,17 @@ export class ClientPort {
     this.listener = new Listener(address, connections, (accepted, slot) =>
       security.take(accepted, (socket, protocol) => {
         if (protocol === 'http2') this.server.accept(socket, (connection) => slot.ask(connection));
-        else this.http.accept(socket, slot);
+        else if (protocol === 'http1') this.http.accept(socket, slot);
+        else this.acceptZooKeeper(socket, slot, true);
       }),
     );
+    if (options.zookeeper !== undefined)
+      this.zookeeperListener = new Listener(options.zookeeper, connections, (accepted, slot) =>
+        security.take(accepted, (socket, protocol) => {
+          if (protocol === 'zookeeper') this.acceptZooKeeper(socket, slot, false);
+          else socket.destroy();
+        }),
+      );
   }
 
   /** The port that is bound. */
@@ -210,6 +224,7 @@ export class ClientPort {
     this.calls.start();
     if (this.options.eureka?.peers.length) await this.startEureka();
     await this.listener.open();
+    await this.zookeeperListener?.open('zookeeper');
     await this.probes?.open();
     this.consul?.open();
     this.health.start();
@@ -237,6 +252,13 @@ export class ClientPort {
     this.eureka.start(this.http);
   }
 
+  private acceptZooKeeper(socket: Socket, slot: Slot, isClientPort: boolean): void {
+    this.zookeeper ??= import('./zookeeper/zookeeper.js').then(
+      ({ ZooKeeper }) => new ZooKeeper(this.calls, this.options.log, () => this.isServing()),
+    );
+    void this.zookeeper.then((zookeeper) => zookeeper.accept(socket, slot, isClientPort));
+  }
+
   /** Now and then. Whoever reads on from a member that differs is sent to others. */
   private look(): boolean {
     if (this.calls.replica.differsFromMajority) this.calls.stopStreams(differsError());
@@ -253,6 +275,7 @@ export class ClientPort {
     const { calls, listener } = this;
     calls.stop();
     listener.close();
+    this.zookeeperListener?.close();
     // Another member of this machine takes it over.
     this.consul?.close();
     this.health.stop();
@@ -264,6 +287,7 @@ export class ClientPort {
     for (const call of calls.open.all()) call.stop(stoppingError());
     await until(() => listener.connections === 0, lingerMs);
     listener.destroy();
+    this.zookeeperListener?.destroy();
     this.probes?.close();
     this.consul?.destroy();
     this.eureka?.stop();

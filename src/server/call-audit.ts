@@ -1,5 +1,5 @@
 /** What one call tells the audit. */
-import { actionOfNeed, actionOfNeedText, actionsOf, onLease } from '../audit/actions.js';
+import { actionOfNeed, actionOfNeedText, actionsOf, onLease, onZnode } from '../audit/actions.js';
 import type { Action, Actor, AuditOutcome, Who } from '../audit/entry.js';
 import type { Origin } from '../auth/origin.js';
 import { isDenial, QuorateError, type Reason } from '../base/errors.js';
@@ -8,8 +8,10 @@ import type { Holder } from '../machine/auth/table.js';
 import type { Command, SingleCommand } from '../machine/commands/all.js';
 import type { BulkCommand } from '../machine/commands/bulk.js';
 import { NOT_ALLOWED } from '../machine/commands/lease-keep-alive.js';
-import type { BulkResult, Outcome } from '../machine/types.js';
+import type { ZnodeWriteCommand } from '../machine/commands/znode-write.js';
+import type { BulkResult, Outcome, ZnodeOutcome } from '../machine/types.js';
 import type { Need } from '../model/grant.js';
+import { ZnodeCode } from '../model/znode.js';
 import { decodeCommand } from '../replica/command-codec.js';
 import type { OutcomeCallback } from '../replica/types.js';
 import { AuditedWrite, type WriteListener } from './audited-write.js';
@@ -123,6 +125,8 @@ export class CallAudit implements WriteListener {
       if (this.onFailure(command, result.reason) && isDenial(result.reason)) this.isDenied = true;
     } else if (command.kind === 'bulk') {
       if (result.kind === 'bulk') this.onBulk(command, result);
+    } else if (command.kind === 'znodeWrite') {
+      if (result.kind === 'znodeWrite') this.onZnodes(command, result.outcomes);
     } else if (result.kind === 'leaseKeepAlive') {
       const refused = actionsOf(command).filter((_what, at) => result.ttlsMs[at] === NOT_ALLOWED);
       for (const what of refused) this.record(what, 'PERMISSION_DENIED');
@@ -139,6 +143,15 @@ export class CallAudit implements WriteListener {
       if (operation.kind === 'error') this.record({ action: 'write' }, operation.reason);
       else for (const what of actionsOf(operation)) this.record(what, reasons.get(at) ?? 'ok', revision);
     });
+  }
+
+  /** Of failures only those by an ACL: the others are how recipes work, like a txn whose compare fails. */
+  private onZnodes({ transactions }: ZnodeWriteCommand, outcomes: readonly ZnodeOutcome[]): void {
+    for (const [at, { code, position, written, revision }] of outcomes.entries()) {
+      const actions = transactions[at]?.map((operation, i) => onZnode(operation, written[i]?.path)) ?? [];
+      if (code === ZnodeCode.ok) for (const what of actions.flat()) this.record(what, 'ok', revision);
+      if (code === ZnodeCode.noAuth) for (const what of actions[position] ?? []) this.record(what, 'PERMISSION_DENIED');
+    }
   }
 
   /** @returns whether there was anything to say */

@@ -36,10 +36,10 @@ export class Listener {
   }
 
   /** @throws FatalError PORT when the address cannot be bound */
-  open(): Promise<void> {
+  open(name = 'client'): Promise<void> {
     const { host, port } = splitAddress(this.address);
     return new Promise((resolve, reject) => {
-      const onError = (error: NodeJS.ErrnoException): void => reject(portError('client', this.address, error));
+      const onError = (error: NodeJS.ErrnoException): void => reject(portError(name, this.address, error));
       this.server.once('error', onError);
       this.server.listen({ host, port, backlog: limits.waitingConnections }, () => {
         this.server.off('error', onError);

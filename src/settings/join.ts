@@ -12,6 +12,8 @@ export interface Newcomer {
   readonly dns?: string | undefined;
   /** Undefined: there is no port for probes. */
   readonly probes?: string | undefined;
+  /** Undefined: ZooKeeper's clients have no port of their own. */
+  readonly zookeeper?: string | undefined;
   /** Directory that its own data directory is made in. */
   readonly data: string | undefined;
   readonly insecure: boolean;
@@ -23,7 +25,7 @@ export interface Newcomer {
 
 /** @throws FatalError SETTINGS */
 export function joinSettings(newcomer: Newcomer): Settings {
-  const { name, client, peer, dns, probes, settingsPath, joinFile } = newcomer;
+  const { name, client, peer, dns, probes, zookeeper, settingsPath, joinFile } = newcomer;
   const invitation = joinFile === undefined ? undefined : invitationIn(joinFile);
   // Settings need not repeat what a join file says.
   const assumed = invitation && { cluster: invitation.cluster, members: [{ name, client, peer }], tls: {} };
@@ -32,7 +34,7 @@ export function joinSettings(newcomer: Newcomer): Settings {
   const own = parseSettings(
     JSON.stringify({
       cluster: invitation?.cluster ?? base?.clusterName ?? 'joined',
-      members: [{ name, client, peer, dns, probes }],
+      members: [{ name, client, peer, dns, probes, zookeeper }],
       data: newcomer.data ?? 'data',
       insecure,
       ...((invitation || base?.tls) && { tls: {} }),

@@ -111,9 +111,19 @@ function choice<const Options extends readonly [string, ...string[]]>(options: O
 }
 
 const members = z
-  .array(section({ name, client: address, peer: address, dns: address.optional(), probes: address.optional() }), {
-    error: (issue) => (issue.input === undefined ? undefined : 'must be a list of members'),
-  })
+  .array(
+    section({
+      name,
+      client: address,
+      peer: address,
+      dns: address.optional(),
+      probes: address.optional(),
+      zookeeper: address.optional(),
+    }),
+    {
+      error: (issue) => (issue.input === undefined ? undefined : 'must be a list of members'),
+    },
+  )
   .min(1, 'must list at least one member')
   .max(7, 'must not list more than 7 members');
 
@@ -282,7 +292,7 @@ function checkNames(members: SettingsFile['members'], context: Issues): void {
 function checkAddresses(members: SettingsFile['members'], mayBeReached: boolean, context: Issues): void {
   const seen = new Map<string, string>();
   members.forEach((member, i) => {
-    for (const port of ['client', 'peer', 'dns', 'probes'] as const) {
+    for (const port of ['client', 'peer', 'dns', 'probes', 'zookeeper'] as const) {
       const path = ['members', i, port];
       const address = member[port];
       if (!address) continue;

@@ -25,6 +25,8 @@ export interface MemberSettings {
   readonly dnsAddress?: string | undefined;
   /** "host:port" of a port without TLS that tells how it is; undefined: there is none. */
   readonly probesAddress?: string | undefined;
+  /** "host:port" of a port for ZooKeeper's clients alone; undefined: there is none. */
+  readonly zookeeperAddress?: string | undefined;
   /** Absolute path of this member's own data directory. */
   readonly dataDirectory: string;
 }
@@ -233,13 +235,14 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
     clusterName: settings.cluster,
     directory: data,
     clusterId: clusterIdOf(settings.cluster),
-    members: settings.members.map(({ name, client, peer, dns, probes }) => ({
+    members: settings.members.map(({ name, client, peer, dns, probes, zookeeper }) => ({
       id: memberIdOf(settings.cluster, name),
       name,
       clientAddress: formatAddress(client),
       peerAddress: formatAddress(peer),
       dnsAddress: dns && formatAddress(dns),
       probesAddress: probes && formatAddress(probes),
+      zookeeperAddress: zookeeper && formatAddress(zookeeper),
       dataDirectory: path.join(data, name),
     })),
     insecure: settings.insecure,

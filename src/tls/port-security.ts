@@ -27,7 +27,7 @@ export interface PortSecurityOptions {
   readonly log: Log;
 }
 
-/** A connection from the first byte of HTTP on. */
+/** A connection from the first byte of its protocol on. */
 type Take = (socket: Socket, protocol: Exclude<Protocol, 'tls'>) => void;
 
 const handshakeMs = 5_000;

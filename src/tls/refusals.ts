@@ -1,5 +1,6 @@
 /** Says to connections of HTTP why they are not served, and ends them. */
 import type { Socket } from 'node:net';
+import type { Protocol } from '../connections/protocol.js';
 import type { Requests, StreamCall } from '../grpc/call.js';
 import { GrpcServer } from '../grpc/server.js';
 import { UNAUTHENTICATED } from '../grpc/status.js';
@@ -30,7 +31,11 @@ export class Refusals {
   }
 
   /** @param sentence goes on after whom it is about: "speaks without TLS" */
-  refuse(socket: Socket, protocol: 'http1' | 'http2', sentence: string): void {
+  refuse(socket: Socket, protocol: Exclude<Protocol, 'tls'>, sentence: string): void {
+    if (protocol === 'zookeeper') {
+      socket.destroy();
+      return;
+    }
     const text = `this connection is refused: it ${sentence}`;
     const timer = setTimeout(() => socket.destroy(), patienceMs);
     socket.once('close', () => clearTimeout(timer));

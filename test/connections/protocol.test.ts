@@ -27,6 +27,9 @@ const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 
 describe.each([
   ['http2', preface],
+  ['zookeeper', '\0\0\0\x2d'],
+  ['zookeeper', 'ruok\n'],
+  ['http1', 'get / HTTP/1.1\r\n\r\n'],
   ['http1', 'GET / HTTP/1.1\r\n\r\n'],
   ['http1', 'POST /v3/kv/put HTTP/1.1\r\n\r\n'],
   ['http1', 'PRI * HTTP/1.1\r\n\r\n'],

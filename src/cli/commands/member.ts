@@ -17,6 +17,7 @@ interface Options {
   readonly peer: ReturnType<typeof address> | undefined;
   readonly dns: ReturnType<typeof address> | undefined;
   readonly probes: ReturnType<typeof address> | undefined;
+  readonly zookeeper: ReturnType<typeof address> | undefined;
   readonly listen: string | undefined;
   readonly data: string | undefined;
   readonly insecure: boolean | undefined;
@@ -37,6 +38,7 @@ export function memberCommand(): Command {
     .option('--peer <address>', 'with --join: host:port where the other members connect', address)
     .option('--dns <address>', 'with --join: host:port where it answers DNS queries (default: nowhere)', address)
     .option('--probes <address>', 'likewise: host:port for probes, without TLS (default: nowhere)', address)
+    .option('--zookeeper <address>', "likewise: host:port for ZooKeeper's clients alone (default: nowhere)", address)
     .option('--listen <ip>', 'bind the ports, except that for DNS, here and not at their addresses: 0.0.0.0 or ::', ip)
     .option('--data <directory>', 'with --join or --join-file: where its data directory is made (default: data)')
     .option('--insecure', 'with --join: the network is trusted, addresses may be ones that other machines can reach')
@@ -108,7 +110,7 @@ function ip(text: string): string {
 }
 
 function joining(
-  { settings, client, peer, dns, probes, data, insecure, stayLearner }: Options,
+  { settings, client, peer, dns, probes, zookeeper, data, insecure, stayLearner }: Options,
   name: string,
   join: readonly string[],
   credentials: Credentials,
@@ -124,6 +126,7 @@ function joining(
       peer: peerAddress,
       dns: dns && formatAddress(dns),
       probes: probes && formatAddress(probes),
+      zookeeper: zookeeper && formatAddress(zookeeper),
       data,
       insecure: insecure ?? false,
       settingsPath: settings,

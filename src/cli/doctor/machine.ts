@@ -117,8 +117,11 @@ async function judgePorts({
   peerAddress,
   dnsAddress,
   probesAddress,
+  zookeeperAddress,
 }: MemberSettings): Promise<Finding> {
-  const addresses = [clientAddress, peerAddress, dnsAddress, probesAddress].filter((each) => each !== undefined);
+  const addresses = [clientAddress, peerAddress, dnsAddress, probesAddress, zookeeperAddress].filter(
+    (each) => each !== undefined,
+  );
   for (const address of addresses) {
     const code = await listenFailure(address);
     if (code === 'EADDRINUSE')

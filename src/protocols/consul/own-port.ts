@@ -45,7 +45,7 @@ export class OwnPort {
     const listener = new Listener(address, connections, (accepted, slot) => {
       if (!this.enter(accepted)) return;
       security.take(accepted, (socket, protocol) => {
-        if (protocol === 'http2') socket.destroy();
+        if (protocol !== 'http1') socket.destroy();
         else this.side.accept(socket, slot);
       });
     });

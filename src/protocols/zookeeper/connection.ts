@@ -1,0 +1,243 @@
+import type { Socket } from 'node:net';
+import { type Origin, originOf } from '../../auth/origin.js';
+import { QuorateError } from '../../base/errors.js';
+import type { Key } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { ActiveConnection, Slot } from '../../connections/connections.js';
+import { Frames } from '../../jute/frames.js';
+import { JuteError, type JuteReader } from '../../jute/reader.js';
+import { EVENT_XID } from '../../jute/records.js';
+import { JuteWriter } from '../../jute/writer.js';
+import { type EventType, ZnodeCode } from '../../model/znode.js';
+import { OPEN_ACL, Permission, permits } from '../../model/znode-acl.js';
+import type { OpenCall } from '../../server/open-calls.js';
+import { Caller, callPath } from './caller.js';
+import type { Client, Shared } from './context.js';
+import { Credentials } from './credentials.js';
+import { answerHandshake, catchUp, type Handshake, openSession, reachLevel, readHandshake } from './handshake.js';
+import { type Link, Pipeline } from './pipeline.js';
+import { Watcher } from './watches.js';
+
+const handshakeBytes = 256;
+/** With so much unsent no request is taken, and with so much waiting for its turn the socket is not read. */
+const windowBytes = 256 * 1024;
+/** Then other connections get their turn. */
+const sliceMs = 5;
+const SYNC_CONNECTED = 3;
+
+/** The socket of a ZooKeeper client: when it is read, when it is written, and when it ends. */
+export class Connection implements Link, OpenCall, ActiveConnection {
+  readonly path = callPath;
+  readonly endsAtStop = true;
+  readonly origin: Origin;
+  place = 0;
+  received = 0;
+  private readonly frames = new Frames();
+  private readonly out = new JuteWriter();
+  private readonly openedAt = performance.now();
+  private client: Client | undefined;
+  private pipeline: Pipeline | undefined;
+  private isSuspended = false;
+  private isScheduled = false;
+  /** What is held back is more than events, so the client is waiting for it. */
+  private owesReply = false;
+  /** No more requests are taken. */
+  private isFinishing = false;
+
+  constructor(
+    private readonly shared: Shared,
+    readonly socket: Socket,
+    private readonly slot: Slot,
+    private readonly mayImport: boolean,
+  ) {
+    this.origin = originOf(socket);
+    shared.calls.open.add(this);
+    socket.setNoDelay();
+    socket.on('data', (chunk: Buffer) => this.onData(chunk));
+    socket.on('drain', () => this.run());
+    socket.on('close', () => this.onClose());
+  }
+
+  get isAnonymous(): boolean {
+    return this.client?.credentials.caller.isAnonymous ?? true;
+  }
+
+  get outstanding(): number {
+    return this.pipeline?.outstanding ?? 0;
+  }
+
+  /** Events that are held back do not count: it takes a request to free them. */
+  private get isFull(): boolean {
+    return this.socket.writableLength >= windowBytes || (this.owesReply && this.out.length >= windowBytes);
+  }
+
+  onData(chunk: Buffer): void {
+    if (this.isFinishing) return;
+    this.frames.add(chunk);
+    this.run();
+  }
+
+  /** Now and then. */
+  check(now: number): void {
+    const session = this.client?.session;
+    if (session?.isStalled(now)) this.fail(new QuorateError('NO_QUORUM', 'no majority has renewed its session'));
+    else if (session ? session.isLost(now) : now - this.openedAt > limits.firstBytesMs) this.leave();
+  }
+
+  checkRights(): void {
+    this.client?.credentials.refresh();
+    if (this.client?.credentials.areOutdated) this.finish();
+  }
+
+  /** A write that is under way still gets its reply. */
+  stop(): void {
+    this.finish();
+  }
+
+  /** Only those without a session in the cluster make way for others. */
+  restingSince(): number | undefined {
+    return this.client?.session.isLocal ? this.openedAt : undefined;
+  }
+
+  leave(): void {
+    this.socket.destroy();
+  }
+
+  nextMessage(): JuteReader | undefined {
+    const message = this.frames.next(this.client ? limits.zookeeperRequestBytes : handshakeBytes);
+    if (!message) return undefined;
+    this.received++;
+    this.shared.traffic.received++;
+    return message;
+  }
+
+  suspend(): void {
+    this.isSuspended = true;
+  }
+
+  resume(step: () => void): void {
+    if (this.socket.destroyed) return;
+    this.isSuspended = false;
+    this.owesReply = true;
+    try {
+      step();
+      this.schedule();
+    } catch (thrown) {
+      this.fail(thrown);
+    }
+  }
+
+  after<T>(promise: Promise<T>, step?: (value: T) => void): void {
+    this.suspend();
+    promise.then((value) => this.resume(() => step?.(value)), this.fail);
+  }
+
+  finish(): void {
+    this.isFinishing = true;
+    this.schedule();
+  }
+
+  /** After the applier's turn, so that all its events and replies leave with one write. */
+  private schedule(): void {
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    process.nextTick(this.run);
+  }
+
+  private readonly run = (): void => {
+    this.isScheduled = false;
+    if (!this.socket.writable) return;
+    try {
+      const isStarved = this.takeRequests();
+      this.flush();
+      if (isStarved || this.frames.heldBytes < windowBytes) this.socket.resume();
+      else this.socket.pause();
+    } catch (thrown) {
+      this.fail(thrown);
+    }
+  };
+
+  /** @returns whether it waits for more bytes */
+  private takeRequests(): boolean {
+    const begunAt = performance.now();
+    for (let now = begunAt; !this.isSuspended && !this.isFinishing; now = performance.now()) {
+      if (this.isFull) this.flush();
+      if (this.isFull || this.socket.destroyed) break;
+      if (now - begunAt > sliceMs) this.after(new Promise(setImmediate));
+      else if (this.pipeline ? this.pipeline.step(now) : this.takeHandshake()) this.renew(now);
+      else return true;
+    }
+    return false;
+  }
+
+  private renew(now: number): void {
+    this.owesReply = true;
+    this.client?.session.touch(now)?.then(this.run, this.fail);
+  }
+
+  private flush(): void {
+    const { out, socket } = this;
+    const session = this.client?.session;
+    const now = performance.now();
+    if (session?.isLost(now)) {
+      this.leave();
+      return;
+    }
+    if (out.length > 0 && session?.maySend(now) !== false) socket.write(out.take());
+    if (out.length === 0) this.owesReply = false;
+    // The reply has taken so long, as through an election, that the renewal of its request is too old for it.
+    if (this.owesReply) this.renew(now);
+    else if (this.isFinishing && !this.isSuspended) socket.destroySoon();
+  }
+
+  private takeHandshake(): boolean {
+    const message = this.nextMessage();
+    if (!message) return false;
+    const handshake = readHandshake(message);
+    this.shared.calls.checkServing(callPath);
+    if (!this.slot.ask(this)) throw new QuorateError('OVERLOADED', 'there is no room for more connections');
+    const isReady = reachLevel(this.shared).then(() => catchUp(this.shared));
+    this.after(isReady, () => this.open(handshake));
+    return true;
+  }
+
+  private open(handshake: Handshake): void {
+    const { shared, out, mayImport } = this;
+    const credentials = new Credentials(Caller.of(shared.calls, this.socket));
+    this.after(openSession(shared, handshake, credentials.caller), (session) => {
+      answerHandshake(out, handshake, session);
+      if (!session) return this.finish();
+      this.client = { credentials, session, out, mayImport, watcher: new Watcher(shared.watches, this.tell) };
+      this.pipeline = new Pipeline(shared, this.client, this);
+      this.checkRights();
+    });
+  }
+
+  private readonly tell = (type: EventType, path: Key, acl = OPEN_ACL): void => {
+    if (!this.client || this.socket.destroyed) return;
+    const { caller, identities } = this.client.credentials;
+    if (!caller.sees(path) || !permits(acl, Permission.read, identities)) return;
+    this.out.begin().int(EVENT_XID).long(-1).int(ZnodeCode.ok).int(type).int(SYNC_CONNECTED).path(path).end();
+    this.shared.traffic.events++;
+    if (this.out.length + this.socket.writableLength <= limits.zookeeperUnsentBytes) this.schedule();
+    else this.fail(new QuorateError('OVERLOADED', 'it does not read its events'));
+  };
+
+  /** The protocol has no way to say why, so the log does. */
+  private readonly fail = (thrown: unknown): void => {
+    const { calls, complaints } = this.shared;
+    const error = thrown instanceof JuteError ? thrown : calls.errorOf(thrown, callPath);
+    if (!this.socket.destroyed && !calls.stopping) {
+      const cause = error instanceof QuorateError ? error.reason : error.name;
+      const sentence = `closed the connection of a ZooKeeper client: ${error.message}`;
+      complaints.tell(cause, { caller: this.origin.address }, sentence);
+    }
+    this.leave();
+  };
+
+  private onClose(): void {
+    this.shared.calls.open.delete(this);
+    this.pipeline?.cancel();
+    this.client?.watcher.clear();
+  }
+}

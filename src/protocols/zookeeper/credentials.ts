@@ -1,0 +1,94 @@
+import { createHash } from 'node:crypto';
+import { limits } from '../../base/limits.js';
+import { need } from '../../model/grant.js';
+import type { ZnodeOperation } from '../../model/znode.js';
+import { type Identity, SUPER } from '../../model/znode-acl.js';
+import type { Caller } from './caller.js';
+
+/** What a connection has shown: at most one user of the cluster, for grants, and any identities, for ACLs. */
+export class Credentials {
+  /** What ACLs are checked against. */
+  identities: readonly Identity[] = [];
+  /** What the scheme `auth` stands for in an ACL. */
+  own: readonly Identity[] = [];
+  private readonly digests = new Set<string>();
+  /** Something was shown that did not count, as users were off. */
+  private isUnchecked: boolean;
+
+  constructor(public caller: Caller) {
+    this.isUnchecked = !this.hasUsers && caller.origin.certificateName !== undefined;
+    this.refresh();
+  }
+
+  /** The client has to connect again, and show what it has. */
+  get areOutdated(): boolean {
+    const { caller } = this;
+    return this.hasUsers && (caller.isAnonymous ? this.isUnchecked : caller.isStranger);
+  }
+
+  private get hasUsers(): boolean {
+    return this.caller.machine.auth.enabled;
+  }
+
+  /** Resolves with false for AuthFailed. As in ZooKeeper, a wrong password is no failure: it opens nothing. */
+  async add(scheme: string, secret: Buffer): Promise<boolean> {
+    if (scheme === 'ip') return true;
+    if (scheme !== 'digest' && scheme !== 'token') return false;
+    if (this.hasUsers) await this.caller.authenticator.catchUp();
+    else this.isUnchecked = true;
+    const isTaken = await (scheme === 'digest' ? this.addDigest(secret) : this.addToken(secret));
+    this.refresh();
+    return isTaken;
+  }
+
+  /** Rights may have changed. */
+  refresh(): void {
+    const { userName, origin, rights } = this.caller;
+    const user = userName === undefined ? [] : [{ scheme: 'user', id: userName }];
+    const digests = [...this.digests].map((id) => ({ scheme: 'digest', id }));
+    const above = this.hasUsers && rights.isAdmin ? [SUPER] : [];
+    this.own = [...user, ...digests.filter(({ id }) => nameIn(id) !== userName)];
+    this.identities = [{ scheme: 'ip', id: origin.address }, ...user, ...digests, ...above];
+  }
+
+  /** A digest is an unsalted hash, maybe of a user's password: it stays out of the log unless an ACL has it anyway. */
+  identitiesFor(transactions: readonly (readonly ZnodeOperation[])[]): readonly Identity[] {
+    const { auth, znodes } = this.caller.machine;
+    if (auth.users.size === 0) return this.identities;
+    const isHarmless = (id: string): boolean =>
+      !auth.users.get(nameIn(id)) ||
+      znodes.records.names(id) ||
+      transactions.some((all) => all.some((each) => 'acl' in each && each.acl.some((entry) => entry.id === id)));
+    return this.identities.filter(({ scheme, id }) => scheme !== 'digest' || isHarmless(id));
+  }
+
+  private async addDigest(secret: Buffer): Promise<boolean> {
+    const name = nameIn(secret.toString());
+    const id = `${name}:${createHash('sha1').update(secret).digest('base64')}`;
+    if (id.length > limits.znodeIdentityLength || this.digests.add(id).size > limits.zookeeperDigests) return false;
+    const { caller } = this;
+    // Digests that are only meant for ACLs must not count as wrong passwords.
+    const isLogin = this.hasUsers && (caller.isStranger || caller.machine.auth.users.get(name) !== undefined);
+    if (isLogin && (await this.logIn(`Basic ${secret.toString('base64')}`))) this.caller.audit?.onLogin(name, 'ok');
+    return true;
+  }
+
+  private async addToken(secret: Buffer): Promise<boolean> {
+    return !this.hasUsers || this.logIn(`Bearer ${secret.toString()}`);
+  }
+
+  /** @throws QuorateError when it cannot be checked now */
+  private async logIn(credential: string): Promise<boolean> {
+    const caller = await this.caller.showing(credential);
+    const denial = caller.denialOf([need.status]);
+    if (!denial) this.caller = caller;
+    else if (denial.reason === 'INVALID_TOKEN') caller.noteDenial(denial);
+    else if (denial.reason !== 'LOGIN_FAILED') throw denial;
+    return !denial;
+  }
+}
+
+/** Of `name:password`, or of its digest. */
+export function nameIn(text: string): string {
+  return text.split(':', 1)[0] ?? '';
+}

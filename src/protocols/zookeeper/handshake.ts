@@ -1,0 +1,70 @@
+/** The first message of a connection, which begins a session or takes one over. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { NO_LEASE } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import type { JuteReader } from '../../jute/reader.js';
+import { PASSWORD_BYTES } from '../../jute/records.js';
+import type { JuteWriter } from '../../jute/writer.js';
+import { levelNotKnown } from '../../server/level.js';
+import type { Caller } from './caller.js';
+import type { Shared } from './context.js';
+import { Session } from './session.js';
+
+const levelPollMs = 50;
+
+export function readHandshake(input: JuteReader) {
+  return {
+    protocol: input.int(),
+    seenZxid: input.long(),
+    timeoutMs: input.int(),
+    id: input.session(),
+    password: Buffer.from(input.bytes() ?? []),
+    /** Older clients neither send this flag nor expect it. */
+    hasReadOnly: input.remaining > 0,
+  };
+}
+
+export type Handshake = ReturnType<typeof readHandshake>;
+
+/** @param session undefined: it has expired */
+export function answerHandshake(out: JuteWriter, { hasReadOnly }: Handshake, session: Session | undefined): void {
+  const { timeoutMs, id, password } = session ?? { timeoutMs: 0, id: NO_LEASE, password: Buffer.alloc(PASSWORD_BYTES) };
+  out.begin().int(0).int(timeoutMs).session(id).bytes(password);
+  if (hasReadOnly) out.bool(false);
+  out.end();
+}
+
+/** Resolves when this member has all that was acknowledged before, so no client goes back in time. */
+export function catchUp({ calls }: Shared): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const deadline = performance.now() + limits.zookeeperWaitMs;
+    calls.replica.readBarrier(deadline, (error) => (error ? reject(error) : resolve()));
+  });
+}
+
+/** A new cluster finds out in its first seconds what all members know. */
+export async function reachLevel({ calls }: Shared): Promise<void> {
+  const end = performance.now() + limits.zookeeperWaitMs;
+  while (calls.replica.machine.level < since.znodes) {
+    if (performance.now() > end) throw levelNotKnown();
+    await pause(levelPollMs, undefined, { ref: false });
+  }
+}
+
+/** After catchUp(). Undefined: the client is to be told that its session has expired. */
+export async function openSession(
+  { calls: { replica }, renewals }: Shared,
+  { id, password, timeoutMs, seenZxid }: Handshake,
+  caller: Caller,
+): Promise<Session | undefined> {
+  if (id === NO_LEASE) {
+    const session = new Session(replica, renewals, timeoutMs);
+    if (!caller.isStranger) await session.establish();
+    return session;
+  }
+  // It has seen what a restore has lost. ZooKeeper would turn it away for ever.
+  if (seenZxid > replica.machine.revision) return undefined;
+  const session = new Session(replica, renewals, timeoutMs, id, password);
+  return (await session.takeOver()) ? session : undefined;
+}

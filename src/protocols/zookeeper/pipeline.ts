@@ -1,0 +1,226 @@
+import { assert, present } from '../../base/assert.js';
+import { limits } from '../../base/limits.js';
+import type { JuteReader } from '../../jute/reader.js';
+import type { ZnodeWriteCommand } from '../../machine/commands/znode-write.js';
+import { asError } from '../../machine/failure.js';
+import type { Result, ZnodeOutcome } from '../../machine/types.js';
+import { type Need, need } from '../../model/grant.js';
+import { needOf, ZnodeCode } from '../../model/znode.js';
+import type { Waiting } from '../../replica/types.js';
+import type { Caller } from './caller.js';
+import type { Client, Shared } from './context.js';
+import { decodeRequest } from './decode.js';
+import { catchUp } from './handshake.js';
+import type { Read, Request, Write } from './request.js';
+import { answerWrite } from './writes.js';
+
+/** What a pipeline asks of its connection. */
+export interface Link {
+  nextMessage(): JuteReader | undefined;
+  /** No request is taken until resume(). */
+  suspend(): void;
+  /** What the step throws ends the connection. */
+  resume(step: () => void): void;
+  /** Both, around a promise. */
+  after<T>(promise: Promise<T>, step?: (value: T) => void): void;
+  /** Ends the connection after what was written. */
+  finish(): void;
+}
+
+/**
+ * The requests of a session, done and answered in order. Writes that follow each other travel as one command, and those that come meanwhile gather for the next.
+ * With one command under way no write can be lost while a later one is applied, and a read sees exactly those of the session that came before it.
+ */
+export class Pipeline {
+  /** Writes that are under way. */
+  outstanding = 0;
+  /** Decoded, and its turn is next. */
+  private head: Request | undefined;
+  private waiting: Waiting | undefined;
+
+  constructor(
+    private readonly shared: Shared,
+    private readonly client: Client,
+    private readonly link: Link,
+  ) {}
+
+  private get caller(): Caller {
+    return this.client.credentials.caller;
+  }
+
+  /** Begins the next request. @returns false if there is none */
+  step(now: number): boolean {
+    const request = this.peek(now);
+    if (!request) return false;
+    const { caller, link } = this;
+    const denial = caller.rights.isAdmin ? undefined : caller.denialOf(this.needsOf(request));
+    if (denial && !request.hasCaughtUp) {
+      // The grant may just have been made at another member.
+      request.hasCaughtUp = true;
+      link.after(caller.authenticator.catchUp());
+    } else if (this.client.session.isLocal && !caller.isStranger) link.after(this.client.session.establish());
+    else {
+      this.head = undefined;
+      if (denial) {
+        caller.noteDenial(denial);
+        this.refuse(request, ZnodeCode.noAuth);
+      } else this.serve(request);
+    }
+    return true;
+  }
+
+  cancel(): void {
+    this.waiting?.cancel();
+  }
+
+  private peek(now: number): Request | undefined {
+    if (this.head) return this.head;
+    const message = this.link.nextMessage();
+    this.head = message && decodeRequest(message, this.client, now);
+    return this.head;
+  }
+
+  private needsOf({ body }: Request): readonly Need[] {
+    if (body.kind === 'read') return body.needs(this.caller);
+    if (body.kind === 'write') return body.operations.length > 0 ? body.operations.map(needOf) : [need.lease];
+    return body.kind === 'sync' ? [need.status] : [];
+  }
+
+  private serve(request: Request): void {
+    const { link, client } = this;
+    const { body } = request;
+    switch (body.kind) {
+      case 'read':
+        this.read(request, body);
+        return;
+      case 'write':
+        this.write(this.gather({ ...request, body }));
+        return;
+      case 'settled':
+        this.reply(request, body.code);
+        return;
+      case 'sync':
+        link.after(catchUp(this.shared), () => {
+          this.beginReply(request).path(body.path);
+          this.endReply(request, ZnodeCode.ok);
+        });
+        return;
+      case 'auth':
+        link.after(client.credentials.add(body.scheme, body.secret), (isTaken) => {
+          // No zxid: clients send this before they have set their watches again.
+          this.reply(request, isTaken ? ZnodeCode.ok : ZnodeCode.authFailed, 0);
+          if (!isTaken) link.finish();
+        });
+        return;
+      case 'close':
+        link.after(client.session.end(), () => this.replyLast(request, ZnodeCode.ok));
+        return;
+      case 'unknown':
+        this.replyLast(request, ZnodeCode.unimplemented);
+    }
+  }
+
+  private read(request: Request, read: Read): void {
+    const { calls, complaints } = this.shared;
+    calls.reads++;
+    if (calls.audit.settings.reads) this.caller.audit?.onRead(read.needs(this.caller));
+    read.before?.();
+    const out = this.beginReply(request);
+    const code = read.answer();
+    const isTooLong = out.messageBytes > limits.zookeeperReplyBytes;
+    if (isTooLong) {
+      const sentence = `refused a read of a ZooKeeper client: its reply has more than ${limits.zookeeperReplyBytes} bytes`;
+      complaints.tell('reply', { caller: this.caller.origin.address }, sentence);
+    }
+    this.endReply(request, isTooLong ? ZnodeCode.marshallingError : code);
+  }
+
+  /** With the writes that follow it. While the data may not grow each goes alone, so that deletes are not refused with the others. */
+  private gather(first: Request<Write>): Request<Write>[] {
+    const { rights, replica } = this.caller;
+    const writes = [first];
+    let { bytes } = first.body;
+    let operations = first.body.operations.length;
+    for (let next = this.peek(first.takenAt); next && isWrite(next); next = this.peek(first.takenAt)) {
+      bytes += next.body.bytes;
+      operations += Math.max(1, next.body.operations.length);
+      if (replica.isFull || operations > limits.bulkOperations || bytes > limits.entryBytes) break;
+      if (!rights.isAdmin && !this.needsOf(next).every((each) => rights.allows(each))) break;
+      writes.push(next);
+      this.head = undefined;
+    }
+    return writes;
+  }
+
+  /** Where the outcome is not known the connection ends, which is how the protocol says so. */
+  private write(writes: readonly Request<Write>[]): void {
+    const { caller, link } = this;
+    const { id: session, epoch, timeoutMs } = this.client.session;
+    const transactions = writes.map(({ body }) => body.operations);
+    const identities = this.client.credentials.identitiesFor(transactions);
+    const command: ZnodeWriteCommand = { kind: 'znodeWrite', session, epoch, identities, transactions };
+    this.outstanding = writes.length;
+    link.suspend();
+    this.waiting = caller.replicate(command, '', performance.now() + timeoutMs, (error, outcome) =>
+      link.resume(() => {
+        this.outstanding = 0;
+        this.waiting = undefined;
+        if (outcome) this.onWritten(writes, outcome.result);
+        else if (error?.reason !== 'NO_SPACE') throw error;
+        else for (const write of writes) this.refuse(write, ZnodeCode.quotaExceeded);
+      }),
+    );
+  }
+
+  private onWritten(writes: readonly Request<Write>[], result: Result): void {
+    if (result.kind === 'error') throw asError(result);
+    assert(result.kind === 'znodeWrite', 'writes of znodes have their own result');
+    writes.forEach((write, at) => {
+      this.replyToWrite(write, present(result.outcomes[at], 'each write has an outcome'));
+    });
+  }
+
+  private refuse(request: Request, code: ZnodeCode): void {
+    const { rights, revision } = this.caller;
+    if (!isWrite(request) || request.body.operations.length === 0) {
+      this.reply(request, code);
+      return;
+    }
+    const denied = request.body.operations.findIndex((operation) => !rights.allows(needOf(operation)));
+    this.replyToWrite(request, { code, position: Math.max(0, denied), written: [], revision });
+  }
+
+  private replyToWrite(write: Request<Write>, outcome: ZnodeOutcome): void {
+    const out = this.beginReply(write, outcome.revision);
+    this.endReply(write, answerWrite(out, write.body, outcome), outcome.revision);
+  }
+
+  private replyLast(request: Request, code: ZnodeCode): void {
+    this.reply(request, code);
+    this.link.finish();
+  }
+
+  private reply(request: Request, code: ZnodeCode, zxid?: number): void {
+    this.beginReply(request, zxid);
+    this.endReply(request, code, zxid);
+  }
+
+  private beginReply({ xid }: Request, zxid: number = this.caller.revision, code: ZnodeCode = ZnodeCode.ok) {
+    return this.client.out.begin().int(xid).long(zxid).int(code);
+  }
+
+  /** An error takes the place of what was written. */
+  private endReply(request: Request, code: ZnodeCode, zxid?: number): void {
+    const { out } = this.client;
+    if (code !== ZnodeCode.ok) {
+      out.discard();
+      this.beginReply(request, zxid, code);
+    }
+    out.end();
+    this.shared.traffic.onReply(performance.now() - request.takenAt);
+  }
+}
+
+function isWrite(request: Request): request is Request<Write> {
+  return request.body.kind === 'write';
+}

@@ -1,0 +1,168 @@
+/** Reads, from this member's state. A watch is set in the same turn in which its reply is written, so its event cannot overtake that. */
+import type { Key } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { prefixEnd } from '../../base/ranges.js';
+import { JuteError, type JuteReader } from '../../jute/reader.js';
+import { beginPart, endParts, Op, readParts, writeAcl, writeFailedPart, writeStat } from '../../jute/records.js';
+import type { ZnodeTree } from '../../machine/znodes/tree.js';
+import { type Need, need } from '../../model/grant.js';
+import { statOf, type Znode, ZnodeCode } from '../../model/znode.js';
+import { type AclEntry, Permission, permits, SUPER } from '../../model/znode-acl.js';
+import { childPrefix, ROOT } from '../../model/znode-path.js';
+import type { Caller } from './caller.js';
+import type { Client } from './context.js';
+import { nameIn } from './credentials.js';
+import type { Read } from './request.js';
+import { Watch } from './watches.js';
+
+/** Undefined: it is no read. */
+export function decodeRead(op: number, input: JuteReader, client: Client): Read | undefined {
+  switch (op) {
+    case Op.exists:
+    case Op.getData:
+    case Op.getChildren:
+    case Op.getChildren2:
+      return new NodeRead(client, op, input.path(), input.bool());
+    case Op.getAcl:
+    case Op.getAllChildrenNumber:
+      return new NodeRead(client, op, input.path(), false);
+    case Op.multiRead:
+      return multiRead(input, client);
+    case Op.getEphemerals:
+      return ephemerals(input.path(), client);
+    case Op.whoAmI:
+      return whoAmI(client);
+    default:
+      return undefined;
+  }
+}
+
+class NodeRead implements Read {
+  readonly kind = 'read';
+
+  constructor(
+    private readonly client: Client,
+    private readonly op: number,
+    private readonly path: Key,
+    private readonly watches: boolean,
+  ) {}
+
+  private get tree(): ZnodeTree {
+    return this.client.credentials.caller.machine.znodes;
+  }
+
+  needs(caller: Caller): readonly Need[] {
+    const { op, path } = this;
+    if (op === Op.getAllChildrenNumber) return [need.keys('read', childPrefix(path), prefixEnd(childPrefix(path)))];
+    return [op === Op.getData || op === Op.getAcl ? caller.needToRead(path) : caller.needToSee(path)];
+  }
+
+  answer(): ZnodeCode {
+    const node = this.find();
+    if (typeof node === 'number') return node;
+    this.write(node);
+    return ZnodeCode.ok;
+  }
+
+  answerAsPart(): void {
+    const node = this.find();
+    if (typeof node === 'number') writeFailedPart(this.client.out, node);
+    else {
+      beginPart(this.client.out, this.op);
+      this.write(node);
+    }
+  }
+
+  /** Sets the watch, too. */
+  private find(): Znode | ZnodeCode {
+    const { op, path, client } = this;
+    const node = this.tree.get(path);
+    if (op !== Op.exists) {
+      if (!node) return ZnodeCode.noNode;
+      const enough = op === Op.getAcl ? Permission.read | Permission.admin : Permission.read;
+      if (!permits(node.record.acl, enough, client.credentials.identities)) return ZnodeCode.noAuth;
+    }
+    if (this.watches) client.watcher.add(path, op === Op.exists || op === Op.getData ? Watch.data : Watch.children);
+    return node ?? ZnodeCode.noNode;
+  }
+
+  private write(node: Znode): void {
+    const { op, path, tree } = this;
+    const { out, credentials } = this.client;
+    if (op === Op.getAllChildrenNumber) out.int(descendants(tree, path));
+    if (op === Op.getChildren || op === Op.getChildren2) this.writeChildren();
+    if (op === Op.getAllChildrenNumber || op === Op.getChildren) return;
+    const data = tree.dataOf(path, node);
+    const { acl } = node.record;
+    if (op === Op.getData) out.bytes(data);
+    if (op === Op.getAcl) writeAcl(out, permits(acl, Permission.admin, credentials.identities) ? acl : acl.map(masked));
+    writeStat(out, statOf(node, data?.length ?? 0));
+  }
+
+  private writeChildren(): void {
+    const { out, credentials } = this.client;
+    const { caller } = credentials;
+    const prefix = childPrefix(this.path);
+    const all = [...this.tree.children.of(this.path)];
+    const seesAll = caller.rights.allows(need.keys('read', prefix, prefixEnd(prefix)));
+    out.list(seesAll ? all : all.filter((child) => caller.sees(child)), (child) => {
+      if (out.messageBytes <= limits.zookeeperReplyBytes) out.path(child, prefix.length);
+    });
+  }
+}
+
+function masked(entry: AclEntry): AclEntry {
+  return entry.scheme === 'digest' ? { ...entry, id: `${nameIn(entry.id)}:x` } : entry;
+}
+
+function descendants(tree: ZnodeTree, path: Key): number {
+  if (path === ROOT) return tree.children.size;
+  let count = 0;
+  for (const child of tree.children.of(path)) count += 1 + descendants(tree, child);
+  return count;
+}
+
+function multiRead(input: JuteReader, client: Client): Read {
+  const { out } = client;
+  const parts = readParts(input, (op) => {
+    if (op !== Op.getData && op !== Op.getChildren) throw new JuteError('a multiRead has only reads');
+    return new NodeRead(client, op, input.path(), input.bool());
+  });
+  if (parts.length > limits.zookeeperMultiOperations) throw new JuteError('a multi is too long');
+  return {
+    kind: 'read',
+    needs: (caller) => [need.status, ...parts.flatMap((part) => part.needs(caller))],
+    answer() {
+      for (const part of parts) if (out.messageBytes <= limits.zookeeperReplyBytes) part.answerAsPart();
+      endParts(out);
+      return ZnodeCode.ok;
+    },
+  };
+}
+
+function ephemerals(prefix: Key, { credentials, session, out }: Client): Read {
+  return {
+    kind: 'read',
+    needs: () => [need.status],
+    answer() {
+      const { caller } = credentials;
+      const { machine } = caller;
+      const keys = machine.lease(session.id)?.keys ?? [];
+      const paths = keys.filter((key) => key.startsWith(prefix) && machine.znodes.get(key) && caller.sees(key));
+      out.list(paths, (path) => out.path(path));
+      return ZnodeCode.ok;
+    },
+  };
+}
+
+function whoAmI({ credentials, out }: Client): Read {
+  return {
+    kind: 'read',
+    needs: () => [],
+    answer() {
+      const shown = credentials.identities.filter((identity) => identity !== SUPER);
+      out.list(shown, ({ scheme, id }) => out.text(scheme).text(scheme === 'digest' ? nameIn(id) : id));
+      return ZnodeCode.ok;
+    },
+  };
+}

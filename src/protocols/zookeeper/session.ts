@@ -1,0 +1,110 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { type LeaseId, MEMBER } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { PASSWORD_BYTES } from '../../jute/records.js';
+import { asError } from '../../machine/failure.js';
+import type { OutcomeCallback, Replica } from '../../replica/types.js';
+import type { KeepAliveBatcher } from '../../server/keep-alive.js';
+
+/**
+ * A session as one connection holds it.
+ *
+ * A client believes in its locks until it has heard nothing for two thirds of its timeout. So it may only be sent something in the first third after a
+ * renewal that the cluster has confirmed, counted from when that was asked for: then it has given up before its lease can end.
+ */
+export class Session {
+  readonly timeoutMs: number;
+  /** See SessionState. 0: it is *local*, known to this connection alone, since strangers must not write to the log. */
+  epoch = 0;
+  private renewedAt = performance.now();
+  /** When the renewal that is under way was asked for. */
+  private renewingSince: number | undefined;
+  /** Its lease is so much longer than its timeout. One half lets requests share a renewal, the other is a margin. */
+  private readonly slackMs: number;
+
+  constructor(
+    private readonly replica: Replica,
+    private readonly renewals: KeepAliveBatcher,
+    wishedMs: number,
+    readonly id = newId(),
+    readonly password: Buffer = randomBytes(PASSWORD_BYTES),
+  ) {
+    this.timeoutMs = Math.min(Math.max(wishedMs, limits.zookeeperMinTimeoutMs), limits.zookeeperMaxTimeoutMs);
+    this.slackMs = Math.min(Math.floor(this.timeoutMs / 6), limits.zookeeperSlackMs);
+  }
+
+  get isLocal(): boolean {
+    return this.epoch === 0;
+  }
+
+  /** It has expired, or moved to another connection. */
+  isLost(now: number): boolean {
+    if (!this.isLocal && this.replica.machine.sessionOf(this.id)?.epoch !== this.epoch) return true;
+    return now - this.renewedAt > this.timeoutMs + this.slackMs;
+  }
+
+  /** This member may be cut off. Left to itself, the client would try another one only when it is too late for its session. */
+  isStalled(now: number): boolean {
+    return now - (this.renewingSince ?? now) > this.timeoutMs / 3;
+  }
+
+  maySend(now: number): boolean {
+    return now - this.renewedAt < this.timeoutMs / 3 + this.slackMs / 2;
+  }
+
+  /** The client was heard. @returns the renewal, if this begins one */
+  touch(now: number): Promise<void> | undefined {
+    if (this.isLocal) this.renewedAt = now;
+    if (this.renewingSince !== undefined || now - this.renewedAt < this.slackMs / 2) return undefined;
+    this.renewingSince = now;
+    return this.renewals.renew(this.id, MEMBER).then((isAlive) => {
+      this.renewingSince = undefined;
+      if (isAlive) this.renewedAt = now;
+    });
+  }
+
+  /** Makes a local session known to the cluster. */
+  establish(): Promise<void> {
+    return this.replicate(0, this.timeoutMs + this.slackMs);
+  }
+
+  /** Takes it from the connection that had it; this member must have caught up. Resolves with false if it is gone, or the password is wrong. */
+  async takeOver(): Promise<boolean> {
+    const known = this.replica.machine.sessionOf(this.id);
+    if (known?.passwordHash !== this.passwordHash) return false;
+    await this.replicate(known.epoch, this.timeoutMs + this.slackMs);
+    return true;
+  }
+
+  async end(): Promise<void> {
+    const { epoch } = this;
+    // From here on its absence is no loss.
+    this.epoch = 0;
+    if (epoch > 0) await this.replicate(epoch, 0);
+  }
+
+  private get passwordHash(): string {
+    return createHash('sha256').update(this.password).digest('base64');
+  }
+
+  private replicate(epoch: number, ttlMs: number): Promise<void> {
+    const { id, passwordHash } = this;
+    const askedAt = performance.now();
+    return new Promise((resolve, reject) => {
+      const done: OutcomeCallback = (error, outcome) => {
+        const failure = outcome?.result.kind === 'error' ? asError(outcome.result) : error;
+        if (failure) return reject(failure);
+        if (ttlMs > 0) this.epoch = epoch + 1;
+        this.renewedAt = askedAt;
+        resolve();
+      };
+      const command = { kind: 'znodeSession', id, epoch, ttlMs, passwordHash } as const;
+      this.replica.submit(command, '', askedAt + limits.zookeeperWaitMs, done, undefined, MEMBER);
+    });
+  }
+}
+
+/** Positive and never 0. */
+function newId(): LeaseId {
+  return ((randomBytes(8).readBigUInt64BE() >> 1n) | 1n).toString(16) as LeaseId;
+}

@@ -1,0 +1,89 @@
+/** Requests that only set or remove watches. */
+import type { Key } from '../../base/ids.js';
+import type { JuteReader } from '../../jute/reader.js';
+import { Op } from '../../jute/records.js';
+import { EventType, ZnodeCode } from '../../model/znode.js';
+import type { Client } from './context.js';
+import type { Read } from './request.js';
+import { Watch } from './watches.js';
+
+/** By their numbers on the wire. */
+const addedKinds = [Watch.persistent, Watch.recursive];
+const removedKinds = [undefined, Watch.children, Watch.data, Watch.all, Watch.persistent, Watch.recursive];
+
+/** Undefined: it is another request. */
+export function decodeWatchRequest(op: number, input: JuteReader, client: Client): Read | undefined {
+  switch (op) {
+    case Op.addWatch:
+      return addWatch(input.path(), addedKinds[input.int()], client);
+    case Op.checkWatches:
+    case Op.removeWatches:
+      return findWatches(input.path(), removedKinds[input.int()], op === Op.removeWatches, client);
+    case Op.setWatches:
+    case Op.setWatches2:
+      return setWatches(input, op === Op.setWatches2, client);
+    default:
+      return undefined;
+  }
+}
+
+function addWatch(path: Key, kind: number | undefined, { watcher, out }: Client): Read {
+  return {
+    kind: 'read',
+    needs: (caller) => [caller.needToSee(path)],
+    answer() {
+      if (kind === undefined) return ZnodeCode.badArguments;
+      watcher.add(path, kind);
+      out.int(ZnodeCode.ok);
+      return ZnodeCode.ok;
+    },
+  };
+}
+
+function findWatches(path: Key, kinds: number | undefined, removes: boolean, { watcher }: Client): Read {
+  return {
+    kind: 'read',
+    needs: () => [],
+    answer() {
+      if (kinds === undefined) return ZnodeCode.badArguments;
+      if (!watcher.has(path, kinds)) return ZnodeCode.noWatcher;
+      if (removes) watcher.remove(path, kinds);
+      return ZnodeCode.ok;
+    },
+  };
+}
+
+/** After a reconnect: each watch is set again, or gets the event that it has missed. Some clients send this before they log in, so rights are left to the events. */
+function setWatches(input: JuteReader, hasLasting: boolean, { credentials, session, watcher }: Client): Read {
+  const since = input.long();
+  const [data, absent, children] = [input.paths(), input.paths(), input.paths()];
+  const [persistent, recursive] = hasLasting ? [input.paths(), input.paths()] : [[], []];
+  const restore = (paths: readonly Key[], kind: number, missed?: (path: Key) => EventType | false): void => {
+    for (const path of paths) {
+      const type = credentials.caller.sees(path) && missed?.(path);
+      if (type) watcher.tell(type, path);
+      else watcher.add(path, kind);
+    }
+  };
+  return {
+    kind: 'read',
+    needs: () => [],
+    before() {
+      if (session.isLocal) return;
+      const tree = credentials.caller.machine.znodes;
+      restore(data, Watch.data, (path) => {
+        const node = tree.get(path);
+        return node ? node.record.mzxid > since && EventType.dataChanged : EventType.deleted;
+      });
+      restore(absent, Watch.data, (path) => tree.get(path) !== undefined && EventType.created);
+      restore(children, Watch.children, (path) => {
+        // Without a record nobody knows, and an event too many does no harm.
+        const changedAt = tree.records.get(path)?.pzxid ?? Number.POSITIVE_INFINITY;
+        return tree.get(path) ? changedAt > since && EventType.childrenChanged : EventType.deleted;
+      });
+      restore(persistent, Watch.persistent);
+      restore(recursive, Watch.recursive);
+    },
+    answer: () => (session.isLocal ? ZnodeCode.noAuth : ZnodeCode.ok),
+  };
+}

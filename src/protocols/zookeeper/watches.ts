@@ -1,0 +1,124 @@
+/**
+ * Who watches which path. Events come straight from the applier and not through the hub, which may put a watcher off: here an event must be written before any
+ * reply that shows its change.
+ */
+import { QuorateError } from '../../base/errors.js';
+import type { Key } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { EventType, type ZnodeEvent } from '../../model/znode.js';
+import type { Acl } from '../../model/znode-acl.js';
+import { parentOf, ROOT } from '../../model/znode-path.js';
+
+/** Bits. The first two end with their event. */
+export const Watch = { data: 1, children: 2, persistent: 4, recursive: 8, all: 15 } as const;
+
+const oneShot = Watch.data | Watch.children;
+const ofData = Watch.data | Watch.persistent | Watch.recursive;
+const triggeredBy: Readonly<Record<EventType, number>> = {
+  [EventType.created]: ofData,
+  [EventType.dataChanged]: ofData,
+  [EventType.deleted]: Watch.all,
+  [EventType.childrenChanged]: Watch.children | Watch.persistent,
+};
+/** Of memory, beside its path. */
+const watchBytes = 256;
+
+/** The watches of one connection. */
+export class Watcher {
+  /** The last event that it was told of: it hears of each once, however many of its watches are concerned. */
+  lastEvent = 0;
+  private readonly kinds = new Map<Key, number>();
+  private bytes = 0;
+
+  /** @param tell gets the ACL that must let the client read */
+  constructor(
+    private readonly all: Watches,
+    readonly tell: (type: EventType, path: Key, acl?: Acl) => void,
+  ) {}
+
+  has(path: Key, kinds: number): boolean {
+    return ((this.kinds.get(path) ?? 0) & kinds) !== 0;
+  }
+
+  /** @throws QuorateError OVERLOADED */
+  add(path: Key, kind: number): void {
+    // No such node can ever be there.
+    if (path.length > limits.znodePathBytes) return;
+    this.change(path, kind, 0);
+    if (this.bytes > limits.zookeeperWatchBytes)
+      throw new QuorateError('OVERLOADED', `its watches take more than ${limits.zookeeperWatchBytes} bytes`);
+  }
+
+  remove(path: Key, kinds: number): void {
+    this.change(path, 0, kinds);
+  }
+
+  clear(): void {
+    for (const path of this.kinds.keys()) this.remove(path, Watch.all);
+  }
+
+  private change(path: Key, added: number, removed: number): void {
+    const before = this.kinds.get(path) ?? 0;
+    const after = (before | added) & ~removed;
+    if (after === before) return;
+    if (after === 0) this.kinds.delete(path);
+    else this.kinds.set(path, after);
+    this.bytes += (Math.sign(after) - Math.sign(before)) * (watchBytes + path.length);
+    this.all.byPath.set(path, this, after !== 0);
+    this.all.recursive.set(path, this, (after & Watch.recursive) !== 0);
+  }
+}
+
+class WatcherIndex {
+  size = 0;
+  private readonly watchers = new Map<Key, Set<Watcher>>();
+
+  of(path: Key): Iterable<Watcher> {
+    return this.watchers.get(path) ?? [];
+  }
+
+  set(path: Key, watcher: Watcher, watches: boolean): void {
+    const known = this.watchers.get(path);
+    if (watches === (known?.has(watcher) ?? false)) return;
+    this.size += watches ? 1 : -1;
+    if (watches) this.watchers.set(path, (known ?? new Set<Watcher>()).add(watcher));
+    else if (known?.delete(watcher) && known.size === 0) this.watchers.delete(path);
+  }
+}
+
+export class Watches {
+  readonly byPath = new WatcherIndex();
+  readonly recursive = new WatcherIndex();
+  private events = 0;
+
+  publish(events: readonly ZnodeEvent[]): void {
+    if (this.byPath.size === 0) return;
+    for (const { type, path, acl, parentAcl } of events) {
+      this.trigger(type, path, acl);
+      if (this.recursive.size > 0) this.triggerAbove(type, path, acl);
+      if (parentAcl) this.trigger(EventType.childrenChanged, parentOf(path), parentAcl);
+    }
+  }
+
+  private trigger(type: EventType, path: Key, acl: Acl): void {
+    const kinds = triggeredBy[type];
+    this.events++;
+    for (const watcher of this.byPath.of(path)) {
+      if (!watcher.has(path, kinds)) continue;
+      watcher.remove(path, kinds & oneShot);
+      watcher.lastEvent = this.events;
+      watcher.tell(type, path, acl);
+    }
+  }
+
+  private triggerAbove(type: EventType, path: Key, acl: Acl): void {
+    for (let above = path; above !== ROOT; ) {
+      above = parentOf(above);
+      for (const watcher of this.recursive.of(above)) {
+        if (watcher.lastEvent === this.events) continue;
+        watcher.lastEvent = this.events;
+        watcher.tell(type, path, acl);
+      }
+    }
+  }
+}

@@ -1,0 +1,115 @@
+/** The four-letter words, which probes and exporters send in place of a handshake. */
+import type { Socket } from 'node:net';
+import { limits } from '../../base/limits.js';
+import { type Need, need } from '../../model/grant.js';
+import { Caller } from './caller.js';
+import type { Connection } from './connection.js';
+import type { Shared } from './context.js';
+
+/** Clients take from it which operations there are. */
+const protocolVersion = '3.8.0';
+const notServing = 'This ZooKeeper instance is not currently serving requests\n';
+
+export class Words {
+  private readonly words = new Map<string, readonly [needs: readonly Need[], answer: (socket: Socket) => string]>([
+    ['ruok', [[], () => 'imok']],
+    ['isro', [[], () => (this.isServing() ? 'rw' : 'null')]],
+    ['envi', [[], () => `Environment:\nzookeeper.version=${this.version}\n`]],
+    ['srvr', [[need.status], () => this.ifServing(this.summary([]))]],
+    ['stat', [[need.metrics], () => this.ifServing(this.summary(['Clients:', ...this.clients(), '']))]],
+    ['mntr', [[need.metrics], () => this.ifServing(this.metrics())]],
+    ['conf', [[need.status], (socket) => this.ifServing(this.settings(socket))]],
+  ]);
+
+  constructor(
+    private readonly shared: Shared,
+    private readonly connections: ReadonlySet<Connection>,
+    private readonly isServing: () => boolean,
+  ) {}
+
+  answer(word: string, socket: Socket): string {
+    const known = this.words.get(word);
+    if (!known) return `${word} is not executed because it is not in the whitelist.\n`;
+    const [needs, answer] = known;
+    if (needs.length === 0) return answer(socket);
+    const caller = Caller.of(this.shared.calls, socket);
+    const denial = caller.denialOf(needs);
+    if (!denial) return answer(socket);
+    caller.noteDenial(denial);
+    return `${word} is not executed because this cluster has users: grant "metrics" to the role anonymous, or show a certificate.\n`;
+  }
+
+  /** Tools match the date's form, and builds have none. */
+  private get version(): string {
+    return `${protocolVersion}-quorate-${this.shared.calls.version}, built on 01/01/1970 00:00 GMT`;
+  }
+
+  private get mode(): string {
+    const { replica } = this.shared.calls;
+    if (replica.members.length === 1) return 'standalone';
+    if (replica.status().role === 'leader') return 'leader';
+    return replica.members.some(({ id, learner }) => learner && id === replica.memberId) ? 'observer' : 'follower';
+  }
+
+  private ifServing(lines: readonly string[]): string {
+    return this.isServing() ? `${lines.join('\n')}\n` : notServing;
+  }
+
+  /** Under the names that mntr gives them. */
+  private figures() {
+    const { traffic, watches, calls } = this.shared;
+    return {
+      version: this.version,
+      server_state: this.mode,
+      min_latency: Math.round(traffic.minLatencyMs),
+      avg_latency: traffic.averageLatencyMs.toFixed(4),
+      max_latency: Math.round(traffic.maxLatencyMs),
+      packets_received: traffic.received,
+      packets_sent: traffic.replies + traffic.events,
+      num_alive_connections: this.connections.size,
+      outstanding_requests: [...this.connections].reduce((sum, { outstanding }) => sum + outstanding, 0),
+      znode_count: calls.replica.machine.znodes.children.size + 1,
+      watch_count: watches.byPath.size,
+      uptime: Math.round(process.uptime() * 1_000),
+    };
+  }
+
+  private summary(clients: readonly string[]): string[] {
+    const figures = this.figures();
+    return [
+      `Zookeeper version: ${figures.version}`,
+      ...clients,
+      `Latency min/avg/max: ${figures.min_latency}/${figures.avg_latency}/${figures.max_latency}`,
+      `Received: ${figures.packets_received}`,
+      `Sent: ${figures.packets_sent}`,
+      `Connections: ${figures.num_alive_connections}`,
+      `Outstanding: ${figures.outstanding_requests}`,
+      `Zxid: 0x${this.shared.calls.replica.machine.revision.toString(16)}`,
+      `Mode: ${figures.server_state}`,
+      `Node count: ${figures.znode_count}`,
+    ];
+  }
+
+  private clients(): string[] {
+    return [...this.connections].map(
+      ({ origin, socket, outstanding, received }) =>
+        ` /${origin.address}:${socket.remotePort}[1](queued=${outstanding},recved=${received},sent=${received - outstanding})`,
+    );
+  }
+
+  private metrics(): string[] {
+    const { sessions, ephemerals } = this.shared.calls.replica.machine.countSessions();
+    const figures = { ...this.figures(), global_sessions: sessions, ephemerals_count: ephemerals };
+    return Object.entries(figures).map(([name, value]) => `zk_${name}\t${value}`);
+  }
+
+  private settings({ localPort }: Socket): string[] {
+    return [
+      `clientPort=${localPort}`,
+      'maxClientCnxns=0',
+      `minSessionTimeout=${limits.zookeeperMinTimeoutMs}`,
+      `maxSessionTimeout=${limits.zookeeperMaxTimeoutMs}`,
+      `serverId=${this.shared.calls.replica.memberId}`,
+    ];
+  }
+}

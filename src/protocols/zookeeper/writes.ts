@@ -1,0 +1,131 @@
+/** Writes as operations of the machine, and their outcomes as replies. */
+import type { Key } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { JuteError, type JuteReader } from '../../jute/reader.js';
+import {
+  beginPart,
+  endParts,
+  Op,
+  readAcl,
+  readParts,
+  readStat,
+  writeFailedPart,
+  writeStat,
+} from '../../jute/records.js';
+import type { JuteWriter } from '../../jute/writer.js';
+import type { ZnodeOutcome, ZnodeWritten } from '../../machine/types.js';
+import { CreateFlag, historyOf, ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
+import { fitsLimits, OPEN_ACL, resolvedAcl } from '../../model/znode-acl.js';
+import { isPath, namesParent } from '../../model/znode-path.js';
+import type { Client } from './context.js';
+import type { Body, Write } from './request.js';
+
+const { ephemeral, sequential, container } = CreateFlag;
+/** By ZooKeeper's create modes; the last two have a TTL. */
+const flagsOfMode = [0, ephemeral, sequential, ephemeral | sequential, container, 0, sequential];
+const firstTtlMode = 5;
+const mostTtlMs = 2 ** 40 - 1;
+const creates: readonly number[] = [Op.create, Op.create2, Op.createContainer, Op.createTtl];
+/** Tags, lengths and numbers of an operation, or of an entry of its ACL. */
+const overheadBytes = 32;
+
+/** Undefined: it is no write. */
+export function decodeWrite(op: number, input: JuteReader, client: Client): Body | undefined {
+  if (op === Op.multi) return decodeMulti(input, client);
+  const operation = decodeSingle(op, input, client);
+  if (operation?.kind === 'invalid') return { kind: 'settled', code: operation.code };
+  return operation && { kind: 'write', isMulti: false, operations: [operation], ops: [op], bytes: bytesOf(operation) };
+}
+
+function decodeMulti(input: JuteReader, client: Client): Body {
+  const ops: number[] = [];
+  let bytes = 0;
+  const operations = readParts(input, (op) => {
+    const operation = decodePart(op, input, client);
+    if (!operation) throw new JuteError('a multi has only writes');
+    bytes += bytesOf(operation);
+    if (ops.push(op) > limits.zookeeperMultiOperations || bytes > limits.bulkBytes)
+      throw new JuteError('a multi is too long');
+    return operation;
+  });
+  return { kind: 'write', isMulti: true, operations, ops, bytes };
+}
+
+function decodeSingle(op: number, input: JuteReader, client: Client): ZnodeOperation | undefined {
+  if (op === Op.setAcl) return decodeSetAcl(input, client);
+  return op === Op.restore && client.mayImport ? decodeRestore(input) : decodePart(op, input, client);
+}
+
+function decodePart(op: number, input: JuteReader, client: Client): ZnodeOperation | undefined {
+  if (op === Op.setData) return { kind: 'setData', path: input.path(), data: input.bytes(), version: input.int() };
+  if (op === Op.delete) return { kind: 'delete', path: input.path(), version: input.int() };
+  if (op === Op.check) return { kind: 'check', path: input.path(), version: input.int() };
+  return creates.includes(op) ? decodeCreate(op, input, client) : undefined;
+}
+
+function decodeCreate(op: number, input: JuteReader, { credentials }: Client): ZnodeOperation {
+  const path = input.path();
+  const data = input.bytes();
+  const acl = resolvedAcl(readAcl(input), credentials.own);
+  const mode = input.int();
+  const ttlMs = op === Op.createTtl ? input.long() : -1;
+  const flags = flagsOfMode[mode];
+  const isTtlRight = mode >= firstTtlMode ? ttlMs > 0 && ttlMs <= mostTtlMs : ttlMs < 0;
+  if (flags === undefined || !isTtlRight || !namesParent(path)) return invalid(path, ZnodeCode.badArguments);
+  if (!acl) return invalid(path, ZnodeCode.invalidAcl);
+  return { kind: 'create', path, data, acl, flags, ttlMs: Math.max(0, ttlMs) };
+}
+
+function decodeSetAcl(input: JuteReader, { credentials }: Client): ZnodeOperation {
+  const path = input.path();
+  const acl = resolvedAcl(readAcl(input), credentials.own);
+  const version = input.int();
+  if (!isPath(path)) return invalid(path, ZnodeCode.badArguments);
+  return acl ? { kind: 'setAcl', path, acl, version } : invalid(path, ZnodeCode.invalidAcl);
+}
+
+/** Schemes that are not known here are kept: they match nobody, so the node stays closed. */
+function decodeRestore(input: JuteReader): ZnodeOperation {
+  const [path, data, acl, history] = [input.path(), input.bytes(), readAcl(input), historyOf(readStat(input))];
+  if (![history.ctime, history.mtime].every((time) => time >= 0 && Number.isSafeInteger(time)))
+    return invalid(path, ZnodeCode.badArguments);
+  return fitsLimits(acl) ? { kind: 'restore', path, data, acl, history } : invalid(path, ZnodeCode.invalidAcl);
+}
+
+function invalid(path: Key, code: ZnodeCode): ZnodeOperation {
+  return { kind: 'invalid', path, code };
+}
+
+function bytesOf(operation: ZnodeOperation): number {
+  let bytes = overheadBytes + operation.path.length;
+  if ('data' in operation) bytes += operation.data?.length ?? 0;
+  if ('acl' in operation && operation.acl !== OPEN_ACL)
+    for (const { scheme, id } of operation.acl) bytes += overheadBytes + Buffer.byteLength(scheme + id);
+  return bytes;
+}
+
+/** Writes the body of the reply. @returns the code for its header: a multi tells its failure in the body */
+export function answerWrite(out: JuteWriter, { isMulti, ops }: Write, outcome: ZnodeOutcome): ZnodeCode {
+  const { code, position, written } = outcome;
+  if (!isMulti && code !== ZnodeCode.ok) return code;
+  ops.forEach((op, at) => {
+    const node = written[at];
+    if (node && !isMulti) writeResult(out, op, node);
+    else if (node) writeResult(beginPart(out, inMulti(op)), inMulti(op), node);
+    else if (at === position) writeFailedPart(out, code);
+    else writeFailedPart(out, at < position ? ZnodeCode.ok : ZnodeCode.runtimeInconsistency);
+  });
+  if (isMulti) endParts(out);
+  return ZnodeCode.ok;
+}
+
+/** The type under which ZooKeeper answers it there. */
+function inMulti(op: number): number {
+  if (op === Op.create2) return Op.create;
+  return op === Op.createContainer || op === Op.createTtl ? Op.create2 : op;
+}
+
+function writeResult(out: JuteWriter, op: number, { path, stat }: ZnodeWritten): void {
+  if (creates.includes(op)) out.path(path);
+  if (stat && op !== Op.create) writeStat(out, stat);
+}

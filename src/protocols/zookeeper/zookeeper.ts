@@ -1,0 +1,71 @@
+/** ZooKeeper's client protocol. Loaded with the first connection that speaks it. */
+import type { Socket } from 'node:net';
+import { Complaints } from '../../base/complaints.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import type { Slot } from '../../connections/connections.js';
+import type { ZnodeEvent } from '../../model/znode.js';
+import type { ZnodeListener } from '../../replica/types.js';
+import type { Calls } from '../../server/calls.js';
+import { KeepAliveBatcher } from '../../server/keep-alive.js';
+import { Connection } from './connection.js';
+import type { Shared } from './context.js';
+import { Traffic } from './traffic.js';
+import { Watches } from './watches.js';
+import { Words } from './words.js';
+
+/** How often quiet connections are looked at, for sessions that have ended or moved. */
+const checkMs = 500;
+
+export class ZooKeeper implements ZnodeListener {
+  private readonly shared: Shared;
+  private readonly connections = new Set<Connection>();
+  private readonly words: Words;
+  private timer: NodeJS.Timeout | undefined;
+
+  constructor(calls: Calls, log: Log, isServing: () => boolean) {
+    this.shared = {
+      calls,
+      renewals: new KeepAliveBatcher(calls.replica),
+      watches: new Watches(),
+      traffic: new Traffic(),
+      complaints: new Complaints(log),
+    };
+    this.words = new Words(this.shared, this.connections, isServing);
+    calls.replica.znodeListeners.add(this);
+  }
+
+  /** @param socket has a whole word to be read, or the beginning of a handshake */
+  accept(socket: Socket, slot: Slot, isClientPort: boolean): void {
+    const first = socket.read() as Buffer | null;
+    if (!first || socket.destroyed) return;
+    if (first[0] !== 0) {
+      socket.resume().end(this.words.answer(first.toString('latin1', 0, 4), socket));
+      const timer = setTimeout(() => socket.destroy(), limits.firstBytesMs).unref();
+      socket.on('close', () => clearTimeout(timer));
+      return;
+    }
+    const connection = new Connection(this.shared, socket, slot, isClientPort);
+    this.connections.add(connection);
+    socket.on('close', () => this.connections.delete(connection));
+    this.timer ??= setInterval(() => this.check(), checkMs).unref();
+    connection.onData(first);
+  }
+
+  onEvents(events: readonly ZnodeEvent[]): void {
+    this.shared.watches.publish(events);
+  }
+
+  /** Clients find out what they have missed when they connect again. */
+  onEventsLost(): void {
+    for (const connection of this.connections) connection.leave();
+  }
+
+  private check(): void {
+    const now = performance.now();
+    for (const connection of this.connections) connection.check(now);
+    if (this.connections.size > 0) return;
+    clearInterval(this.timer);
+    this.timer = undefined;
+  }
+}

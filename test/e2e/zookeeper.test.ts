@@ -1,0 +1,36 @@
+import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { TestCluster } from '../support/cluster.js';
+import { Mode } from '../zookeeper/calls.js';
+import { Client } from '../zookeeper/client.js';
+
+test('a killed leader ends no session, moves no lock, and loses or reorders no write', async () => {
+  // On a busy machine the election may take so long that the follower sends its client away.
+  const cluster = await TestCluster.start({ limits: { keepAliveDeadlineMs: 60_000 } });
+  onTestFinished(() => cluster.stop());
+  onTestFailed(() => console.error(cluster.started.map((name) => cluster.output(name)).join('\n')));
+  const leader = await cluster.leader();
+  const [atLeader = '', atFollower = ''] = [leader, ...cluster.others(leader)].map(
+    (name) => cluster.member(name).client,
+  );
+  const open = (address: string) => Client.openPatiently(address, { timeoutMs: 120_000 });
+  const [holder, rival] = [await open(atLeader), await open(atFollower)];
+  await holder.must('create', '/queue');
+  const lock = await holder.must('create2', '/lock', { mode: Mode.ephemeral });
+  await rival.must('sync');
+  await rival.must('exists', '/lock', { watch: true });
+
+  const creates = Array.from({ length: 2_000 }, () => rival.must('create', '/queue/', { mode: Mode.sequential }));
+  const [created] = await Promise.all([Promise.all(creates), creates[0]?.then(() => cluster.kill(leader))]);
+  expect(created.map(({ path }) => Number(path?.slice(-10)))).toEqual([...creates.keys()]);
+
+  // It has the session and the tree from its disk.
+  cluster.boot(leader);
+  const back = await Client.openPatiently(atLeader, holder.terms, holder.zxid);
+  await back.send({ op: 'setWatches', since: holder.zxid, lists: [['/lock'], [], ['/queue']] });
+  expect(back.events).toEqual(['children /queue']);
+  expect((await back.must('exists', '/lock')).stat).toEqual(lock.stat);
+  expect(await back.must('exists', '/queue')).toEqual(await rival.must('exists', '/queue'));
+  expect(await rival.news()).toEqual([]);
+  await back.wire.close();
+  expect(await rival.news()).toEqual(['deleted /lock']);
+});

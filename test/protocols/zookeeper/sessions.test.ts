@@ -1,0 +1,118 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { present } from '../../../src/base/assert.js';
+import { put } from '../../machine/words.js';
+import { until } from '../../support/until.js';
+import { Mode } from '../../zookeeper/calls.js';
+import { startMember } from './fixture.js';
+
+afterEach(() => vi.restoreAllMocks());
+
+const realNow = performance.now.bind(performance);
+
+function skip(ms: number): void {
+  const spy = vi.spyOn(performance, 'now');
+  const now = spy.getMockImplementation() ?? realNow;
+  spy.mockImplementation(() => now() + ms);
+}
+
+test('an expired session loses its ephemerals and its connection, and is told so when it comes back', async () => {
+  const { open, replica, address } = await startMember();
+  const [brief, other] = [await open({ timeoutMs: 1 }), await open({ timeoutMs: 2 ** 30 })];
+  expect([brief.terms.timeoutMs, other.terms.timeoutMs]).toEqual([4_000, 300_000]);
+  await brief.must('create', '/lock', { mode: Mode.ephemeral });
+  replica.advance(4_000);
+  expect((await other.must('exists', '/lock', { watch: true })).stat?.owner).toBe(brief.terms.id);
+  replica.advance(1_000);
+  expect(await other.news()).toEqual(['deleted /lock']);
+  await expect(brief.ask('ping')).rejects.toThrow();
+  expect((await brief.moveTo(address)).terms).toEqual({ timeoutMs: 0, id: '', password: Buffer.alloc(16) });
+});
+
+test('a wrong password and a zxid from the future take no session, and write nothing', async () => {
+  const { open, replica } = await startMember();
+  const owner = await open();
+  for (const refused of [await open({ id: owner.terms.id }), await open(owner.terms, 99)]) {
+    expect(refused.terms.timeoutMs).toBe(0);
+    await refused.closed;
+  }
+  expect(replica.submitted).toHaveLength(1);
+  expect(await owner.code('ping')).toBe('ok');
+});
+
+test('after a move no write of the earlier connection is applied, and lasting watches go on', async () => {
+  const { open, replica, address } = await startMember();
+  const before = await open();
+  await before.must('setData');
+  const late = present(
+    replica.submitted.find(({ kind }) => kind === 'znodeWrite'),
+    'it was submitted',
+  );
+  const after = await before.moveTo(address);
+  expect(replica.apply(late).result).toMatchObject({ reason: 'LEASE_NOT_FOUND' });
+  await expect(before.ask('getData')).rejects.toThrow();
+  await after.send({ op: 'setWatches2', since: after.zxid, lists: [[], [], [], ['/'], ['/a']] });
+  for (const path of ['/a', '/a/b']) await after.must('create', path);
+  expect(after.events).toEqual(['created /a', 'children /', 'created /a/b']);
+});
+
+test('a member that cannot renew a session answers no ping', async () => {
+  const { open, replica } = await startMember();
+  const [client, patient] = [await open({ timeoutMs: 30_000 }), await open({ timeoutMs: 300_000 })];
+  replica.quorum = false;
+  skip(11_000);
+  const ping = client.code('ping');
+  await until('the renewal waits', () => replica.waiting > 0);
+  await patient.must('ping');
+  expect(client.eventsBefore, 'replies').toHaveLength(0);
+  replica.quorum = true;
+  expect(await ping).toBe('ok');
+});
+
+test('a member that is cut off sends a client away while it can still save its session', async () => {
+  const { open, replica, warnings } = await startMember();
+  const client = await open({ timeoutMs: 300_000 });
+  replica.quorum = false;
+  skip(1_000);
+  await client.must('ping');
+  skip(100_000);
+  await client.closed;
+  expect(warnings).toEqual([expect.stringContaining('no majority has renewed its session')]);
+});
+
+test('an event is not held back before the next ping is due', async () => {
+  const { open, replica } = await startMember();
+  const client = await open({ timeoutMs: 30_000 });
+  const openedAt = performance.now();
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(openedAt + 900);
+  await client.ask('exists', '/a', { watch: true });
+  await until('it is renewed', () => replica.submitted.some(({ kind }) => kind === 'leaseKeepAlive'));
+  await client.must('sync');
+  clock.mockReturnValue(openedAt + 10_899);
+  replica.apply(put('/a', ''));
+  await until('it is told', () => client.events.length > 0);
+  expect(client.events).toEqual(['created /a']);
+});
+
+test('a write that has waited through a long election is answered', async () => {
+  const { open, replica } = await startMember();
+  const client = await open({ timeoutMs: 30_000 });
+  replica.quorum = false;
+  const created = client.code('create', '/a');
+  await until('it waits', () => replica.waiting > 0);
+  skip(15_000);
+  replica.quorum = true;
+  expect(await created).toBe('ok');
+});
+
+test('a member that stops answers the write under way, and leaves the session', async () => {
+  const { open, replica, api } = await startMember();
+  const client = await open();
+  replica.quorum = false;
+  const created = client.code('create', '/a', { mode: Mode.ephemeral });
+  await until('it waits', () => replica.waiting > 0);
+  const stopped = api.server.stop(60_000);
+  replica.quorum = true;
+  expect(await created).toBe('ok');
+  await stopped;
+  expect(replica.machine.countSessions()).toEqual({ sessions: 1, ephemerals: 1 });
+});
