@@ -19,6 +19,7 @@ import { Leases } from '../import/leases.js';
 import { countKeys } from '../import/pages.js';
 import { ProgressBar } from '../import/progress.js';
 import { type ImportedUsers, UsersImport } from '../import/users.js';
+import { importZooKeeper, type ZooKeeperOptions } from '../import/zookeeper/import-zookeeper.js';
 import { importLines } from '../lines/import-lines.js';
 import { withConnection } from '../member-views.js';
 import { endpoints, filePath } from '../parse.js';
@@ -36,7 +37,7 @@ interface EtcdOptions extends EtcdLoginOptions {
   readonly etcdCert?: string;
   readonly etcdKey?: string;
 }
-interface ImportOptions extends Partial<EtcdOptions>, ArchiveOptions {
+interface ImportOptions extends Partial<EtcdOptions>, ArchiveOptions, ZooKeeperOptions {
   readonly fromConsul?: readonly string[];
 }
 
@@ -47,7 +48,7 @@ const mostChecks = 5;
 export function importCommand(terminal: Terminal): Command {
   const command = callCommand(
     'import',
-    'copy what a running etcd or Consul has, and keep up with it; or write an export of Quorate, Apollo or Nacos',
+    'copy what a running etcd, Consul or ZooKeeper has; or write an export of Quorate, Apollo or Nacos',
   )
     .argument('[file]', 'lines that "quorate export" printed; - reads standard input', filePath)
     .option('--from-etcd <endpoints>', 'client addresses of the etcd: host:port,host:port', endpoints)
@@ -58,6 +59,8 @@ export function importCommand(terminal: Terminal): Command {
     .option('--etcd-password-file <file>', 'file with its password', filePath)
     .option('--no-users', 'leave out the users and roles of the etcd, as --prefix does')
     .option('--from-consul <endpoints>', 'addresses of the HTTP API of a Consul: host:port,host:port', endpoints)
+    .option('--from-zookeeper <endpoints>', 'client addresses of a ZooKeeper: host:port,host:port', endpoints)
+    .option('--zookeeper-auth-file <file>', 'file with name:password, for nodes that ACLs protect there', filePath)
     .option('--prefix <prefix>', 'copy only keys that begin with this')
     .option('--follow', 'then copy every change until Ctrl-C, and keep leases alive that live at the etcd')
     .option(
@@ -86,6 +89,9 @@ Users and roles that the cluster lacks are added, without passwords; those that 
 From a Consul: copies keys with their flags, and services with their nodes and checks; sessions and locks stay where they are. Services that
 come this way are as Consul says, until their programs register here. A token is taken from CONSUL_HTTP_TOKEN.
 
+From a ZooKeeper: copies nodes with their ACLs, versions, times and sequence counters; ephemeral nodes stay where they are. --prefix names a
+node to begin with. Stop its clients first: it is not followed.
+
 From Apollo or Nacos: shows what would change, then publishes up to 128 documents a revision. Documents are named ENV/APP/[CLUSTER/]NAMESPACE
 or NAMESPACE/[GROUP/]DATA-ID; --rename, --skip and --secret may be repeated, and patterns mean the names after --rename.
 
@@ -94,11 +100,13 @@ Examples:
   quorate import --from-etcd 10.0.0.1:2379,10.0.0.2:2379
   quorate import --from-etcd 10.0.0.1:2379 --prefix /service/ --follow
   quorate import --from-consul 127.0.0.1:8500 --follow
+  quorate import --from-zookeeper 10.0.0.1:2181 --prefix /solr
   quorate import --from-apollo export.zip --rename '^pro/=prod/' --dry-run
   quorate import --from-nacos export.zip --namespace prod --secret '*/datasource*'`,
     )
     .action(async (file: string | undefined, options: ImportOptions, self: Command) => {
       const zip = zipOf(file, options);
+      checkZooKeeperOptions(file ?? zip, options);
       if (zip !== undefined) {
         const { importArchive } = await import('../import/archive/import-archive.js');
         return withClient(self, terminal, (session) => importArchive(zip, options, session, terminal));
@@ -106,10 +114,22 @@ Examples:
       if (file !== undefined) return importFile(file, options, self, terminal);
       const settings = callSettings(self, terminal);
       if (terminal.interactive) await withConnection(settings, (client) => tellCluster(client, settings, terminal));
+      if (options.fromZookeeper) return importZooKeeper(options, settings, terminal);
       return options.fromConsul === undefined
         ? runImport(ofEtcd(options), settings, terminal)
         : importConsul(ofConsul(options, options.fromConsul), settings, terminal);
     });
+}
+
+function checkZooKeeperOptions(file: string | undefined, options: ImportOptions): void {
+  const { fromZookeeper, zookeeperAuthFile, fromEtcd, fromConsul, follow, state } = options;
+  if (!fromZookeeper && zookeeperAuthFile !== undefined)
+    throw new CommandError('--zookeeper-auth-file needs --from-zookeeper', CommandExit.USAGE);
+  if (fromZookeeper && (file ?? fromEtcd ?? fromConsul ?? follow ?? state) !== undefined)
+    throw new CommandError(
+      '--from-zookeeper goes with no file, no other source, and neither --follow nor --state',
+      CommandExit.USAGE,
+    );
 }
 
 function ofConsul(
@@ -125,7 +145,7 @@ function ofConsul(
 function ofEtcd({ fromEtcd, prefix = '', ...options }: ImportOptions): EtcdOptions {
   if (fromEtcd === undefined)
     throw new CommandError(
-      'name a file, an etcd with --from-etcd, a Consul with --from-consul, or a zip with --from-apollo or --from-nacos',
+      'name a file, an etcd with --from-etcd, a Consul with --from-consul, a ZooKeeper with --from-zookeeper, or a zip with --from-apollo or --from-nacos',
       CommandExit.USAGE,
     );
   return { ...options, fromEtcd, prefix };

@@ -1,0 +1,162 @@
+/** A cluster that speaks ZooKeeper's protocol: the one that is copied, and ours. */
+import { connect, type Socket } from 'node:net';
+import { connect as connectSecurely } from 'node:tls';
+import { type Key, keyBytes } from '../../../base/ids.js';
+import { Secret } from '../../../client/credentials.js';
+import { hostOf, secureContext } from '../../../client/tls.js';
+import { JuteClient, type Reply } from '../../../jute/client.js';
+import type { JuteReader } from '../../../jute/reader.js';
+import { Op, readAcl, readStat, writeAcl, writeStat } from '../../../jute/records.js';
+import type { JuteWriter } from '../../../jute/writer.js';
+import { type Stat, ZnodeCode } from '../../../model/znode.js';
+import type { Acl } from '../../../model/znode-acl.js';
+import { childPrefix } from '../../../model/znode-path.js';
+import type { Servers } from '../../call.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import { pause } from '../etcd-server.js';
+
+const pauseMs = 200;
+const handshakeMs = 5_000;
+const mostAttempts = 4;
+
+export interface CopiedNode {
+  readonly path: Key;
+  readonly data: Buffer | null;
+  readonly acl: Acl;
+  readonly stat: Stat;
+}
+
+export class ZooKeeperServer {
+  private connecting: Promise<JuteClient> | undefined;
+  private isClosed = false;
+  private readonly secret: Secret | undefined;
+
+  /** @param timeoutMs how long it tries to connect */
+  constructor(
+    private readonly role: 'ZooKeeper' | 'the cluster',
+    private readonly servers: Servers,
+    private readonly timeoutMs: number,
+  ) {
+    this.secret = Secret.of(servers);
+  }
+
+  /** Undefined: it is not there. */
+  async read(path: Key): Promise<CopiedNode | undefined> {
+    const [content, access] = await Promise.all([
+      this.call(Op.getData, path, (out) => out.bool(false)),
+      this.call(Op.getAcl, path),
+    ]);
+    if (!content || !access) return undefined;
+    const acl = readAcl(access);
+    // Only who may change an ACL is shown its digests.
+    if (acl.some(({ scheme, id }) => scheme === 'digest' && id.endsWith(':x'))) throw this.denied(path);
+    return { path, data: content.bytes(), stat: readStat(content), acl };
+  }
+
+  async stat(path: Key): Promise<Stat | undefined> {
+    const body = await this.call(Op.exists, path, (out) => out.bool(false));
+    return body && readStat(body);
+  }
+
+  async children(path: Key): Promise<Key[]> {
+    const body = await this.call(Op.getChildren, path, (out) => out.bool(false));
+    return (body?.paths() ?? []).map((name) => (childPrefix(path) + name) as Key);
+  }
+
+  async sync(path: Key): Promise<void> {
+    await this.call(Op.sync, path);
+  }
+
+  async restore({ path, data, acl, stat }: CopiedNode): Promise<void> {
+    const body = await this.call(Op.restore, path, (out) => writeStat(writeAcl(out.bytes(data), acl), stat));
+    if (!body) throw new CommandError(`somebody has deleted the parent of ${shownPath(path)} in ${this.role}`);
+  }
+
+  async close(): Promise<void> {
+    this.isClosed = true;
+    await (await this.connecting?.catch(() => undefined))?.close();
+  }
+
+  /** Undefined: NoNode. */
+  private async call(op: number, path: Key, rest?: (out: JuteWriter) => unknown): Promise<JuteReader | undefined> {
+    const { code, body } = await this.persist(op, (out) => (rest ? rest(out.path(path)) : out.path(path)));
+    if (code === ZnodeCode.ok) return body;
+    if (code === ZnodeCode.noNode) return undefined;
+    if (code === ZnodeCode.noAuth) throw this.denied(path);
+    if (code === ZnodeCode.unimplemented)
+      throw new CommandError('--endpoints must name client ports of the cluster', CommandExit.USAGE);
+    const [name = `error ${code}`] = Object.entries(ZnodeCode).find(([, known]) => known === code) ?? [];
+    throw new CommandError(`${this.role} refuses ${shownPath(path)}: ${name}`);
+  }
+
+  /** No call of an import does harm when it is done twice. */
+  private async persist(op: number, write: (out: JuteWriter) => unknown): Promise<Reply> {
+    for (let attempt = 1; ; attempt++) {
+      this.connecting ??= this.connect();
+      const { connecting } = this;
+      const client = await connecting;
+      try {
+        return await client.call(op, write);
+      } catch (error) {
+        if (attempt === mostAttempts || this.isClosed) throw this.unreachable(error);
+        if (this.connecting === connecting) this.connecting = undefined;
+      }
+    }
+  }
+
+  private async connect(): Promise<JuteClient> {
+    const deadline = Date.now() + this.timeoutMs;
+    for (;;) {
+      let failure: unknown;
+      for (const endpoint of this.servers.endpoints) {
+        const client = new JuteClient(this.dial(endpoint));
+        try {
+          return await this.logIn(client);
+        } catch (error) {
+          client.socket.destroy();
+          if (error instanceof CommandError) throw error;
+          failure = error;
+        }
+      }
+      if (Date.now() + pauseMs >= deadline) throw this.unreachable(failure);
+      await pause(pauseMs);
+    }
+  }
+
+  private dial(endpoint: string): Socket {
+    const address = { host: hostOf(endpoint), port: Number(endpoint.slice(endpoint.lastIndexOf(':') + 1)) };
+    const context = secureContext(this.servers.tls);
+    return context ? connectSecurely({ ...address, secureContext: context }) : connect(address);
+  }
+
+  private async logIn(client: JuteClient): Promise<JuteClient> {
+    const { socket } = client;
+    socket.setTimeout(Math.min(handshakeMs, this.timeoutMs), () => socket.destroy(new Error('it does not answer')));
+    client.keepAlive((await client.handshake()).timeoutMs);
+    socket.setTimeout(0);
+    if (!this.secret) return client;
+    const { user } = this.servers;
+    const [scheme, shown] = user ? ['digest', `${user}:${this.secret.reveal()}`] : ['token', this.secret.reveal()];
+    const { code } = await client.call(Op.auth, (out) => out.int(0).text(scheme).text(shown));
+    if (code !== ZnodeCode.ok) throw new CommandError(`${this.role} refuses the login`, CommandExit.DENIED);
+    return client;
+  }
+
+  private denied(path: Key): CommandError {
+    const sentence =
+      this.role === 'ZooKeeper'
+        ? `ZooKeeper does not show ${shownPath(path)} with its ACL: give --zookeeper-auth-file, of one who may read and administer it`
+        : 'the cluster takes this import only from an administrator: log in with --user or --token-file';
+    return new CommandError(sentence, CommandExit.DENIED);
+  }
+
+  private unreachable(error: unknown): CommandError {
+    const why = error instanceof Error ? error.message : String(error);
+    const where = this.servers.endpoints.join(', ');
+    return new CommandError(`${this.role} cannot be reached at ${where}: ${why}`, CommandExit.UNAVAILABLE);
+  }
+}
+
+export function shownPath(path: Key): string {
+  return JSON.stringify(keyBytes(path).toString());
+}

@@ -1,0 +1,78 @@
+/** From one member in this process to another; `npm run verify:zookeeper` imports from a real ZooKeeper. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { expect, onTestFinished, test } from 'vitest';
+import { CommandExit } from '../../../src/cli/exit-codes.js';
+import { run } from '../../../src/cli/program.js';
+import { put } from '../../machine/words.js';
+import { startMember } from '../../protocols/zookeeper/fixture.js';
+import { Mode } from '../../zookeeper/calls.js';
+import type { Client } from '../../zookeeper/client.js';
+import { FakeTerminal } from '../fake-terminal.js';
+
+async function setUp() {
+  const [source, target] = [await startMember(), await startMember()];
+  const [there, here] = [await source.open(), await target.open()];
+  for (const path of ['/app', '/app/é', '/other']) await there.must('create', path, { data: null });
+  const importing = async (options: readonly string[] = [], environment = {}) => {
+    const terminal = new FakeTerminal();
+    Object.assign(terminal.environment, environment);
+    const line = ['import', '--from-zookeeper', source.address, '--endpoints', target.address, ...options];
+    return { code: await run(line, terminal), said: terminal.output + terminal.errors.join('\n') };
+  };
+  return { source, target, there, here, importing };
+}
+
+async function seenBy(client: Client, path: string) {
+  const { data, stat } = await client.must('getData', path);
+  return { data, ...stat, czxid: 0, mzxid: 0, pzxid: 0, acl: (await client.must('getAcl', path)).acl };
+}
+
+test('nodes keep data, ACLs, versions, times and counters, and a second run changes no key', async () => {
+  const { source, target, there, here, importing } = await setUp();
+  for (const client of [there, here]) await client.must('auth', '', { data: 'ann:secret' });
+  source.replica.advance(5);
+  await there.must('setData', '/app/é', { data: 'v' });
+  const acl = [
+    { permissions: 31, scheme: 'auth', id: '' },
+    { permissions: 1, scheme: 'world', id: 'anyone' },
+  ];
+  await there.must('setAcl', '/app', { acl });
+  await there.must('create', '/other/n', { mode: Mode.ephemeralSequential });
+  expect(await importing()).toEqual({
+    code: CommandExit.DENIED,
+    said: expect.stringContaining('--zookeeper-auth-file'),
+  });
+
+  const directory = mkdtempSync(`${tmpdir()}/quorate-import-`);
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(`${directory}/auth`, 'ann:secret\r\n', { mode: 0o600 });
+  const options = ['--zookeeper-auth-file', `${directory}/auth`];
+  expect(await importing(options)).toEqual({
+    code: 0,
+    said: expect.stringContaining('4 nodes\nleft out: 1 ephemeral'),
+  });
+  for (const path of ['/', '/app', '/app/é']) expect(await seenBy(here, path)).toEqual(await seenBy(there, path));
+  expect((await here.must('create', '/other/n', { mode: Mode.sequential })).path).toBe('/other/n0000000001');
+  const { revision } = target.replica.machine;
+  expect((await importing(options)).said).toContain('left alone: 1 nodes');
+  expect(target.replica.machine.revision).toBe(revision);
+});
+
+test('--prefix copies one subtree and its parents, for administrators only', async () => {
+  const { target, importing } = await setUp();
+  const users = target.users.enable();
+  const by = async (token: string) => (await importing(['--prefix', '/app/é/'], { QUORATE_TOKEN: token })).code;
+  expect(await by(users.with('key readwrite *').secret)).toBe(CommandExit.DENIED);
+  expect(await by(users.session('root'))).toBe(0);
+  expect(target.replica.machine.status().keys).toBe(2);
+});
+
+test('what cannot be imported is named', async () => {
+  const { source, importing } = await setUp();
+  expect((await importing(['--prefix', 'app'])).code).toBe(CommandExit.USAGE);
+  expect((await importing(['--follow'])).code).toBe(CommandExit.USAGE);
+  expect((await importing(['--prefix', '/none'])).code).toBe(CommandExit.NOT_FOUND);
+  source.replica.apply(put('/large', 'x'.repeat(1 << 20)));
+  expect(await importing()).toEqual({ code: 1, said: expect.stringContaining('past a limit: "/large"') });
+});
