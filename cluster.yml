@@ -61,6 +61,12 @@ dns:
   # How long resolvers may keep an answer, 0s to 5s. Default: 1s
   ttl: 1s
 
+etcd:
+  # How long a watch of etcd's API with progress_notify is silent before it is told the revision. Kubernetes wants 5s. Default: 10m
+  progress: 10m
+  # Web pages that may call etcd's JSON gateway, by CORS and WebSocket, such as [https://admin.example.com]. Default: none
+  origins: []
+
 consul:
   # Consul's HTTP API is under /v1/ of each client address. Its clients call 127.0.0.1:8500 unless they are told otherwise, and 127.0.0.1:8600 for DNS: with
   # `address: 127.0.0.1:8500` and `dns: 127.0.0.1:8600` one member of this machine answers there, and another takes over when it ends. Default: none

@@ -193,6 +193,7 @@ export class Member {
       tls: tls?.clientPort,
       probes: self.probesAddress && boundAddress(self.probesAddress, settings),
       zookeeper: self.zookeeperAddress && boundAddress(self.zookeeperAddress, settings),
+      etcd: settings.etcd,
       consul: settings.consul,
       instances,
       checks,

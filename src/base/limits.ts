@@ -204,6 +204,8 @@ export const limits = {
   /** Longest answer of etcd's API, where clients bound what they take themselves; and how long a request waits there at most, milliseconds. */
   etcdAnswerBytes: 512 * MiB,
   etcdWaitMs: 7_000,
+  /** How long an etcd watch with progress_notify is silent, unless the settings say otherwise. */
+  etcdProgressMs: 600_000,
   /** Connections that wait to be accepted, as far as the system allows: past it, a burst of clients that connect at once loses some. */
   waitingConnections: 4_096,
   /** How long a connection to the client port may take for its first bytes, an HTTP/1.1 request for its head, and for its body; milliseconds. */

@@ -1,5 +1,6 @@
 /** How many files, connections among them, this process may have open at once. */
 import { readFileSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 
 /** What to do when it may not open enough. */
 export const moreFiles =
@@ -11,6 +12,14 @@ let known: number | undefined;
 export function openFilesLimit(): number {
   known ??= fromLinux() ?? fromReport();
   return known;
+}
+
+/** How many it has open; undefined where the system does not tell. */
+export function countOpenFiles(): Promise<number | undefined> {
+  return readdir('/dev/fd').then(
+    (names) => names.length,
+    () => undefined,
+  );
 }
 
 function fromLinux(): number | undefined {

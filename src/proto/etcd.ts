@@ -78,6 +78,7 @@ import type * as PutRequestType from './gen/etcdserverpb/PutRequest.js';
 import type * as PutResponseType from './gen/etcdserverpb/PutResponse.js';
 import type * as RangeRequestType from './gen/etcdserverpb/RangeRequest.js';
 import type * as RangeResponseType from './gen/etcdserverpb/RangeResponse.js';
+import type * as RangeStreamResponseType from './gen/etcdserverpb/RangeStreamResponse.js';
 import type * as RequestOpType from './gen/etcdserverpb/RequestOp.js';
 import type * as ResponseHeaderType from './gen/etcdserverpb/ResponseHeader.js';
 import type * as ResponseOpType from './gen/etcdserverpb/ResponseOp.js';
@@ -139,6 +140,10 @@ export const RangeResponse = message<RangeResponseType.RangeResponse, RangeRespo
 );
 export type RangeResponse = RangeResponseType.RangeResponse__Output;
 export type RangeResponseIn = RangeResponseType.RangeResponse;
+const RangeStreamResponse = message<
+  RangeStreamResponseType.RangeStreamResponse,
+  RangeStreamResponseType.RangeStreamResponse__Output
+>('etcdserverpb.RangeStreamResponse');
 export const PutRequest = message<PutRequestType.PutRequest, PutRequestType.PutRequest__Output>(
   'etcdserverpb.PutRequest',
 );
@@ -688,6 +693,7 @@ export type ProclaimResponseIn = ProclaimResponseType.ProclaimResponse;
 /** etcdserverpb.KV */
 export const kVService = {
   range: method('etcdserverpb.KV', 'Range', RangeRequest, RangeResponse),
+  rangeStream: method('etcdserverpb.KV', 'RangeStream', RangeRequest, RangeStreamResponse),
   put: method('etcdserverpb.KV', 'Put', PutRequest, PutResponse),
   deleteRange: method('etcdserverpb.KV', 'DeleteRange', DeleteRangeRequest, DeleteRangeResponse),
   txn: method('etcdserverpb.KV', 'Txn', TxnRequest, TxnResponse),

@@ -13,7 +13,7 @@ import type { Replica } from '../replica/types.js';
 import { Keyring } from '../secrets/keyring.js';
 import { Calls, differsError, stoppingError } from '../server/calls.js';
 import { type Handlers, HandlerTable } from '../server/handlers.js';
-import { HealthService } from '../server/health-service.js';
+import { HealthService, type Serving } from '../server/health-service.js';
 import { HttpSide } from '../server/http/http-side.js';
 import { type SnapshotReport, serveMetrics } from '../server/http/metrics.js';
 import { PageGuard } from '../server/http/page-guard.js';
@@ -34,7 +34,8 @@ import { LeaderRequired } from './etcd/leader-required.js';
 import { serveLease } from './etcd/lease.js';
 import { serveLock } from './etcd/lock.js';
 import { serveMaintenance } from './etcd/maintenance.js';
-import { serveWatch } from './etcd/watch.js';
+import { addEtcdMetrics } from './etcd/metrics.js';
+import { serveWatch, type WatchTiming } from './etcd/watch.js';
 import type { Eureka, EurekaSettings } from './eureka/eureka.js';
 import { ProbePort } from './probe-port.js';
 import { servePrometheus } from './prometheus/prometheus.js';
@@ -66,6 +67,7 @@ export interface ClientPortOptions {
   readonly hosts?: readonly string[];
   /** Undefined: nothing is encrypted. */
   readonly tls?: PortTls | undefined;
+  readonly etcd?: Partial<WatchTiming> & { readonly origins?: readonly string[] };
   readonly consul?: ConsulSettings & {
     /** host:port that the members of this machine share; undefined: there is none. */
     readonly address?: string | undefined;
@@ -130,6 +132,8 @@ export class ClientPort {
   readonly calls: Calls;
   private readonly health: HealthService;
   private serving = true;
+  /** Who waits for the start of a member waits for its first leader. */
+  private hasServed = false;
   private stopped: Promise<void> | undefined;
 
   constructor(private readonly options: ClientPortOptions) {
@@ -165,8 +169,8 @@ export class ClientPort {
     serveSecrets(table);
     serveAudit(table, this.calls.audit);
     serveUsers(table, this.calls.anonymous);
-    serveEtcd(new LeaderRequired(new HandlerTable(this.server, this.calls, etcdDialect)), replica);
-    serveEtcd(new LeaderRequired(new JsonGateway(this.http, this.calls, etcdDialect)), replica);
+    serveEtcd(new LeaderRequired(new HandlerTable(this.server, this.calls, etcdDialect)), options);
+    serveEtcd(new LeaderRequired(new JsonGateway(this.http, this.calls, etcdDialect, options.etcd?.origins)), options);
     serveConsole(this.http, log);
     serveStatusPaths(this.http, this.calls, () => this.isServing());
     servePrometheus(this.http, this.calls);
@@ -176,7 +180,13 @@ export class ClientPort {
       serveHttpApi(this.http, this.calls, options.instances ?? new InstanceMirror(replica), options.clusterName ?? '');
     });
     const metrics = (side: HttpSide) =>
-      serveMetrics(side, this.calls, () => this.listener.connections, connections, tls?.credentials, options.snapshots);
+      serveMetrics(side, this.calls, {
+        connections: () => this.listener.connections,
+        all: connections,
+        credentials: tls?.credentials,
+        snapshots: options.snapshots,
+        addOthers: (page) => addEtcdMetrics(page, replica, this.listener.traffic()),
+      });
     metrics(this.http);
     if (options.probes !== undefined) {
       const probes = { address: options.probes, hosts, connections, serveMetrics: metrics };
@@ -260,15 +270,21 @@ export class ClientPort {
   }
 
   /** Now and then. Whoever reads on from a member that differs is sent to others. */
-  private look(): boolean {
+  private look(): Serving {
     if (this.calls.replica.differsFromMajority) this.calls.stopStreams(differsError());
-    return this.isServing();
+    const isServing = this.isServing();
+    this.hasServed ||= isServing;
+    if (isServing) return 'everything';
+    return this.hasServed && this.isFit() ? 'stale reads' : 'nothing';
   }
 
   private isServing(): boolean {
-    if (!this.serving || this.calls.stopping || this.calls.replica.differsFromMajority) return false;
-    const { leader, recovering } = this.calls.replica.status();
-    return leader !== undefined && !recovering;
+    return this.isFit() && this.calls.replica.status().leader !== undefined;
+  }
+
+  private isFit(): boolean {
+    const { stopping, replica } = this.calls;
+    return this.serving && !stopping && !replica.differsFromMajority && !replica.status().recovering;
   }
 
   private async shutDown(graceMs: number): Promise<void> {
@@ -296,9 +312,9 @@ export class ClientPort {
 }
 
 /** Both ways to the etcd API have the same services. */
-function serveEtcd(table: Handlers, replica: Replica): void {
+function serveEtcd(table: Handlers, { replica, etcd }: ClientPortOptions): void {
   serveKv(table);
-  serveWatch(table, replica);
+  serveWatch(table, replica, etcd);
   serveLease(table, replica);
   serveLock(table);
   serveElection(table, replica);

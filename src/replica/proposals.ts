@@ -47,6 +47,8 @@ export class Proposals {
   private leaderSince = 0;
   /** Commands that were applied since the start. */
   applied = 0;
+  /** Commands whose deadline passed first. */
+  expired = 0;
 
   constructor(
     private readonly bounds: ProposalBounds,
@@ -204,6 +206,7 @@ export class Proposals {
     for (const pending of late) {
       const { done } = pending;
       if (!done) continue;
+      this.expired++;
       const sent = pending.queue === undefined;
       this.forget(pending);
       done(sent ? unconfirmed() : neverSent(), undefined);

@@ -217,6 +217,7 @@ export class MemberReplica extends ServingReplica {
     if (status.role !== 'leader') this.endLeadership();
     else if (before.role !== 'leader' || newTerm) this.beginLeadership();
     if (status.leader === undefined || (status.leader === before.leader && !newTerm)) return;
+    this.leadersSeen++;
     this.options.log.info({ leader: this.peers.nameOf(status.leader), term: status.term }, 'leader elected');
     this.proposals.sendAgain();
     this.peers.onLeader();

@@ -23,12 +23,14 @@ export function statusOf(raft: RaftStatus, machine: Machine, tickMs: number): Re
   };
 }
 
-export function loadOf(proposals: Proposals, reads: Reads, stages: Stages): ReplicaLoad {
+export function loadOf(proposals: Proposals, reads: Reads, stages: Stages, leadersSeen: number): ReplicaLoad {
   return {
     writesWaiting: proposals.waiting,
     writesWaitingBytes: proposals.waitingBytes,
     writesUnderWay: proposals.sequenced,
     writesApplied: proposals.applied,
+    writesExpired: proposals.expired,
+    leadersSeen,
     readsWaiting: reads.waiting,
     shedCalls: { ...proposals.shedCalls, reads: reads.shedCalls },
     stages,

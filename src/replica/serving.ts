@@ -66,6 +66,7 @@ export abstract class ServingReplica implements Replica {
   protected readonly drains: Drains;
   protected raft: Raft;
   protected raftStatus: RaftStatus;
+  protected leadersSeen = 0;
   protected readonly applier: Applier;
   protected readonly electionMs: number;
   protected readonly leadership: Leadership;
@@ -288,7 +289,7 @@ export abstract class ServingReplica implements Replica {
   }
 
   load(): ReplicaLoad {
-    return loadOf(this.proposals, this.reads, this.stages);
+    return loadOf(this.proposals, this.reads, this.stages, this.leadersSeen);
   }
 
   transferLeadership(to: MemberId | undefined): Promise<MemberId> {

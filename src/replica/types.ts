@@ -73,6 +73,9 @@ export interface ReplicaLoad {
   readonly writesWaitingBytes: number;
   readonly writesUnderWay: number;
   readonly writesApplied: number;
+  /** Commands whose deadline passed first, and leaders that this member has learnt of, since the start. */
+  readonly writesExpired: number;
+  readonly leadersSeen: number;
   /** Reads that wait for the leader's word or for a revision. */
   readonly readsWaiting: number;
   /** Callers that were told OVERLOADED since the start, by cause. */

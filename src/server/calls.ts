@@ -6,6 +6,7 @@ import type { Log } from '../base/log.js';
 import { DecodeError } from '../proto/decode-error.js';
 import type { Replica } from '../replica/types.js';
 import { Keyring } from '../secrets/keyring.js';
+import { CallCounts } from './call-counts.js';
 import { CommandQueues } from './command-queues.js';
 import { LongWork } from './long-work.js';
 import { OpenCalls } from './open-calls.js';
@@ -21,6 +22,7 @@ export class Calls {
   stopping = false;
   /** Since the start. */
   reads = 0;
+  readonly counts = new CallCounts();
   readonly open = new OpenCalls();
   readonly queues = new CommandQueues();
   readonly longWork = new LongWork();

@@ -49,10 +49,11 @@ export class HandlerTable implements Handlers {
   ): void {
     const { calls, dialect } = this;
     const { path, request, response } = method;
+    const counts = calls.counts.of(method);
     this.server.register(path, {
       kind: 'unary',
       onCall(bytes, grpcCall) {
-        const call = new UnaryCall<Res>(calls, dialect, grpcCall, path, response);
+        const call = new UnaryCall<Res>(calls, dialect, grpcCall, path, response, counts);
         call.serve(() => onCall(request.decode(bytes), call));
       },
     });
@@ -66,7 +67,7 @@ export class HandlerTable implements Handlers {
     this.server.register(path, {
       kind: 'serverStream',
       onCall: (bytes, grpcCall) => {
-        const call = this.open(grpcCall, path);
+        const call = this.open(grpcCall, method);
         call.run(() => onCall(request.decode(bytes), call));
       },
     });
@@ -80,7 +81,7 @@ export class HandlerTable implements Handlers {
     this.server.register(path, {
       kind: 'bidi',
       onCall: (grpcCall) => {
-        const call = this.open(grpcCall, path);
+        const call = this.open(grpcCall, method);
         let conversation: Conversation<ReqOut> | undefined;
         call.run(() => {
           conversation = onCall(call);
@@ -91,9 +92,10 @@ export class HandlerTable implements Handlers {
     });
   }
 
-  private open(grpcCall: StreamCall, path: string): StreamingCall {
+  private open(grpcCall: StreamCall, method: Method<never, object, never, object>): StreamingCall {
     const { calls, dialect } = this;
-    return new StreamingCall(calls, dialect, grpcCall, new GrpcMessageStream(grpcCall, dialect), grpcCall, path);
+    const stream = new GrpcMessageStream(grpcCall, dialect, calls.counts.of(method));
+    return new StreamingCall(calls, dialect, grpcCall, stream, grpcCall, method.path);
   }
 }
 

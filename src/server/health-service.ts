@@ -6,21 +6,24 @@ import { addLater } from './later-services.js';
 /** How often the member's state is looked at for the health service. */
 const checkEveryMs = 200;
 
-/** `grpc.health.v1.Health`: the same answer for the whole server ('') and for each of its services. */
+/** What a member can answer. */
+export type Serving = 'everything' | 'stale reads' | 'nothing';
+
+/**
+ * `grpc.health.v1.Health`. A service is serving while it can do everything. The whole server ('') is also without a leader, as etcd is: clients that
+ * check it would else drop all members at once, and lose their serializable reads.
+ */
 export class HealthService {
   /** Undefined: nobody has asked yet. */
   private implementation: HealthImplementation | undefined;
-  private readonly names: readonly string[];
-  private serving = false;
+  private serving: Serving = 'nothing';
   private timer: NodeJS.Timeout | undefined;
 
-  /** @param isServing asked now and then; must be cheap */
+  /** @param look asked now and then; must be cheap */
   constructor(
-    services: readonly string[],
-    private readonly isServing: () => boolean,
-  ) {
-    this.names = ['', ...services];
-  }
+    private readonly services: readonly string[],
+    private readonly look: () => Serving,
+  ) {}
 
   addTo(server: GrpcServer): void {
     const methods = {
@@ -44,14 +47,17 @@ export class HealthService {
 
   /** Looks at the member's state now and tells those who watch the health service if it changed. */
   check(): void {
-    const serving = this.isServing();
+    const serving = this.look();
     if (serving === this.serving) return;
     this.serving = serving;
     this.tell();
   }
 
   private tell(): void {
-    for (const name of this.names) this.implementation?.setStatus(name, this.serving ? 'SERVING' : 'NOT_SERVING');
+    const { implementation, serving } = this;
+    implementation?.setStatus('', serving === 'nothing' ? 'NOT_SERVING' : 'SERVING');
+    for (const name of this.services)
+      implementation?.setStatus(name, serving === 'everything' ? 'SERVING' : 'NOT_SERVING');
   }
 
   stop(): void {

@@ -4,10 +4,15 @@ import { limits } from '../base/limits.js';
 import { portError } from '../base/port-error.js';
 import type { Connections, Slot } from '../connections/connections.js';
 
+/** Bytes of all connections since the start. */
+export type Traffic = Readonly<Record<'received' | 'sent', number>>;
+
 /** The client port. Hands every connection on as soon as it is accepted. */
 export class Listener {
   private readonly server: Server;
-  private readonly sockets = new Set<Socket>();
+  /** With what is counted of each. */
+  private readonly sockets = new Map<Socket, Traffic>();
+  private readonly counted = { received: 0, sent: 0 };
   /** Only this machine can connect. Known once it is open. */
   onLoopback = false;
 
@@ -18,8 +23,11 @@ export class Listener {
     onConnection: (socket: Socket, slot: Slot) => void,
   ) {
     this.server = createServer((socket) => {
-      this.sockets.add(socket);
-      socket.on('close', () => this.sockets.delete(socket));
+      this.sockets.set(socket, { received: 0, sent: 0 });
+      socket.on('close', () => {
+        this.count(socket);
+        this.sockets.delete(socket);
+      });
       // A connection that breaks also tells its reader; unheard, the event would end the process.
       socket.on('error', () => {});
       onConnection(socket, all.enter(socket));
@@ -33,6 +41,11 @@ export class Listener {
 
   get connections(): number {
     return this.sockets.size;
+  }
+
+  traffic(): Traffic {
+    for (const socket of this.sockets.keys()) this.count(socket);
+    return { ...this.counted };
   }
 
   /** @throws FatalError PORT when the address cannot be bound */
@@ -59,7 +72,17 @@ export class Listener {
   /** Cuts all connections. */
   destroy(): void {
     this.close();
-    for (const socket of this.sockets) socket.destroy();
+    for (const socket of this.sockets.keys()) socket.destroy();
+  }
+
+  private count(socket: Socket): void {
+    const before = this.sockets.get(socket);
+    if (!before) return;
+    // A connection that is cut takes back what it had not sent yet, and counters must not fall.
+    const now = { received: socket.bytesRead, sent: Math.max(before.sent, socket.bytesWritten) };
+    this.counted.received += now.received - before.received;
+    this.counted.sent += now.sent - before.sent;
+    this.sockets.set(socket, now);
   }
 }
 

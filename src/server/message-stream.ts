@@ -1,7 +1,8 @@
 import type { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { StreamCall } from '../grpc/call.js';
-import { OK } from '../grpc/status.js';
+import { CANCELLED, OK } from '../grpc/status.js';
+import type { MethodCounts } from './call-counts.js';
 import { type Dialect, nativeDialect } from './dialect.js';
 
 /** The answering half of a stream, for messages that are already encoded. Bounded: who writes to it minds what write returns. */
@@ -46,7 +47,9 @@ export class GrpcMessageStream implements MessageStream {
   constructor(
     private readonly call: StreamCall,
     private readonly dialect: Dialect = nativeDialect,
+    private readonly counts?: MethodCounts,
   ) {
+    counts?.onStart();
     call.onSent(() => this.onSent());
   }
 
@@ -64,11 +67,14 @@ export class GrpcMessageStream implements MessageStream {
   end(error?: QuorateError): void {
     if (this.ended) return;
     this.ended = true;
-    this.call.end(error ? this.dialect.statusOf(error) : { code: OK, details: '' });
+    const status = error ? this.dialect.statusOf(error) : { code: OK, details: '' };
+    this.counts?.onEnd(status.code);
+    this.call.end(status);
   }
 
   /** The call is over (cancelled, or its status is sent): nothing more is written. */
   close(): void {
+    if (!this.ended) this.counts?.onEnd(CANCELLED);
     this.ended = true;
   }
 

@@ -8,6 +8,7 @@ import type { Image } from '../storage/store.js';
 import { Access } from './access.js';
 import type { Calls } from './calls.js';
 import type { Dialect } from './dialect.js';
+import type { Step } from './long-work.js';
 import type { Input, MessageStream, Running } from './message-stream.js';
 import type { OpenCall } from './open-calls.js';
 
@@ -79,6 +80,17 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     } catch (thrown) {
       this.fail(thrown);
     }
+  }
+
+  /** Calls `step` until it returns true, in turns with other long work; what it throws ends the call. */
+  inTurns(step: Step): void {
+    this.calls.longWork.add(() => {
+      let over = true;
+      this.attempt(() => {
+        over = step();
+      });
+      return over;
+    });
   }
 
   /** Ends the call with what was thrown in a callback: see Calls.errorOf. */

@@ -1,10 +1,12 @@
 import type { SingleCall } from '../grpc/call.js';
+import { CANCELLED, OK } from '../grpc/status.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
 import type { ReadOptions, ResponseHeaderIn } from '../proto/quorate.js';
 import type { Message } from '../proto/schema.js';
 import { checkAnswerSize } from './answer-size.js';
 import { Call, type ResultKind, type ResultOf } from './call.js';
+import type { MethodCounts } from './call-counts.js';
 import type { Calls } from './calls.js';
 import type { Dialect } from './dialect.js';
 import { headerOf } from './header.js';
@@ -19,8 +21,10 @@ export class UnaryCall<Res extends object> extends Call<Res> {
     private readonly call: SingleCall,
     path: string,
     private readonly response: Pick<Message<Res, object>, 'encode'>,
+    private readonly counts?: MethodCounts,
   ) {
     super(calls, call, path, dialect.waitMs);
+    counts?.onStart();
   }
 
   /** Replicates a command and answers with what `answer` makes of its result. */
@@ -51,17 +55,25 @@ export class UnaryCall<Res extends object> extends Call<Res> {
     }
   }
 
+  override onOver(): void {
+    if (!this.over) this.counts?.onEnd(CANCELLED);
+    super.onOver();
+  }
+
   protected send(response: Res): void {
     this.respond(this.response.encode(response));
   }
 
   protected sendFailure(failure: Failure): void {
-    this.call.respond(this.dialect.statusOf(failure));
+    const status = this.dialect.statusOf(failure);
+    this.counts?.onEnd(status.code);
+    this.call.respond(status);
   }
 
   private respond(bytes: Buffer): void {
     checkAnswerSize(bytes.length, this.dialect.answerBytes);
     this.finish();
+    this.counts?.onEnd(OK);
     this.call.respond(null, bytes);
   }
 }

@@ -185,6 +185,17 @@ const dns = section({
     .default(1_000),
 });
 
+const originHelp = 'must be an origin as browsers send it, such as https://admin.example.com or http://localhost:3000';
+const origin = z
+  .string({ error: originHelp })
+  .refine((text) => !text.includes('*'), 'must name one origin: with "*" any web page could write to the cluster')
+  .refine((text) => /^https?:/.test(text) && URL.canParse(text) && new URL(text).origin === text, originHelp);
+
+const etcd = section({
+  progress: duration('100ms', '1d').default(limits.etcdProgressMs),
+  origins: z.array(origin, { error: 'must be a list of origins' }).default([]),
+});
+
 const consul = section({
   address: loopbackAddress.optional(),
   dns: loopbackAddress.optional(),
@@ -259,6 +270,7 @@ export const settingsSchema = section({
   retention: retention.prefault({}),
   http: http.prefault({}),
   dns: dns.prefault({}),
+  etcd: etcd.prefault({}),
   consul: consul.prefault({}),
   eureka: eureka.prefault({}),
   log: log.prefault({}),

@@ -75,6 +75,12 @@ export interface Settings {
     /** How long resolvers may keep an answer, whole seconds. */
     readonly ttlSeconds: number;
   };
+  readonly etcd: {
+    /** How long a watch with progress_notify is silent. */
+    readonly progressMs: number;
+    /** Of the web pages that may call the JSON gateway. */
+    readonly origins: readonly string[];
+  };
   readonly consul: {
     /** "host:port" that the members of a machine share for Consul's clients, and the same for DNS; undefined: there is none. */
     readonly address: string | undefined;
@@ -255,6 +261,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
     },
     http: settings.http,
     dns: { namespace: settings.dns.namespace, ttlSeconds: settings.dns.ttl / 1_000 },
+    etcd: { progressMs: settings.etcd.progress, origins: settings.etcd.origins },
     consul: {
       ...settings.consul,
       address: consul.address && formatAddress(consul.address),

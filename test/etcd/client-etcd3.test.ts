@@ -226,7 +226,7 @@ describe('the npm client etcd3', () => {
   test('asks for the members and their state', async () => {
     const { members } = await client.cluster.memberList({ linearizable: true });
     expect(members.map(({ name }) => name).sort()).toEqual(['n1', 'n2', 'n3']);
-    expect((await client.maintenance.status()).version).toMatch(/^3\.5\.\d+$/);
+    expect((await client.maintenance.status()).version).toMatch(/^3\.7\.\d+$/);
     expect((await client.maintenance.alarm({})).alarms).toEqual([]);
     expect(await client.getUsers()).toEqual([]);
   });

@@ -55,12 +55,13 @@ test('sends the callers of a member that a majority is against to others, but th
   expect((await get(api.server.port, '/sd/prometheus')).status).toBe(503);
   expect(await get(api.server.port, '/readyz')).toMatchObject({
     status: 503,
-    text: '[-]data_corruption failed: see to n1\n',
+    text: expect.stringContaining('[-]data_corruption failed: see to n1\n'),
   });
   expect(await get(api.server.port, '/health')).toMatchObject({
     status: 503,
     text: '{"health":"false","reason":"ALARM CORRUPT"}',
   });
+  expect((await get(api.server.port, '/health?exclude=CORRUPT')).status).toBe(200);
   expect((await get(api.server.port, '/livez')).status).toBe(200);
   expect((await api.client.call(clusterService.status, {})).alarms).toHaveLength(1);
   await api.client.call(clusterService.listMembers, {});

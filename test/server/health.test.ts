@@ -37,14 +37,14 @@ function check(name: string): Promise<string> {
   });
 }
 
-function watch(): ClientReadableStream<HealthService> {
+function watch(name = ''): ClientReadableStream<HealthService> {
   if (!Watch) throw new Error('the package has no Watch');
   const { path, requestSerialize, responseDeserialize } = Watch;
   return client.makeServerStreamRequest(
     path,
     requestSerialize,
     (bytes: Buffer) => responseDeserialize(bytes) as HealthService,
-    { service: '' },
+    { service: name },
     new Metadata(),
   );
 }
@@ -67,15 +67,17 @@ describe('grpc.health.v1.HealthService', () => {
   });
 
   test('follows the member: no leader, recovering, told so', async () => {
-    const stream = watch();
+    const stream = watch('quorate.v1.ConfigService');
     stream.on('error', () => {});
     expect(await next(stream)).toBe('SERVING');
     api.replica.leader = undefined;
     expect(await next(stream)).toBe('NOT_SERVING');
+    expect(await check(''), 'the server still has stale reads').toBe('SERVING');
     api.replica.leader = api.replica.memberId;
     expect(await next(stream)).toBe('SERVING');
     api.replica.recovering = true;
     expect(await next(stream)).toBe('NOT_SERVING');
+    expect(await check('')).toBe('NOT_SERVING');
     api.replica.recovering = false;
     expect(await next(stream)).toBe('SERVING');
     api.server.setServing(false);

@@ -72,6 +72,20 @@ describe('values', () => {
     expect(parseSettings(`${minimal}quota: 3MiB\n`, 'c.yml').quotaBytes).toBe(3 * 1024 ** 2);
   });
 
+  it("reads what etcd's API needs", () => {
+    const { etcd } = parseSettings(`${minimal}etcd: { progress: 5s, origins: ["http://localhost:3000"] }\n`, 'c.yml');
+    expect(etcd).toEqual({ progressMs: 5_000, origins: ['http://localhost:3000'] });
+  });
+
+  it.each(['*', 'https://*.example.com', 'null', 'example.com', 'https://example.com/'])(
+    'takes %s for no origin',
+    (text) => {
+      expect(() => parseSettings(`${minimal}etcd: { origins: ["${text}"] }\n`, 'c.yml')).toThrow(
+        'etcd.origins[0] must',
+      );
+    },
+  );
+
   it('reads further host names', () => {
     expect(parseSettings(`${minimal}http: { hosts: [q.example.com, n1] }\n`, 'c.yml').http.hosts).toEqual([
       'q.example.com',

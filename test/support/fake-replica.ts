@@ -285,7 +285,7 @@ export class FakeReplica implements Replica {
   load(): ReplicaLoad {
     const shedCalls = { wait: 0, connection: 0, member: 0, displaced: 0, reads: 0 };
     const writes = { writesWaiting: 0, writesWaitingBytes: 0, writesUnderWay: 0, writesApplied: this.submitted.length };
-    return { ...writes, readsWaiting: 0, shedCalls, stages: this.stages };
+    return { ...writes, writesExpired: 0, leadersSeen: 1, readsWaiting: 0, shedCalls, stages: this.stages };
   }
 
   status(): ReplicaStatus {

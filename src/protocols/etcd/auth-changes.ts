@@ -134,8 +134,6 @@ function deleteRole(auth: AuthTable, { role }: AuthRoleDeleteRequest): Plan {
 }
 
 function grantPermission(auth: AuthTable, { name, perm }: AuthRoleGrantPermissionRequest): Plan {
-  // Where there are no roles at all, that is said first, as by etcd 3.4.
-  if (auth.roles.size === 0) throw etcdError('RoleNotFound');
   if (!perm) throw etcdError('PermissionNotGiven');
   const grant = grantOf(perm);
   if (!grant) throw etcdError('InvalidAuthMgmt');

@@ -63,14 +63,14 @@ const etcdErrors = {
   NoLeader: status(14, 'NO_QUORUM', 'no leader'),
   NotLeader: status(9, 'TRANSFER_FAILED', 'not leader'),
   LeaderChanged: status(14, 'OUTCOME_UNKNOWN', 'leader changed'),
-  NotCapable: status(14, 'UNIMPLEMENTED', 'not capable'),
+  NotCapable: status(9, 'UNIMPLEMENTED', 'not capable'),
   Stopped: status(14, 'MEMBER_STOPPING', 'server stopped'),
   Timeout: status(14, 'NO_QUORUM', 'request timed out'),
   TimeoutDueToLeaderFail: status(14, 'OUTCOME_UNKNOWN', 'request timed out, possibly due to previous leader failure'),
   TimeoutDueToConnectionLost: status(14, 'OUTCOME_UNKNOWN', 'request timed out, possibly due to connection lost'),
   Unhealthy: status(14, 'NO_QUORUM', 'unhealthy cluster'),
   Corrupt: status(DATA_LOSS, 'BUG', 'corrupt cluster'),
-  NotSupportedForLearner: status(14, 'MEMBER_NOT_READY', 'rpc not supported for learner'),
+  NotSupportedForLearner: status(9, 'MEMBER_NOT_READY', 'rpc not supported for learner'),
   BadLeaderTransferee: status(9, 'TRANSFER_FAILED', 'bad leader transferee'),
 } as const satisfies Record<string, EtcdStatus>;
 

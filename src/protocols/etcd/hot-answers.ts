@@ -102,6 +102,17 @@ export class RangeAnswer {
   }
 }
 
+/** A RangeResponse that has nothing but these. */
+export function itemsAnswer(items: readonly KeyVersion[]): Buffer {
+  const lengths = items.map(keyValueLength);
+  const writer = new WireWriter(lengths.reduce((sum, length) => sum + sectionSize(length), 0));
+  items.forEach((item, i) => {
+    writer.section(ofRange.kvs, lengths[i] as number);
+    writeItem(writer, item);
+  });
+  return writer.written;
+}
+
 /** The four numbers of a header; each is left out when it is 0, as everywhere on the wire. */
 interface Header {
   /** Those of cluster and member, encoded. */

@@ -24,6 +24,7 @@ import { checkDeleteSize, checkPutSize, checkTxnSize } from './kv-size.js';
 import { deleteCommandOf, deleteResponseOf, putCommandOf, putResponseOf } from './put.js';
 import { rangeQueryOf } from './range.js';
 import { readRange } from './range-pages.js';
+import { streamRange } from './range-stream.js';
 import { isSerializable, txnCommandOf } from './txn.js';
 import { txnAnswer } from './txn-answer.js';
 
@@ -33,6 +34,7 @@ const needsAtOnce = 10_000;
 
 export function serveKv(table: Handlers): void {
   table.unary(kVService.range, onRange);
+  table.serverStream(kVService.rangeStream, streamRange);
   table.unary(kVService.put, onPut);
   table.unary(kVService.deleteRange, onDeleteRange);
   table.unary(kVService.txn, onTxn);

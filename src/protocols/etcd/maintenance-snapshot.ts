@@ -5,6 +5,7 @@ import { ImageSender } from '../../server/image-sender.js';
 import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
 import { footerOf, HASH_BYTES } from '../../storage/snapshot-layout.js';
+import { etcdClusterVersion as version } from './version.js';
 
 /** Streams the member's image, chunk by chunk as the caller reads them. */
 export function streamEtcdSnapshot(call: StreamingCall): Running {
@@ -25,15 +26,15 @@ class EtcdSnapshotSender extends ImageSender {
     this.sent += chunk.byteLength;
     // How long an image is shows at its end; what is on disk is near. Only the last message may say that nothing remains: some clients stop there.
     const remaining = Math.max(0, this.diskBytes - this.sent) + HASH_BYTES;
-    return SnapshotResponse.encode({ remaining_bytes: remaining, blob: chunk });
+    return SnapshotResponse.encode({ remaining_bytes: remaining, blob: chunk, version });
   }
 
   protected async lastMessages(): Promise<readonly Buffer[]> {
     const footer = footerOf(this.sent);
     const sha256 = this.hash.update(footer).digest();
     return [
-      SnapshotResponse.encode({ remaining_bytes: HASH_BYTES, blob: footer }),
-      SnapshotResponse.encode({ blob: sha256 }),
+      SnapshotResponse.encode({ remaining_bytes: HASH_BYTES, blob: footer, version }),
+      SnapshotResponse.encode({ blob: sha256, version }),
     ];
   }
 }

@@ -28,7 +28,7 @@ import { KeySpaceHash } from './hash.js';
 import { etcdHeader } from './header.js';
 import { numberOf } from './int64.js';
 import { streamEtcdSnapshot } from './maintenance-snapshot.js';
-import { etcdVersion } from './version.js';
+import { etcdClusterVersion, etcdVersion } from './version.js';
 
 export function serveMaintenance(table: Handlers): void {
   table.unary(maintenanceService.alarm, onAlarm);
@@ -55,14 +55,17 @@ function alarmsOf({ alarms }: Member) {
   });
 }
 
-/** An alarm ends when its cause does, so none is taken back by hand: the answer names those that were, like etcd's without even a header. */
+/** An alarm ends when its cause does, so none is taken back by hand: the answer names those that were. */
 function onAlarm({ action, alarm: wanted }: AlarmRequest, call: UnaryCall<AlarmResponseIn>): void {
   call.require(action === AlarmAction.GET ? need.status : need.members);
   if (action === AlarmAction.ACTIVATE)
     throw otherEtcdError(Code.UNIMPLEMENTED, 'etcdserver: alarms cannot be raised by hand');
   const listed = action === AlarmAction.GET ? alarmsOf(call.replica) : [];
   const alarms = listed.map(({ name, member }) => ({ memberID: member, alarm: AlarmType[name] }));
-  call.reply({ alarms: alarms.filter(({ alarm }) => wanted === AlarmType.NONE || alarm === wanted) });
+  call.reply({
+    header: etcdHeader(call.replica, call.revision),
+    alarms: alarms.filter(({ alarm }) => wanted === AlarmType.NONE || alarm === wanted),
+  });
 }
 
 function onStatus(_request: StatusRequest, call: UnaryCall<StatusResponseIn>): void {
@@ -88,6 +91,9 @@ async function statusOf(replica: Member, revision: () => Revision): Promise<Stat
       ...alarmsOf(replica).map(({ name, member }) => `memberID:${member} alarm:${name} `),
     ],
     isLearner: replica.members.find(({ id }) => id === replica.memberId)?.learner ?? false,
+    storageVersion: etcdClusterVersion,
+    dbSizeQuota: replica.space.quotaBytes ?? 0,
+    downgradeInfo: {},
   };
 }
 
@@ -104,8 +110,7 @@ function onHashKv({ revision }: HashKVRequest, call: UnaryCall<HashKVResponseIn>
   call.require(hashNeed);
   call.readAt(asItIs, ({ revision: current, compactedRevision }) => {
     const wanted = numberOf(revision);
-    // etcd refuses the compacted revision itself too, which a range may still read.
-    if (wanted > 0 && wanted <= compactedRevision) throw etcdError('Compacted');
+    if (wanted > 0 && wanted < compactedRevision) throw etcdError('Compacted');
     if (wanted > current) throw etcdError('FutureRev');
     const at = wanted > 0 ? (wanted as Revision) : current;
     hashed(call, at, (hash) => ({

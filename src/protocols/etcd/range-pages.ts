@@ -66,11 +66,12 @@ interface Pages {
 }
 
 /** In key order, and unfiltered. */
-class PlainPages implements Pages {
+export class PlainPages implements Pages {
   /** What was found and is wanted. Who arranges them may leave some out between pages. */
   items: KeyVersion[] = [];
   bytes = 0;
   private count = 0;
+  private taken = 0;
   private from: Key;
 
   constructor(
@@ -82,7 +83,13 @@ class PlainPages implements Pages {
 
   get result(): RangeResult {
     const { items, count, query } = this;
-    return { kind: 'range', items, count, more: !query.countOnly && count > items.length };
+    return { kind: 'range', items, count, more: !query.countOnly && count > this.taken + items.length };
+  }
+
+  /** Hands over what was found so far, which the result then leaves out. */
+  take(): KeyVersion[] {
+    this.taken += this.items.length;
+    return this.items.splice(0);
   }
 
   next(machine: Machine): boolean {
@@ -112,7 +119,7 @@ class PlainPages implements Pages {
   private get wanted(): number {
     const { countOnly, limit } = this.query;
     if (countOnly) return 0;
-    return limit > 0 ? limit - this.items.length : Number.POSITIVE_INFINITY;
+    return limit > 0 ? limit - this.taken - this.items.length : Number.POSITIVE_INFINITY;
   }
 }
 

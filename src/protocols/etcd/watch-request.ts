@@ -9,7 +9,7 @@ import type { EventForm } from './watch-events.js';
 /** What a watch is asked to do. */
 export interface WatchOrder {
   readonly range: KeyRange;
-  /** 0: from now on. May lie in the future, or before everything. */
+  /** 0: from now on. May lie in the future. */
   readonly startRevision: number;
   readonly form: EventForm;
   readonly fragment: boolean;

@@ -7,7 +7,7 @@ import { type WatchCreateRequest, type WatchRequest, WatchResponse, type WatchRe
 import type { Conversation, Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
 import type { KeyRange } from '../../watch/types.js';
-import { etcdTextOf, withCode } from './errors.js';
+import { etcdError, etcdTextOf, withCode } from './errors.js';
 import { etcdHeader } from './header.js';
 import { type EncodedEvents, fragmentsOf, sharedMessage } from './watch-events.js';
 import { orderOf, watchedKeysOf } from './watch-request.js';
@@ -100,6 +100,10 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   }
 
   private onCreateRequest(request: WatchCreateRequest): void {
+    if (Number(request.start_revision) < 0) {
+      this.refuse(etcdError('Compacted').message);
+      return;
+    }
     const denial = this.denialOf(watchedKeysOf(request));
     if (denial) {
       this.call.noteDenial(denial);
@@ -118,12 +122,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     this.call.audit?.onRead([need.keys('read', order.range.key, order.range.end)]);
     const { machine } = this.call;
     this.send({ watch_id: watch.id, created: true }, machine.revision);
-    if (order.startRevision < 0 && (machine.compactedRevision > 0 || order.startRevision < -1)) {
-      watch.end();
-      this.sendCompacted(watch, machine.compactedRevision);
-      return;
-    }
-    watch.start(order.startRevision === 0 ? machine.revision : revisionOf(Math.max(0, order.startRevision - 1)));
+    watch.start(order.startRevision === 0 ? machine.revision : revisionOf(order.startRevision - 1));
     if (order.progressNotify) this.progressTimer ??= setInterval(() => this.onInterval(), this.progressMs).unref();
   }
 
@@ -223,9 +222,8 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   }
 
   sendCompacted(watch: WatchedRange, compactedRevision: Revision): void {
-    // The header has no revision here, and -1 means that nothing was ever compacted (etcd).
-    const compact_revision = compactedRevision === 0 ? -1 : compactedRevision;
-    this.send({ watch_id: watch.id, canceled: true, compact_revision }, revisionOf(0));
+    // The header has no revision here (etcd).
+    this.send({ watch_id: watch.id, canceled: true, compact_revision: compactedRevision }, revisionOf(0));
     this.arrived();
   }
 

@@ -1,3 +1,4 @@
+import { limits } from '../../base/limits.js';
 import { watchService } from '../../proto/etcd.js';
 import { behind } from '../../replica/recovery-watch.js';
 import type { Member } from '../../server/access.js';
@@ -13,10 +14,11 @@ export interface WatchTiming {
 }
 
 /** etcd's own. */
-const defaultTiming: WatchTiming = { progressMs: 600_000, leaderGraceMs };
+const defaultTiming: WatchTiming = { progressMs: limits.etcdProgressMs, leaderGraceMs };
 
-/** `etcdserverpb.Watch`. Only tests set the timing. */
-export function serveWatch(table: Handlers, replica: Member, timing: WatchTiming = defaultTiming): void {
+/** `etcdserverpb.Watch`. */
+export function serveWatch(table: Handlers, replica: Member, chosen: Partial<WatchTiming> = {}): void {
+  const timing = { ...defaultTiming, ...chosen };
   const leaders = new LeaderMonitor(replica, timing.leaderGraceMs);
   table.bidi(watchService.watch, (call) => {
     call.requireByParts();

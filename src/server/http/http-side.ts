@@ -3,21 +3,28 @@ import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
 import type { Slot } from '../../connections/connections.js';
 import { SerialConnection } from '../../connections/serial-connection.js';
+import { answerPreflight, Cors, shareAnswer } from './cors.js';
 import type { PageGuard } from './page-guard.js';
 import { sendText } from './responses.js';
 import { Routes, type Values } from './routes.js';
 import { targetOf } from './target.js';
+import { upgradingIf } from './upgrades.js';
 
 export type HttpMethod = 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE' | 'PATCH' | 'OPTIONS';
 /** @param values what the path says, where it has values (Routes) */
 export type HttpHandler = (request: IncomingMessage, response: ServerResponse, values: Values) => void;
+/** Takes over the connection. @param head what was read behind the request */
+type WebSocketHandler = (request: IncomingMessage, head: Buffer) => Promise<void>;
 
 const tcpKeepAliveMs = 30_000;
 
 /** The HTTP/1.1 side of the client port: paths and what answers there. It gets its connections from the port and binds nothing itself. */
 export class HttpSide {
+  readonly cors = new Cors();
   private readonly server: Server;
   private readonly routes = new Routes<HttpHandler>();
+  private readonly webSockets = new Map<string, WebSocketHandler>();
+  private readonly unknown = new Map<string, (response: ServerResponse) => void>();
   private readonly connections = new WeakMap<Socket, SerialConnection>();
   private closing = false;
   /** By prefix, what adds routes that are not there yet. */
@@ -26,7 +33,9 @@ export class HttpSide {
   constructor(readonly guard: PageGuard) {
     // A request that streams, such as a watch, ends when its caller wants: who reads a whole body has a bound of its own.
     const options = { headersTimeout: limits.httpHeadMs, requestTimeout: 0, keepAliveTimeout: limits.httpIdleMs };
-    this.server = createServer(options, (request, response) => this.onRequest(request, response));
+    this.server = createServer({ ...options, IncomingMessage: upgradingIf((request) => this.takesUpgrade(request)) });
+    this.server.on('request', (request, response) => this.onRequest(request, response));
+    this.server.on('upgrade', (request, _socket, head) => this.onUpgrade(request, head));
     // Starts what enforces headersTimeout, and what knows the connections that are idle: node does so when a server begins to listen.
     this.server.emit('listening');
   }
@@ -34,6 +43,15 @@ export class HttpSide {
   /** @param path without a query; see Routes */
   route(method: HttpMethod, path: string, handler: HttpHandler): void {
     this.routes.add(method, path, handler);
+  }
+
+  routeWebSocket(path: string, handler: WebSocketHandler): void {
+    this.webSockets.set(path, handler);
+  }
+
+  /** Sets the answer to paths below a prefix that have no route. */
+  routeUnknown(prefix: string, answer: (response: ServerResponse) => void): void {
+    this.unknown.set(prefix, answer);
   }
 
   /** Has the routes below a prefix added with the first request for one of them: a member that gets none does not load them. */
@@ -68,12 +86,33 @@ export class HttpSide {
       sendText(response, 503, 'too many connections are in use here: ask another member, or again later\n');
       return;
     }
-    const refusal = this.guard.refusalOf(request);
+    const isShared = this.cors.allows(request);
+    if (isShared) shareAnswer(request, response);
+    const refusal = this.guard.refusalOf(request, isShared);
     if (refusal !== undefined) {
       sendText(response, 403, `${refusal}\n`);
       return;
     }
-    this.dispatch(request, response);
+    if (isShared && request.method === 'OPTIONS') answerPreflight(request, response);
+    else this.dispatch(request, response);
+  }
+
+  /** One that is not taken is answered, or refused, as an ordinary request. */
+  private takesUpgrade(request: IncomingMessage): boolean {
+    return (
+      request.headers.upgrade?.toLowerCase() === 'websocket' &&
+      this.webSockets.has(targetOf(request).path) &&
+      this.guard.refusalOf(request, this.cors.allows(request)) === undefined
+    );
+  }
+
+  private onUpgrade(request: IncomingMessage, head: Buffer): void {
+    const { socket } = request;
+    // Node no longer listens; unheard, the event would end the process.
+    socket.on('error', () => {});
+    const refuse = () => socket.end('HTTP/1.1 503 Service Unavailable\r\n\r\n', () => socket.destroy());
+    if (this.connections.get(socket)?.begin() === false) refuse();
+    else this.webSockets.get(targetOf(request).path)?.(request, head).catch(refuse);
   }
 
   private dispatch(request: IncomingMessage, response: ServerResponse): void {
@@ -91,6 +130,12 @@ export class HttpSide {
     else if (found.kind === 'otherMethods') {
       response.setHeader('allow', found.methods.join(', '));
       sendText(response, 405, 'Method Not Allowed\n');
-    } else sendText(response, 404, '404 page not found\n');
+    } else this.sendNotFound(path, response);
+  }
+
+  private sendNotFound(path: string, response: ServerResponse): void {
+    const answer = [...this.unknown].find(([prefix]) => path.startsWith(prefix))?.[1];
+    if (answer) answer(response);
+    else sendText(response, 404, '404 page not found\n');
   }
 }

@@ -19,6 +19,12 @@ export class MetricsPage {
     for (const [labels, value] of values) this.sample(name, labels, value);
   }
 
+  /** For a gauge whose name, which others chose, is that of a counter. */
+  untyped(name: string, help: string, value: number): void {
+    this.head(name, help, 'untyped');
+    this.sample(name, {}, value);
+  }
+
   /** @param name ends with _total */
   counter(name: string, help: string, values: readonly (readonly [Labels, number])[]): void {
     this.head(name, help, 'counter');

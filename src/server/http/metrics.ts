@@ -2,12 +2,13 @@
 import { performance } from 'node:perf_hooks';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
-import { openFilesLimit } from '../../base/open-files.js';
+import { countOpenFiles, openFilesLimit } from '../../base/open-files.js';
 import type { Connections } from '../../connections/connections.js';
 import { need } from '../../model/grant.js';
 import type { ReplicaLoad } from '../../replica/types.js';
 import type { Credentials } from '../../tls/credentials.js';
 import type { Calls } from '../calls.js';
+import { addGrpcCalls } from './grpc-metrics.js';
 import { type HttpCall, HttpHandlers } from './http-call.js';
 import type { HttpSide } from './http-side.js';
 import { MetricsPage, metricsContentType, seconds } from './metrics-page.js';
@@ -16,54 +17,53 @@ import { textFailure } from './text-failure.js';
 /** Of scheduled snapshots: how many since the start, and the newest in the folder. */
 export type SnapshotReport = Readonly<Record<'saved' | 'failed' | 'lastAtMs' | 'lastBytes', number>>;
 
-/** @param connections how many there are to the client port */
-export function serveMetrics(
-  side: HttpSide,
-  calls: Calls,
-  connections: () => number,
-  all: Connections,
-  credentials?: Credentials,
-  snapshots?: SnapshotReport,
-): void {
+export interface MetricSources {
+  /** How many there are to the client port. */
+  readonly connections: () => number;
+  readonly all: Connections;
+  readonly credentials: Credentials | undefined;
+  readonly snapshots: SnapshotReport | undefined;
+  /** Adds those that protocols have of their own. */
+  readonly addOthers: (page: MetricsPage) => void;
+}
+
+export function serveMetrics(side: HttpSide, calls: Calls, sources: MetricSources): void {
   const onScrape = (call: HttpCall): void => {
     call.require(need.metrics);
-    call.after(calls.replica.diskBytes(), (diskBytes) => {
-      const body = pageOf(calls, diskBytes, connections(), all, credentials, snapshots);
+    call.after(Promise.all([calls.replica.diskBytes(), countOpenFiles()]), ([diskBytes, openFiles]) => {
+      const body = pageOf(calls, sources, diskBytes, openFiles);
       call.reply({ status: 200, headers: { 'content-type': metricsContentType }, body });
     });
   };
   new HttpHandlers(side, calls, textFailure).get('/metrics', onScrape, ['GET']);
 }
 
-function pageOf(
-  calls: Calls,
-  diskBytes: number,
-  connections: number,
-  all: Connections,
-  credentials: Credentials | undefined,
-  snapshots: SnapshotReport | undefined,
-): string {
+function pageOf(calls: Calls, sources: MetricSources, diskBytes: number, openFiles: number | undefined): string {
+  const { connections, all, credentials, snapshots, addOthers } = sources;
   const page = new MetricsPage();
-  addProcess(page);
+  addProcess(page, openFiles);
   addMember(page, calls, diskBytes);
-  page.gauge('quorate_connections', 'Connections to the client port.', connections);
+  page.gauge('quorate_connections', 'Connections to the client port.', connections());
   addConnections(page, all);
   if (credentials) addCertificates(page, credentials);
   if (snapshots) addSnapshots(page, snapshots);
   addRaft(page, calls);
   addAudit(page, calls);
   addLoad(page, calls.replica.load());
+  addGrpcCalls(page, calls.counts);
+  addOthers(page);
   return page.toString();
 }
 
 /** Under the names that Prometheus' own client libraries have for them. */
-function addProcess(page: MetricsPage): void {
+function addProcess(page: MetricsPage, openFiles: number | undefined): void {
   const { user, system } = process.cpuUsage();
   const { heapUsed, rss } = process.memoryUsage();
   page.counter('process_cpu_seconds_total', 'Processor time of the process.', [[{}, (user + system) / 1e6]]);
   page.gauge('process_resident_memory_bytes', 'Resident memory of the process.', rss);
   page.gauge('process_start_time_seconds', 'When the process started, since 1970.', seconds(performance.timeOrigin));
   page.gauge('process_max_fds', 'Files and connections that the process may have open.', openFilesLimit());
+  if (openFiles !== undefined) page.gauge('process_open_fds', 'Those that it has open.', openFiles);
   page.gauge('nodejs_heap_size_used_bytes', 'Memory of live objects, and of dead ones not yet collected.', heapUsed);
   const busy = seconds(performance.eventLoopUtilization().active);
   page.counter('quorate_event_loop_busy_seconds_total', 'Time that the event loop had something to do.', [[{}, busy]]);

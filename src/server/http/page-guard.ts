@@ -31,13 +31,16 @@ export class PageGuard {
     this.known = new Set(hosts.map(nameOf));
   }
 
-  /** Why a request is not answered, for whoever wrote the page; undefined: it may come in. Programs say nothing of what is looked at but the host. */
-  refusalOf(request: Asked): string | undefined {
+  /**
+   * Why a request is not answered, for whoever wrote the page; undefined: it may come in. Programs say nothing of what is looked at but the host.
+   * @param isShared CORS allows it
+   */
+  refusalOf(request: Asked, isShared = false): string | undefined {
     const target = targetOf(request);
     if (target.host !== undefined && this.onLoopback() && !this.isOwn(target.host))
       return `this member listens on a loopback address and does not know the host name "${nameOf(target.host)}": if it is reached under that name, add it to http.hosts in cluster.yml`;
-    if (this.isForeign(request, target))
-      return `a web page of another site (${request.headers.origin ?? 'unknown'}) may not use this cluster: if this one may, add its host to http.hosts in cluster.yml`;
+    if (!isShared && this.isForeign(request, target))
+      return `a web page of another site (${request.headers.origin ?? 'unknown'}) may not use this cluster: if this one may, add its host to http.hosts in cluster.yml, or for etcd's API alone its origin to etcd.origins`;
     return undefined;
   }
 

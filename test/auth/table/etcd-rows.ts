@@ -43,6 +43,7 @@ export const etcdRows: readonly Row[] = [
     key: Buffer.from('/quorate/config/prod/web/a'),
     serializable: true,
   }),
+  both(kVService.rangeStream, ['key read k'], { key }),
   both(kVService.put, ['key write k'], { key }),
   both(kVService.put, ['key write l', 'key write k'], { key: name, lease: 7 }),
   both(kVService.deleteRange, ['key read k', 'key write k'], { key, prev_kv: true }),

@@ -146,7 +146,12 @@ export const nativeRows: readonly Row[] = [
   ...consolePaths.flatMap((path) =>
     ['GET', 'HEAD'].map((method) => http(`${method} ${path}`, 'nothing', { url: path.replace(/\{.*/, 'index.html') })),
   ),
-  ...['/version', '/health', '/livez', '/readyz'].map((path) => http(`GET ${path}`, 'nothing')),
+  ...['/version', '/health', '/livez', '/livez/serializable_read', '/readyz'].map((path) =>
+    http(`GET ${path}`, 'nothing'),
+  ),
+  ...['data_corruption', 'serializable_read', 'linearizable_read', 'non_learner'].map((check) =>
+    http(`GET /readyz/${check}`, 'nothing'),
+  ),
   ...[
     '/grpc.health.v1.Health/Check',
     '/grpc.health.v1.Health/List',

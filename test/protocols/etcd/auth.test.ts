@@ -31,7 +31,7 @@ test.each([
   ['user revoke', authService.userRevokeRole, { name: 'a' }, 'user name not found'],
   ['role get', authService.roleGet, { role: 'a' }, 'role name not found'],
   ['role delete', authService.roleDelete, { role: 'a' }, 'role name not found'],
-  ['role grant', authService.roleGrantPermission, { name: 'a' }, 'role name not found'],
+  ['role grant', authService.roleGrantPermission, { name: 'a', perm: { key: 'YQ==' } }, 'role name not found'],
   ['role revoke', authService.roleRevokePermission, { role: 'a' }, 'role name not found'],
 ])('%s is refused as by etcd', async (_what, method, request, text) => {
   expect(await api.client.failure(method, request)).toEqual({

@@ -31,7 +31,9 @@ describe('the status', () => {
     const { appliedIndex, commitIndex } = api.replica.status();
     expect(await api.client.call(maintenanceService.status, {})).toMatchObject({
       header: { cluster_id: '77', member_id: '1', revision: '2', raft_term: '3' },
-      version: expect.stringMatching(/^3\.5\.\d+$/) as string,
+      version: '3.7.4',
+      storageVersion: '3.7.0',
+      downgradeInfo: { enabled: false, targetVersion: '' },
       dbSize: '4096',
       dbSizeInUse: '4096',
       leader: '1',
@@ -58,9 +60,9 @@ describe('alarms', () => {
   test.each([
     ['listed', { action: 0 }],
     ['taken back', { action: 2, alarm: 1 }],
-  ] as const)('that do not exist are %s without so much as a header', async (_what, request) => {
+  ] as const)('that do not exist are %s with a header alone', async (_what, request) => {
     const answer = await api.client.call(maintenanceService.alarm, request);
-    expect(answer.header).toBeNull();
+    expect(answer.header).toMatchObject({ member_id: '1', revision: '1' });
     expect(answer.alarms).toEqual([]);
   });
 
@@ -112,13 +114,12 @@ describe('the hash', () => {
 
   test.each([
     [5, Code.OUT_OF_RANGE, 'etcdserver: mvcc: required revision is a future revision'],
-    [2, Code.OUT_OF_RANGE, 'etcdserver: mvcc: required revision has been compacted'],
     [1, Code.OUT_OF_RANGE, 'etcdserver: mvcc: required revision has been compacted'],
-  ])('of revision %i of 2 to 4 is refused: the compacted one too', async (at, code, text) => {
+  ])('of revision %i of 2 to 4 is refused', async (at, code, text) => {
     for (const key of ['a', 'b', 'c']) put(api.replica, key, '1');
     api.replica.apply({ kind: 'compact', revision: revision(2) });
     expect(await api.client.failure(maintenanceService.hashKV, { revision: at })).toMatchObject({ code, text });
-    expect((await hashOf(3)).hash).not.toBe(0);
+    expect((await hashOf(2)).hash).not.toBe(0);
     expect((await hashOf(-1)).hash_revision).toBe('4');
   });
 });
@@ -141,6 +142,7 @@ describe('a snapshot', () => {
     expect(content.subarray(-16, -8).toString()).toBe('quorate1');
     expect(content.readBigUInt64BE(content.length - 8)).toBe(BigInt(image.length));
     expect(content.subarray(0, image.length)).toEqual(image);
+    for (const { version } of messages) expect(version).toBe('3.7.0');
     const remaining = messages.map(({ remaining_bytes }) => Number(remaining_bytes));
     expect(remaining.pop()).toBe(0);
     expect(Math.min(...remaining)).toBeGreaterThan(0);

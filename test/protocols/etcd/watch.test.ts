@@ -208,14 +208,11 @@ describe('a start revision', () => {
     await watch.created('a', { watch_id: 7 });
   });
 
-  it('before everything is compacted, or is the beginning for -1 while nothing is', async () => {
-    watch.create('b', { start_revision: -5 });
-    expect(await watch.next(2)).toEqual(['0@5 created', '0@0 canceled compacted -1']);
+  it('that is negative is refused, and takes no id', async () => {
     watch.create('b', { start_revision: -1 });
-    expect(await watch.next(2)).toEqual(['1@5 created', '1@5 b=1']);
-    compact(etcd.replica, 4);
-    watch.create('b', { start_revision: -1 });
-    expect(await watch.next(2)).toEqual(['2@5 created', '2@0 canceled compacted 4']);
+    expect(await watch.next(1)).toEqual([expect.stringMatching(/^-1@5 created canceled.*has been compacted/)]);
+    watch.create('b', {});
+    expect(await watch.next(1)).toEqual(['0@5 created']);
   });
 });
 

@@ -61,7 +61,7 @@ describe.skipIf(missing !== undefined)('promtool', () => {
   });
 });
 
-test('docs/operations.md names every metric and nothing else', async () => {
+test('docs/operations.md names every metric of our own and nothing else', async () => {
   const documented = await readFile(new URL('../../../docs/operations.md', import.meta.url), 'utf8');
   const rows = documented.split('\n').filter((line) => line.startsWith('| `'));
   const named = rows.flatMap((row) =>
@@ -72,5 +72,5 @@ test('docs/operations.md names every metric and nothing else', async () => {
   const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'none', takesPlain: () => true } as const;
   api = await startApi(undefined, { tls, snapshots: { saved: 0, failed: 0, lastAtMs: 0, lastBytes: 0 } });
   const { text } = await read();
-  expect([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name).sort()).toEqual(named.sort());
+  expect([...text.matchAll(/^# TYPE (?!etcd_)(\S+)/gm)].map(([, name]) => name).sort()).toEqual(named.sort());
 });

@@ -1,5 +1,7 @@
-/** Failures as etcd's JSON gateway shows them. */
+/** Failures as etcd's JSON gateway shows them. Bodies have the fields of etcd 3.7 and those of 3.5, which older clients read. */
 import { type ServerResponse, STATUS_CODES } from 'node:http';
+import { DEADLINE_EXCEEDED, FAILED_PRECONDITION, RESOURCE_EXHAUSTED } from '../../../grpc/status.js';
+import type { BodyProblem } from '../../../server/http/body.js';
 import { httpStatusOf } from '../../../server/http/http-status.js';
 import { sendJson } from '../../../server/http/responses.js';
 
@@ -9,14 +11,24 @@ export interface GatewayFailure {
   readonly details: string;
 }
 
+function gatewayStatusOf(code: number): number {
+  return code === FAILED_PRECONDITION ? 400 : httpStatusOf(code);
+}
+
 /** The whole answer. */
 export function sendFailure(response: ServerResponse, { code, details }: GatewayFailure): void {
-  sendJson(response, httpStatusOf(code), JSON.stringify({ error: details, message: details, code }));
+  sendJson(response, gatewayStatusOf(code), JSON.stringify({ error: details, message: details, code }));
 }
 
 /** The last message of a stream that has sent others. */
 export function failureMessage({ code, details }: GatewayFailure): string {
-  const status = httpStatusOf(code);
-  const error = { grpc_code: code, http_code: status, message: details, http_status: STATUS_CODES[status] };
+  const status = gatewayStatusOf(code);
+  const error = { code, grpc_code: code, http_code: status, message: details, http_status: STATUS_CODES[status] };
   return JSON.stringify({ error });
+}
+
+export function bodyFailure(problem: BodyProblem): GatewayFailure {
+  return problem === 'too large'
+    ? { code: RESOURCE_EXHAUSTED, details: 'etcdserver: request is too large' }
+    : { code: DEADLINE_EXCEEDED, details: 'the request did not arrive in time' };
 }

@@ -39,7 +39,7 @@ export class SingleGatewayCall<Out extends object> extends GatewayCaller impleme
 /** Headers that callers of a gateway mean for the server behind it begin with this; the token of a caller is a header of its own. */
 const metadataPrefix = 'grpc-metadata-';
 
-function metadataOf({ headersDistinct, headers }: IncomingMessage, key: string): string[] {
+export function metadataOf({ headersDistinct, headers }: IncomingMessage, key: string): string[] {
   const found = headersDistinct[metadataPrefix + key] ?? [];
   return key === 'authorization' && headers.authorization !== undefined ? [...found, headers.authorization] : found;
 }

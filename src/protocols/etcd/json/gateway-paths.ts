@@ -1,7 +1,7 @@
 /** Where etcd's JSON gateway serves each method. */
 
 /** The second is what gateways before 3.4 had; both mean the same. */
-const prefixes = ['/v3/', '/v3beta/'];
+export const gatewayPrefixes = ['/v3/', '/v3beta/'];
 
 const pathsOfMethods: Readonly<Record<string, readonly string[]>> = {
   '/etcdserverpb.KV/Range': ['kv/range'],
@@ -56,5 +56,5 @@ const pathsOfMethods: Readonly<Record<string, readonly string[]>> = {
 
 /** All paths of a gRPC method, such as `/etcdserverpb.KV/Put`; none for one that the gateway does not have. */
 export function gatewayPaths(method: string): readonly string[] {
-  return (pathsOfMethods[method] ?? []).flatMap((path) => prefixes.map((prefix) => prefix + path));
+  return (pathsOfMethods[method] ?? []).flatMap((path) => gatewayPrefixes.map((prefix) => prefix + path));
 }

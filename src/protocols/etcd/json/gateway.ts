@@ -1,30 +1,37 @@
-/** etcd's JSON gateway: the handlers of etcd's API over HTTP/1.1. */
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { DEADLINE_EXCEEDED, INVALID_ARGUMENT, RESOURCE_EXHAUSTED, UNKNOWN } from '../../../grpc/status.js';
+/** etcd's JSON gateway: the handlers of etcd's API over HTTP/1.1, and its streams over WebSocket too. */
+import type { Readable } from 'node:stream';
+import { INVALID_ARGUMENT, NOT_FOUND, UNKNOWN } from '../../../grpc/status.js';
 import type { Message, Method } from '../../../proto/schema.js';
 import type { Calls } from '../../../server/calls.js';
 import type { Dialect } from '../../../server/dialect.js';
 import type { Handlers } from '../../../server/handlers.js';
-import { type BodyProblem, readBody } from '../../../server/http/body.js';
 import type { HttpHandler, HttpSide } from '../../../server/http/http-side.js';
 import type { Conversation, Running } from '../../../server/message-stream.js';
 import { StreamingCall } from '../../../server/streaming-call.js';
 import { UnaryCall } from '../../../server/unary-call.js';
 import { otherEtcdError } from '../errors.js';
+import type { Exchange } from './exchange.js';
 import { sendFailure } from './failures.js';
-import { GatewayCaller, SingleGatewayCall } from './gateway-caller.js';
-import { gatewayPaths } from './gateway-paths.js';
+import { SingleGatewayCall } from './gateway-caller.js';
+import { gatewayPaths, gatewayPrefixes } from './gateway-paths.js';
+import { HttpExchange, withBody } from './http-exchange.js';
 import { readMessage } from './json-read.js';
 import { JsonStream } from './json-stream.js';
 import { JsonTexts } from './json-texts.js';
 import { JsonError } from './json-value.js';
 
 export class JsonGateway implements Handlers {
+  /** @param origins of the web pages that may call it */
   constructor(
     private readonly side: HttpSide,
     private readonly calls: Calls,
     private readonly dialect: Dialect,
-  ) {}
+    origins: readonly string[] = [],
+  ) {
+    side.cors.allow(origins, [...gatewayPrefixes, '/version', '/health']);
+    for (const prefix of gatewayPrefixes)
+      side.routeUnknown(prefix, (response) => sendFailure(response, { code: NOT_FOUND, details: 'Not Found' }));
+  }
 
   unary<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
     method: Method<Req, ReqOut, Res, ResOut>,
@@ -32,10 +39,13 @@ export class JsonGateway implements Handlers {
   ): void {
     const { calls, dialect } = this;
     const { path, request, response } = method;
+    const counts = calls.counts.of(method);
     this.serve(path, (httpRequest, httpResponse) => {
       const httpCall = new SingleGatewayCall(httpRequest, httpResponse, response);
-      const call = new UnaryCall<Res>(calls, dialect, httpCall, path, response);
-      this.withBody(httpRequest, httpResponse, (text) => call.serve(() => onCall(theMessage(request, text), call)));
+      withBody(httpRequest, httpResponse, (text) => {
+        const call = new UnaryCall<Res>(calls, dialect, httpCall, path, response, counts);
+        call.serve(() => onCall(theMessage(request, text), call));
+      });
     });
   }
 
@@ -43,23 +53,23 @@ export class JsonGateway implements Handlers {
     method: Method<Req, ReqOut, Res, ResOut>,
     onCall: (request: ReqOut, call: StreamingCall) => Running,
   ): void {
-    const { path, request, response } = method;
-    this.serve(path, (httpRequest, httpResponse) => {
-      const call = this.open(httpRequest, httpResponse, response, path);
-      this.withBody(httpRequest, httpResponse, (text) => call.run(() => onCall(theMessage(request, text), call)));
-    });
+    this.serveStream(method.path, (exchange) =>
+      exchange.readRequest((text) => {
+        const call = this.open(exchange, method);
+        call.run(() => onCall(theMessage(method.request, text), call));
+      }),
+    );
   }
 
   bidi<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
     method: Method<Req, ReqOut, Res, ResOut>,
     onCall: (call: StreamingCall) => Conversation<ReqOut>,
   ): void {
-    const { path, request, response } = method;
-    this.serve(path, (httpRequest, httpResponse) => {
-      const call = this.open(httpRequest, httpResponse, response, path);
+    this.serveStream(method.path, (exchange) => {
+      const call = this.open(exchange, method);
       call.run(() => {
         const conversation = onCall(call);
-        listen(call, httpRequest, (text) => readMessage(request, text), conversation);
+        listen(call, exchange.input, (text) => readMessage(method.request, text), conversation);
         return conversation;
       });
     });
@@ -69,37 +79,26 @@ export class JsonGateway implements Handlers {
     for (const httpPath of gatewayPaths(path)) this.side.route('POST', httpPath, handler);
   }
 
-  private open(
-    request: IncomingMessage,
-    response: ServerResponse,
-    message: Message<never, object>,
-    path: string,
-  ): StreamingCall {
+  private serveStream(path: string, onOpen: (exchange: Exchange) => void): void {
+    this.serve(path, (request, response) => onOpen(new HttpExchange(request, response)));
+    for (const httpPath of gatewayPaths(path))
+      this.side.routeWebSocket(httpPath, async (request, head) => {
+        const { acceptWebSocket } = await import('./web-socket-exchange.js');
+        acceptWebSocket(request, head, onOpen);
+      });
+  }
+
+  private open(exchange: Exchange, method: Method<never, object, never, object>): StreamingCall {
     const { calls, dialect } = this;
-    const stream = new JsonStream(response, dialect, message);
-    return new StreamingCall(calls, dialect, new GatewayCaller(request, response), stream, request, path);
+    const stream = new JsonStream(exchange, dialect, method.response, calls.counts.of(method));
+    return new StreamingCall(calls, dialect, exchange.caller, stream, exchange.input, method.path);
   }
-
-  private withBody(request: IncomingMessage, response: ServerResponse, onText: (text: string) => void): void {
-    readBody(request, (problem, body) => {
-      if (problem === undefined) return onText(body.toString());
-      // The rest of the body is still on its way.
-      response.setHeader('connection', 'close');
-      sendFailure(response, problemStatus(problem));
-    });
-  }
-}
-
-function problemStatus(problem: BodyProblem): { code: number; details: string } {
-  return problem === 'too large'
-    ? { code: RESOURCE_EXHAUSTED, details: 'etcdserver: request is too large' }
-    : { code: DEADLINE_EXCEEDED, details: 'the request did not arrive in time' };
 }
 
 /** Hands on the messages of a body as they come. One that is none ends the stream if it is the first, and what the caller has to say if it is not (etcd). */
 function listen<ReqOut extends object>(
   call: StreamingCall,
-  body: IncomingMessage,
+  body: Readable,
   read: (text: string) => ReqOut,
   conversation: Conversation<ReqOut>,
 ): void {

@@ -5,7 +5,7 @@ import { JsonError, JsonNumber, type JsonObject, type JsonValue, parseJson } fro
 
 /**
  * The message that a JSON text stands for; an empty text and null stand for an empty one. Fields go by either of their names, those that are unknown
- * are passed over, null is the same as absent; integers come as numbers or as strings, enums by name or number.
+ * are passed over, null is the same as absent; integers come as numbers or as strings, enums by name, in any case, or by number.
  * @throws JsonError
  */
 export function readMessage<In extends object, Out extends object>(message: Message<In, Out>, text: string): Out {
@@ -49,7 +49,7 @@ function readValue({ value }: FieldShape, given: JsonValue): unknown {
       return given;
     case 'enum': {
       if (typeof given !== 'string') return Number(readInteger('int32', given));
-      const number = value.numbers.get(given);
+      const number = value.numbers.get(given.toUpperCase());
       if (number === undefined) throw new JsonError(`unknown value ${JSON.stringify(given)} for enum ${value.name}`);
       return number;
     }
@@ -69,22 +69,34 @@ function readInteger(type: IntegerType, given: JsonValue): string | number {
   const number = typeof given === 'string' ? parseJson(given) : given;
   if (number === undefined) throw new JsonError('unexpected end of JSON input');
   if (!(number instanceof JsonNumber)) throw mismatch(number, type);
-  const { text } = number;
-  if (!/^-?\d+$/.test(text)) throw mismatch(number, type);
-  const integer = BigInt(text);
+  const integer = integerOf(number);
   const [least, most] = bounds[type];
-  if (integer < least || integer > most) throw mismatch(number, type);
+  if (integer === undefined || integer < least || integer > most) throw mismatch(number, type);
   return type === 'int32' || type === 'uint32' ? Number(integer) : integer.toString();
 }
 
-/** Standard or URL-safe alphabet, with padding; line breaks do not count. */
+const mostDigits = String(bounds.uint64[1]).length;
+
+/** Exact, also of `60.0` and `6e1`. Undefined: it has a fraction, or more digits than any integer type. */
+function integerOf({ text }: JsonNumber): bigint | undefined {
+  const [mantissa = '', exponent = '0'] = text.split(/e/i);
+  const [whole = '', fraction = ''] = mantissa.split('.');
+  const digits = (whole + fraction).replace(/^-?0*/, '');
+  if (digits === '') return 0n;
+  const point = digits.length - fraction.length + Number(exponent);
+  if (point <= 0 || point > mostDigits || /[^0]/.test(digits.slice(point))) return undefined;
+  const size = BigInt(digits.slice(0, point).padEnd(point, '0'));
+  return text.startsWith('-') ? -size : size;
+}
+
+/** Standard or URL-safe alphabet, with all its padding or none; line breaks do not count. */
 function readBase64(given: string): Buffer {
   const text = given.replace(/[\r\n]+/g, '');
   const bad = text.search(/[^A-Za-z\d+/_-]/);
   const digits = bad < 0 ? text.length : bad;
   const padding = text.slice(digits);
   if (padding !== '' && padding !== '=' && padding !== '==') throw badBase64(digits);
-  if (text.length % 4 !== 0 || digits % 4 === 1) throw badBase64(digits - (digits % 4));
+  if ((padding !== '' && text.length % 4 !== 0) || digits % 4 === 1) throw badBase64(digits - (digits % 4));
   return Buffer.from(text, 'base64');
 }
 

@@ -1,27 +1,27 @@
-import type { ServerResponse } from 'node:http';
 import type { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
+import { CANCELLED, OK } from '../../../grpc/status.js';
 import type { Message } from '../../../proto/schema.js';
+import type { MethodCounts } from '../../../server/call-counts.js';
 import type { Dialect } from '../../../server/dialect.js';
 import type { ClosableStream } from '../../../server/streaming-call.js';
-import { failureMessage, sendFailure } from './failures.js';
+import type { Exchange } from './exchange.js';
 import { writeMessage } from './json-write.js';
 
-/**
- * The answering half of a stream as HTTP chunks. Each message is one line and one chunk: clients are known that take a chunk for a message, and others
- * that take a line for one.
- */
+/** The answering half of a stream, as JSON texts. */
 export class JsonStream implements ClosableStream {
   private full = false;
   private ended = false;
   private drained: () => void = () => {};
 
   constructor(
-    private readonly response: ServerResponse,
+    private readonly exchange: Exchange,
     private readonly dialect: Dialect,
     private readonly message: Message<never, object>,
+    private readonly counts: MethodCounts,
   ) {
-    response.on('drain', () => {
+    counts.onStart();
+    exchange.onDrain(() => {
       if (!this.full || this.ended) return;
       this.full = false;
       this.drained();
@@ -30,9 +30,8 @@ export class JsonStream implements ClosableStream {
 
   write(bytes: Buffer): boolean {
     if (this.ended) return false;
-    this.begin();
-    this.response.write(`{"result":${writeMessage(this.message, bytes)}}\n`);
-    this.full = this.response.writableLength >= limits.watchQueueBytes;
+    this.exchange.send(`{"result":${writeMessage(this.message, bytes)}}`);
+    this.full = this.exchange.waitingBytes >= limits.watchQueueBytes;
     return !this.full;
   }
 
@@ -43,24 +42,13 @@ export class JsonStream implements ClosableStream {
   end(error?: QuorateError): void {
     if (this.ended) return;
     this.ended = true;
-    if (error) this.fail(error);
-    else {
-      this.begin();
-      this.response.end();
-    }
+    const failure = error && this.dialect.statusOf(error);
+    this.counts.onEnd(failure?.code ?? OK);
+    this.exchange.end(failure);
   }
 
   close(): void {
+    if (!this.ended) this.counts.onEnd(CANCELLED);
     this.ended = true;
-  }
-
-  private begin(): void {
-    if (!this.response.headersSent) this.response.writeHead(200, { 'content-type': 'application/json' });
-  }
-
-  private fail(error: QuorateError): void {
-    const status = this.dialect.statusOf(error);
-    if (this.response.headersSent) this.response.end(failureMessage(status));
-    else sendFailure(this.response, status);
   }
 }

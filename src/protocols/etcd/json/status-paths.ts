@@ -8,66 +8,82 @@ import { queryOf } from '../../../server/http/target.js';
 import { etcdTextOf } from '../errors.js';
 import { etcdClusterVersion, etcdVersion } from '../version.js';
 
+/** What is wrong; undefined: nothing. */
+type Problem = string | undefined;
+/** By name. A check that waits gives up when the response is closed. */
+type Checks = Readonly<Record<string, (response: ServerResponse) => Problem | Promise<Problem>>>;
+
 /** @param isServing false: this member is on its way up or down, whatever it knows of the cluster */
 export function serveStatusPaths(side: HttpSide, calls: Calls, isServing: () => boolean): void {
-  side.route('GET', '/version', (_request, response) =>
-    sendJson(response, 200, JSON.stringify({ etcdserver: etcdVersion, etcdcluster: etcdClusterVersion })),
-  );
-  side.route('GET', '/health', (request, response) => onHealth(calls, request, response));
+  const versions = { etcdserver: etcdVersion, etcdcluster: etcdClusterVersion, storage: etcdClusterVersion };
+  side.route('GET', '/version', (_request, response) => sendJson(response, 200, JSON.stringify(versions)));
+  side.route('GET', '/health', (request, response) => void onHealth(calls, request, response));
   serveProbes(side, calls, isServing);
 }
 
 /** Whether the process lives, and whether it can serve. */
 export function serveProbes(side: HttpSide, calls: Calls, isServing: () => boolean): void {
-  side.route('GET', '/livez', (request, response) => sendChecks(request, response, [['serializable_read', undefined]]));
-  side.route('GET', '/readyz', (request, response) => onReady(calls, isServing, request, response));
+  const { replica } = calls;
+  const isLearner = () => replica.members.some(({ id, learner }) => id === replica.memberId && learner);
+  const ready: Checks = {
+    data_corruption: () => corruptionOf(calls),
+    serializable_read: () => (calls.stopping || replica.isBehind ? 'the member is recovering or stopping' : undefined),
+    linearizable_read: (response) => {
+      if (replica.differsFromMajority) return 'the member differs from the majority';
+      return isServing() ? confirm(calls, response) : 'the member has no leader, or is starting or stopping';
+    },
+    non_learner: () => (isLearner() ? 'the member is a learner' : undefined),
+  };
+  serveChecks(side, '/livez', { serializable_read: () => undefined }, () => []);
+  // Unlike etcd's, a learner serves every call: it is ready.
+  serveChecks(side, '/readyz', ready, () => (isLearner() ? ['non_learner'] : []));
 }
 
-/** Healthy: it holds what the others hold, there is a leader, and it is confirmed unless `?serializable=true`. */
-function onHealth(calls: Calls, request: IncomingMessage, response: ServerResponse): void {
-  if (calls.replica.differsFromMajority) {
-    sendHealth(response, 'ALARM CORRUPT');
-    return;
-  }
-  if (calls.replica.status().leader === undefined) {
-    sendHealth(response, 'RAFT NO LEADER');
-    return;
-  }
-  if (queryOf(request).get('serializable') === 'true') sendHealth(response, undefined);
-  else confirm(calls, response, (problem) => sendHealth(response, problem && `RANGE ERROR:${problem}`));
+/** Each check at a path of its own, and at the root all that are neither waived nor named by `?exclude`. */
+function serveChecks(side: HttpSide, root: string, checks: Checks, waived: () => readonly string[]): void {
+  const all = Object.entries(checks);
+  side.route('GET', root, (request, response) => {
+    const excluded = [...queryOf(request).getAll('exclude'), ...waived()];
+    void runChecks(request, response, Object.fromEntries(all.filter(([name]) => !excluded.includes(name))));
+  });
+  for (const [name, check] of all)
+    side.route('GET', `${root}/${name}`, (request, response) => void runChecks(request, response, { [name]: check }));
 }
 
-function sendHealth(response: ServerResponse, reason: string | undefined): void {
-  if (reason === undefined) sendJson(response, 200, JSON.stringify({ health: 'true' }));
-  else sendJson(response, 503, JSON.stringify({ health: 'false', reason }));
+/** Answers `ok`, or each check on a line of its own when one failed or `?verbose` asks for them. */
+async function runChecks(request: IncomingMessage, response: ServerResponse, checks: Checks): Promise<void> {
+  const problems = await Promise.all(Object.values(checks).map((check) => check(response)));
+  const lines = Object.keys(checks)
+    .map((name, i) => (problems[i] === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${problems[i]}\n`))
+    .join('');
+  if (problems.some((problem) => problem !== undefined)) sendText(response, 503, lines);
+  else sendText(response, 200, `${queryOf(request).has('verbose') ? lines : ''}ok\n`);
 }
 
-function onReady(calls: Calls, isServing: () => boolean, request: IncomingMessage, response: ServerResponse): void {
-  const { differsFromMajority, alarms, memberId } = calls.replica;
-  if (differsFromMajority) {
-    const problem = alarms.find(({ kind, member }) => kind === 'corrupt' && member === memberId)?.message;
-    sendChecks(request, response, [['data_corruption', problem]]);
-  } else if (!isServing())
-    sendChecks(request, response, [['linearizable_read', 'the member has no leader, or is starting or stopping']]);
-  else confirm(calls, response, (problem) => sendChecks(request, response, [['linearizable_read', problem]]));
+async function onHealth(calls: Calls, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const reason = (await healthProblem(calls, queryOf(request), response)) ?? '';
+  sendJson(response, reason ? 503 : 200, JSON.stringify({ health: String(!reason), reason }));
+}
+
+async function healthProblem(calls: Calls, query: URLSearchParams, response: ServerResponse): Promise<Problem> {
+  if (calls.replica.differsFromMajority && !query.getAll('exclude').includes('CORRUPT')) return 'ALARM CORRUPT';
+  // Liveness probes ask so: to restart a member brings no quorum back.
+  if (query.get('serializable') === 'true') return undefined;
+  if (calls.replica.status().leader === undefined) return 'RAFT NO LEADER';
+  const problem = await confirm(calls, response);
+  return problem && `RANGE ERROR:${problem}`;
+}
+
+function corruptionOf({ replica: { differsFromMajority, alarms, memberId } }: Calls): Problem {
+  if (!differsFromMajority) return undefined;
+  return alarms.find(({ kind, member }) => kind === 'corrupt' && member === memberId)?.message;
 }
 
 /** Asks the cluster whether this member is up to date, as a linearizable read does. */
-function confirm(calls: Calls, response: ServerResponse, done: (problem: string | undefined) => void): void {
-  const deadline = performance.now() + limits.etcdWaitMs;
-  const waiting = calls.replica.readBarrier(deadline, (error) => done(error && etcdTextOf(error).text));
-  response.on('close', () => waiting.cancel());
-}
-
-/** Name of a check, and what is wrong. */
-type Check = readonly [string, string | undefined];
-
-/** `ok`, or each check on a line of its own when one failed or `?verbose` asks for them. */
-function sendChecks(request: IncomingMessage, response: ServerResponse, checks: readonly Check[]): void {
-  const healthy = checks.every(([, problem]) => problem === undefined);
-  const lines = checks.map(([name, problem]) =>
-    problem === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${problem}\n`,
-  );
-  const verbose = !healthy || queryOf(request).has('verbose');
-  sendText(response, healthy ? 200 : 503, `${verbose ? lines.join('') : ''}${healthy ? 'ok\n' : ''}`);
+function confirm(calls: Calls, response: ServerResponse): Promise<Problem> {
+  return new Promise((resolve) => {
+    const deadline = performance.now() + limits.etcdWaitMs;
+    const waiting = calls.replica.readBarrier(deadline, (error) => resolve(error && etcdTextOf(error).text));
+    response.on('close', () => waiting.cancel());
+  });
 }

@@ -80,7 +80,7 @@ describe('a call', () => {
       'etcdserver: mvcc: required revision is a future revision',
     ],
     ['/v3/lease/revoke', '{"ID":"77"}', 404, 5, 'etcdserver: requested lease not found'],
-    ['/v3/auth/authenticate', '', 412, 9, 'etcdserver: authentication is not enabled'],
+    ['/v3/auth/authenticate', '', 400, 9, 'etcdserver: authentication is not enabled'],
     ['/v3/maintenance/downgrade', '{}', 501, 12, undefined],
     ['/v3/election/leader', '{}', 500, 2, 'election: no leader'],
     ['/v3/kv/range', '{bad', 400, 3, "invalid character 'b' looking for beginning of object key string"],
@@ -152,11 +152,11 @@ describe('a call', () => {
 });
 
 describe('the paths', () => {
-  test('of every method of etcd are served, but no others', async () => {
+  test('of every method but RangeStream are served, and no others', async () => {
     const services = Object.entries(etcd).filter(([name]) => name.endsWith('Service'));
     const methods = services.flatMap(([, service]) => Object.values(service as Record<string, { path: string }>));
     expect(methods.length).toBeGreaterThan(40);
-    for (const { path } of methods) {
+    for (const { path } of methods.filter((method) => method !== etcd.kVService.rangeStream)) {
       const paths = gatewayPaths(path);
       expect(paths.length, path).toBeGreaterThan(1);
       for (const each of paths) expect((await get(api.server.port, each)).status, each).toBe(405);
@@ -295,6 +295,7 @@ describe('a stream', () => {
     await stream.untilEnd();
     expect(await stream.message(1)).toEqual({
       error: {
+        code: 14,
         grpc_code: 14,
         http_code: 503,
         message: 'etcdserver: server stopped',

@@ -1,5 +1,5 @@
 /**
- * The proto3 JSON mapping. What is refused, with which words, and what is let through was seen at the gateway of etcd 3.4.
+ * The proto3 JSON mapping. Numbers and bytes are read as by etcd 3.7; the words of refusals are those of 3.4.
  */
 import { describe, expect, test } from 'vitest';
 import { limits } from '../../../../src/base/limits.js';
@@ -49,6 +49,10 @@ describe('a request', () => {
     ['{"TTL":9223372036854775807}', '9223372036854775807'],
     ['{"TTL":-9223372036854775808}', '-9223372036854775808'],
     ['{"TTL":-0}', '0'],
+    ['{"TTL":60.0}', '60'],
+    ['{"TTL":-0.06E+3}', '-60'],
+    ['{"TTL":"600e-1"}', '60'],
+    ['{"TTL":9.223372036854775807e18}', '9223372036854775807'],
     ['{"TTL":"-5"}', '-5'],
   ])('keeps every digit of %s', (text, ttl) => {
     expect(readMessage(LeaseGrantRequest, text).TTL).toBe(ttl);
@@ -60,6 +64,7 @@ describe('a request', () => {
 
   test('may give an enum by name or by number, also an unknown number', () => {
     expect(range('{"sort_order":"DESCEND"}').sort_order).toBe(2);
+    expect(range('{"sort_order":"descend"}').sort_order).toBe(2);
     expect(range('{"sortOrder":2}').sort_order).toBe(2);
     expect(range('{"sort_order":9}').sort_order).toBe(9);
   });
@@ -98,11 +103,11 @@ describe('a request', () => {
     ['{"key":"\\"', 'unexpected EOF'],
     ['{"key":"***"}', 'illegal base64 data at input byte 0'],
     ['{"key":"Zm9v*"}', 'illegal base64 data at input byte 4'],
-    ['{"key":"Zm9"}', 'illegal base64 data at input byte 0'],
+    ['{"key":"Zg="}', 'illegal base64 data at input byte 0'],
     ['{"key":"Zm9vZg=="}x', undefined],
     ['{"key":5}', 'json: cannot unmarshal number into Go value of type []uint8'],
     ['{"limit":1.5}', 'json: cannot unmarshal number 1.5 into Go value of type int64'],
-    ['{"limit":1e0}', 'json: cannot unmarshal number 1e0 into Go value of type int64'],
+    ['{"limit":1e999999999}', 'json: cannot unmarshal number 1e999999999 into Go value of type int64'],
     ['{"limit":9223372036854775808}', 'json: cannot unmarshal number 9223372036854775808 into Go value of type int64'],
     ['{"limit":"x"}', "invalid character 'x' looking for beginning of value"],
     ['{"limit":true}', 'json: cannot unmarshal bool into Go value of type int64'],

@@ -16,13 +16,13 @@ test('the version is plain numbers', async () => {
   const { status, type, text } = await read('/version');
   expect([status, type]).toEqual([200, 'application/json']);
   const version = JSON.parse(text) as { etcdserver: string; etcdcluster: string };
-  expect(version.etcdserver).toMatch(/^3\.5\.\d+$/);
-  expect(version.etcdcluster).toBe('3.5.0');
+  expect(version.etcdserver).toMatch(/^3\.7\.\d+$/);
+  expect(version.etcdcluster).toBe('3.7.0');
 });
 
 describe('health', () => {
   test('is good with a leader that answers', async () => {
-    expect(await read('/health')).toMatchObject({ status: 200, text: '{"health":"true"}' });
+    expect(await read('/health')).toMatchObject({ status: 200, text: '{"health":"true","reason":""}' });
   });
 
   test('is bad without a leader', async () => {
@@ -30,7 +30,8 @@ describe('health', () => {
     expect(await read('/health')).toMatchObject({ status: 503, text: '{"health":"false","reason":"RAFT NO LEADER"}' });
   });
 
-  test('needs no answer of the leader if asked so', async () => {
+  test('needs no leader if asked so', async () => {
+    api.replica.leader = undefined;
     api.replica.quorum = false;
     expect(await read('/health?serializable=true')).toMatchObject({ status: 200 });
   });
@@ -56,8 +57,22 @@ describe('readiness', () => {
     api.replica.leader = undefined;
     expect(await read('/readyz')).toMatchObject({
       status: 503,
-      text: '[-]linearizable_read failed: the member has no leader, or is starting or stopping\n',
+      text: expect.stringContaining('[+]serializable_read ok\n[-]linearizable_read failed: the member has no leader'),
     });
+  });
+
+  test('can leave out a check, or make only one', async () => {
+    api.replica.leader = undefined;
+    expect((await read('/readyz?exclude=nothing&exclude=linearizable_read')).status).toBe(200);
+    expect((await read('/readyz?exclude=serializable_read')).status).toBe(503);
+    expect((await read('/readyz/serializable_read')).status).toBe(200);
+    expect((await read('/readyz/linearizable_read')).status).toBe(503);
+  });
+
+  test('is that of a learner too, which says what it is when asked', async () => {
+    Object.assign(api.replica, { members: api.replica.members.map((member) => ({ ...member, learner: true })) });
+    expect((await read('/readyz')).status).toBe(200);
+    expect((await read('/readyz/non_learner')).status).toBe(503);
   });
 
   test('ends before the member stops', async () => {

@@ -1,0 +1,99 @@
+/** `KV.RangeStream`: a range of one revision, read page by page as fast as the caller takes it. */
+import { Code } from '../../base/errors.js';
+import { revision as revisionOf } from '../../base/ids.js';
+import { confined } from '../../machine/auth/key-rights.js';
+import { isPlain } from '../../machine/range.js';
+import type { RangeQuery } from '../../machine/types.js';
+import { need } from '../../model/grant.js';
+import { type RangeRequest, RangeResponse } from '../../proto/etcd.js';
+import { sectionSize } from '../../proto/varint.js';
+import { WireWriter } from '../../proto/wire-writer.js';
+import type { Waiting } from '../../replica/types.js';
+import type { Running } from '../../server/message-stream.js';
+import type { StreamingCall } from '../../server/streaming-call.js';
+import { etcdError, otherEtcdError } from './errors.js';
+import { etcdHeader } from './header.js';
+import { itemsAnswer } from './hot-answers.js';
+import { rangeQueryOf } from './range.js';
+import { PlainPages } from './range-pages.js';
+import { checkLeader } from './watch-leader.js';
+
+/** The one field of RangeStreamResponse. */
+const RANGE_RESPONSE = 1;
+
+export function streamRange(request: RangeRequest, call: StreamingCall): Running {
+  checkLeader(call);
+  const query = streamedQueryOf(request);
+  call.require(need.keys('read', query.key, query.end));
+  return new RangeStream(call, query).start(request.serializable);
+}
+
+/** Kubernetes takes UNIMPLEMENTED to mean that the server has no such method: nothing else here may fail with it. */
+function streamedQueryOf(request: RangeRequest): RangeQuery {
+  const query = rangeQueryOf(request);
+  if (query.sortTarget !== 'key' || query.sortOrder === 'descend')
+    throw otherEtcdError(Code.UNIMPLEMENTED, 'RangeStream does not support custom sort orders');
+  if (!isPlain(query)) throw otherEtcdError(Code.UNIMPLEMENTED, 'RangeStream does not support revision filters');
+  return { ...query, revision: revisionOf(Math.max(0, query.revision)) };
+}
+
+class RangeStream implements Running {
+  private barrier: Waiting | undefined;
+  private showsReserved = false;
+  private over = false;
+
+  constructor(
+    private readonly call: StreamingCall,
+    private readonly query: RangeQuery,
+  ) {}
+
+  start(serializable: boolean): this {
+    const { call, query } = this;
+    if (serializable && query.revision <= call.revision && !call.replica.isBehind) this.read();
+    else this.barrier = call.readBarrier(call.waitUntil, (error) => (error ? call.fail(error) : this.read()));
+    return this;
+  }
+
+  cancel(): void {
+    this.over = true;
+    this.barrier?.cancel();
+  }
+
+  /** To go on without the keys under /quorate/ would pass a part of the range for the whole. */
+  checkRights(): void {
+    if (this.showsReserved && this.call.rights.hidesReserved(this.query)) throw etcdError('PermissionDenied');
+  }
+
+  private read(): void {
+    const { call } = this;
+    const query = confined(call.rights, this.query);
+    this.showsReserved = !query.hidesReserved;
+    const pages = new PlainPages(query, call.revision);
+    const goOn = () => call.inTurns(() => this.over || !this.sendPage(pages));
+    call.onDrain(goOn);
+    goOn();
+  }
+
+  /** @returns whether there is another page, and room for it */
+  private sendPage(pages: PlainPages): boolean {
+    const { call } = this;
+    const isLast = pages.next(call.machine);
+    const items = itemsAnswer(pages.take());
+    // Pages behind the limit are only counted.
+    if (!isLast) return items.length === 0 || call.write(messageOf(items));
+    const { more, count } = pages.result;
+    const summary = RangeResponse.encode({ header: etcdHeader(call.replica, pages.current), more, count });
+    call.write(messageOf(items, summary));
+    call.end();
+    return false;
+  }
+}
+
+/** @param parts encoded fields of one RangeResponse */
+function messageOf(...parts: readonly Buffer[]): Buffer {
+  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  const writer = new WireWriter(sectionSize(length));
+  writer.section(RANGE_RESPONSE, length);
+  for (const part of parts) writer.bytes(part);
+  return writer.written;
+}

@@ -1,0 +1,33 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { targetOf } from './target.js';
+
+const preflightSeconds = 600;
+
+/** Which web pages of other sites may call which paths, and read the answers. Never with cookies. */
+export class Cors {
+  private readonly prefixesOfOrigins = new Map<string, readonly string[]>();
+
+  allow(origins: readonly string[], prefixes: readonly string[]): void {
+    for (const origin of origins) this.prefixesOfOrigins.set(origin, prefixes);
+  }
+
+  allows(request: IncomingMessage): boolean {
+    const prefixes = this.prefixesOfOrigins.get(request.headers.origin ?? '');
+    return prefixes?.some((prefix) => targetOf(request).path.startsWith(prefix)) ?? false;
+  }
+}
+
+/** Lets the page of a request that is allowed read the answer. */
+export function shareAnswer({ headers }: IncomingMessage, response: ServerResponse): void {
+  response.setHeader('access-control-allow-origin', headers.origin ?? '').setHeader('vary', 'origin');
+}
+
+export function answerPreflight({ headers }: IncomingMessage, response: ServerResponse): void {
+  response.writeHead(200, {
+    'access-control-allow-methods': 'GET, POST',
+    'access-control-allow-headers': headers['access-control-request-headers'] ?? '',
+    'access-control-max-age': String(preflightSeconds),
+    'content-length': 0,
+  });
+  response.end();
+}

@@ -1,0 +1,26 @@
+/** Calls, under the names and labels that gRPC servers in Go have for them. */
+import type { CallCounts, MethodCounts } from '../call-counts.js';
+import type { Labels, MetricsPage } from './metrics-page.js';
+
+const codeNames = [
+  ...['OK', 'Canceled', 'Unknown', 'InvalidArgument', 'DeadlineExceeded', 'NotFound', 'AlreadyExists'],
+  ...['PermissionDenied', 'ResourceExhausted', 'FailedPrecondition', 'Aborted', 'OutOfRange', 'Unimplemented'],
+  ...['Internal', 'Unavailable', 'DataLoss', 'Unauthenticated'],
+];
+
+export function addGrpcCalls(page: MetricsPage, counts: CallCounts): void {
+  const methods = counts.used();
+  const started = methods.map((each) => [labelsOf(each), each.started] as const);
+  page.counter('grpc_server_started_total', 'Calls that have begun.', started);
+  // Also the zeros: rate() does not see the step with which a series begins.
+  const ended = methods.flatMap((each) =>
+    codeNames.map((grpc_code, code) => [{ grpc_code, ...labelsOf(each) }, each.ended[code] ?? 0] as const),
+  );
+  page.counter('grpc_server_handled_total', 'Calls that have ended, by their code.', ended);
+}
+
+function labelsOf({ method: { path, requestStream, responseStream } }: MethodCounts): Labels {
+  const [, grpc_service = '', grpc_method = ''] = path.split('/');
+  const stream = requestStream ? 'bidi_stream' : 'server_stream';
+  return { grpc_method, grpc_service, grpc_type: responseStream ? stream : 'unary' };
+}

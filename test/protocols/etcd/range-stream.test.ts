@@ -1,0 +1,122 @@
+/** Ranges of many pages. test/etcd/fuzz compares short ones, and the refusals, with etcd's. */
+import { beforeEach, expect, test } from 'vitest';
+import type { QuorateError } from '../../../src/base/errors.js';
+import { type Key, NO_LEASE } from '../../../src/base/ids.js';
+import { limits } from '../../../src/base/limits.js';
+import { parseGrant } from '../../../src/model/grant-text.js';
+import { kVService, RangeRequest, type RangeRequestIn, type RangeResponse } from '../../../src/proto/etcd.js';
+import { putOf } from '../../../src/protocols/etcd/lock-steps.js';
+import { streamRange } from '../../../src/protocols/etcd/range-stream.js';
+import { FakeReplica } from '../../support/fake-replica.js';
+import { streamingCall } from '../../support/streaming-call.js';
+import { until } from '../../support/until.js';
+import { Users } from '../../support/users.js';
+import { b, shown } from './etcd-words.js';
+import { compact } from './watch-fixture.js';
+
+const keys = Array.from({ length: 2.5 * limits.pageItems }, (_, i) => `k${String(i).padStart(5, '0')}`);
+const pairs = keys.map((key) => `${key}=old`);
+let replica: FakeReplica;
+beforeEach(() => {
+  replica = new FakeReplica();
+  for (let at = 0; at < keys.length; at += 100) put(keys.slice(at, at + 100), 'old');
+});
+
+function put(names: readonly string[], value: string): void {
+  const success = names.map((key) => putOf(key as Key, b(value), NO_LEASE));
+  replica.apply({ kind: 'txn', compares: [], success, failure: [], ownsRecords: true });
+}
+
+/** A caller whose stream is full after its first message, until it reads the rest. */
+class SlowReader {
+  readonly parts: RangeResponse[] = [];
+  readonly call = streamingCall(replica, this, (thrown): void => this.call.stop(thrown as QuorateError));
+  private status: string | undefined;
+  private drained = () => {};
+
+  constructor(request: RangeRequestIn = {}) {
+    const all = RangeRequest.encode({ key: b('\0'), range_end: b('\0'), ...request });
+    this.call.run(() => streamRange(RangeRequest.decode(all), this.call));
+  }
+
+  write(message: Buffer): boolean {
+    const { range_response } = kVService.rangeStream.response.decode(message);
+    return range_response !== null && this.parts.push(range_response) > 1;
+  }
+
+  onDrain(callback: () => void): void {
+    this.drained = callback;
+  }
+
+  end(error?: QuorateError): void {
+    this.status ??= error?.reason ?? 'ok';
+  }
+
+  get pairs(): string[] {
+    return this.parts.flatMap(({ kvs }) => shown(kvs));
+  }
+
+  begun(): Promise<this> {
+    return until('a page is there', () => this.parts.length > 0 && this);
+  }
+
+  readRest(): Promise<string> {
+    this.drained();
+    return until('it has ended', () => this.status);
+  }
+}
+
+test('pages wait for the reader, are of one revision, and only the last has header and count', async () => {
+  const { revision } = replica.machine;
+  const reader = await new SlowReader().begun();
+  expect(reader.parts).toHaveLength(1);
+  put([...keys.slice(-5), 'later'], 'new');
+  expect(await reader.readRest()).toBe('ok');
+  expect(reader.pairs).toEqual(pairs);
+  expect(reader.parts).toMatchObject([
+    { header: null, count: '0', more: false },
+    { header: null, count: '0', more: false },
+    { header: { revision: String(revision) }, count: String(keys.length), more: false },
+  ]);
+});
+
+test.each([5, limits.pageItems, limits.pageItems + 1, keys.length])('a limit of %i counts the rest', async (limit) => {
+  const reader = await new SlowReader({ limit }).begun();
+  await reader.readRest();
+  expect(reader.pairs).toEqual(pairs.slice(0, limit));
+  expect(reader.parts.at(-1)).toMatchObject({ count: String(keys.length), more: limit < keys.length });
+});
+
+test('large values make short pages', async () => {
+  for (const key of ['a', 'b', 'c']) put([key], 'x'.repeat(limits.pageBytes / 2));
+  const reader = await new SlowReader({ range_end: b('d') }).begun();
+  await reader.readRest();
+  expect(reader.parts.map(({ kvs }) => kvs.length)).toEqual([1, 1, 1]);
+});
+
+test('a compaction that passes its revision ends it', async () => {
+  const reader = await new SlowReader().begun();
+  put(['later'], 'new');
+  compact(replica, replica.machine.revision);
+  expect(await reader.readRest()).toBe('REVISION_COMPACTED');
+});
+
+test('only a serializable one is answered without a quorum; the other waits until its caller goes', async () => {
+  replica.quorum = false;
+  const waiting = new SlowReader();
+  await new SlowReader({ serializable: true }).begun();
+  expect([waiting.parts, replica.waiting]).toEqual([[], 1]);
+  waiting.call.onOver();
+  expect(replica.waiting).toBe(0);
+});
+
+test('reserved keys are left out for who may not see them, and one that began with them ends', async () => {
+  put(['/quorate/hidden'], 'x');
+  const earlier = await new SlowReader().begun();
+  new Users(replica).enable().change({ action: 'addRole', role: 'anonymous', grants: [parseGrant('key read *')] });
+  earlier.call.checkRights();
+  expect(await earlier.readRest()).toBe('PERMISSION_DENIED');
+  const later = await new SlowReader().begun();
+  await later.readRest();
+  expect(later.pairs).toEqual(pairs);
+});
