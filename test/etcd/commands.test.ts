@@ -1,24 +1,15 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { startBoth } from './both-stores.js';
-import { compareCommands } from './commands/compare.js';
-import { missingEtcd } from './etcd-cluster.js';
-import type { Store } from './store.js';
+import { expect, test } from 'vitest';
+import { compareCommands, missingRecording } from './commands/compare.js';
+import { startQuorate } from './quorate-cluster.js';
+import { withStore } from './store.js';
 
-const missing = missingEtcd();
+const missing = missingRecording();
 if (missing !== undefined) console.warn(missing);
 
-describe.skipIf(missing !== undefined)('etcdctl', () => {
-  let stores: Store[] = [];
-  beforeAll(async () => {
-    stores = await startBoth(1);
-  });
-  afterAll(async () => {
-    for (const store of stores) await store.stop();
-  });
-
-  test('prints the same as with etcd', async () => {
-    const { commands, differences } = await compareCommands(stores, { whole: false });
-    expect(differences).toEqual([]);
-    expect(commands).toBeGreaterThan(90);
-  });
+test.skipIf(missing !== undefined)('etcdctl prints the same as with etcd', async () => {
+  const { transcript, differences } = await withStore(startQuorate(1), (ours) =>
+    compareCommands('recorded', ours, { etcdctl: 'etcdctl', whole: false }),
+  );
+  expect(differences).toEqual([]);
+  expect(transcript.length).toBeGreaterThan(90);
 });

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { buildEtcd } from '../support/etcd-programs.js';
 import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 import type { Store } from './store.js';
@@ -21,6 +22,11 @@ interface EtcdOptions {
   readonly program?: string;
   /** Further ones, or others, for the member with this client URL. */
   readonly flags?: (url: string) => readonly string[];
+}
+
+/** Of the version that Quorate is compared with, where EtcdCluster by itself takes the installed one. */
+export function startPinnedEtcd(members: number, flags: readonly string[] = []): Promise<Store> {
+  return EtcdCluster.start(members, { program: buildEtcd(), flags: () => flags });
 }
 
 export class EtcdCluster implements Store {
@@ -59,6 +65,10 @@ export class EtcdCluster implements Store {
       throw new Error(`etcd did not come up:\n${cluster.output}`, { cause: error });
     }
     return cluster;
+  }
+
+  get pids(): number[] {
+    return this.processes.flatMap(({ pid }) => pid ?? []);
   }
 
   async stop(): Promise<void> {

@@ -1,20 +1,33 @@
 /** Answers of the JSON gateway in a form that is equal if the gateways behave the same. */
-import type { GatewayCall } from './gateway-calls.js';
+import { type GatewayCall, gatewayCalls } from './gateway-calls.js';
+import type { Transcript } from './recorded.js';
+import type { Store } from './store.js';
 
 /** Only whether they are there, and whether as a text or as a number, can be compared. */
 const masked = new Set([
   ...['cluster_id', 'member_id', 'raft_term', 'leader', 'dbSize', 'dbSizeInUse', 'raftIndex', 'raftTerm', 'hash'],
-  ...['raftAppliedIndex', 'version', 'etcdserver', 'etcdcluster', 'peerURLs', 'clientURLs', 'name'],
+  ...['raftAppliedIndex', 'dbSizeQuota', 'peerURLs', 'clientURLs', 'name'],
 ]);
 
-export async function gatewayAnswer(endpoint: string, { method = 'POST', path, body }: GatewayCall): Promise<string> {
+export async function gatewayAnswers({ endpoints: [endpoint = ''] }: Store): Promise<Transcript<string[]>> {
+  const transcript: Transcript<string[]> = [];
+  for (const call of gatewayCalls) transcript.push([`${call.path} ${call.body}`, await answerTo(endpoint, call)]);
+  return transcript;
+}
+
+async function answerTo(endpoint: string, { method = 'POST', path, body }: GatewayCall): Promise<string[]> {
   const response = await fetch(`http://${endpoint}${path}`, {
     method,
     ...(method === 'GET' ? {} : { body, headers: { 'content-type': 'application/json' } }),
   });
   // The page for a path that is not there is for people.
   const text = response.status === 404 && !isJson(response) ? '' : await response.text();
-  return [`HTTP ${response.status}`, ...text.split('\n').flatMap(linesOf)].join('\n');
+  return [`HTTP ${response.status}`, ...text.split('\n').flatMap(linesOf).filter(isCompared).sort()];
+}
+
+/** Not `error`, which we keep for clients of 3.5, nor the words in which a parser refuses a body. */
+function isCompared(line: string): boolean {
+  return !/^\/error "|^\/message "(?:proto:|json:|illegal base64|invalid character)/.test(line);
 }
 
 function isJson({ headers }: Response): boolean {
@@ -24,7 +37,7 @@ function isJson({ headers }: Response): boolean {
 function linesOf(line: string): string[] {
   if (line === '') return [];
   try {
-    return leaves(JSON.parse(line) as unknown, '').sort();
+    return leaves(JSON.parse(line) as unknown, '');
   } catch {
     return [line];
   }

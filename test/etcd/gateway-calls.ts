@@ -1,4 +1,4 @@
-/** Calls of the JSON gateway that both must answer alike, in order. */
+/** Calls of the JSON gateway that both must answer alike, in order. Where they differ on purpose, test/protocols/etcd/json has the tests. */
 export interface GatewayCall {
   /** POST unless told. */
   readonly method?: string;
@@ -15,11 +15,11 @@ const value = base64('value');
 
 const posts: readonly (readonly [path: string, ...bodies: string[]])[] = [
   ['/v3/kv/put', JSON.stringify({ key, value }), JSON.stringify({ key, value, prev_kv: true }), '{}', '', 'x'],
-  ['/v3/kv/put', '{"key":"not base64!"}', '{"key":5}', '[]', 'null', `{"key":"${key}","unknown":1}`],
+  ['/v3/kv/put', '{"key":"not base64!"}', '{"key":5}', '[]', `{"key":"${key}","unknown":1}`],
   ['/v3/kv/put', `{"key":"${key}","value":"${value}","lease":"12345"}`, `{"key":"${key}","prevKv":true}`],
   ['/v3/kv/range', JSON.stringify({ key }), JSON.stringify({ key: base64('missing') }), '{}'],
   ['/v3/kv/range', JSON.stringify({ key, sort_order: 'DESCEND', sortTarget: 'VALUE', limit: '1' })],
-  ['/v3/kv/range', JSON.stringify({ key, sort_order: 2, limit: 1 }), JSON.stringify({ key, sort_order: 'SIDEWAYS' })],
+  ['/v3/kv/range', JSON.stringify({ key, sort_order: 2, limit: 1 })],
   ['/v3/kv/range', JSON.stringify({ key, revision: 1_000_000 }), JSON.stringify({ key, revision: '1000000' })],
   ['/v3/kv/range', JSON.stringify({ key, revision: 'one' }), JSON.stringify({ key, count_only: true })],
   [
@@ -40,7 +40,6 @@ const posts: readonly (readonly [path: string, ...bodies: string[]])[] = [
       failure: [{ request_range: { key } }],
     }),
     JSON.stringify({ success: [{ request_put: { key } }, { request_put: { key } }] }),
-    JSON.stringify({ compare: [{ key, target: 'NOTHING' }] }),
     '{}',
   ],
   ['/v3/kv/deleterange', JSON.stringify({ key, prev_kv: true }), JSON.stringify({ key }), '{}'],
@@ -57,20 +56,30 @@ const posts: readonly (readonly [path: string, ...bodies: string[]])[] = [
   ['/v3/cluster/member/list', '{}'],
   ['/v3/cluster/member/remove', '{"ID":4711}'],
   ['/v3/maintenance/status', '{}'],
-  ['/v3/maintenance/alarm', '{}', '{"action":"GET"}', '{"action":"NONSENSE"}'],
+  ['/v3/maintenance/alarm', '{}', '{"action":"GET"}'],
   ['/v3/maintenance/defragment', '{}'],
   ['/v3/auth/user/list', '{}'],
   ['/v3/auth/user/get', '{"name":"nobody"}'],
   ['/v3/auth/authenticate', '{"name":"nobody","password":"x"}'],
   ['/v3/election/leader', JSON.stringify({ name: key })],
   ['/v3/lock/unlock', JSON.stringify({ key })],
+  ['/v3/auth/enable', '{}'],
+  ['/v3/kv/put', '{"key":"YQ","value":"-_8"}', '{"key":"YQ="}', '{"key":"Y"}'],
+  ['/v3/kv/range', '{"key":"YQ","sort_order":"descend"}', '{"key":"YQ","limit":1.5}', '{"key":"YQ","limit":1e19}'],
+  ['/v3/lease/grant', '{"TTL":60.0,"ID":1e1}', '{"TTL":"600e-1","ID":9.007199254740993e15}'],
+  ['/v3/kv/rangestream', '{}'],
   ['/v3/nothing', '{}'],
+];
+
+const gets = [
+  ...['/version', '/health', '/health?serializable=true&exclude=NOSPACE', '/v3/nothing'],
+  ...['/livez', '/livez?verbose', '/livez?verbose&exclude=serializable_read', '/livez/serializable_read'],
+  ...['/readyz', '/readyz?verbose', '/readyz?verbose&exclude=non_learner&exclude=data_corruption&exclude=nothing'],
+  ...['/readyz/data_corruption', '/readyz/serializable_read', '/readyz/linearizable_read?verbose'],
+  ...['/readyz/non_learner', '/readyz/nothing'],
 ];
 
 export const gatewayCalls: readonly GatewayCall[] = [
   ...posts.flatMap(([path, ...bodies]) => bodies.map((body) => ({ path, body }))),
-  { method: 'GET', path: '/v3/kv/range', body: '' },
-  { method: 'GET', path: '/version', body: '' },
-  { method: 'GET', path: '/health', body: '' },
-  { method: 'PUT', path: '/v3/kv/put', body: '{}' },
+  ...gets.map((path) => ({ method: 'GET', path, body: '' })),
 ];

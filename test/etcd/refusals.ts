@@ -9,13 +9,14 @@ import {
   maintenanceService,
 } from '../../src/proto/etcd.js';
 import type { Method } from '../../src/proto/schema.js';
+import { type Canonical, canonicalAnswer } from './fuzz/canonical.js';
+import { References } from './fuzz/references.js';
+import { show } from './fuzz/steps.js';
+import type { Transcript } from './recorded.js';
+import type { Store } from './store.js';
+import { Wire } from './wire.js';
 
-export interface Call {
-  readonly method: Method<object, object, object, object>;
-  readonly request: object;
-}
-
-type Row = readonly [method: Call['method'], ...requests: object[]];
+type Row = readonly [method: Method<object, object, object, object>, ...requests: object[]];
 
 const key = Buffer.from('refused');
 const other = Buffer.from('other');
@@ -58,7 +59,7 @@ const rows: readonly Row[] = [
   [clusterService.memberUpdate, { ID: 4711, peerURLs: ['nonsense'] }],
   [clusterService.memberAdd, {}, { peerURLs: ['nonsense'] }, { peerURLs: ['http://'] }, { peerURLs: ['127.0.0.1:1'] }],
   [maintenanceService.alarm, {}, { action: 2, alarm: 1 }, { action: 2, alarm: 2, memberID: 4711 }],
-  [maintenanceService.hashKV, { revision: 1 << 30 }, { revision: -1 }],
+  [maintenanceService.hashKV, { revision: 1 << 30 }, { revision: 0 }],
   [maintenanceService.moveLeader, {}, { targetID: 4711 }],
   [maintenanceService.defragment, {}],
   [authService.authEnable, {}],
@@ -79,6 +80,26 @@ const rows: readonly Row[] = [
   [authService.roleRevokePermission, {}, { role: 'nothing', key }],
 ];
 
-export const callsToCompare: readonly Call[] = rows.flatMap(([method, ...requests]) =>
-  requests.map((request) => ({ method, request })),
-);
+/** Revisions of a new store count from 1 in both. */
+const references = new References(0);
+
+export async function refusalAnswers({ endpoints: [endpoint = ''] }: Store): Promise<Transcript<Canonical>> {
+  const wire = new Wire(endpoint);
+  const transcript: Transcript<Canonical> = [];
+  try {
+    for (const [method, ...requests] of rows)
+      for (const request of requests) {
+        const answer = canonicalAnswer(await wire.unary(method, request), references);
+        transcript.push([`${method.path} ${show(request).slice(0, 100)}`, masked(answer)]);
+      }
+    return transcript;
+  } finally {
+    wire.close();
+  }
+}
+
+/** Names, addresses and hashes are each store's own. */
+function masked(answer: Canonical): Canonical {
+  const fields = Object.entries(answer).filter(([name]) => name !== 'hash');
+  return Object.fromEntries(fields.map(([name, value]) => [name, name === 'members' ? 'masked' : value]));
+}

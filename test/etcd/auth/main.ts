@@ -11,14 +11,14 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { CertificateFolder } from '../../../src/certs/folder.js';
 import { TestCluster } from '../../support/cluster.js';
+import { buildEtcd } from '../../support/etcd-programs.js';
 import { freePorts } from '../../support/ports.js';
 import { EtcdCluster } from '../etcd-cluster.js';
-import { buildEtcd } from '../judge/build.js';
 import { play } from './play.js';
 import { expected, readScenarios, record, type Scenario } from './script.js';
 
 const { values, positionals } = parseArgs({ options: { record: { type: 'boolean' } }, allowPositionals: true });
-const program = process.env.ETCD ?? buildEtcd();
+const program = buildEtcd();
 const scenarios = readScenarios().filter(({ name }) => name.includes(positionals.join(' ')));
 const directory = await mkdtemp(path.join(tmpdir(), 'etcd-auth-'));
 const certificates = new CertificateFolder(path.join(directory, 'certs'));

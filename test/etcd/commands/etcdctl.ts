@@ -22,8 +22,9 @@ export class Etcdctl {
   private readonly background: ChildProcess[] = [];
 
   constructor(
-    readonly store: Store,
-    directory: string,
+    private readonly program: string,
+    private readonly store: Store,
+    readonly directory: string,
   ) {
     this.variables.set('directory', directory);
     for (const [i, endpoint] of store.endpoints.entries()) this.variables.set(`endpoint${i + 1}`, endpoint);
@@ -60,7 +61,7 @@ export class Etcdctl {
     const endpoints = args.some((arg) => arg.startsWith('--endpoints'))
       ? []
       : [`--endpoints=${this.store.endpoints.join(',')}`];
-    return spawn('etcdctl', [...endpoints, ...args], { env: { ...process.env, ETCDCTL_API: '3' } });
+    return spawn(this.program, [...endpoints, ...args]);
   }
 
   private async interruptAfter(child: ChildProcess, output: { readonly stdout: string }, lines: number): Promise<void> {

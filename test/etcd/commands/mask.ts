@@ -4,8 +4,8 @@ import type { Output } from './etcdctl.js';
 /** Fields of which only the presence can be compared. */
 const masked = new Set([
   ...['cluster_id', 'member_id', 'raft_term', 'ClusterID', 'MemberID', 'RaftTerm', 'Endpoint'],
-  ...['leader', 'dbSize', 'dbSizeInUse', 'raftIndex', 'raftTerm', 'raftAppliedIndex', 'hash'],
-  ...['Leader', 'DBSize', 'DBSizeInUse', 'RaftIndex', 'RaftAppliedIndex', 'Hash', 'Version'],
+  ...['leader', 'dbSize', 'dbSizeQuota', 'dbSizeInUse', 'raftIndex', 'raftTerm', 'raftAppliedIndex', 'hash'],
+  ...['Leader', 'DBSize', 'DBSizeQuota', 'DBSizeInUse', 'RaftIndex', 'RaftAppliedIndex', 'Hash', 'Version'],
   ...['ID', 'id', 'lease', 'Lease', 'LeaseID', 'ttl', 'peerURLs', 'clientURLs', 'PeerURL', 'ClientURL', 'took'],
 ]);
 
@@ -30,7 +30,9 @@ export function maskedLines(
   directory: string,
 ): string[] {
   const errors = stderr.split('\n').filter((line) => /^(Error|error|FAIL|PASS)/.test(line));
-  const lines = [...stdout.split('\n'), ...errors]
+  // The help that follows a wrong option says nothing of the store.
+  const [answer = ''] = stdout.split(/^NAME:$/m);
+  const lines = [...answer.split('\n'), ...errors]
     .filter((line) => line.trim() !== '')
     .flatMap((line) => maskLine(line.replaceAll(directory, '<directory>'), words));
   return [`exit code ${exitCode}`, ...(inAnyOrder.has(words[0] ?? '') ? lines.sort() : lines)];
@@ -40,11 +42,7 @@ function maskLine(line: string, words: readonly string[]): string[] {
   if (line.startsWith('{') || line.startsWith('[')) return maskJson(line, inAnyOrder.has(words[0] ?? ''));
   const [, name, value] = /^"(\w+)" : ?(.*)$/.exec(line) ?? [];
   if (name !== undefined) return [`${name}: ${masked.has(name) ? presence(value ?? '') : maskText(value ?? '')}`];
-  if (words[0] === 'endpoint' && words[1] === 'status' && line.includes(', '))
-    // Whether the one member that is asked leads is chance.
-    return [
-      maskColumns(line, words.some((word) => word.startsWith('--endpoints=')) ? [1, 3, 4, 6, 7, 8] : [1, 3, 6, 7, 8]),
-    ];
+  if (words[0] === 'endpoint' && words[1] === 'status' && line.includes(', ')) return [maskStatus(line, words)];
   if (words[0] === 'endpoint' && words[1] === 'hashkv') return [maskColumns(line, [1])];
   // The members stand in the order of their ids.
   const [, before, members] = /^(ETCD_INITIAL_CLUSTER=")(.*)"$/.exec(line) ?? [];
@@ -77,6 +75,12 @@ function leaves(value: unknown, path: string): string[] {
 
 function presence(value: unknown): string {
   return value === 0 || value === '0' || value === '' ? String(value) : '<set>';
+}
+
+/** Its columns depend on the version of etcdctl. Whether the one member that is asked leads is chance. */
+function maskStatus(line: string, words: readonly string[]): string {
+  const text = maskText(line).replace(/\d+/g, '<number>');
+  return words.some((word) => word.startsWith('--endpoints=')) ? text.replace(/true|false/, '<leads>') : text;
 }
 
 function maskColumns(line: string, columns: readonly number[]): string {

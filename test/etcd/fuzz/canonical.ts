@@ -53,6 +53,6 @@ export function differences(a: Canonical | undefined, b: Canonical | undefined, 
   return a === b ? [] : [path === '' ? '/' : path];
 }
 
-function entry(value: Exclude<Canonical, string | number | boolean>, name: string): Canonical | undefined {
-  return Object.entries(value).find(([key]) => key === name)?.[1];
+export function entry(value: Canonical | undefined, name: string): Canonical | undefined {
+  return Object.entries(value ?? {}).find(([key]) => key === name)?.[1];
 }

@@ -1,4 +1,4 @@
-/** Random sessions: the seed and what the first store answered decide everything. */
+/** Random sessions: the seed and what the stores answered decide everything. */
 import { seededRandom } from '../../../src/base/random.js';
 import type { WatchRequestIn } from '../../../src/proto/etcd.js';
 import { Dice } from './dice.js';
@@ -51,6 +51,7 @@ class Generator {
     return dice.weighted<() => Step>([
       [22, () => ({ kind: 'put', via, request: kv.put() })],
       [22, () => ({ kind: 'range', via, request: kv.range(view) })],
+      [8, () => ({ kind: 'rangeStream', via, request: kv.range(view) })],
       [10, () => ({ kind: 'deleteRange', via, request: kv.deleteRange() })],
       [25, () => ({ kind: 'txn', via, request: kv.txn(view) })],
       [1.5, () => ({ kind: 'compact', via, request: kv.compact(view) })],

@@ -1,13 +1,15 @@
 /**
- * Sends the same random requests of KV, Lease and Watch to a real etcd and to ours, and compares every answer and event. Exits with 1 at the first
- * difference that is not documented, and with 2 when no etcd is installed.
+ * Sends the same random requests of KV, Lease and Watch to the pinned etcd and to ours, and compares every answer and event. Exits with 1 at the first
+ * difference that is not documented. Without Go it plays the recorded sessions.
  *
  *   npm run etcd:fuzz -- [--requests 100000] [--seed N] [--session N] [--members 3] [--against etcd]
  */
 import { parseArgs } from 'node:util';
-import { EtcdCluster, missingEtcd } from '../etcd-cluster.js';
+import { canBuildEtcd } from '../../support/etcd-programs.js';
+import { startPinnedEtcd } from '../etcd-cluster.js';
 import { startQuorate } from '../quorate-cluster.js';
-import { fuzz } from './run.js';
+import { withStore } from '../store.js';
+import { type FuzzResult, fuzz, recordedRun } from './run.js';
 
 const { values } = parseArgs({
   options: {
@@ -20,34 +22,25 @@ const { values } = parseArgs({
   },
 });
 
-const missing = missingEtcd();
-if (missing === undefined) process.exitCode = await run();
-else {
-  console.error(missing);
-  process.exitCode = 2;
+const members = Number(values.members);
+const { problems, requests } = await (canBuildEtcd() ? besideEtcd() : besideRecording());
+console.log(problems.join('\n') || `${requests} requests, no difference`);
+process.exitCode = problems.length === 0 ? 0 : 1;
+
+function besideEtcd(): Promise<FuzzResult> {
+  console.log(`seed ${values.seed}`);
+  const options = {
+    requests: Number(values.requests),
+    seed: Number(values.seed),
+    session: values.session === undefined ? undefined : Number(values.session),
+    tell: console.log,
+    shrinking: true,
+  };
+  const startOther = () => (values.against === 'etcd' ? startPinnedEtcd(1) : startQuorate(members));
+  return withStore(startPinnedEtcd(1), (etcd) => withStore(startOther(), (other) => fuzz(etcd, other, options)));
 }
 
-async function run(): Promise<number> {
-  const { seed, session, requests, members, against } = values;
-  console.log(`seed ${seed}`);
-  const etcd = await EtcdCluster.start(1);
-  try {
-    const other = against === 'etcd' ? await EtcdCluster.start(1) : await startQuorate(Number(members));
-    try {
-      const { problems, requests: made } = await fuzz([etcd, other], {
-        requests: Number(requests),
-        seed: Number(seed),
-        ...(session === undefined ? {} : { session: Number(session) }),
-        tell: (line) => console.log(line),
-        shrinking: true,
-      });
-      for (const line of problems) console.log(line);
-      if (problems.length === 0) console.log(`${made} requests, no difference (seed ${seed})`);
-      return problems.length === 0 ? 0 : 1;
-    } finally {
-      await other.stop();
-    }
-  } finally {
-    await etcd.stop();
-  }
+function besideRecording(): Promise<FuzzResult> {
+  console.log('Go is not installed: only the recorded sessions are compared');
+  return withStore(startQuorate(members), (ours) => fuzz('recorded', ours, recordedRun));
 }

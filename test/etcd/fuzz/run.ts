@@ -1,8 +1,9 @@
 /** Random sessions on two stores until one differs or enough requests were made. */
+import { record, recorded } from '../recorded.js';
 import type { Store } from '../store.js';
 import { Wire } from '../wire.js';
 import { generate, sessionSeed } from './generator.js';
-import { type Connected, type Difference, Session } from './session.js';
+import { type Connected, type Difference, type Pair, Session } from './session.js';
 import { shrink } from './shrink.js';
 import { type Step, show } from './steps.js';
 
@@ -21,6 +22,7 @@ export interface FuzzOptions {
   readonly session?: number;
   readonly tell?: (line: string) => void;
   readonly shrinking?: boolean;
+  readonly recording?: boolean;
 }
 
 export interface FuzzResult {
@@ -29,31 +31,43 @@ export interface FuzzResult {
   readonly problems: readonly string[];
 }
 
-export async function fuzz(stores: readonly [Store, Store], options: FuzzOptions): Promise<FuzzResult> {
-  const connected = stores.map(connect);
-  const [first, second] = connected;
-  if (!first || !second) throw new Error('two stores are compared');
+/** The sessions whose answers are recorded. */
+export const recordedRun = { requests: 600, seed: 1 } as const;
+const recordingOf = (session: number) => `fuzz-${session}`;
+
+export async function fuzz(etcd: Store | 'recorded', ours: Store, options: FuzzOptions): Promise<FuzzResult> {
+  const stores = etcd === 'recorded' ? [ours] : [etcd, ours];
+  const first = etcd === 'recorded' ? undefined : connect(etcd);
+  const second = connect(ours);
   try {
-    const { requests, problems } = await sessions([first, second], options);
+    const { requests, problems } = await sessions(
+      (session) => [first ?? recorded(recordingOf(session)), second],
+      options,
+    );
     return { requests, problems: problems.length === 0 ? [] : [...problems, ...stores.map(printed)] };
   } catch (error) {
     throw new Error(`the stores could not be compared:\n${stores.map(printed).join('\n')}`, { cause: error });
   } finally {
-    for (const { wires } of connected) for (const wire of wires) wire.close();
+    for (const wire of [...(first?.wires ?? []), ...second.wires]) wire.close();
   }
 }
 
-async function sessions(stores: readonly [Connected, Connected], options: FuzzOptions): Promise<FuzzResult> {
+async function sessions(pairOf: (session: number) => Pair, options: FuzzOptions): Promise<FuzzResult> {
   const { seed, tell = () => undefined } = options;
   const only = options.session;
   let requests = 0;
   let stalls = 0;
   for (let session = only ?? 0; requests < options.requests; session++) {
     const length = only === undefined ? Math.min(sessionLength, options.requests - requests) : sessionLength;
-    const { steps, difference, stalled } = await Session.run(stores, generate(sessionSeed(seed, session), length));
+    const stores = pairOf(session);
+    const { steps, transcript, difference, stalled } = await Session.run(
+      stores,
+      generate(sessionSeed(seed, session), length),
+    );
     stalls = stalled ? stalls + 1 : 0;
     if (stalled && only === undefined && stalls < mostStalls) {
-      tell(`session ${session} does not count: the machine was too slow`);
+      tell(`session ${session} is run again: the machine was too slow`);
+      session--;
       continue;
     }
     requests += steps.length;
@@ -64,6 +78,7 @@ async function sessions(stores: readonly [Connected, Connected], options: FuzzOp
       const shortest = short ? ['the least that shows it:', ...report(short.steps, short.difference)] : [];
       return { requests, problems: [`session ${session}; ${again}`, ...report(steps, difference), ...shortest] };
     }
+    if (options.recording) record(recordingOf(session), transcript);
     if (session % 10 === 9) tell(`${requests} requests, no difference`);
     if (only !== undefined) break;
   }

@@ -1,20 +1,23 @@
 /** The same steps on two stores, and the first difference. */
+import type { Transcript } from '../recorded.js';
 import type { Wire } from '../wire.js';
 import { type Canonical, differences } from './canonical.js';
 import { clean } from './clean.js';
-import { allowed, avoided, withoutAllowed } from './differences.js';
-import { expectedEvents } from './expected-events.js';
+import { allowed, avoided } from './differences.js';
+import { type Judge, recordedJudge } from './judge.js';
 import { References } from './references.js';
 import { type Step, show } from './steps.js';
 import { Target } from './target.js';
-import { startsCompacted, type WatchRecord } from './watches.js';
 
 export interface Connected {
   readonly name: string;
   readonly wires: readonly Wire[];
 }
 
-/** What steps are chosen by; of the first store. Revisions since the session began. */
+/** etcd or its recorded answers, and the store that is compared with it. */
+export type Pair = readonly [Connected | Transcript<Canonical>, Connected];
+
+/** What steps are chosen by. Revisions since the session began. */
 export interface SessionView {
   readonly revision: number;
   readonly compacted: number;
@@ -34,6 +37,8 @@ export type NextStep = (view: SessionView) => Step | undefined;
 
 export interface SessionResult {
   readonly steps: readonly Step[];
+  /** What the first store answered. */
+  readonly transcript: Transcript<Canonical>;
   readonly difference: Difference | undefined;
   /**
    * The difference says nothing: a store had no quorum or did not answer in time, or the machine stood still while there was a lease with the shortest
@@ -47,24 +52,29 @@ const shortLeaseSteps = 4;
 const stallMs = 1_500;
 /** The codes UNAVAILABLE and DEADLINE_EXCEEDED. */
 const unavailable = /"code":(14|4)\b/;
+const settle: Step = { kind: 'settle' };
 
 export class Session {
   private readonly steps: Step[] = [];
   private readonly begun: number[] = [];
-  private compared: number[] = [];
+  private readonly transcript: Transcript<Canonical> = [];
 
   private constructor(
-    private readonly first: Target,
+    private readonly first: Judge,
     private readonly second: Target,
   ) {}
 
-  static async run(stores: readonly [Connected, Connected], next: NextStep): Promise<SessionResult> {
-    const [first, second] = await Promise.all(stores.map(begin));
-    if (!first || !second) throw new Error('two stores are compared');
+  static async run([etcd, ours]: Pair, next: NextStep): Promise<SessionResult> {
+    const [first, second] = await Promise.all([Array.isArray(etcd) ? recordedJudge(etcd) : begin(etcd), begin(ours)]);
     const session = new Session(first, second);
     try {
-      const difference = (await session.runSteps(next)) ?? (await session.settle());
-      return { steps: session.steps, difference, stalled: difference !== undefined && session.hasStalled(difference) };
+      const difference = (await session.runSteps(next)) ?? (await session.runStep(settle));
+      return {
+        steps: session.steps,
+        transcript: session.transcript,
+        difference,
+        stalled: difference !== undefined && session.hasStalled(difference),
+      };
     } finally {
       first.close();
       second.close();
@@ -72,20 +82,20 @@ export class Session {
   }
 
   private async runSteps(next: NextStep): Promise<Difference | undefined> {
-    const { first } = this;
+    const { second } = this;
     const view: SessionView = {
       get revision() {
-        return first.revision;
+        return second.revision;
       },
       get compacted() {
-        return first.compacted;
+        return second.compacted;
       },
-      liveWatches: (stream) => first.streams.get(stream)?.liveIds ?? [],
+      liveWatches: (stream) => second.streams.get(stream)?.liveIds ?? [],
     };
     for (let step = next(view); step !== undefined; step = next(view)) {
       this.steps.push(step);
       this.begun.push(performance.now());
-      const difference = (needsRest(step) ? await this.settle() : undefined) ?? (await this.runStep(step));
+      const difference = (needsRest(step) ? await this.runStep(settle) : undefined) ?? (await this.runStep(step));
       if (difference) return difference;
     }
     return undefined;
@@ -99,37 +109,13 @@ export class Session {
   }
 
   private async runStep(step: Step): Promise<Difference | undefined> {
-    if (avoided(step, this.first)) return undefined;
+    if (avoided(step, this.second)) return undefined;
     const [a, b] = await Promise.all([this.first.run(step), this.second.run(step)]);
+    this.transcript.push([step.kind, a]);
     const path = differences(a, b).find((found) => !allowed(step, found, a, b));
-    if (path !== undefined) return this.difference(`the answers differ at ${path}`, a, b);
+    if (path !== undefined)
+      return this.difference(`the ${step === settle ? 'events' : 'answers'} differ at ${path}`, a, b);
     return this.violation();
-  }
-
-  /** All that watches had to tell is there, and equal. */
-  private async settle(): Promise<Difference | undefined> {
-    await Promise.all([this.first, this.second].map((target) => target.settle((record) => isComplete(target, record))));
-    const history = eventTexts(this.first.history, this.second.history);
-    if (history) return this.difference(`the events of all keys differ at ${history.path}`, history.a, history.b);
-    const others = this.second.records;
-    for (const [i, record] of this.first.records.entries()) {
-      const other = others[i];
-      if (!other) return this.difference('there are more watches', show(record.request), '');
-      const found = this.compareRecords(i, record, other);
-      if (found) return found;
-    }
-    return this.violation();
-  }
-
-  private compareRecords(index: number, a: WatchRecord, b: WatchRecord): Difference | undefined {
-    const watch = `watch ${show(a.request)} on stream ${a.stream}`;
-    if (differences(a.canceled, b.canceled).length > 0)
-      return this.difference(`${watch} was cancelled otherwise`, a.canceled ?? 'not', b.canceled ?? 'not');
-    const seen = this.compared[index] ?? 0;
-    const found = eventTexts(withoutAllowed(a).slice(seen), withoutAllowed(b).slice(seen));
-    if (found) return this.difference(`the events of ${watch} differ at ${found.path}`, found.a, found.b);
-    this.compared[index] = withoutAllowed(a).length;
-    return undefined;
   }
 
   private violation(): Difference | undefined {
@@ -160,27 +146,5 @@ function isShortGrant(step: Step): boolean {
 /** Cancelling and compacting race with events that are on their way, and so does progress. */
 function needsRest(step: Step): boolean {
   if (step.kind === 'watch') return !step.request.create_request;
-  return step.kind === 'compact' || step.kind === 'settle';
-}
-
-function isComplete(target: Target, record: WatchRecord): boolean {
-  if (record.canceled !== undefined) return true;
-  if (startsCompacted(record)) return false;
-  return (
-    withoutAllowed(record).length >=
-    withoutAllowed({ ...record, events: expectedEvents(record, target.history) }).length
-  );
-}
-
-function eventTexts(
-  a: WatchRecord['events'],
-  b: WatchRecord['events'],
-): { readonly path: string; readonly a: Canonical; readonly b: Canonical } | undefined {
-  const length = Math.max(a.length, b.length);
-  for (let i = 0; i < length; i++) {
-    const [path] = differences(a[i]?.text, b[i]?.text);
-    if (path !== undefined)
-      return { path: `event ${i}${path}`, a: a[i]?.text ?? 'nothing', b: b[i]?.text ?? 'nothing' };
-  }
-  return undefined;
+  return step.kind === 'compact';
 }

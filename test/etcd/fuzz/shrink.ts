@@ -1,5 +1,5 @@
 /** Finds a short sequence of steps that still shows a difference, by leaving out ever smaller parts. */
-import { type Connected, type Difference, Session } from './session.js';
+import { type Difference, type Pair, Session } from './session.js';
 import type { Step } from './steps.js';
 
 export interface Shrunk {
@@ -8,11 +8,7 @@ export interface Shrunk {
 }
 
 /** @param budgetMs no new attempt is begun after this */
-export async function shrink(
-  stores: readonly [Connected, Connected],
-  found: Shrunk,
-  budgetMs: number,
-): Promise<Shrunk> {
+export async function shrink(stores: Pair, found: Shrunk, budgetMs: number): Promise<Shrunk> {
   const end = performance.now() + budgetMs;
   let best: Shrunk = { ...found, steps: found.steps.slice(0, found.difference.step + 1) };
   for (let size = Math.ceil(best.steps.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
@@ -27,10 +23,7 @@ export async function shrink(
 }
 
 /** Plays steps again. */
-export async function replay(
-  stores: readonly [Connected, Connected],
-  steps: readonly Step[],
-): Promise<Difference | undefined> {
+export async function replay(stores: Pair, steps: readonly Step[]): Promise<Difference | undefined> {
   let next = 0;
   return (await Session.run(stores, () => steps[next++])).difference;
 }

@@ -23,7 +23,7 @@ export type CallName = keyof typeof calls;
 export type Step =
   /** `lease`: number of this grant. */
   | { readonly kind: CallName; readonly via: number; readonly request: object; readonly lease?: number }
-  | { readonly kind: 'keepAlive'; readonly via: number; readonly request: object }
+  | { readonly kind: 'keepAlive' | 'rangeStream'; readonly via: number; readonly request: object }
   | { readonly kind: 'watch'; readonly stream: number; readonly request: WatchRequestIn }
   /** All watches have told all there is; then their events are compared. */
   | { readonly kind: 'settle' }

@@ -1,18 +1,21 @@
 /** One store during a session: calls with its own numbers, and answers without them. */
 import { setTimeout as delay } from 'node:timers/promises';
 import {
+  kVService,
   type LeaseGrantResponse,
   type LeaseKeepAliveRequestIn,
   type LeaseKeepAliveResponse,
   leaseService,
+  type RangeResponse,
   type WatchRequestIn,
 } from '../../../src/proto/etcd.js';
 import { until } from '../../support/until.js';
 import type { Wire, WireStream } from '../wire.js';
 import { type Canonical, canonical, canonicalAnswer } from './canonical.js';
+import { expectedEvents } from './expected-events.js';
 import type { References } from './references.js';
 import { type CallName, calls, type Step } from './steps.js';
-import { type WatchRecord, WatchStream } from './watches.js';
+import { startsCompacted, type WatchRecord, WatchStream } from './watches.js';
 
 const answerMs = 10_000;
 const expiryMs = 20_000;
@@ -30,6 +33,8 @@ export class Target {
   readonly streams = new Map<number, WatchStream>();
   private readonly keepAlives: (WireStream<LeaseKeepAliveRequestIn> | undefined)[] = [];
   private keepAliveAnswers: Canonical[] = [];
+  /** How many events of each watch were compared. */
+  private readonly compared = new Map<WatchRecord, number>();
   private readonly all: WatchStream;
   /** The member that the last call went to. */
   private lastVia = 0;
@@ -70,7 +75,10 @@ export class Target {
       case 'watch':
         return this.watch(step.stream, step.request);
       case 'settle':
-        return '';
+        await this.settle();
+        return this.news();
+      case 'rangeStream':
+        return this.rangeStream(step.via, step.request);
       case 'expire':
         return this.expire(step.lease);
       default:
@@ -79,17 +87,47 @@ export class Target {
   }
 
   /** Waits until the stream of everything has told the last revision. */
-  async settle(isComplete: (record: WatchRecord) => boolean): Promise<void> {
+  private async settle(): Promise<void> {
     await until('all is told', () => (this.history.at(-1)?.revision ?? 0) >= this.revision, settleMs).catch(
       () => undefined,
     );
-    await until('all watches have told all', () => this.records.every(isComplete), settleMs).catch(() => undefined);
+    await until(
+      'all watches have told all',
+      () => this.records.every((record) => this.isComplete(record)),
+      settleMs,
+    ).catch(() => undefined);
     await this.catchUp();
   }
 
   close(): void {
     for (const stream of [this.all, ...this.streams.values()]) stream.close();
     for (const stream of this.keepAlives) stream?.cancel();
+  }
+
+  private isComplete(record: WatchRecord): boolean {
+    if (record.canceled !== undefined) return true;
+    return !startsCompacted(record) && record.events.length >= expectedEvents(record, this.history).length;
+  }
+
+  /** What each watch has told since the last time. */
+  private news(): Canonical {
+    return [...this.all.records, ...this.records].map((record) => {
+      const events = record.events.slice(this.compared.get(record)).map(({ text }) => text);
+      this.compared.set(record, record.events.length);
+      return { stream: record.stream, id: record.id, events, canceled: record.canceled ?? false };
+    });
+  }
+
+  /** Its messages as one, as clients join them: where one ends is the server's choice. */
+  private async rangeStream(via: number, request: object): Promise<Canonical> {
+    await this.freshen(via);
+    const parts: (RangeResponse | null)[] = [];
+    const stream = this.wireOf(via).stream(kVService.rangeStream, ({ range_response }) => parts.push(range_response));
+    stream.send(this.references.resolve(request));
+    stream.halfClose();
+    const status = await until('a range has ended', () => stream.ended, answerMs, 1);
+    const response = { ...parts.at(-1), kvs: parts.flatMap((part) => part?.kvs ?? []) };
+    return canonicalAnswer(status.code === 0 ? { response } : status, this.references);
   }
 
   private async catchUp(): Promise<void> {

@@ -1,0 +1,26 @@
+/** What the pinned etcd has answered, for machines without it. `npm run etcd:record` asks it again. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+
+export type Transcript<Answer> = [question: string, answer: Answer][];
+
+const fileOf = (name: string) => new URL(`recorded/${name}.jsonl`, import.meta.url);
+
+export function isRecorded(name: string): boolean {
+  return existsSync(fileOf(name));
+}
+
+export function record(name: string, transcript: Transcript<unknown>): void {
+  writeFileSync(fileOf(name), transcript.map((line) => `${JSON.stringify(line)}\n`).join(''));
+}
+
+export function recorded<Answer>(name: string): Transcript<Answer> {
+  const lines = readFileSync(fileOf(name), 'utf8').trimEnd().split('\n');
+  return lines.map((line) => JSON.parse(line) as [string, Answer]);
+}
+
+/** @throws when another question was recorded at that place */
+export function answerAt<Answer>(transcript: Transcript<Answer>, at: number, question: string): Answer {
+  const line = transcript[at];
+  if (line?.[0] !== question) throw new Error(`"${question}" was not recorded here: run npm run etcd:record`);
+  return line[1];
+}
