@@ -74,6 +74,16 @@ describe('an export of Nacos', () => {
     expect(machine.revision).toBe(before + 2);
   });
 
+  it('goes into the own part of a document that has got layers since', async () => {
+    exported({ 'G/base.yaml': 'a: 1\n', 'G/app.yaml': 'b: 1\n' });
+    await quorate(nacos);
+    await quorate('config layers prod/G/app.yaml prod/G/base.yaml');
+    expect((await quorate(nacos)).output).toContain('0 documents published');
+    exported({ 'G/app.yaml': 'b: 2\n' });
+    await quorate(`${nacos} --force`);
+    expect(stored('G/app.yaml')?.[1]).toBe('a: 1\nb: 2\n');
+  });
+
   it('lists all names that cannot stay', async () => {
     exported({ 'G/a:b': '1', 'G/a-b': '2', 'G/配置': '3' });
     expect((await quorate(nacos)).errors).toMatch(/prod\/G\/a:b: .*\nprod\/G\/配置: .*\n.*--rename or --skip the 2/);
@@ -101,7 +111,8 @@ it('says what is wrong with an archive or the options', async () => {
     [zipOf({}), nacos, 'has no documents'],
     [zipOf(good), 'import --from-apollo export.zip', 'is this an export of Apollo?'],
     [zipOf(good), 'import --from-nacos export.zip', '--namespace prod'],
-    [zipOf(good), 'import export.zip --dry-run', '--dry-run is only for'],
+    [zipOf(good), 'import export.zip', 'say whose export it is'],
+    [zipOf(good), 'import all.jsonl --dry-run', '--dry-run is only for'],
   ] as const) {
     save('export.zip', bytes);
     expect(await quorate(line)).toMatchObject(failure(2, sentence));

@@ -3,6 +3,7 @@ import path from 'node:path';
 import type { ConfigClient, ConfigDocument, MutationOptions } from '../../../client/index.js';
 import { confirmed } from '../../auth/questions.js';
 import { inBatches } from '../../batches.js';
+import { asWritten } from '../../commands/config/layering.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { type Change, changeJson, changeLine, takesEffect } from '../../folder/changes.js';
 import type { Session } from '../../session.js';
@@ -14,6 +15,8 @@ import { readArchive } from './read-archive.js';
 
 interface Planned extends Exported, Change {
   readonly ifVersion: number;
+  /** Of a document that has been given layers since an earlier import. */
+  readonly part: 'own' | undefined;
 }
 
 export async function importArchive(
@@ -23,7 +26,7 @@ export async function importArchive(
   terminal: Terminal,
 ): Promise<void> {
   const { config } = session.client;
-  const changes = await plan(config, await readArchive(file, options, terminal), options);
+  const changes = await plan(session, await readArchive(file, options, terminal), options);
   const due = changes.filter(takesEffect);
   const conflicts = changes.filter(({ action }) => action === 'conflict').length;
   await session.tellCluster();
@@ -49,10 +52,11 @@ function lineOf({ name, action, note = '' }: Change, terminal: Terminal): string
   return changeLine({ action, name: escapeControls(name), note: escapeControls(note) }, terminal);
 }
 
-async function plan(config: ConfigClient, documents: readonly Exported[], options: ArchiveOptions): Promise<Planned[]> {
+async function plan(session: Session, documents: readonly Exported[], options: ArchiveOptions): Promise<Planned[]> {
   const planOne = async (document: Exported): Promise<Planned> => {
-    const there = document.value && (await config.get(document.name));
-    return { ...document, ifVersion: there?.version ?? 0, ...decide(document, there, options) };
+    const there = document.value && (await session.client.config.get(document.name));
+    const decision = decide(document, there, await asWritten(there, session), options);
+    return { ...document, ifVersion: there?.version ?? 0, part: there?.layers && 'own', ...decision };
   };
   const planned: Planned[] = [];
   for (const batch of inBatches(documents)) planned.push(...(await Promise.all(batch.map(planOne))));
@@ -62,11 +66,12 @@ async function plan(config: ConfigClient, documents: readonly Exported[], option
 function decide(
   { value, secret, note }: Exported,
   there: ConfigDocument | undefined,
+  written: Uint8Array | undefined,
   { force }: ArchiveOptions,
 ): Omit<Change, 'name'> {
   if (!value) return { action: 'skip', note };
-  const isEqual = there !== undefined && Buffer.compare(there.value, value) === 0;
-  if (isEqual && (there.secret || !secret)) return { action: 'keep', note: 'it is there already' };
+  const isEqual = written !== undefined && Buffer.compare(written, value) === 0;
+  if (isEqual && (there?.secret || !secret)) return { action: 'keep', note: 'it is there already' };
   if (there && !isEqual && !force) return { action: 'conflict', note: `the cluster has version ${there.version}` };
   return { action: there ? 'change' : 'add', note: [secret && 'secret', note].filter(Boolean).join('; ') || undefined };
 }
@@ -81,12 +86,13 @@ async function publish(
   try {
     for (const batch of inBatches(due)) {
       await config.publish(
-        batch.map(({ name, value = '', contentType, secret, ifVersion }) => ({
+        batch.map(({ name, value = '', contentType, secret, ifVersion, part }) => ({
           name,
           put: value,
           contentType,
           secret,
           ifVersion,
+          part,
         })),
         label,
       );

@@ -44,6 +44,8 @@ export function zipOf(file: string | undefined, options: ArchiveOptions): string
   const zip = options.fromApollo ?? options.fromNacos;
   if (zip !== undefined && file !== undefined)
     throw new CommandError(`import either ${zip} or ${file}, not both`, CommandExit.USAGE);
+  if (file?.toLowerCase().endsWith('.zip'))
+    throw new CommandError(`say whose export it is: --from-apollo ${file} or --from-nacos ${file}`, CommandExit.USAGE);
   const stray = archiveOnly.find((name) => options[name] !== undefined)?.replace('dryRun', 'dry-run');
   if (zip === undefined && stray !== undefined)
     throw new CommandError(`--${stray} is only for --from-apollo and --from-nacos`, CommandExit.USAGE);
