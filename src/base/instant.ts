@@ -6,7 +6,7 @@ const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
 const longestText = 100;
-const written = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(\S*)$/i;
+const written = /^(\d{4}-\d\d-\d\d)[T ](\d\d?:\d\d)(:\d\d(?:\.\d+)?)? ?(\S*)$/i;
 const examples = '"2027-03-01 09:00 Europe/Paris", 2027-03-01T09:00:00+01:00 or +90m';
 
 /**
@@ -23,8 +23,9 @@ export function parseInstant(text: string, field: string, nowMs: number): number
 function instantOf(text: string, nowMs: number): number | string {
   const ahead = text.startsWith('+') ? parseDuration(text.slice(1)) : undefined;
   if (ahead !== undefined) return nowMs + ahead;
-  const [, day, minute, seconds = ':00', zone = ''] = written.exec(text) ?? [];
+  const [, day, time = '', seconds = ':00', zone = ''] = written.exec(text) ?? [];
   if (!day) return `must be a time such as ${examples}`;
+  const minute = time.padStart('09:00'.length, '0');
   const localMs = Date.parse(`${day}T${minute}${seconds}Z`);
   // Date.parse takes 30 February for a day in March.
   if (Number.isNaN(localMs) || !new Date(localMs).toISOString().startsWith(`${day}T${minute}`))

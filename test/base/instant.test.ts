@@ -42,3 +42,7 @@ it('shows a time in UTC, here, and from now', () => {
   vi.stubEnv('TZ', 'UTC');
   expect(describeInstant(now - 5_000, now)).toBe('2027-02-28 22:59:55 UTC (5 s ago)');
 });
+
+it('takes an hour of one digit', () => {
+  expect(parseInstant('2027-03-01 9:00 Europe/Paris', 'at', 0)).toBe(Date.UTC(2027, 2, 1, 8));
+});
