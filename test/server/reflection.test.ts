@@ -88,12 +88,19 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
 
   test('describes a service with its messages, wherever they are defined', async () => {
     const files = await filesOf({ fileContainingSymbol: 'quorate.v1.ConfigService' });
-    expect(files.map(({ name }) => name)).toEqual(['quorate/v1/config.proto', 'quorate/v1/common.proto']);
+    expect(files.map(({ name }) => name)).toEqual([
+      'quorate/v1/config.proto',
+      'quorate/v1/common.proto',
+      'quorate/v1/consumer.proto',
+    ]);
     const config = files[0]?.service.find(({ name }) => name === 'ConfigService');
     expect(config?.method.map(({ name }) => name)).toEqual([
       'Get',
       'List',
       'ListNamespaces',
+      'GetNamespace',
+      'PutNamespace',
+      'GetSource',
       'Put',
       'Delete',
       'Publish',
