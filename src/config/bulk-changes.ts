@@ -1,31 +1,64 @@
-/** Documents in bulk writes go through the same preparation as others, each by itself. */
+/**
+ * Documents in bulk writes are checked and sealed as others are, and each is refused by itself. One job checks a whole packet: a job for each would take longer than
+ * the client waits before it sends the packet elsewhere, again and again.
+ */
 import { Code, QuorateError } from '../base/errors.js';
+import type { Candidate } from '../content/jobs.js';
 import { fullName } from '../model/config-keys.js';
 import { type ConfigChange, needsOf, type Publication } from '../model/publication.js';
 import type { Access } from '../server/access.js';
-import { prepare } from './prepare.js';
+import { ContentJob } from './content-job.js';
+import { markSecrets, seal } from './seal.js';
+import type { WishedChange } from './wish.js';
 
-/** By their positions in a packet. */
-export type PreparedOperations = ReadonlyMap<number, Publication | QuorateError>;
-
+/** The keys are positions in the packet. */
 export async function prepareOperations(
   call: Access,
   changes: ReadonlyMap<number, ConfigChange>,
-  isOver: () => boolean,
-): Promise<PreparedOperations> {
+): Promise<ReadonlyMap<number, Publication | QuorateError>> {
   await new Promise<void>((resolve, reject) =>
     call.readBarrier(call.waitUntil, (error) => (error ? reject(error) : resolve())),
   );
+  const preparedAt = call.revision;
   const prepared = new Map<number, Publication | QuorateError>();
+  const admitted = new Map<number, WishedChange>();
   for (const [position, change] of changes) {
-    if (isOver()) break;
-    const wish = { changes: [change], preconditions: [] };
-    prepared.set(
-      position,
-      call.denialOf(needsOf(wish)) ?? refusalOfLayers(call, change) ?? (await prepare(call, wish).catch(asRefusal)),
-    );
+    try {
+      admitted.set(position, admit(call, change));
+    } catch (error) {
+      prepared.set(position, asRefusal(error));
+    }
+  }
+  const refusals = await check(call, admitted);
+  for (const [position, change] of admitted) {
+    const sealed = refusals.get(position) ?? (await seal(call, [change]).catch(asRefusal));
+    prepared.set(position, sealed instanceof QuorateError ? sealed : { changes: sealed, preconditions: [], preparedAt });
   }
   return prepared;
+}
+
+function admit(call: Access, change: ConfigChange): WishedChange {
+  const refusal = call.denialOf(needsOf({ changes: [change], preconditions: [] })) ?? refusalOfLayers(call, change);
+  if (refusal) throw refusal;
+  return markSecrets(call, [change])[0] ?? change;
+}
+
+/** A job that is too costly refuses all of its documents. */
+async function check(call: Access, changes: ReadonlyMap<number, WishedChange>): Promise<Map<number, QuorateError>> {
+  const job = new ContentJob(call);
+  const ruled = [...changes].flatMap(([position, { content, ...name }]) =>
+    content === 'delete' || call.machine.rules.checkedSince(name) === 0 ? [] : { position, name, content },
+  );
+  if (ruled.length === 0) return new Map();
+  try {
+    const candidates = new Map<number, Candidate>();
+    for (const { position, name, content } of ruled)
+      candidates.set(position, { ...job.document(name, content), schemas: job.schemasOf(name) });
+    const refusals = [...(await job.run('refusals', candidates))];
+    return new Map(refusals.map(([at, { reason, message, metadata }]) => [at, new QuorateError(reason, message, metadata)]));
+  } catch (error) {
+    return new Map(ruled.map(({ position }) => [position, asRefusal(error)]));
+  }
 }
 
 /** A merge needs the outcome of the operations before it, which are still on their way. */

@@ -28,7 +28,14 @@ export class ContentJob {
     return { name: fullName(name), key, contentType, value: new Uint8Array(value), confidential };
   }
 
-  schema(namespace: string, pattern: string): JobSchema {
+  /** Undefined: not even its form is checked. */
+  schemasOf(name: DocumentName): JobSchema[] | undefined {
+    const { rules } = this.call.machine;
+    if (rules.checkedSince(name) === 0) return undefined;
+    return rules.schemasOf(name).map(({ pattern }) => this.schema(name.namespace, pattern));
+  }
+
+  private schema(namespace: string, pattern: string): JobSchema {
     const name = `${namespace}/${pattern}`;
     const known = this.schemas.get(name);
     if (known) return known;

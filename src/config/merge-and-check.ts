@@ -97,7 +97,6 @@ class Plan {
     const { namespace, key } = change;
     const name = fullName(change);
     const isLayered = layers.length > 0;
-    const isChecked = machine.rules.checkedSince(change) > 0;
     this.layers.set(
       name,
       layers.map((layer) => this.addLayer(layer)),
@@ -108,9 +107,7 @@ class Plan {
       // An own part that names no type leaves the format of the result as it is.
       contentType: content.contentType || (isLayered ? (machine.config(namespace, key)?.contentType ?? '') : ''),
       layers: isLayered ? layers.map(fullName) : undefined,
-      schemas: isChecked
-        ? machine.rules.schemasOf(change).map(({ pattern }) => job.schema(namespace, pattern))
-        : undefined,
+      schemas: job.schemasOf(change),
     });
   }
 

@@ -43,9 +43,17 @@ export interface Origin {
   readonly version: number;
 }
 
+export interface Refusal {
+  readonly reason: Reason;
+  readonly message: string;
+  readonly metadata: Readonly<Record<string, string>>;
+}
+
 export interface Jobs {
   /** @returns the layered ones by name */
   publication(documents: readonly Candidate[]): Map<string, MergeResult>;
+  /** Checks each by itself, and merges none. */
+  refusals(documents: ReadonlyMap<number, Candidate>): Map<number, Refusal>;
   /** @returns a sentence for each document that does not fit */
   misfits(job: { readonly schema: JobSchema; readonly documents: readonly JobDocument[] }): string[];
   origins(document: Lineage): Origin[];
@@ -62,4 +70,4 @@ export interface Question<Kind extends JobKind> {
 
 export type Answer<Kind extends JobKind> =
   | { readonly output: JobOutput<Kind> }
-  | { readonly reason: Reason; readonly message: string; readonly metadata: Readonly<Record<string, string>> };
+  | Refusal;

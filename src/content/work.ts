@@ -14,6 +14,7 @@ import type {
   JobSchema,
   MergeResult,
   Question,
+  Refusal,
 } from './jobs.js';
 import { merge } from './merge.js';
 import { misfitOf } from './misfit.js';
@@ -41,19 +42,26 @@ export function answer<Kind extends JobKind>(
     context.job = () => jobs[kind](input);
     return { output: timed.runInContext(context, { timeout }) };
   } catch (error) {
-    const { reason, message, metadata } = refusalOf(error, timeout);
+    const { reason, message, metadata } = isTimeout(error) ? tooSlow(timeout) : refusalOf(error);
     return { reason, message, metadata };
   } finally {
     context.job = undefined;
   }
 }
 
-function refusalOf(error: unknown, timeout: number): QuorateError {
+function refusalOf(error: unknown): QuorateError {
   if (error instanceof QuorateError) return error;
   if (error instanceof RangeError) return new QuorateError('CHECK_TOO_COSTLY', `${doing} takes too much memory`);
   if (error instanceof URIError)
     return new QuorateError('DOCUMENT_MALFORMED', `${doing} has met a name that is not Unicode`);
-  if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+  throw error;
+}
+
+function isTimeout(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
+}
+
+function tooSlow(timeout: number): QuorateError {
   return new QuorateError(
     'CHECK_TOO_COSTLY',
     `${doing} was not done after ${timeout / 1000} s: look for a slow pattern, or publish less at once`,
@@ -62,6 +70,7 @@ function refusalOf(error: unknown, timeout: number): QuorateError {
 
 const jobs: { readonly [Kind in JobKind]: (input: JobInput<Kind>) => JobOutput<Kind> } = {
   publication,
+  refusals,
   misfits,
   origins,
 };
@@ -94,15 +103,21 @@ function publication(candidates: readonly Candidate[]): Map<string, MergeResult>
 function misfits({ schema, documents }: JobInput<'misfits'>): string[] {
   doing = `reading the schema ${schema.name}`;
   compiled(schema);
-  return documents.flatMap((document) => {
+  const found = refusals(new Map(documents.map((document, i) => [i, { ...document, schemas: [schema] }])));
+  return [...found.values()].map(({ message }) => message.replace(` (schema ${schema.name})`, ''));
+}
+
+function refusals(candidates: ReadonlyMap<number, Candidate>): Map<number, Refusal> {
+  const found = new Map<number, Refusal>();
+  for (const [id, candidate] of candidates) {
     try {
-      check(document, [schema]);
-      return [];
+      if (candidate.schemas) check(candidate, candidate.schemas);
     } catch (error) {
-      if (!(error instanceof QuorateError)) throw error;
-      return error.message.replace(` (schema ${schema.name})`, '');
+      const { reason, message, metadata } = refusalOf(error);
+      found.set(id, { reason, message, metadata });
     }
-  });
+  }
+  return found;
 }
 
 function check(document: JobDocument, schemas: readonly JobSchema[]): void {

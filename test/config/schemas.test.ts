@@ -1,4 +1,6 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { QuorateError } from '../../src/base/errors.js';
+import { contentWorker } from '../../src/config/content-worker.js';
 import { configService } from '../../src/proto/quorate.js';
 import { yamlBomb } from '../content/jobs.js';
 import { begin } from '../machine/release-words.js';
@@ -84,6 +86,16 @@ describe('a schema', () => {
     await client().config.schemas.put('prod/*', small, { fromNowOn: true });
     expect(await put()).toMatchObject({ version: 1 });
   });
+});
+
+it('a packet of bulk writes is one job, which refuses all of its documents if it is too costly', async () => {
+  await client().config.schemas.put('prod/*', small);
+  const run = vi.spyOn(contentWorker, 'run').mockRejectedValue(new QuorateError('CHECK_TOO_COSTLY', 'slow'));
+  onTestFinished(() => run.mockRestore());
+  const packets = vi.spyOn(api().replica, 'submitPacked');
+  expect(await inBulk(Array(50).fill('1'))).toEqual(Array(50).fill('CHECK_TOO_COSTLY: slow'));
+  expect(run).toHaveBeenCalledTimes(packets.mock.calls.length);
+  expect(await client().config.get('prod/a')).toBeUndefined();
 });
 
 describe('in a race', () => {

@@ -68,7 +68,7 @@ class BulkConversation implements Conversation<Buffer> {
   private prepareAndSend(request: Buffer, changes: ReadonlyMap<number, ConfigChange>): void {
     this.preparing = true;
     this.call.after(
-      prepareOperations(this.call, changes, () => this.over),
+      prepareOperations(this.call, changes),
       (prepared) => {
         this.preparing = false;
         if (!this.over) this.send(this.read(request, (_change, position) => prepared.get(position)));
