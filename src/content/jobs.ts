@@ -68,6 +68,4 @@ export interface Question<Kind extends JobKind> {
   readonly input: JobInput<Kind>;
 }
 
-export type Answer<Kind extends JobKind> =
-  | { readonly output: JobOutput<Kind> }
-  | Refusal;
+export type Answer<Kind extends JobKind> = { readonly output: JobOutput<Kind> } | Refusal;

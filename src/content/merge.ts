@@ -55,7 +55,7 @@ function mergedText(parts: readonly JobDocument[], format: Format, removed: stri
 
 /** No tree for YAML that has only comments. */
 function mergeable(part: JobDocument, into: Format): Tree[] {
-  const trees = treesOf(part, formatOf(part), into === 'TOML').filter((tree) => tree !== null);
+  const trees = treesOf(part, formatOf(part), into).filter((tree) => tree !== null);
   return blaming(part, () => {
     if (trees.length > 1) throw new Malformed('has several documents of YAML, and only one can be merged');
     const at = find(trees[0] ?? null, (value) => Number.isInteger(value) && !Number.isSafeInteger(value));

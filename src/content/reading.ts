@@ -37,13 +37,17 @@ export function textOf(document: JobDocument): string {
   return text;
 }
 
-/** One tree, but for YAML, where a text has any number. @throws QuorateError DOCUMENT_MALFORMED */
-export function treesOf(document: JobDocument, format = formatOf(document), keepsTomlTypes = false): Tree[] {
+/**
+ * One tree, but for YAML, where a text has any number.
+ * @param into the format in which it will be written again
+ * @throws QuorateError DOCUMENT_MALFORMED
+ */
+export function treesOf(document: JobDocument, format = formatOf(document), into?: Format): Tree[] {
   const text = textOf(document);
   return blaming(document, () => {
     if (format === 'JSON') return [readJson(text)];
-    if (format === 'YAML') return readYaml(text);
-    if (format === 'TOML') return [readToml(text, keepsTomlTypes)];
+    if (format === 'YAML') return readYaml(text, into === format);
+    if (format === 'TOML') return [readToml(text, into === format)];
     if (format === 'text') return [text];
     return [branchOf(assignmentsOf(document, format).map(({ key, value }) => [key, value]))];
   });

@@ -1,10 +1,12 @@
 /** JSON, YAML and TOML to and from trees. Readers and writers throw Malformed. */
 import * as yaml from 'js-yaml';
 import * as toml from 'smol-toml';
-import { find, isBranch, Malformed, TomlScalar, type Tree, treeOf } from './tree.js';
+import { find, isBranch, KeptScalar, Malformed, type Tree, treeOf } from './tree.js';
+import { keepingScalars, yamlToWrite } from './yaml-scalars.js';
 
 /** YAML 1.2, and `<<`, which is not of 1.2 but in most files that have anchors. */
 const yamlSchema = yaml.CORE_SCHEMA.withTags(yaml.mergeTag);
+const yamlToMerge = keepingScalars(yamlSchema);
 
 export function readJson(text: string): Tree {
   try {
@@ -17,10 +19,10 @@ export function readJson(text: string): Tree {
   }
 }
 
-/** A tree for each document of the text. */
-export function readYaml(text: string): Tree[] {
+/** A tree for each document of the text. @param keepsScalars it will be written as YAML again */
+export function readYaml(text: string, keepsScalars: boolean): Tree[] {
   try {
-    return treeOf(yaml.loadAll(text, { schema: yamlSchema })) as Tree[];
+    return treeOf(yaml.loadAll(text, { schema: keepsScalars ? yamlToMerge : yamlSchema })) as Tree[];
   } catch (error) {
     if (!(error instanceof yaml.YAMLException)) throw error;
     throw new Malformed(`is not YAML${error.mark ? ` in line ${error.mark.line + 1}` : ''}`, error.reason);
@@ -32,7 +34,7 @@ export function readToml(text: string, keepsTypes: boolean): Tree {
   try {
     return treeOf(toml.parse(text, { integersAsBigInt: true }), (value) => {
       if (typeof value === 'bigint') return Number(value);
-      if (keepsTypes && (value instanceof Date || typeof value === 'number')) return new TomlScalar(value);
+      if (keepsTypes && (value instanceof Date || typeof value === 'number')) return new KeptScalar(value);
       return value instanceof Date ? value.toISOString() : (value as Tree);
     });
   } catch (error) {
@@ -48,7 +50,7 @@ export function writeJson(tree: Tree): string {
 }
 
 export function writeYaml(tree: Tree): string {
-  return yaml.dump(tree, { lineWidth: -1, noRefs: true });
+  return yaml.dump(tree, { schema: yamlToWrite, lineWidth: -1, noRefs: true });
 }
 
 export function writeToml(tree: Tree): string {
@@ -59,7 +61,7 @@ export function writeToml(tree: Tree): string {
 }
 
 function withTomlTypes(tree: Tree): unknown {
-  if (tree instanceof TomlScalar) return tree.value;
+  if (tree instanceof KeptScalar) return tree.value;
   if (Array.isArray(tree)) return tree.map(withTomlTypes);
   if (isBranch(tree))
     return Object.fromEntries(Object.entries(tree).map(([key, value]) => [key, withTomlTypes(value)]));

@@ -1,16 +1,16 @@
 /** Parsed documents, of whatever format, and JSON Pointers (RFC 6901) into them. */
 import { limits } from '../base/limits.js';
 
-export type Tree = null | boolean | number | string | TomlScalar | Tree[] | Branch;
+export type Tree = null | boolean | number | string | KeptScalar | Tree[] | Branch;
 
 /** Without a prototype: `__proto__` and `constructor` are keys like others. */
 export interface Branch {
   [key: string]: Tree;
 }
 
-/** A date or a float, on its way from TOML to TOML: in other formats they are text and numbers. */
-export class TomlScalar {
-  constructor(readonly value: Date | number) {}
+/** On its way into the format that it came from: a date or float of TOML, or the text of an unquoted scalar of YAML. */
+export class KeptScalar {
+  constructor(readonly value: Date | number | string) {}
 }
 
 /** Completes "DOCUMENT …". */
@@ -46,6 +46,10 @@ export function treeOf(parsed: unknown, scalar = (value: unknown) => value as Tr
       throw new Malformed(`has more than ${limits.expandedCharacters} characters when its aliases are written out`);
   };
   const copy = (value: unknown, depth: number): Tree => {
+    if (value instanceof KeptScalar) {
+      spend(1 + String(value.value).length);
+      return value;
+    }
     // With the least punctuation that any value has.
     spend(2 + (typeof value === 'string' ? value.length : 0));
     if (typeof value !== 'object' || value === null || value instanceof Date) return scalar(value);
@@ -90,7 +94,10 @@ export function find(tree: Tree, test: (value: Tree) => boolean): string | undef
 
 /** For messages, which travel in headers and end up in terminals. */
 export function cut(text: string, most = 128): string {
-  const kept = text.slice(0, most).replace(/[\p{Cc}\p{Cs}]/gu, '\uFFFD');
+  const kept = text
+    .slice(0, most)
+    .replace(/[\t\r\n]/g, ' ')
+    .replace(/[\p{Cc}\p{Cs}]/gu, '\uFFFD');
   return text.length > most ? `${kept}…` : kept;
 }
 

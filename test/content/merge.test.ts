@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { document, outcome } from './jobs.js';
+import { document, outcome, yamlBomb } from './jobs.js';
 
 /** The last is the own part. */
 function merged(parts: object): string {
@@ -25,11 +25,21 @@ it.each([
 it.each([
   [{ 'a.toml': 'a = 1', 'b.json': '{"b": "no"}', 'd.yaml': '# nothing' }, "a: 1\nb: 'no'\n"],
   [{ 'l.yaml': 'a: &x {n: 1}\nb: *x', 'd.yaml': 'a: {n: 2}' }, "a:\n  'n': 2\nb:\n  'n': 1\n"],
+  [{ 'l.json': '{"a": 1.5, "b": true, "c": 2}', 'd.yaml': 'c: ~\nd: !!str 1' }, "a: 1.5\nb: true\nd: '1'\n"],
   [{ 'l.yaml': 'i: 1', 'd.toml': 'f = 1.0\nd = 2027-03-01' }, 'i = 1\nf = 1.0\nd = 2027-03-01\n'],
   [{ 'l.properties': 'a=1\n# c\nb=x,\\\n  y', 'd.properties': 'a : 2' }, 'a : 2\nb=x,\\\n  y\n'],
   [{ 'l.env': "A='$x'\nB=1", 'd.env': 'export B="$A"' }, `A='$x'\nexport B="$A"\n`],
   [{ 'a.txt': 'low', 'b.txt': 'high', 'd.txt': '' }, 'high'],
 ])('merges %j', (parts, result) => expect(merged(parts)).toBe(result));
+
+it.each(['0755', '0o17', '0xff', 'off', 'True', '1.10', '1e30', '1_000', '1:30', '2027-03-01', '9007199254740993'])(
+  'keeps %s of YAML as it was written, with or without quotes',
+  (scalar) => {
+    expect(merged({ 'l.yaml': `a: ${scalar}\nb: "${scalar}"`, 'd.yaml': `<<: {${scalar}: [${scalar}]}` })).toBe(
+      `a: ${scalar}\nb: '${scalar}'\n'${scalar}':\n  - ${scalar}\n`,
+    );
+  },
+);
 
 it.each([
   [
@@ -38,6 +48,8 @@ it.each([
   ],
   [{ 'l.yaml': 'id: 9007199254740993', 'd.json': '' }, 'beyond 2^53'],
   [{ 'l.yaml': 'a: 1\n---\na: 2', 'd.yaml': '' }, 'l.yaml has several documents'],
+  [{ 'l.yaml': '1: a\n1: b', 'd.yaml': '' }, 'duplicated mapping key'],
+  [{ 'l.yaml': yamlBomb.replaceAll('lol', '1'), 'd.yaml': '' }, 'when its aliases are written out'],
   [{ 'l.yaml': 'a: .inf', 'd.json': '' }, 'which JSON cannot say: at /a'],
   [{ 'l.json': '{"a": null}', 'd.toml': '' }, 'which TOML cannot say: at /a'],
   [{ 'l.env': 'A=1', 'd.json': '{}' }, 'd.json is JSON and cannot build on l.env, which is env'],
