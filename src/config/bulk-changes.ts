@@ -32,7 +32,10 @@ export async function prepareOperations(
   const refusals = await check(call, admitted);
   for (const [position, change] of admitted) {
     const sealed = refusals.get(position) ?? (await seal(call, [change]).catch(asRefusal));
-    prepared.set(position, sealed instanceof QuorateError ? sealed : { changes: sealed, preconditions: [], preparedAt });
+    prepared.set(
+      position,
+      sealed instanceof QuorateError ? sealed : { changes: sealed, preconditions: [], preparedAt },
+    );
   }
   return prepared;
 }
@@ -55,7 +58,9 @@ async function check(call: Access, changes: ReadonlyMap<number, WishedChange>): 
     for (const { position, name, content } of ruled)
       candidates.set(position, { ...job.document(name, content), schemas: job.schemasOf(name) });
     const refusals = [...(await job.run('refusals', candidates))];
-    return new Map(refusals.map(([at, { reason, message, metadata }]) => [at, new QuorateError(reason, message, metadata)]));
+    return new Map(
+      refusals.map(([at, { reason, message, metadata }]) => [at, new QuorateError(reason, message, metadata)]),
+    );
   } catch (error) {
     return new Map(ruled.map(({ position }) => [position, asRefusal(error)]));
   }

@@ -1,13 +1,15 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { QuorateError } from '../../src/base/errors.js';
 import { contentWorker } from '../../src/config/content-worker.js';
+import { kVService } from '../../src/proto/etcd.js';
 import { configService } from '../../src/proto/quorate.js';
+import { save } from '../cli/workplace.js';
 import { yamlBomb } from '../content/jobs.js';
 import { begin } from '../machine/release-words.js';
 import { HttpApi } from '../support/http-api.js';
 import { ruledMember, said } from './ruled-member.js';
 
-const { api, address, client, overtakenBy } = ruledMember();
+const { api, address, client, overtakenBy, quorate, users } = ruledMember();
 const small = { maximum: 5 };
 const tooLarge = 'SCHEMA_MISMATCH: prod/a: 9 is more than 5 (schema prod/*)';
 
@@ -47,6 +49,30 @@ describe('a schema', () => {
     await config.put('prod/a', '8');
     expect((await config.history('prod/a')).map((each) => each.text())).toEqual(['8', '1', '2', '1', '9']);
     expect(await config.get('prod/b')).toBeUndefined();
+  });
+
+  it.each(['/quorate/config/prod/a', '/quorate/schema/prod/*'])(
+    'leaves clients of etcd and Consul no way to write %s',
+    async (key) => {
+      expect(await api().client.failure(kVService.put, { key: Buffer.from(key) })).toMatchObject({
+        text: expect.stringContaining('under /quorate/'),
+      });
+      const answer = await fetch(`http://${address()}/v1/kv/${encodeURIComponent(key)}`, { method: 'PUT', body: '9' });
+      expect([answer.status, await answer.text()]).toEqual([400, expect.stringContaining('Invalid key')]);
+    },
+  );
+
+  it('stops a push before its first part, and a dry run of those who may write', async () => {
+    const { config } = client();
+    await config.schemas.put('prod/*', small);
+    const refused = { code: 4, errors: expect.stringContaining('prod/z: 9 is more than 5') };
+    save('conf/z', '9');
+    expect(await quorate('config push conf prod --dry-run')).toMatchObject(refused);
+    for (let i = 0; i < 128; i++) save(`conf/d${i}`, '1');
+    expect(await quorate('config push conf prod')).toMatchObject(refused);
+    expect(await config.get('prod/d0')).toBeUndefined();
+    const environment = { QUORATE_TOKEN: users().token(users().enable().with('config read prod/*').name, 'ci') };
+    expect(await quorate('config push conf prod --dry-run', { environment })).toMatchObject({ code: 0 });
   });
 
   it('holds beside the others that cover a document, and for no other document', async () => {

@@ -67,13 +67,10 @@ class BulkConversation implements Conversation<Buffer> {
 
   private prepareAndSend(request: Buffer, changes: ReadonlyMap<number, ConfigChange>): void {
     this.preparing = true;
-    this.call.after(
-      prepareOperations(this.call, changes),
-      (prepared) => {
-        this.preparing = false;
-        if (!this.over) this.send(this.read(request, (_change, position) => prepared.get(position)));
-      },
-    );
+    this.call.after(prepareOperations(this.call, changes), (prepared) => {
+      this.preparing = false;
+      if (!this.over) this.send(this.read(request, (_change, position) => prepared.get(position)));
+    });
   }
 
   private send(packet: BulkPacket): void {

@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
+import { isDenial } from '../../../base/errors.js';
 import { strangeEncoding } from '../../../base/people-text.js';
+import { reasonOf } from '../../../client/errors.js';
 import type { PublishChange } from '../../../client/index.js';
 import { confirmed } from '../../auth/questions.js';
 import { inBatches } from '../../batches.js';
@@ -78,6 +80,7 @@ async function push(
   await session.tellCluster();
   if (!session.format) show(changes, options, terminal);
   for (const { name, value, document } of due) if (value) warnOfSyntax(name, value, document?.contentType, terminal);
+  if (conflicts === 0) await checkAhead(due, options, session);
   const applied = !options.dryRun && conflicts === 0;
   if (applied && due.length > 0 && hasTerms(options)) {
     if (!options.yes) await confirmed(`Propose ${counted(due.length, 'change')}?`, terminal);
@@ -137,6 +140,19 @@ function show(changes: readonly Pushed[], { diff, dryRun }: PushOptions, termina
     terminal.write(`${changeLine(change, terminal)}\n`);
     if (change.action === 'change' && (diff || dryRun || terminal.interactive))
       terminal.write(`${diffText(difference(change.document?.value, change.value), terminal)}\n`);
+  }
+}
+
+/** So that a dry run tells what schemas refuse, and a push in parts does not stop half-way for them. */
+async function checkAhead(due: readonly Pushed[], { dryRun }: PushOptions, { client }: Session): Promise<void> {
+  const batches = inBatches(due);
+  if (!dryRun && batches.length < 2) return;
+  try {
+    for (const batch of batches) await client.config.check(batch.map(publishChange));
+  } catch (error) {
+    // Older members have no schemas, and who may only read may still see what would change.
+    const reason = reasonOf(error);
+    if (reason !== 'UNIMPLEMENTED' && !(reason && isDenial(reason))) throw error;
   }
 }
 
