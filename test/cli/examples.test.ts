@@ -78,7 +78,6 @@ const beginning: Record<string, Way> = {
   'config diff': after('config put prod/app.json {}'),
   ...inTurn('config release', 'config hold', 'config next', 'config back'),
   'config finish': after('config release prod/web/limits.json {}'),
-  'config layers': after('config put base/defaults.yaml {}', 'config put env/eu.yaml {}'),
   'config proposal': ofProposal(),
   'config withdraw': ofProposal(),
   'config watch': untilCtrlC,
@@ -94,6 +93,8 @@ const beginning: Record<string, Way> = {
 };
 
 const ending: Record<string, Way> = {
+  // After the import, which refuses to write over layers.
+  'config layers': after('config put base/defaults.yaml {}', 'config put env/eu.yaml {}'),
   ...inTurn('config delete', 'service deregister'),
   'auth reset': (words) => toItsEnd(['auth', 'enable']).then(() => whenReady(words)),
   async 'config approve'(words) {
