@@ -34,7 +34,7 @@ export async function failover(): Promise<number> {
   const load = new Load(consumer, 200, 'all is well');
   cleanUps.push(() => load.stop());
   say(`a consumer calls quorate:///compute?namespace=demo ${load.perSecond} times a second to multiply`);
-  await pause(3_000);
+  await pause(2_000);
 
   load.phase('operation changed');
   const inForce = changeSeen(load);
@@ -102,10 +102,8 @@ export async function failover(): Promise<number> {
     return (await quorate.cluster.status()).leaderName;
   }
 
-  async function provider(id: string): Promise<ProviderRun> {
-    const run = await ProviderRun.start(id, cluster.endpoints);
-    cleanUps.push(async () => void (await run.stop()));
-    return run;
+  function provider(id: string): Promise<ProviderRun> {
+    return ProviderRun.start(id, cluster.endpoints);
   }
 }
 

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { cleanUps } from './story.js';
 
 const quorate = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
 const provider = fileURLToPath(new URL('provider.ts', import.meta.url));
@@ -22,6 +23,8 @@ export class ProviderRun {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const run = new ProviderRun(child);
+    // At once: the demo may end while this one starts.
+    cleanUps.push(async () => void (await run.stop()));
     await run.registered();
     return run;
   }
