@@ -86,7 +86,11 @@ export class GuardedReleases {
   private censusAt({ scope }: SimMember): Census {
     const whole = { tooMany: false, silent: [] };
     return {
-      places: async () => ({ ...whole, places: [100, 200, 300, 400], samples: [] }),
+      places: async (query) => ({
+        ...whole,
+        places: query.namespace === namespace ? [100, 200, 300, 400] : [],
+        samples: [],
+      }),
       followers: async (asked, id) => {
         // Releases of others in this world are left as they are.
         if (asked !== namespace) return { ...whole, followers: [consumer(true, false)] };

@@ -1,10 +1,24 @@
 import { expect, test } from 'vitest';
+import { drawGuardedReleases } from './guarded-releases.js';
 import { Simulation } from './simulation.js';
+import { World } from './world.js';
 
 /** `npm run sim` plays as many as you like. */
 test.each([5, 7])('seed %i', async (seed) => {
   const { violation } = await new Simulation(seed).run();
   expect(violation).toBeUndefined();
+});
+
+test('a release is taken back once when the leader dies between its two bad judgements', async () => {
+  let acrossElections = 0;
+  // Any change of the product may change which seed has such a history.
+  for (let seed = 25; seed < 500 && acrossElections === 0; seed++) {
+    if (!drawGuardedReleases(new World(seed).random('guarded'))) continue;
+    const simulation = new Simulation(seed);
+    expect((await simulation.run()).violation, `seed ${seed}`).toBeUndefined();
+    acrossElections = simulation.judgements.acrossElections;
+  }
+  expect(acrossElections).toBeGreaterThan(0);
 });
 
 test('a seed decides everything', async () => {

@@ -17,6 +17,7 @@ import { Guards } from './checkers/guards.js';
 import { Healths } from './checkers/healths.js';
 import { Images } from './checkers/images.js';
 import { Invariants } from './checkers/invariants.js';
+import { Judgements } from './checkers/judgements.js';
 import { Leaders } from './checkers/leaders.js';
 import { Leases } from './checkers/leases.js';
 import { Levels } from './checkers/levels.js';
@@ -38,6 +39,7 @@ import { Cuts, Deployments, drawDiscovery, Maintenance } from './discovery.js';
 import { Faults } from './faults.js';
 import { Fleet } from './fleet.js';
 import { Ghosts } from './ghosts.js';
+import { drawGuardedReleases, GuardedReleases } from './guarded-releases.js';
 import { History } from './history.js';
 import { LossyLinks } from './links.js';
 import { Liveness } from './liveness.js';
@@ -94,6 +96,7 @@ export class Simulation {
   readonly guards: Guards;
   readonly marks: Marks;
   readonly locks: Locks;
+  readonly judgements: Judgements;
   readonly lockers: readonly Locker[];
   readonly clients: readonly Client[];
   readonly senders: readonly BulkSender[];
@@ -179,6 +182,7 @@ export class Simulation {
     this.healths = new Healths(world);
     this.marks = new Marks(world);
     this.locks = new Locks(world);
+    this.judgements = new Judgements(world);
     this.calls = new Calls(world, linearizable, this.exactlyOnce, users ? MEMBER : ANONYMOUS);
     const reshaping = drawReshaping(world.random('reshaping'));
     const ids = Array.from({ length: reshaping?.founders ?? swarm.members }, (_, i) => (i + 1) as MemberId);
@@ -225,6 +229,7 @@ export class Simulation {
     this.deployments = discovery && new Deployments(around, discovery.drainMs, sessions, this.drains);
     if (discovery) new Cuts(around, discovery.cutMs, this.sessions);
     if (discovery) new Maintenance(around, sessions);
+    if (!users && drawGuardedReleases(world.random('guarded'))) new GuardedReleases(around);
     this.population = users ? new Population(world, members, swarm.electionTicks * tickMs) : undefined;
     this.faults = new Faults(world, swarm, network, fleet, calls, reshaping !== undefined);
     this.slowDisks = new SlowDisks(world, swarm, fleet, this.faults);
@@ -345,6 +350,7 @@ export class Simulation {
         this.healths.onApplied(applied);
         this.marks.onApplied(batch, applied);
         this.locks.onApplied(applied);
+        this.judgements.onApplied(applied);
       }
       return applied;
     };

@@ -81,7 +81,8 @@ export class ExactlyOnce {
         // A document may hold the bytes of an older version; its history says whose it is.
         if (current.deleted || parseConfigKey(current.key)) continue;
         const parsed = parseHistoryKey(current.key);
-        if (parsed) this.onVersion(`${parsed.namespace}/${parsed.key}`, parsed.version);
+        // A release that is for all writes its records a second time.
+        if (parsed && current.version === 1) this.onVersion(`${parsed.namespace}/${parsed.key}`, parsed.version);
         const tag = tagOf(Buffer.from(current.value).toString('latin1'));
         if (tag !== undefined && !this.isRepeated(tag, current)) this.onTag(tag, revision);
       }

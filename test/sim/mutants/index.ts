@@ -11,6 +11,7 @@ import { machineBugs } from './machine-bugs.js';
 import { membershipBugs } from './membership-bugs.js';
 import type { Mutant } from './mutant.js';
 import { readBugs } from './read-bugs.js';
+import { releaseGuardBugs } from './release-guard-bugs.js';
 import { rightsBugs } from './rights-bugs.js';
 import { watchBugs } from './watch-bugs.js';
 
@@ -26,6 +27,7 @@ export const mutants: readonly Mutant[] = [
   ...discoveryBugs,
   ...contentsBugs,
   ...levelBugs,
+  ...releaseGuardBugs,
   ...lockBugs,
   ...rightsBugs,
 ];
