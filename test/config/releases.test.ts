@@ -72,6 +72,28 @@ it('is taken back when who has it fails, and comes again only when told', async 
   expect((await quorate('config', 'diff', name)).output).toMatch(/version 1.*\n.*version 3/);
 });
 
+it.each([
+  ['hangs', 'open', 60_000, 'RUNNING'],
+  ['has just been killed', 'refused', 0, 'RUNNING'],
+  ['was cut off a moment ago', 'none', 5_000, 'RUNNING'],
+  ['is dead', 'refused', 5_000, 'TAKEN_BACK'],
+  ['has long been cut off', 'none', 16_000, 'TAKEN_BACK'],
+] as const)(
+  'judges without a member only when its clients have moved: one that %s',
+  async (_what, connection, agoMs, state) => {
+    const { config, replica, having, judgeFor, say } = await fleet(1);
+    const release = await config.release(name, { limit: 2 });
+    await having(1);
+    Object.assign(replica, { members: [...replica.members, { ...replica.members[0], id: 9, name: 'n9' }] });
+    vi.spyOn(replica.inquiries, 'linkTo').mockImplementation(() => ({ connection, lostAtMs: Date.now() - agoMs }));
+    say('w0', 'FAILING');
+    await judgeFor(10_000);
+    const why = expect.stringContaining(state === 'RUNNING' ? 'no answer from n9' : '1 of 1 that had it FAILING');
+    expect(await config.releases.get(release)).toMatchObject({ state, judgement: { why } });
+    expect((await config.consumers(name)).silentMembers).toEqual(state === 'RUNNING' ? ['n9'] : []);
+  },
+);
+
 it('waits for a person when 70 % of the service fail for another reason', async () => {
   const { config, all, having, judgeFor, say } = await fleet(10);
   const release = await config.release(name, { limit: 2 });

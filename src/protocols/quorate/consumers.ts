@@ -27,6 +27,7 @@ import type { Call } from '../../server/call.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { Inquirer } from './inquiry/inquirer.js';
+import { mayHaveClients } from './inquiry/silence.js';
 
 const readsSome = need.some({ kind: 'config', verb: 'read', ...allNames });
 
@@ -117,7 +118,7 @@ function awaitUptake<Answer>(
     call.after(
       inquirer.askEach(() => query),
       ({ answers, silent }) => {
-        const uptake = joinedUptake([...answers.values()], silent);
+        const uptake = joinedUptake([...answers.values()], mayHaveClients(replica, silent));
         const leftMs = deadline - performance.now();
         if (leftMs <= 0 || isSettled(uptake, replica)) call.reply(answer(uptake));
         else call.after(sleep(Math.min(leftMs, limits.uptakePollMs)), ask);
@@ -127,13 +128,7 @@ function awaitUptake<Answer>(
   ask();
 }
 
-function isSettled({ total, current, refused, silentMembers }: Uptake, { members, inquiries }: Member): boolean {
+function isSettled({ total, current, refused, silentMembers }: Uptake, { inquiries }: Member): boolean {
   if (current + refused < total) return false;
-  // The clients of a member that has long been away have moved, and are counted.
-  return members.every(({ id, name }) => {
-    if (!silentMembers.includes(name) || !inquiries.reachOthers) return true;
-    const { connection, lostAtMs = 0 } = inquiries.linkTo(id);
-    const movedMs = connection === 'refused' ? limits.subscriberReturnMs : limits.memberAwayMs;
-    return connection !== 'open' && Date.now() - lostAtMs > movedMs;
-  });
+  return silentMembers.length === 0 || !inquiries.reachOthers;
 }

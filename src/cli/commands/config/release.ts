@@ -80,7 +80,7 @@ async function tell(
 ): Promise<void> {
   if (begun.silent.length > 0)
     terminal.complain(
-      `warning: no answer from ${begun.silent.join(', ')}: more may get it, and the guard acts only on refusals`,
+      `warning: no answer from ${begun.silent.join(', ')}: more may get it, and meanwhile the guard acts only on refusals`,
     );
   if (!follow || !format) answer(begun, () => planText(begun));
   if (!follow) return;

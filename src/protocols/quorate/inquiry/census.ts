@@ -2,6 +2,7 @@ import { limits } from '../../../base/limits.js';
 import { type Census, followersOf } from '../../../config/census.js';
 import type { Replica } from '../../../replica/types.js';
 import { Inquirer } from './inquirer.js';
+import { mayHaveClients } from './silence.js';
 
 /** Asks all members about their consumers. */
 export function censusOf(replica: Pick<Replica, 'members' | 'inquiries'>): Census {
@@ -11,12 +12,21 @@ export function censusOf(replica: Pick<Replica, 'members' | 'inquiries'>): Censu
       const { answers, silent } = await new Inquirer(replica, 'places').askEach(() => query);
       const parts = [...answers.values()];
       const places = [...new Set(parts.flatMap((part) => part.places))].sort((a, b) => a - b);
-      return { places, samples: parts.flatMap((part) => part.samples), tooMany: isTooLong(places), silent };
+      return {
+        places,
+        samples: parts.flatMap((part) => part.samples),
+        tooMany: isTooLong(places),
+        silent: mayHaveClients(replica, silent),
+      };
     },
     async followers(namespace, id) {
       const { answers, silent } = await new Inquirer(replica, 'releaseWatches').askEach(() => ({ namespace, id }));
       const parts = [...answers.values()];
-      return { followers: followersOf(parts.flat()), tooMany: parts.some(isTooLong), silent };
+      return {
+        followers: followersOf(parts.flat()),
+        tooMany: parts.some(isTooLong),
+        silent: mayHaveClients(replica, silent),
+      };
     },
   };
 }
