@@ -9,7 +9,11 @@ export function heldBackOf(
   { heldKeys, inForce }: Publications,
   issues: readonly ConfigIssue[],
 ): HeldBack[] {
-  return heldKeys.slice(0, limits.heldBackDocuments).map((key) => {
+  const faulty = new Set(issues.map(({ document }) => document));
+  const isFaulty = (key: string) => Number(faulty.has(`${namespace}/${key}`));
+  // The first reason is told as that of the whole release.
+  const faultyFirst = heldKeys.sort((a, b) => isFaulty(b) - isFaulty(a));
+  return faultyFirst.slice(0, limits.heldBackDocuments).map((key) => {
     const own = issues.filter(({ document }) => document === `${namespace}/${key}`);
     const text = own
       .map(({ path, message }) => (path.length > 0 ? `${path.join('.')}: ${message}` : message))
