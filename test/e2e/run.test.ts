@@ -17,7 +17,7 @@ process.on('SIGUSR2', () => { ready = true; });
 process.on('SIGHUP', () => console.log('hang-up'));
 process.on('SIGTERM', () => { console.log('told to stop at', Date.now()); setTimeout(() => process.exit(7), 50); });
 createServer((_, response) => response.writeHead(ready ? 200 : 503).end()).listen(process.env.PORT, '127.0.0.1');
-console.log('is', process.env.QUORATE_INSTANCE, 'of', process.env.QUORATE_ENDPOINTS);
+console.log('is', process.env.QUORATE_INSTANCE, 'of', process.env.QUORATE_ENDPOINTS, process.env.QUORATE_CONSUMER);
 `;
 
 let cluster: TestCluster;
@@ -78,6 +78,7 @@ describe('quorate run', () => {
     const run = running(cluster, 'web', '--port', String(port), '--check', 'http/ready', '--zone', 'z1', ...node());
     await until('the program runs', () => run.output.includes('is default/web/'));
     expect(run.output).toContain(`is default/web/127.0.0.1-${port} of ${cluster.endpoints.join()}`);
+    expect(run.output).toContain(`{"service":"default/web","instance":"127.0.0.1-${port}"`);
     await until('it waits for the check', () => /not registered yet: http check .*: answers 503/.test(run.errors));
     expect(states).toEqual([]);
     run.signal('SIGHUP');
