@@ -23,7 +23,7 @@ const selections: readonly Selected[] = [
   { statuses: [], healths: ['PASSING', 'FAILING', 'UNCHECKED'] },
 ];
 /** What the member may say when it cannot serve the watch. */
-const mayFail = new Set(['NO_QUORUM', 'MEMBER_STOPPING', 'MEMBER_STARTING']);
+export const mayFail = new Set(['NO_QUORUM', 'MEMBER_STOPPING', 'MEMBER_STARTING']);
 
 /** A time in which no member served a consumer. */
 export interface Absence {
@@ -212,7 +212,7 @@ export class Consumer {
 }
 
 /** A consumer reads at once whatever its member sends. */
-class ConsumerStream implements MessageStream {
+export class ConsumerStream implements MessageStream {
   private ended = false;
 
   constructor(

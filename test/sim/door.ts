@@ -1,7 +1,13 @@
-/** The door through which consumers watch: the product's own watch of instances, on a member whose time is simulated. */
+/** The product's own watches of instances and documents, on a member whose time is simulated. */
 
 import { limits } from '../../src/base/limits.js';
-import { WatchRegistryRequest, type WatchRegistryRequestIn } from '../../src/proto/quorate.js';
+import {
+  WatchConfigRequest,
+  type WatchConfigRequestIn,
+  WatchRegistryRequest,
+  type WatchRegistryRequestIn,
+} from '../../src/proto/quorate.js';
+import { watchConfig } from '../../src/protocols/quorate/watch-config.js';
 import { progressClock } from '../../src/protocols/quorate/watch-progress.js';
 import { watchRegistry } from '../../src/protocols/quorate/watch-registry.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
@@ -29,6 +35,19 @@ export function openWatch(
   const decoded = WatchRegistryRequest.decode(WatchRegistryRequest.encode(request));
   world.awaitTurns();
   return watchRegistry(decoded, streamingCall(inVirtualTime(world, member, replica), stream, fail));
+}
+
+/** The same for documents. */
+export function openConfigWatch(
+  world: World,
+  member: SimMember,
+  replica: MemberReplica,
+  request: WatchConfigRequestIn,
+  stream: MessageStream,
+  fail: (thrown: unknown) => void,
+): Running {
+  const decoded = WatchConfigRequest.decode(WatchConfigRequest.encode(request));
+  return watchConfig(decoded, streamingCall(inVirtualTime(world, member, replica), stream, fail));
 }
 
 /** The replica as a watch reads it; deadlines are by the member's own clock, and not by that of this process. */

@@ -45,7 +45,7 @@ export class Liveness {
     const { world, swarm, faults, members, clients, senders, greedy, sessions, followers, operators, versions } =
       this.simulation;
     for (const client of greedy) client.active = false;
-    const { consumers, deployments, population } = this.simulation;
+    const { consumers, readers, deployments, population } = this.simulation;
     // A member without its data cannot be missed: it is not electable, and the others' quorum was counted with it.
     const missed = members.some(({ isWhole }) => !isWhole) ? members.length : 0;
     versions?.finish();
@@ -61,7 +61,7 @@ export class Liveness {
     if (world.violation) return;
     this.alive = members.filter((member) => !this.leftOut.has(member));
     for (const follower of followers) follower.calm = true;
-    for (const consumer of consumers) consumer.calm = true;
+    for (const consumer of [...consumers, ...readers]) consumer.calm = true;
     if (deployments) deployments.active = false;
     const written = new Set<SimMember>();
     const read = new Set<SimMember>();
@@ -112,6 +112,7 @@ export class Liveness {
       () => consumers.every(({ isUpToDate }) => isUpToDate),
       () => consumers.map(({ words }) => words).join('; '),
     );
+    await this.within('all readers hold what is meant for them', () => readers.every(({ isUpToDate }) => isUpToDate));
     await world.advance(world.now + limits.keepAliveDeadlineMs);
     await this.within('all members have written what they applied', () => {
       for (const { replica } of this.alive) replica?.tick();

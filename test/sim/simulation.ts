@@ -48,6 +48,7 @@ import { drawLosing, Losses } from './losses.js';
 import { type Origin, SimMember, tickMs } from './members.js';
 import { SimNetwork } from './network.js';
 import { drawReshaping, Operators } from './operators.js';
+import { drawReaders, type Reader } from './readers/reader.js';
 import { Session } from './sessions.js';
 import { SlowDisks } from './slow-disks.js';
 import { drawSwarm, type Swarm } from './swarm.js';
@@ -104,6 +105,7 @@ export class Simulation {
   readonly sessions: readonly Session[];
   readonly followers: readonly Follower[];
   readonly consumers: readonly Consumer[];
+  readonly readers: readonly Reader[];
   readonly drains: Drains;
   /** Undefined: the seed is not about services. */
   readonly deployments: Deployments | undefined;
@@ -225,6 +227,7 @@ export class Simulation {
     this.lockers = times(users ? 0 : drawLockers(world.random('lockers')), (i) => new Locker(around, this.leases, i));
     this.followers = times(swarm.watches, (i) => new Follower(around, this.history, i));
     this.consumers = times(discovery?.consumers ?? 0, (i) => new Consumer(around, this.history, i));
+    this.readers = users ? [] : drawReaders(around, this.history);
     this.drains = new Drains(world, this.consumers, exact ? 1 + swarm.clockSpread : undefined);
     this.deployments = discovery && new Deployments(around, discovery.drainMs, sessions, this.drains);
     if (discovery) new Cuts(around, discovery.cutMs, this.sessions);
@@ -279,7 +282,7 @@ export class Simulation {
       await this.losses?.ofMost();
     } else if (!world.violation) await new Liveness(this).run();
     if (!most && !world.violation) await world.during(new Images(world).check(this.members.filter(({ up }) => up)));
-    for (const consumer of this.consumers) consumer.close();
+    for (const consumer of [...this.consumers, ...this.readers]) consumer.close();
     return {
       violation: world.violation,
       traceHash: world.trace.hash,

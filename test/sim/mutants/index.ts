@@ -11,6 +11,7 @@ import { machineBugs } from './machine-bugs.js';
 import { membershipBugs } from './membership-bugs.js';
 import type { Mutant } from './mutant.js';
 import { readBugs } from './read-bugs.js';
+import { readerBugs } from './reader-bugs.js';
 import { releaseGuardBugs } from './release-guard-bugs.js';
 import { rightsBugs } from './rights-bugs.js';
 import { watchBugs } from './watch-bugs.js';
@@ -24,6 +25,7 @@ export const mutants: readonly Mutant[] = [
   ...lossBugs,
   ...machineBugs,
   ...watchBugs,
+  ...readerBugs,
   ...discoveryBugs,
   ...contentsBugs,
   ...levelBugs,
