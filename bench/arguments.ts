@@ -123,7 +123,7 @@ function positive(name: string, text: string | boolean | undefined): number | un
   return value;
 }
 
-function whole(name: string, text: string | boolean | undefined): number | undefined {
+export function whole(name: string, text: string | boolean | undefined): number | undefined {
   const value = positive(name, text);
   if (value !== undefined && !Number.isInteger(value)) throw new Error(`--${name} is a whole number`);
   return value;

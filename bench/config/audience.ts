@@ -1,0 +1,95 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { configService, WatchConfigResponse } from '../../src/proto/quorate.js';
+import { call } from '../driver/ask.js';
+import { type Connection, openAll } from '../driver/connection.js';
+import { prefixed } from '../driver/frames.js';
+
+export const namespace = 'bench';
+export const value = Buffer.alloc(256, 'x');
+
+const mostConnections = 999;
+const tickMs = 2;
+
+/** Watches of one document, spread over the members. */
+export class Audience {
+  private missing = 0;
+  private waiter: { resolve(): void; reject(error: Error): void } | undefined;
+  /** Of the last news. */
+  private last: WatchConfigResponse | undefined;
+
+  private constructor(
+    private readonly connections: readonly Connection[],
+    private readonly key: string,
+    private readonly size: number,
+  ) {}
+
+  /** @param asConsumers they say who they are; older members ignore that */
+  static async open(addresses: readonly string[], key: string, size: number, asConsumers: boolean): Promise<Audience> {
+    const connections: Connection[] = [];
+    while (connections.length < Math.min(size, mostConnections)) connections.push(...(await openAll(addresses)));
+    const audience = new Audience(connections, key, size);
+    await audience.put();
+    const snapshots = audience.allHear();
+    for (let n = 0; n < size; n++) audience.watch(n, asConsumers);
+    await snapshots;
+    return audience;
+  }
+
+  /** Resolves when all have it. */
+  async publish(): Promise<void> {
+    await Promise.all([this.allHear(), this.put()]);
+  }
+
+  /** All report the last change, evenly over the time that the members have asked for. Older members ask for no reports. */
+  async report(): Promise<void> {
+    const { pace, header } = this.last ?? {};
+    if (!pace) return;
+    const start = performance.now();
+    const answers: Promise<{ known: boolean }>[] = [];
+    for (let n = 0; n < this.size; n++) {
+      while (performance.now() - start < (n / this.size) * pace.spreadMs) await delay(tickMs);
+      answers.push(
+        call(this.connectionOf(n), configService.report, { subscriber: this.nameOf(n), revision: header?.revision }),
+      );
+    }
+    if (!(await Promise.all(answers)).every(({ known }) => known)) throw new Error('a report found no watch');
+  }
+
+  close(): void {
+    for (const connection of this.connections) connection.close();
+  }
+
+  private put(): Promise<unknown> {
+    return call(this.connectionOf(0), configService.put, { namespace, key: this.key, value });
+  }
+
+  private allHear(): Promise<void> {
+    this.missing = this.size;
+    return new Promise((resolve, reject) => {
+      this.waiter = { resolve, reject };
+    });
+  }
+
+  private watch(n: number, asConsumer: boolean): void {
+    const { path, request } = configService.watch;
+    const name = this.nameOf(n);
+    const facts = asConsumer && { subscriber: name, reports: true, consumer: { name, labels: { tier: 'web' } } };
+    this.connectionOf(n).call(path, prefixed(request.encode({ namespace, key: this.key, ...facts })), {
+      onMessage: (bytes, start, end) => {
+        // What is shorter tells of progress.
+        if (end - start < value.length || --this.missing > 0) return;
+        this.last = WatchConfigResponse.decode(Buffer.from(bytes.subarray(start, end)));
+        this.waiter?.resolve();
+      },
+      onEnd: (status, text) => this.waiter?.reject(new Error(`a watch ended with ${status}: ${text}`)),
+    });
+  }
+
+  private nameOf(n: number): string {
+    return `${this.key}-${n}`;
+  }
+
+  private connectionOf(n: number): Connection {
+    return this.connections[n % this.connections.length] as Connection;
+  }
+}

@@ -1,0 +1,55 @@
+/** What is compared between two checkouts. */
+import { configService } from '../../src/proto/quorate.js';
+import { call } from '../driver/ask.js';
+import { Connection } from '../driver/connection.js';
+import { Audience, namespace, value } from './audience.js';
+
+export interface Work {
+  /** One operation, which is timed. */
+  run(n: number): Promise<unknown>;
+  /** What follows from it: that costs processor time, but nobody waits for it. */
+  after?(): Promise<void>;
+  close(): void;
+}
+
+export interface Load {
+  readonly name: string;
+  /** Operations of one slice, and how many run at once. */
+  readonly count: number;
+  readonly atOnce: number;
+  /** @param addresses the leader's first */
+  open(addresses: readonly string[]): Promise<Work>;
+}
+
+export function loadsFor(subscribers: number): Load[] {
+  const publishing = (name: string, count: number, size: number, kind: 'plain' | 'consumers' | 'reporting'): Load => ({
+    name,
+    count,
+    atOnce: 1,
+    async open(addresses) {
+      const audience = await Audience.open(addresses, `${kind}-${size}`, size, kind !== 'plain');
+      const after = kind === 'reporting' ? () => audience.report() : undefined;
+      return { run: () => audience.publish(), after, close: () => audience.close() };
+    },
+  });
+  return [
+    calling('put', 1_500, (to, key) => call(to, configService.put, { namespace, key, value })),
+    calling('get', 4_000, (to, key) => call(to, configService.get, { namespace, key })),
+    publishing('put, to 3 watches', 60, 3, 'plain'),
+    publishing(`put, to ${subscribers} watches`, 10, subscribers, 'plain'),
+    publishing(`put, to ${subscribers} consumers`, 10, subscribers, 'consumers'),
+    publishing('the same, each put reported by all', 2, subscribers, 'reporting'),
+  ];
+}
+
+function calling(name: string, count: number, send: (to: Connection, key: string) => Promise<unknown>): Load {
+  return {
+    name,
+    count,
+    atOnce: 32,
+    async open([leader = '']) {
+      const connection = await Connection.open(leader);
+      return { run: (n) => send(connection, `key-${n % 100}`), close: () => connection.close() };
+    },
+  };
+}

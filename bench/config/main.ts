@@ -1,0 +1,83 @@
+/** `npm run bench:config -- --against DIR`: what documents cost here and in another checkout. Both clusters run, and take short slices of each load in turns. */
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { parseArgs } from 'node:util';
+import { whole } from '../arguments.js';
+import { Cluster } from '../cluster/cluster.js';
+import { quorate, quorateWith } from '../cluster/quorate.js';
+import { estimate } from '../compare/statistics.js';
+import { inParallel } from '../in-parallel.js';
+import { median } from '../loads/samples.js';
+import { aligned } from '../table.js';
+import { usage } from '../usage.js';
+import { type Load, loadsFor, type Work } from './loads.js';
+import { measureReports } from './reports.js';
+
+const text = { type: 'string' } as const;
+const { values } = parseArgs({ options: { against: text, subscribers: text, reporters: text, rounds: text } });
+const subscribers = whole('subscribers', values.subscribers) ?? 1_000;
+const reporters = whole('reporters', values.reporters) ?? 10_000;
+const rounds = whole('rounds', values.rounds) ?? 16;
+const warmUps = Math.ceil(rounds / 4);
+
+/** Of one operation, microseconds. */
+interface Slice {
+  readonly latency: number;
+  /** Of all members. */
+  readonly cpu: number;
+}
+
+async function leaderFirst(cluster: Cluster): Promise<string[]> {
+  const leader = await cluster.leader();
+  return [leader, ...cluster.others(leader)].map(({ client }) => client);
+}
+
+async function cpuSeconds(cluster: Cluster): Promise<number> {
+  const all = await Promise.all(cluster.members.map((member) => usage(cluster.pid(member))));
+  return all.reduce((sum, each) => sum + each.cpuSeconds, 0);
+}
+
+async function slice(cluster: Cluster, { count, atOnce }: Load, work: Work): Promise<Slice> {
+  const latencies: number[] = [];
+  const before = await cpuSeconds(cluster);
+  await inParallel(count, atOnce, async (n) => {
+    const start = performance.now();
+    await work.run(n);
+    latencies.push(performance.now() - start);
+    await work.after?.();
+  });
+  return { latency: 1e3 * median(latencies), cpu: (1e6 * ((await cpuSeconds(cluster)) - before)) / count };
+}
+
+async function compare(clusters: readonly Cluster[], load: Load): Promise<string[]> {
+  const sides: { cluster: Cluster; work: Work; slices: Slice[] }[] = [];
+  for (const cluster of clusters)
+    sides.push({ cluster, work: await load.open(await leaderFirst(cluster)), slices: [] });
+  for (let round = 0; round < warmUps + rounds; round++)
+    for (const { cluster, work, slices } of round % 2 === 0 ? sides : [...sides].reverse())
+      slices.push(await slice(cluster, load, work));
+  for (const { work } of sides) work.close();
+  const cells = (['latency', 'cpu'] as const).flatMap((what) => {
+    const [old = [], now = []] = sides.map(({ slices }) => slices.slice(warmUps).map((each) => each[what]));
+    const { middle, low, high } = estimate(now.map((each, at) => Math.log(each / (old[at] ?? Number.NaN))));
+    const [ratio, from, to] = [middle, low, high].map((log) => Math.exp(log).toFixed(2));
+    return [median(old).toFixed(0), median(now).toFixed(0), `${ratio} (${from} to ${to})`];
+  });
+  return [load.name, ...cells];
+}
+
+async function compareWith(checkout: string): Promise<void> {
+  const other = quorateWith({ checkout });
+  const missing = other.missing();
+  if (missing !== undefined) throw new Error(missing);
+  const clusters = [await Cluster.start(other, tmpdir()), await Cluster.start(quorate, tmpdir())];
+  const lines = [['', 'latency there, µs', 'here', 'ratio (95 %)', 'processor there, µs', 'here', 'ratio (95 %)']];
+  for (const load of loadsFor(subscribers)) lines.push(await compare(clusters, load));
+  console.log(aligned(lines));
+  for (const cluster of clusters) await cluster.stop();
+}
+
+if (values.against !== undefined) await compareWith(path.resolve(values.against));
+const cluster = await Cluster.start(quorate, tmpdir());
+console.log(await measureReports(await leaderFirst(cluster), reporters, Math.ceil(rounds / 3)));
+await cluster.stop();

@@ -1,0 +1,48 @@
+/** What the reports of many consumers do to the latency of other puts. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { configService } from '../../src/proto/quorate.js';
+import { call } from '../driver/ask.js';
+import { Connection } from '../driver/connection.js';
+import { Samples } from '../loads/samples.js';
+import { Audience, namespace, value } from './audience.js';
+
+const putEveryMs = 4;
+/** What clients wait after a change. */
+const gatherMs = 250;
+/** The members' rounds of progress messages take as long, so both kinds of period have one. */
+const periodMs = 2_000;
+
+/** After each publication comes a period with reports or one without, in turns. */
+export async function measureReports(addresses: readonly string[], consumers: number, rounds: number): Promise<string> {
+  const audience = await Audience.open(addresses, 'crowd', consumers, true);
+  const connection = await Connection.open(addresses[0] ?? '');
+  const [calm, busy] = [new Samples(), new Samples()];
+  try {
+    await audience.report();
+    for (let round = 0; round < rounds; round++) {
+      for (const samples of [calm, busy]) {
+        await audience.publish();
+        await delay(gatherMs);
+        await Promise.all([putForPeriod(connection, samples), samples === busy && audience.report()]);
+      }
+    }
+  } finally {
+    audience.close();
+    connection.close();
+  }
+  const [without = [], within = []] = [calm, busy].map((samples) => samples.percentiles([0.5, 0.99]));
+  const figures = ['median', 'p99'].map(
+    (name, at) => `${name} ${within[at]?.toFixed(2)} ms (${without[at]?.toFixed(2)} without)`,
+  );
+  return `a put while ${consumers} consumers report: ${figures.join(', ')}`;
+}
+
+async function putForPeriod(connection: Connection, samples: Samples): Promise<void> {
+  const puts: Promise<void>[] = [];
+  for (const end = performance.now() + periodMs; performance.now() < end; await delay(putEveryMs)) {
+    const start = performance.now();
+    const put = call(connection, configService.put, { namespace, key: 'beside', value });
+    puts.push(put.then(() => samples.add(performance.now() - start)));
+  }
+  await Promise.all(puts);
+}
