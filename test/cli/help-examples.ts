@@ -10,8 +10,13 @@ export async function helpExamples(): Promise<Map<string, string[][]>> {
     let help = '';
     command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
     const calls = (help.split(/^Examples?:$/m)[1] ?? '').matchAll(/\(quorate ([^)]+)| quorate (.+?)(?= [|>&#]|$)/gm);
-    const lines = [...calls].map(([, inner, line = inner ?? '']) => wordsOf(line.replaceAll('"', "'")));
+    const lines = [...calls].map(([, inner, line = inner ?? '']) => wordsOf(singleQuoted(line)));
     if (lines.length > 0 || command.commands.length === 0) examples.set(pathOf(command).replace('quorate ', ''), lines);
   }
   return examples;
+}
+
+/** Double quotes inside single ones are text, as in JSON. */
+function singleQuoted(line: string): string {
+  return line.replace(/'([^']*)'|"([^"]*)"/g, "'$1$2'");
 }
