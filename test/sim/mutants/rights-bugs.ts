@@ -17,8 +17,8 @@ const bugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/machine/machine.ts',
-        find: '    return this.bulk.apply(',
-        replace: '    parts.principal = MEMBER;\n    return this.bulk.apply(',
+        find: '    return checkFreshPacket(',
+        replace: '    parts.principal = MEMBER;\n    return checkFreshPacket(',
       },
       { file: 'src/machine/machine.ts', find: '  type MemberId,\n', replace: '  MEMBER,\n  type MemberId,\n' },
     ],
