@@ -1,19 +1,25 @@
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
+import { buildEtcd, canBuildEtcd } from '../../test/support/etcd-programs.js';
 import type { StoreKind } from './cluster.js';
 
 /** etcd as it comes, on a quota that the loads of a long run do not fill. */
 export function etcdWith(encrypts: boolean): StoreKind {
+  let built: string | undefined;
+  const program = (): string => {
+    built ??= buildEtcd();
+    return built;
+  };
   return {
     name: 'etcd',
     encrypts,
     missing() {
-      if (!spawnSync('etcd', ['--version']).error) return undefined;
-      return 'etcd is not installed, and there is nothing to compare with. Debian and Ubuntu: sudo apt-get install etcd-server; elsewhere: put an etcd into the PATH.';
+      if (!canBuildEtcd()) return 'there is no etcd to compare with: install Go, or let ETCD name the program';
+      return spawnSync(program(), ['--version']).error && `${program()} cannot be started`;
     },
     version() {
       return (
-        /etcd Version: (\S+)/.exec(spawnSync('etcd', ['--version'], { encoding: 'utf8' }).stdout)?.[1] ?? 'unknown'
+        /etcd Version: (\S+)/.exec(spawnSync(program(), ['--version'], { encoding: 'utf8' }).stdout)?.[1] ?? 'unknown'
       );
     },
     async prepare() {},
@@ -22,7 +28,7 @@ export function etcdWith(encrypts: boolean): StoreKind {
       const founders = members.map((one) => `${one.name}=${scheme}://${one.peer}`).join(',');
       const certs = path.join(directory, 'certs');
       return [
-        'etcd',
+        program(),
         ...['--name', name, '--data-dir', data, '--initial-cluster', founders],
         ...['--listen-client-urls', `${scheme}://${client}`, '--advertise-client-urls', `${scheme}://${client}`],
         ...['--listen-peer-urls', `${scheme}://${peer}`, '--initial-advertise-peer-urls', `${scheme}://${peer}`],
