@@ -13,7 +13,7 @@ export const readerBugs: readonly Mutant[] = [
       },
     ],
     seeds: 40,
-    expect: ['readings'],
+    expect: ['readings', 'liveness'],
   },
   {
     name: 'reader-since-falls',
@@ -23,7 +23,7 @@ export const readerBugs: readonly Mutant[] = [
       { file: 'src/config/given.ts', find: 'Math.max(forAll.revision, takenBackAt)', replace: 'forAll.revision' },
     ],
     seeds: 40,
-    expect: ['readings'],
+    expect: ['readings', 'liveness'],
   },
   {
     name: 'reader-snapshot-in-part',
@@ -37,7 +37,7 @@ export const readerBugs: readonly Mutant[] = [
       },
     ],
     seeds: 40,
-    expect: ['readings'],
+    expect: ['readings', 'liveness'],
   },
   {
     name: 'reader-keeps-taken-back',
@@ -45,7 +45,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'Who had it gets what the others have.',
     edits: [{ file: 'src/config/release-changes.ts', find: ': entered !== undefined;', replace: ': false;' }],
     seeds: 40,
-    expect: ['readings'],
+    expect: ['readings', 'liveness'],
   },
   {
     name: 'reader-resumes-into-release',
@@ -59,7 +59,7 @@ export const readerBugs: readonly Mutant[] = [
       },
     ],
     seeds: 40,
-    expect: ['readings'],
+    expect: ['readings', 'liveness'],
   },
   {
     name: 'reader-gets-the-future',
@@ -73,7 +73,7 @@ export const readerBugs: readonly Mutant[] = [
       },
     ],
     seeds: 40,
-    expect: ['readings'],
+    expect: ['readings', 'liveness'],
   },
   {
     name: 'reader-sees-unreleased',
@@ -87,6 +87,6 @@ export const readerBugs: readonly Mutant[] = [
       },
     ],
     seeds: 40,
-    expect: ['readings'],
+    expect: ['readings', 'liveness'],
   },
 ];
