@@ -7,6 +7,7 @@ import { Button } from '../ui/button.js';
 import { Dialog } from '../ui/dialog.js';
 import { WriteFailure } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
+import { WriteDialog } from '../ui/write-dialog.js';
 
 interface Props {
   readonly roles: readonly Role[];
@@ -17,21 +18,18 @@ export function NewUserDialog({ roles, onClose }: Props) {
   const [name, setName] = useState('');
   const [password, setPassword] = useState('');
   const [chosen, setChosen] = useState<string[]>([]);
-  const write = useWrite();
   const fields = { user: name.trim(), password: password || undefined, roles: chosen };
-  const add = () => write.run((requestId) => api('POST /users', { ...fields, requestId }).then(onClose));
   const turn = (role: string, on: boolean) =>
     setChosen(on ? [...chosen, role] : chosen.filter((each) => each !== role));
-  const actions = (
-    <>
-      <Button onClick={onClose}>Cancel</Button>
-      <Button kind="main" submit writes busy={write.busy && 'Adding…'}>
-        Add the user
-      </Button>
-    </>
-  );
   return (
-    <Dialog title="New user" onClose={onClose} onSubmit={add} actions={actions}>
+    <WriteDialog
+      title="New user"
+      button="Add the user"
+      busy="Adding…"
+      whether="the user was added"
+      send={(requestId) => api('POST /users', { ...fields, requestId })}
+      onClose={onClose}
+    >
       <TextField label="Name" required value={name} onChange={setName} />
       <TextField
         label="Password"
@@ -49,8 +47,7 @@ export function NewUserDialog({ roles, onClose }: Props) {
           </label>
         ))}
       </fieldset>
-      <WriteFailure whether="the user was added" of={write} />
-    </Dialog>
+    </WriteDialog>
   );
 }
 
@@ -103,21 +100,18 @@ export function UserDialog({ user: { name: user, roles: own }, roles, onClose }:
 }
 
 function DeleteUser({ user, onClose }: { user: string; onClose: () => void }) {
-  const write = useWrite();
-  const remove = () => write.run((requestId) => api('DELETE /users/{user}', { user, requestId }).then(onClose));
-  const actions = (
-    <>
-      <Button onClick={onClose}>Cancel</Button>
-      <Button kind="harm" submit writes busy={write.busy && 'Deleting…'}>
-        Delete the user
-      </Button>
-    </>
-  );
   return (
-    <Dialog title={`Delete ${user}?`} onClose={onClose} onSubmit={remove} actions={actions}>
+    <WriteDialog
+      title={`Delete ${user}?`}
+      button="Delete the user"
+      busy="Deleting…"
+      harms
+      whether="the user was deleted"
+      send={(requestId) => api('DELETE /users/{user}', { user, requestId })}
+      onClose={onClose}
+    >
       <p>All sessions and tokens of {user} end at once, also those that programs use. This cannot be undone.</p>
-      <WriteFailure whether="the user was deleted" of={write} />
-    </Dialog>
+    </WriteDialog>
   );
 }
 

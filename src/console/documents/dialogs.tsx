@@ -4,11 +4,8 @@ import { useState } from 'preact/hooks';
 import type { Input } from '../../api/routes.js';
 import type { Subscribers } from '../../api/subscribers.js';
 import { api } from '../data/api.js';
-import { useWrite } from '../data/use-write.js';
 import { navigate } from '../frame/router.js';
-import { Button } from '../ui/button.js';
-import { Dialog } from '../ui/dialog.js';
-import { Notice, WriteFailure } from '../ui/notice.js';
+import { WriteDialog } from '../ui/write-dialog.js';
 import { Comment } from './comment.js';
 import { Diff, useChange } from './diff.js';
 import { documentHref, fullName } from './names.js';
@@ -29,7 +26,8 @@ export function RollbackDialog({ to, ...props }: Props & { to: Version }) {
       {...props}
       title={`Roll back to version ${to.version}?`}
       comment={`back to version ${to.version}`}
-      button={{ kind: 'main', text: `Publish version ${version + 1}`, busy: 'Publishing…' }}
+      button={`Publish version ${version + 1}`}
+      busy="Publishing…"
       whether={`version ${version + 1} was published`}
       send={(fields) => api('POST /rollback/{namespace}/{key...}', { ...fields, toVersion: to.version })}
     >
@@ -48,7 +46,9 @@ export function DeleteDialog(props: Props) {
       {...props}
       title={`Delete ${fullName(props.newest)}?`}
       comment=""
-      button={{ kind: 'harm', text: 'Delete the document', busy: 'Deleting…' }}
+      button="Delete the document"
+      busy="Deleting…"
+      harms
       whether="the document was deleted"
       send={(fields) => api('DELETE /documents/{namespace}/{key...}', fields)}
     >
@@ -60,44 +60,26 @@ export function DeleteDialog(props: Props) {
 interface NextVersionProps extends Props {
   readonly title: string;
   readonly comment: string;
-  readonly button: { readonly kind: 'main' | 'harm'; readonly text: string; readonly busy: string };
+  readonly button: string;
+  readonly busy: string;
+  readonly harms?: boolean;
   readonly whether: string;
   readonly send: (fields: Input<'DELETE /documents/{namespace}/{key...}'>) => Promise<unknown>;
   readonly children: ComponentChildren;
 }
 
-function NextVersion({ newest, button, onClose, ...props }: NextVersionProps) {
+function NextVersion({ newest, ...props }: NextVersionProps) {
   const [comment, setComment] = useState(props.comment);
   const author = useAuthor();
-  const write = useWrite();
   const { namespace, key } = newest;
-  const submit = () =>
-    write.run(async (requestId) => {
-      await props.send({ namespace, key, ifVersion: conditionOf(newest), comment, author, requestId });
-      onClose();
-      if (location.pathname === documentHref(newest)) navigate(documentHref(newest, { view: 'history' }));
-    });
-  const overtaken = write.error?.reason === 'VERSION_MISMATCH' && 'The document has changed meanwhile';
-  const disabled = overtaken || (write.error?.outcomeUnknown && 'It may be done already: ask again');
-  const actions = (
-    <>
-      <Button onClick={onClose}>{disabled ? 'Close' : 'Cancel'}</Button>
-      <Button kind={button.kind} submit writes busy={write.busy && button.busy} disabled={disabled}>
-        {button.text}
-      </Button>
-    </>
-  );
+  const send = async (requestId: string) => {
+    await props.send({ namespace, key, ifVersion: conditionOf(newest), comment, author, requestId });
+    if (location.pathname === documentHref(newest)) navigate(documentHref(newest, { view: 'history' }));
+  };
   return (
-    <Dialog title={props.title} onClose={onClose} onSubmit={submit} actions={actions}>
+    <WriteDialog {...props} send={send}>
       {props.children}
       <Comment value={comment} onChange={setComment} />
-      {overtaken ? (
-        <Notice tone="warn" title={overtaken} reason={write.error?.reason}>
-          You changed nothing. Close this, and look at the newest version first.
-        </Notice>
-      ) : (
-        <WriteFailure whether={props.whether} of={write} />
-      )}
-    </Dialog>
+    </WriteDialog>
   );
 }

@@ -1,36 +1,21 @@
 import { useState } from 'preact/hooks';
 import type { Cluster } from '../../api/cluster.js';
 import { api } from '../data/api.js';
-import { useWrite } from '../data/use-write.js';
-import { Button } from '../ui/button.js';
-import { Dialog } from '../ui/dialog.js';
-import { WriteFailure } from '../ui/notice.js';
+import { WriteDialog } from '../ui/write-dialog.js';
 import { isUnwell, memberHeading } from './verdict.js';
 
 export function HandOver({ cluster, onClose }: { cluster: Cluster; onClose: () => void }) {
   const others = cluster.members.filter(({ name, learner }) => !learner && name !== cluster.leader);
   const [to, setTo] = useState(others.find((member) => !isUnwell(member))?.name);
-  const write = useWrite();
-  const actions = (
-    <>
-      <Button onClick={onClose}>Cancel</Button>
-      <Button
-        kind="main"
-        submit
-        writes
-        busy={write.busy && 'Handing over…'}
-        disabled={!to && 'No other voter is up to date'}
-      >
-        Hand over{to && ` to ${to}`}
-      </Button>
-    </>
-  );
   return (
-    <Dialog
+    <WriteDialog
       title="Hand leadership over?"
-      actions={actions}
+      button={to ? `Hand over to ${to}` : 'Hand over'}
+      busy="Handing over…"
+      disabled={!to && 'No other voter is up to date'}
+      whether={`${to} leads`}
+      send={() => api('POST /cluster/leader', { to })}
       onClose={onClose}
-      onSubmit={() => write.run(() => api('POST /cluster/leader', { to }).then(onClose))}
     >
       <p>Writes wait a moment; none is lost.</p>
       <label class="field">
@@ -43,7 +28,6 @@ export function HandOver({ cluster, onClose }: { cluster: Cluster; onClose: () =
           ))}
         </select>
       </label>
-      <WriteFailure of={write} whether={`${to} leads`} />
-    </Dialog>
+    </WriteDialog>
   );
 }

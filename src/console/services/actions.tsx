@@ -6,9 +6,8 @@ import { nameOf, type Service } from '../data/services.js';
 import { useWrite } from '../data/use-write.js';
 import { href, navigate } from '../frame/router.js';
 import { count, list, number } from '../text/words.js';
-import { Button } from '../ui/button.js';
-import { Dialog } from '../ui/dialog.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
+import { WriteDialog } from '../ui/write-dialog.js';
 import { DrainProgress } from './drain.js';
 
 type Target = ServiceName & { readonly id: string; readonly requestId: string };
@@ -113,28 +112,17 @@ function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmPro
   // As of the same moment as `instances`.
   const [usable] = useState(service?.states.usable ?? 0);
   const left = usable - instances.filter(({ state }) => state === 'usable').length;
-  const write = useWrite();
-  const submit = () =>
-    write.run((requestId) => sendEach(name, instances, requestId, (target) => send(target, reason)).then(onDone));
-  const actions = (
-    <>
-      <Button onClick={onClose}>Cancel</Button>
-      <Button kind={kind === 'delete' ? 'harm' : 'main'} submit writes busy={write.busy && busy}>
-        {button}
-      </Button>
-    </>
-  );
+  const ids = instances.map(({ id }) => id);
   return (
-    <Dialog
-      title={question(
-        list(
-          instances.map(({ id }) => id),
-          3,
-        ) || 'nothing',
-      )}
-      actions={actions}
+    <WriteDialog
+      title={question(list(ids, 3) || 'nothing')}
+      button={button}
+      busy={busy}
+      harms={kind === 'delete'}
+      whether="the change was made"
+      send={(requestId) => sendEach(name, instances, requestId, (target) => send(target, reason))}
+      onDone={onDone}
       onClose={onClose}
-      onSubmit={submit}
     >
       <p>
         {effect}{' '}
@@ -155,8 +143,7 @@ function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmPro
           />
         </label>
       )}
-      <WriteFailure of={write} whether="the change was made" />
-    </Dialog>
+    </WriteDialog>
   );
 }
 
