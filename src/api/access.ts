@@ -18,6 +18,8 @@ export const Session = z
       readKeys: z.boolean().describe('At least some.'),
       readDocuments: Names,
       writeDocuments: Names,
+      approveDocuments: Names,
+      overrideDocuments: Names.describe('Which the caller may publish without their review.'),
       readServices: Names,
       manageServices: Names,
     }),

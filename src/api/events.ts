@@ -15,6 +15,7 @@ export const events = {
       services: z.array(ServiceSummary).describe('Whose instances or settings changed, as they are now.'),
       removedServices: z.array(ServiceName),
       documents: z.array(DocumentSummary).describe('The newest version of each that changed, deletions too.'),
+      namespaces: z.array(z.string()).describe('Whose releases, proposals, schemas or settings changed.'),
     })
     .describe('At most four a second.'),
   heartbeat: z

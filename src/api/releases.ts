@@ -66,3 +66,17 @@ export const Release = z
   })
   .meta({ id: 'Release' });
 export type Release = z.infer<typeof Release>;
+
+export const OpenRelease = Release.pick({
+  namespace: true,
+  id: true,
+  state: true,
+  step: true,
+  author: true,
+  movedAtMs: true,
+  byGuard: true,
+  why: true,
+})
+  .extend({ key: z.string().describe('Of its first document.'), documents: count })
+  .meta({ id: 'OpenRelease' });
+export type OpenRelease = z.infer<typeof OpenRelease>;

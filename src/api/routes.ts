@@ -23,7 +23,7 @@ import { Document, DocumentChange, DocumentSummary } from './documents.js';
 import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
 import { Proposal, proposing } from './proposals.js';
-import { insisting, Release, Rollout } from './releases.js';
+import { insisting, OpenRelease, Release, Rollout } from './releases.js';
 import { SecretsStatus } from './secrets.js';
 import {
   Check,
@@ -209,6 +209,11 @@ export const routes = {
     Published,
   ),
 
+  'GET /releases': route(
+    'The releases of all namespaces that have not ended, newest first',
+    reading,
+    z.object({ revision, releases: z.array(OpenRelease) }),
+  ),
   'GET /releases/{namespace}': route(
     'Releases, newest first',
     {

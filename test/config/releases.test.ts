@@ -157,6 +157,8 @@ it('answers a repeat alike, lists in pages, and goes by the rights to its docume
   const move = (who: HttpApi, to: 'FINISH' | 'BACK') =>
     who.call('POST /releases/{namespace}/{id}/move', { ...named, move: to });
   expect((await ofOthers.call('GET /releases/{namespace}', { namespace })).releases).toEqual([]);
+  expect((await ofOthers.call('GET /releases', {})).releases).toEqual([]);
+  expect((await ofOne.call('GET /releases', {})).releases).toMatchObject([{ id: first.id, key: 'a', documents: 1 }]);
   await expect(move(ofOthers, 'BACK')).rejects.toMatchObject({ reason: 'RELEASE_NOT_FOUND' });
   await expect(move(ofOne, 'FINISH')).rejects.toMatchObject({ reason: 'PERMISSION_DENIED' });
   expect(await move(ofOne, 'BACK')).toMatchObject({ state: 'TAKEN_BACK', versions: [{ key: 'a' }] });

@@ -97,6 +97,6 @@ export function releaseMessage(call: Access, release: Release): ReleaseIn {
   };
 }
 
-function readable({ rights }: Access, { namespace, versions }: Release): ReleasedVersion[] {
+export function readable({ rights }: Access, { namespace, versions }: Release): ReleasedVersion[] {
   return versions.filter(({ key }) => rights.allows(need.document('read', namespace, key)));
 }

@@ -46,6 +46,7 @@ export const httpRows: readonly Row[] = [
   row('DELETE /documents/{namespace}/{key...}', writes, document),
   row('GET /history/{namespace}/{key...}', reads, document),
   row('POST /rollback/{namespace}/{key...}', writes, { ...document, toVersion: 1 }),
+  row('GET /releases', reads, {}, lists),
   row('GET /releases/{namespace}', reads, document),
   row('POST /releases/{namespace}', writes, { namespace: 'prod', changes: [{ key: document.key, delete: true }] }),
   row('GET /releases/{namespace}/{id}', reads, { namespace: 'prod', id: '1' }, noRelease),

@@ -22,11 +22,14 @@ export class News {
   private readonly documents: DocumentSummary[] = [];
   private readonly encoded = new Map<Rights, Buffer | undefined>();
 
-  private constructor(readonly revision: number) {}
+  private constructor(
+    readonly revision: number,
+    private readonly namespaces: readonly string[],
+  ) {}
 
   /** Looks up what has become of everything that was touched. */
   static async of(taken: Taken, catalog: Catalog, replica: Pick<Replica, 'machine'>): Promise<News> {
-    const news = new News(taken.revision);
+    const news = new News(taken.revision, taken.namespaces);
     const steps = [
       ...[...taken.services].map(
         ([path, revision]) =>
@@ -71,7 +74,8 @@ export class News {
     const documents = this.documents.filter(({ namespace, key }) =>
       rights.allows(need.document('read', namespace, key)),
     );
-    if (services.length + removedServices.length + documents.length === 0) return undefined;
-    return eventBytes('changes', { revision, services, removedServices, documents }, revision);
+    const namespaces = this.namespaces.filter((name) => rights.allows(need.some(need.documents('read', name, ''))));
+    if (services.length + removedServices.length + documents.length + namespaces.length === 0) return undefined;
+    return eventBytes('changes', { revision, services, removedServices, documents, namespaces }, revision);
   }
 }

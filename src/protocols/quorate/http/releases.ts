@@ -1,12 +1,28 @@
+import type { OpenRelease } from '../../../api/releases.js';
+import { namesBelow, need } from '../../../model/grant.js';
+import { currentStep, type Release } from '../../../model/release.js';
 import { moveNumbers, plainRelease, rolloutRequest } from '../../../proto/plain-release.js';
 import { releaseService } from '../../../proto/release.js';
+import type { Access } from '../../../server/access.js';
 import { onBeginRelease, onMoveRelease } from '../release.js';
-import { onGetRelease, onListReleases } from '../release-reads.js';
+import { onGetRelease, onListReleases, readable } from '../release-reads.js';
 import { changesFrom } from './documents.js';
 import { authorOf, idFrom, readOf, written } from './fields.js';
-import { native, type RouteHandlers } from './router.js';
+import { json, native, type RouteHandlers } from './router.js';
 
 export const releaseRoutes = {
+  'GET /releases': json((input, call) => {
+    call.require(need.some({ kind: 'config', verb: 'read', ...namesBelow('') }));
+    call.read(readOf(input), ({ revision, releases }) =>
+      call.reply({
+        revision,
+        releases: releases
+          .open()
+          .flatMap((each) => summaryOf(call, each) ?? [])
+          .reverse(),
+      }),
+    );
+  }),
   'GET /releases/{namespace}': native(
     releaseService.list,
     onListReleases,
@@ -41,3 +57,11 @@ export const releaseRoutes = {
     ({ release }) => plainRelease(release),
   ),
 } satisfies Partial<RouteHandlers>;
+
+/** Undefined: the caller may read none of its documents. */
+function summaryOf(call: Access, release: Release): OpenRelease | undefined {
+  const { namespace, id, state, author, movedAtMs, byGuard, why } = release;
+  const { 0: first, length: documents } = readable(call, release);
+  const step = currentStep(release) + 1;
+  return first && { namespace, id, state, step, author, movedAtMs, byGuard, why, key: first.key, documents };
+}

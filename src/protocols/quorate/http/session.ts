@@ -52,6 +52,8 @@ function sessionOf({ machine: { auth }, principal, rights, replica }: Access, cl
     readKeys: rights.allows(need.some(need.keys('read', allNames.key, allNames.end))),
     readDocuments: names('config', 'read'),
     writeDocuments: names('config', 'write'),
+    approveDocuments: names('config', 'approve'),
+    overrideDocuments: names('config', 'override'),
     readServices: names('service', 'read'),
     manageServices: names('service', 'manage'),
   };

@@ -1,11 +1,15 @@
-/** Which services and documents have changed. What they are now is looked up when it is told, so a change costs a write next to nothing. */
+/** Which services, documents and namespaces have changed. What they are now is looked up when it is told, so a change costs a write next to nothing. */
 
 import type { Key, Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import type { Change } from '../../../machine/types.js';
 import { CONFIG_ROOT } from '../../../model/config-keys.js';
+import { SCHEMA_ROOT } from '../../../model/config-schema.js';
+import { NAMESPACE_ROOT } from '../../../model/namespace-settings.js';
+import { PROPOSAL_ROOT } from '../../../model/proposal.js';
 import { registrySpan, SERVICE_ROOT } from '../../../model/registry-keys.js';
+import { RELEASE_ROOT } from '../../../model/release.js';
 import type { Watcher, WatchHub, WatchSink } from '../../../watch/types.js';
 import { servicePathOf } from './catalog.js';
 
@@ -60,15 +64,21 @@ export interface Taken {
   readonly revision: number;
   readonly services: ReadonlyMap<string, number>;
   readonly documents: readonly Key[];
+  readonly namespaces: readonly string[];
 }
 
 const serviceRanges = [registrySpan, prefixRange(SERVICE_ROOT as Key)];
 const documentRanges = [prefixRange(CONFIG_ROOT as Key)];
+/** Their keys are /quorate/{kind}/{namespace}, and what is below. */
+const namespaceRanges = [NAMESPACE_ROOT, PROPOSAL_ROOT, RELEASE_ROOT, SCHEMA_ROOT].map((root) =>
+  prefixRange(root as Key),
+);
 
 /** Services and documents are kept apart, so that a flood of the one does not hold up the other. */
 export class Touched {
   private readonly services: Names<string>;
   private readonly documents: Names<Key>;
+  private readonly namespaces: Names<string>;
   private takenUpTo: number;
 
   constructor(hub: WatchHub, after: Revision, onNews: () => void) {
@@ -85,22 +95,32 @@ export class Touched {
       limits.eventDocuments,
       onNews,
     );
+    this.namespaces = new Names(
+      (sink) => hub.watch(namespaceRanges, after, sink),
+      (key) => key.split('/', 4)[3] ?? '',
+      limits.eventDocuments,
+      onNews,
+    );
   }
 
   /** Some changes are not known. */
   get isLost(): boolean {
-    return this.services.isLost || this.documents.isLost;
+    return this.services.isLost || this.documents.isLost || this.namespaces.isLost;
   }
 
   /** How many wait to be taken. */
   get changes(): number {
-    return this.services.changes + this.documents.changes;
+    return this.services.changes + this.documents.changes + this.namespaces.changes;
   }
 
   /** It knows of every change up to here. */
   get revision(): number {
     if (this.isLost) return this.takenUpTo;
-    return Math.min(this.services.watcher.deliveredRevision, this.documents.watcher.deliveredRevision);
+    return Math.min(
+      this.services.watcher.deliveredRevision,
+      this.documents.watcher.deliveredRevision,
+      this.namespaces.watcher.deliveredRevision,
+    );
   }
 
   /** No service that it names has changed later, as far as it has heard. */
@@ -110,11 +130,17 @@ export class Touched {
 
   take(): Taken {
     this.takenUpTo = this.revision;
-    return { revision: this.takenUpTo, services: this.services.take(), documents: [...this.documents.take().keys()] };
+    return {
+      revision: this.takenUpTo,
+      services: this.services.take(),
+      documents: [...this.documents.take().keys()],
+      namespaces: [...this.namespaces.take().keys()],
+    };
   }
 
   close(): void {
     this.services.watcher.cancel();
     this.documents.watcher.cancel();
+    this.namespaces.watcher.cancel();
   }
 }

@@ -75,6 +75,14 @@ it('tells what the caller may read, and resets when that changes', async () => {
   expect(events.has('reset')).toBe(false);
 });
 
+it('names the namespaces whose rules changed to who may read in them', async () => {
+  const admin = http.as(users.enable().with('admin').secret);
+  const events = await http.as(users.with('config read open/a').secret).events(replica.machine.revision);
+  for (const namespace of ['hidden', 'open'])
+    await admin.call('PUT /namespaces/{namespace}/settings', { namespace, checkForm: true });
+  expect(await events.next('changes')).toMatchObject({ namespaces: ['open'], documents: [] });
+});
+
 it('writes nothing to a reader that does not read, and then the newest', async () => {
   const write = vi.spyOn(EventStream.prototype, 'write');
   onTestFinished(() => write.mockRestore());
