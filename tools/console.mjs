@@ -35,6 +35,7 @@ async function bundle(entries, options) {
     files: outputFiles.map((file) => [path.basename(file.path), file.contents]),
     urls: Object.fromEntries(urls),
     inputs: Object.keys(metafile.inputs),
+    outputs: Object.values(metafile.outputs),
   };
 }
 
@@ -58,9 +59,13 @@ const app = await bundle(['main.tsx'], {
   define: { STREAM_WORKER_URL: JSON.stringify(plain.urls['stream-worker.ts']) },
 });
 const urls = { ...plain.urls, ...app.urls };
-const page = readFileSync(path.join(root, source, 'index.html'), 'utf8').replace(
-  /"\.\/([^"]+)"/g,
-  (_, entry) => `"${urls[entry]}"`,
-);
+// What the first view shares with later ones is asked for at once, and not only when the script has come.
+const preloads = app.outputs
+  .find(({ entryPoint }) => entryPoint === `${source}/main.tsx`)
+  .imports.filter(({ kind }) => kind === 'import-statement')
+  .map((chunk) => `<link rel="modulepreload" href="/assets/${path.basename(chunk.path)}">`);
+const page = readFileSync(path.join(root, source, 'index.html'), 'utf8')
+  .replace(/"\.\/([^"]+)"/g, (_, entry) => `"${urls[entry]}"`)
+  .replace('</head>', `${preloads.join('')}</head>`);
 write(new Map([...plain.files, ...app.files, ['index.html', page]]));
 writeFileSync(path.join(target, 'LICENSES.txt'), licensesOf(app.inputs));

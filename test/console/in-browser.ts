@@ -3,7 +3,7 @@ import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
 import { axeFindings, launchBrowser, missingBrowser, Visitor } from './browser.js';
 
-export { logIn, press, sees } from './person.js';
+export { confirm, follow, logIn, press, review, sees } from './person.js';
 
 /** Somebody new, without cookies, whose pages may call these hosts; gone at the end of the test. */
 export type Visit = (hosts: readonly string[], options?: BrowserContextOptions) => Promise<Visitor>;

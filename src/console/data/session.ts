@@ -6,6 +6,7 @@ import { api } from './api.js';
 import { followCluster } from './cluster.js';
 import { followStream, reopenStream, retryAt } from './live.js';
 import { followServices } from './services.js';
+import { followUnderWay } from './under-way.js';
 import { LiveRead } from './use-live.js';
 
 export const session = new LiveRead(() => api('GET /session', {}));
@@ -19,11 +20,18 @@ export function startSession(): void {
   let followedAs: string | undefined;
   let ends: (() => void)[] = [];
   session.state.subscribe(({ data }) => {
-    const caller = JSON.stringify([data?.user, data?.may.status, data?.may.readServices]);
+    const caller = JSON.stringify([data?.user, data?.may.status, data?.may.readServices, data?.may.readDocuments]);
     if (caller === followedAs) return;
     followedAs = caller;
     for (const end of ends) end();
-    ends = data?.may.status ? [followServices(data.may.readServices.length > 0), followCluster(), followStream()] : [];
+    ends = data?.may.status
+      ? [
+          followServices(data.may.readServices.length > 0),
+          followCluster(),
+          followUnderWay(data.may.readDocuments.length > 0),
+          followStream(),
+        ]
+      : [];
   });
   session.start(() => false);
   otherTabs.onmessage = reload;

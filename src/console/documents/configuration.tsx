@@ -1,12 +1,23 @@
 import { useMemo } from 'preact/hooks';
+import { usePlace } from '../frame/router.js';
 import { matcher, useParameter } from '../ui/filters.js';
 import { DocumentView } from './document.js';
 import { useDocuments } from './document-list.js';
 import { Documents } from './documents.js';
+import {
+  MasterKeys,
+  NamespaceRules,
+  Proposals,
+  ProposalView,
+  Releases,
+  ReleaseView,
+  Schemas,
+  SchemaView,
+} from './lazy-views.js';
 import { fullName } from './names.js';
 import { Tree } from './tree.js';
 
-/** Everything below /config: the tree, and beside it a document or what changed last. */
+/** Everything below /config: the tree, and beside it a document, a tab of a namespace, or what changed last. */
 export function Configuration({ path: [namespace, ...parts] }: { path: readonly string[] }) {
   const name = namespace && parts.length > 0 ? { namespace, key: parts.join('/') } : undefined;
   const only = name ? undefined : namespace;
@@ -16,17 +27,31 @@ export function Configuration({ path: [namespace, ...parts] }: { path: readonly 
     const matches = matcher(filter);
     return all.data?.filter((each) => (!only || each.namespace === only) && matches(fullName(each).toLowerCase()));
   }, [all.data, filter, only]);
+  const { query } = usePlace();
+  const leaf = name ? <DocumentView name={name} /> : viewOf(namespace, query);
   const asked = `${only} ${filter}`;
   return (
-    <div class={name ? 'split leaf' : 'split'}>
+    <div class={leaf ? 'split leaf' : 'split'}>
       <Tree documents={matching} asked={asked} current={name && fullName(name)} />
-      <div>
-        {name ? (
-          <DocumentView key={fullName(name)} name={name} />
-        ) : (
-          <Documents all={all} matching={matching} asked={asked} />
-        )}
+      <div key={name ? fullName(name) : namespace}>
+        {leaf ?? <Documents namespace={namespace} all={all} matching={matching} asked={asked} />}
       </div>
     </div>
   );
+}
+
+function viewOf(namespace: string | undefined, query: URLSearchParams) {
+  const [view, id, pattern] = ['view', 'id', 'pattern'].map((name) => query.get(name));
+  if (!namespace) return view === 'secrets' ? <MasterKeys /> : undefined;
+  if (view === 'releases')
+    return id ? <ReleaseView key={id} namespace={namespace} id={id} /> : <Releases namespace={namespace} />;
+  if (view === 'proposals')
+    return id ? <ProposalView key={id} namespace={namespace} id={id} /> : <Proposals namespace={namespace} />;
+  if (view === 'schemas')
+    return pattern ? (
+      <SchemaView key={pattern} namespace={namespace} pattern={pattern} />
+    ) : (
+      <Schemas namespace={namespace} />
+    );
+  return view === 'settings' ? <NamespaceRules namespace={namespace} /> : undefined;
 }

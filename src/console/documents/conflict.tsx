@@ -4,9 +4,9 @@ import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Section } from '../ui/layout.js';
 import { Notice } from '../ui/notice.js';
-import { noContent, withText } from './content.js';
+import { noContent, secretContent, withText } from './content.js';
 import { type Change, Diff, useChange } from './diff.js';
-import { type Draft, dropDraft, keepDraft } from './drafts.js';
+import { type Draft, dropDraft, isSecret, keepDraft } from './drafts.js';
 import { applied, type Edit, merged } from './edits.js';
 import type { Version } from './versions.js';
 
@@ -21,14 +21,14 @@ export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Vers
   const before = draft.base?.content ?? noContent;
   const isOnlyOne = newest.version === (draft.base?.version ?? 0) + 1;
   const other = (isOnlyOne && newest.author) || 'others';
-  const mine = useChange(before, draft.content, 'you');
+  const mine = useChange(before, isSecret(draft) ? secretContent : draft.content, 'you');
   const theirs = useChange(before, newest.content, other);
   const both = useMemo(() => (newest.deleted ? undefined : together(mine, theirs)), [mine, theirs, newest]);
   const fits = both?.overruled.length === 0;
 
   const goOn = () => {
     const content = both?.after ?? draft.content;
-    keepDraft({ ...draft, base: newest, original: content, content });
+    keepDraft({ ...draft, base: newest, original: content, content, secret: isSecret(draft) });
   };
   const discard = () => {
     dropDraft(draft);
@@ -70,7 +70,8 @@ function Side({ title, of }: { title: string; of: Change }) {
 /** Undefined: there are no lines to merge. */
 function together(mine: Change, theirs: Change): Merge | undefined {
   const { before } = mine;
-  if (!before.text || mine.edits.length === 0 || theirs.after.text === undefined) return undefined;
+  if (!before.text || mine.edits.length === 0 || theirs.after.text === undefined || theirs.after.hidden)
+    return undefined;
   const { edits, overruled } = merged(mine.edits, theirs.edits);
   return { before, after: withText(theirs.after, applied(before.text, edits)), edits, overruled };
 }

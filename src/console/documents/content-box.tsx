@@ -23,7 +23,8 @@ interface Props {
 
 /** A text with line numbers, or the beginning of what is none. */
 export function ContentBox(props: Props) {
-  const { bytes, text } = props.content;
+  const { bytes, text, hidden } = props.content;
+  if (hidden && !props.onInput) return <Hidden as={hidden} />;
   if (text !== undefined) return <TextBox {...props} />;
   return (
     <>
@@ -33,6 +34,17 @@ export function ContentBox(props: Props) {
         {bytes.length > shownBytes && ' …'}
       </p>
     </>
+  );
+}
+
+export function Hidden({ as }: { as: NonNullable<Content['hidden']> }) {
+  return (
+    <p class="bytes">
+      <span class="mono">({as})</span>{' '}
+      <span class="quiet">
+        {as === 'secret' ? 'The value is kept sealed, and the console never reads it.' : 'This version was emptied.'}
+      </span>
+    </p>
   );
 }
 

@@ -19,6 +19,8 @@ export interface Content {
   readonly encoding: Encoding;
   /** What each line really ends with. */
   readonly endings: readonly string[];
+  /** Why the page does not have the bytes. */
+  readonly hidden?: 'secret' | 'forgotten';
 }
 
 const lineEnd = /\r\n?|\n/g;
@@ -31,6 +33,7 @@ export function contentOf(bytes: Uint8Array<ArrayBuffer>): Content {
 }
 
 export const noContent = contentOf(new Uint8Array());
+export const secretContent: Content = { ...noContent, hidden: 'secret' };
 
 /** Another text in the encoding of `original`. Lines that stay keep their ends, new ones end as the first does. */
 export function withText(original: Content, text: string): Content {

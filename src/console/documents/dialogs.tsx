@@ -1,14 +1,18 @@
-/** Rolling back and deleting. Both hold only if `newest`, which the person has seen, is still the newest. */
+/** Changes without the editor. Each holds only if `newest`, which the person has seen, is still the newest. */
+
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Input } from '../../api/routes.js';
 import type { Subscribers } from '../../api/subscribers.js';
 import { api } from '../data/api.js';
 import { navigate } from '../frame/router.js';
+import { list } from '../text/words.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { Comment } from './comment.js';
+import { type Delivery, useDelivery } from './delivery.js';
 import { Diff, useChange } from './diff.js';
-import { documentHref, fullName } from './names.js';
+import { useInsistence } from './insistence.js';
+import { type DocumentName, documentHref, fullName } from './names.js';
+import type { Plan } from './plan.js';
 import { useAuthor } from './rights.js';
 import { audience } from './subscribers.js';
 import { conditionOf, type Version } from './versions.js';
@@ -19,67 +23,100 @@ interface Props {
   readonly onClose: () => void;
 }
 
-export function RollbackDialog({ to, ...props }: Props & { to: Version }) {
-  const { version, content } = props.newest;
+export function RollbackDialog({ newest, to, next, subscribers, onClose }: Props & { to: Version; next: number }) {
+  const [comment, setComment] = useState(`back to version ${to.version}`);
+  const { boxes, attempt } = useInsistence();
+  const { namespace, key } = newest;
+  const fields = {
+    namespace,
+    key,
+    toVersion: to.version,
+    ifVersion: conditionOf(newest),
+    comment,
+    author: useAuthor(),
+  };
+  const send = async (requestId: string) => {
+    await attempt((insistence) => api('POST /rollback/{namespace}/{key...}', { ...fields, ...insistence, requestId }));
+    goOn(newest, documentHref(newest, { view: 'history' }));
+  };
+  const change = useChange((to.own && newest.own) ?? newest.content, to.own ?? to.content);
   return (
-    <NextVersion
-      {...props}
+    <WriteDialog
       title={`Roll back to version ${to.version}?`}
-      comment={`back to version ${to.version}`}
-      button={`Publish version ${version + 1}`}
+      button={`Publish version ${next}`}
       busy="Publishing…"
-      whether={`version ${version + 1} was published`}
-      send={(fields) => api('POST /rollback/{namespace}/{key...}', { ...fields, toVersion: to.version })}
+      whether={`version ${next} was published`}
+      send={send}
+      onClose={onClose}
     >
       <p>
-        Its text becomes version {version + 1}, and version {version} stays in the history.{' '}
-        {audience(props.subscribers, 'it')}
+        Its {to.layers ? `own part, over ${list(to.layers.map(fullName))} as of now,` : 'text'} becomes version {next},
+        and version {newest.version} stays in the history. {audience(subscribers, 'it')}
       </p>
-      <Diff label="What the rollback changes" of={useChange(content, to.content)} />
-    </NextVersion>
-  );
-}
-
-export function DeleteDialog(props: Props) {
-  return (
-    <NextVersion
-      {...props}
-      title={`Delete ${fullName(props.newest)}?`}
-      comment=""
-      button="Delete the document"
-      busy="Deleting…"
-      harms
-      whether="the document was deleted"
-      send={(fields) => api('DELETE /documents/{namespace}/{key...}', fields)}
-    >
-      <p>{audience(props.subscribers, 'the deletion')} The history stays, and you can roll back from there.</p>
-    </NextVersion>
-  );
-}
-
-interface NextVersionProps extends Props {
-  readonly title: string;
-  readonly comment: string;
-  readonly button: string;
-  readonly busy: string;
-  readonly harms?: boolean;
-  readonly whether: string;
-  readonly send: (fields: Input<'DELETE /documents/{namespace}/{key...}'>) => Promise<unknown>;
-  readonly children: ComponentChildren;
-}
-
-function NextVersion({ newest, ...props }: NextVersionProps) {
-  const [comment, setComment] = useState(props.comment);
-  const author = useAuthor();
-  const { namespace, key } = newest;
-  const send = async (requestId: string) => {
-    await props.send({ namespace, key, ifVersion: conditionOf(newest), comment, author, requestId });
-    if (location.pathname === documentHref(newest)) navigate(documentHref(newest, { view: 'history' }));
-  };
-  return (
-    <WriteDialog {...props} send={send}>
-      {props.children}
+      <Diff label="What the rollback changes" of={change} />
       <Comment value={comment} onChange={setComment} />
+      {boxes}
     </WriteDialog>
   );
+}
+
+export function DeleteDialog({ newest, subscribers, onClose }: Props) {
+  return (
+    <ChangeDialog
+      name={newest}
+      change={{ delete: true, ifVersion: conditionOf(newest) }}
+      title={`Delete ${fullName(newest)}?`}
+      words={{
+        button: 'Delete the document',
+        busy: 'Deleting…',
+        whether: 'the document was deleted',
+        outlook: audience(subscribers, 'the deletion'),
+      }}
+      effect="The history stays, and you can roll back from there."
+      onClose={onClose}
+    />
+  );
+}
+
+export function ChangeDialog({
+  name,
+  change,
+  ...props
+}: {
+  name: DocumentName;
+  change: Parameters<Delivery['send']>[0];
+  title: string;
+  /** If it goes to all at once. */
+  words: NonNullable<Delivery['words']>;
+  effect: string;
+  problem?: string | undefined;
+  onClose: () => void;
+  children?: ComponentChildren;
+}) {
+  const [comment, setComment] = useState('');
+  const [plan, setPlan] = useState<Plan>();
+  const delivery = useDelivery(name, plan, setPlan);
+  const { outlook, ...words } = delivery.words ?? props.words;
+  return (
+    <WriteDialog
+      {...words}
+      title={props.title}
+      harms={change.delete}
+      disabled={props.problem ?? delivery.problem}
+      send={async (requestId) => goOn(name, await delivery.send(change, comment, requestId))}
+      onClose={props.onClose}
+    >
+      <p>
+        {outlook} {props.effect}
+      </p>
+      {props.children}
+      <Comment value={comment} onChange={setComment} />
+      {delivery.fields}
+    </WriteDialog>
+  );
+}
+
+/** Unless the person has left the document meanwhile. */
+function goOn(from: DocumentName, to: string): void {
+  if (location.pathname === documentHref(from)) navigate(to);
 }

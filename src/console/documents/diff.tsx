@@ -2,6 +2,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { count, size } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { type Content, formOf, isSame } from './content.js';
+import { ContentBox, Hidden } from './content-box.js';
 import { type DiffRow, differingPart, diffRows } from './diff-rows.js';
 import { type Edit, editsOf } from './edits.js';
 
@@ -19,6 +20,7 @@ export interface Change {
 
 export function useChange(before: Content, after: Content, by?: string): Change {
   return useMemo(() => {
+    if (before.hidden || after.hidden) return { before, after, edits: [] };
     const edits = before.text === undefined || after.text === undefined ? [] : editsOf(before.text, after.text, by);
     return { before, after, edits };
   }, [before, after, by]);
@@ -28,6 +30,8 @@ export function Diff({ label, of }: { label: string; of: Change }) {
   const rows = useMemo(() => diffRows(of.before.text ?? '', of.edits), [of.before, of.edits]);
   const [most, setMost] = useState(rowsAtOnce);
   const unseen = unseenChange(of);
+  if (of.after.hidden) return <Hidden as={of.after.hidden} />;
+  if (of.before.hidden) return <ContentBox label={label} content={of.after.bytes.length > 0 ? of.after : of.before} />;
   return (
     <>
       {rows.length > 0 && (

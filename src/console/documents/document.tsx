@@ -1,5 +1,8 @@
 import { useState } from 'preact/hooks';
+import { useStore } from '../data/store.js';
+import { underWay } from '../data/under-way.js';
 import { href } from '../frame/router.js';
+import { useSchemas } from '../rules/use-rules.js';
 import { Button } from '../ui/button.js';
 import { useParameter } from '../ui/filters.js';
 import { Head, Tabs } from '../ui/layout.js';
@@ -10,7 +13,9 @@ import { DeleteDialog } from './dialogs.js';
 import { Editing } from './editing.js';
 import { download } from './files.js';
 import { History } from './history.js';
-import { type DocumentName, fullName } from './names.js';
+import { Layers } from './lazy-views.js';
+import { type DocumentName, fullName, schemaHref } from './names.js';
+import { ProposalNotices, ReleaseNotice } from './pending.js';
 import { useMayPublish } from './rights.js';
 import { DocumentSubscribers, Refusals, useSubscribers } from './subscribers.js';
 import { exists, useVersions, type Version, type Versions } from './versions.js';
@@ -22,12 +27,14 @@ export function DocumentView({ name }: { name: DocumentName }) {
   const mayPublish = useMayPublish(name);
   const [deleting, setDeleting] = useState<Version>();
   const newest = versions.data?.newest;
+  const latest = versions.data?.kept[0];
+  const isInRelease = useStore(underWay).releases.some(({ id }) => id === latest?.release);
   const folders = fullName(name).split(/\/(?=[^/])/);
   const leaf = folders.pop() ?? '';
 
   const actions = newest && exists(newest) && view === '' && (
     <div class="actions whole">
-      <Button onClick={() => download(leaf, newest.content)}>Download</Button>
+      {!newest.secret && <Button onClick={() => download(leaf, newest.content)}>Download</Button>}
       {mayPublish && (
         <Button kind="harm" writes onClick={() => setDeleting(newest)}>
           Delete
@@ -39,20 +46,29 @@ export function DocumentView({ name }: { name: DocumentName }) {
     { value: '', text: 'Document' },
     { value: 'history', text: 'History', count: versions.data?.kept.length },
     { value: 'subscribers', text: 'Subscribers', count: subscribers.data?.total },
+    ...(newest?.secret ? [] : [{ value: 'layers', text: 'Layers', count: newest?.layers?.length }]),
   ];
   const body = (known: Versions) => {
     if (view === 'subscribers') return <DocumentSubscribers name={name} of={subscribers} />;
+    if (view === 'layers') return <Layers name={name} versions={known} subscribers={subscribers.data} />;
     if (view === 'history') return <History name={name} versions={known} subscribers={subscribers.data} />;
     return <Editing name={name} versions={known} subscribers={subscribers.data} />;
   };
   return (
     <>
       <Head title={fullName(name)} heading={leaf} crumbs={crumbsOf(folders)}>
-        {newest ? <Provenance of={newest} /> : versions.data && 'There is no such document yet.'}
+        {newest ? (
+          <Provenance of={newest} />
+        ) : (
+          versions.data && (latest ? 'No version is for all yet.' : 'There is no such document yet.')
+        )}
+        <CoveringSchemas name={name} />
       </Head>
       <ReadFailure what="this document" of={versions} />
       {versions.data && <Tabs label="Document" tabs={tabs} />}
-      {newest && subscribers.data && <Refusals of={subscribers.data} version={newest.version} />}
+      {latest?.release && <ReleaseNotice version={latest} id={latest.release} />}
+      <ProposalNotices name={name} />
+      {subscribers.data && <Refusals of={subscribers.data} version={isInRelease ? undefined : newest?.version} />}
       {versions.data ? body(versions.data) : !versions.error && <Loading what="the document" />}
       {actions}
       {deleting && (
@@ -66,6 +82,22 @@ function crumbsOf(folders: readonly string[]): [string, string][] {
   const [namespace = ''] = folders;
   const to = (at: number) => href(['config', namespace], { q: at > 0 ? `${folders.slice(0, at + 1).join('/')}/` : '' });
   return [['Configuration', '/config'], ...folders.map((folder, at): [string, string] => [folder, to(at)])];
+}
+
+function CoveringSchemas({ name }: { name: DocumentName }) {
+  const schemas = useSchemas(name.namespace, name.key).data ?? [];
+  return (
+    <>
+      {schemas.map((schema, at) => (
+        <span key={schema.pattern}>
+          {at === 0 ? ' · must fit ' : ', '}
+          <a href={schemaHref(schema)}>
+            schema {schema.namespace}/{schema.pattern}
+          </a>
+        </span>
+      ))}
+    </>
+  );
 }
 
 function Provenance({ of: { version, deleted, author, publishedAtMs, comment } }: { of: Version }) {

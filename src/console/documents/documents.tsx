@@ -2,27 +2,29 @@ import { useMemo, useState } from 'preact/hooks';
 import type { DocumentSummary } from '../../api/documents.js';
 import { useSession } from '../data/session.js';
 import type { Live } from '../data/use-live.js';
-import { navigate } from '../frame/router.js';
+import { href, navigate } from '../frame/router.js';
 import { count, number } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { quorate } from '../ui/command.js';
 import { Empty, NoMatch } from '../ui/empty.js';
 import { Head, Section } from '../ui/layout.js';
-import { Name } from '../ui/name.js';
 import { Notice, ReadFailure } from '../ui/notice.js';
 import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
+import { DocumentLink } from './document-link.js';
 import { useDrafts } from './drafts.js';
-import { type DocumentName, documentHref, fullName } from './names.js';
+import { type DocumentName, fullName } from './names.js';
+import { NamespaceTabs, namespaceCrumbs } from './namespace-tabs.js';
 import { NewDocument } from './new-document.js';
 import { Reach, useSubscribers } from './subscribers.js';
+import { UnderWayList } from './under-way-list.js';
 
 /** For each of them all members are asked for its subscribers. */
 const listed = 10;
 
 const columns: Column<DocumentSummary>[] = [
-  { title: 'Document', names: true, cellClass: 'breaks', cell: (document) => <Link to={document} /> },
+  { title: 'Document', names: true, cellClass: 'breaks', cell: (document) => <DocumentLink to={document} /> },
   { title: 'Version', class: 'num opt', cell: ({ version }) => number(version) },
   { title: 'By', class: 'opt', cell: ({ author }) => author },
   { title: 'Comment', class: 'roomy', cellClass: 'quiet breaks', cell: ({ comment }) => comment },
@@ -31,13 +33,14 @@ const columns: Column<DocumentSummary>[] = [
 ];
 
 interface Props {
+  readonly namespace: string | undefined;
   readonly all: Live<readonly DocumentSummary[]>;
   readonly matching: readonly DocumentSummary[] | undefined;
   readonly asked: string;
 }
 
-export function Documents({ all, matching, asked }: Props) {
-  const mayWrite = useSession().may.writeDocuments.length > 0;
+export function Documents({ namespace, all, matching, asked }: Props) {
+  const { may } = useSession();
   const drafts = useDrafts();
   const [naming, setNaming] = useState(false);
   const latest = useMemo(() => matching?.toSorted((a, b) => b.revision - a.revision).slice(0, listed), [matching]);
@@ -46,17 +49,29 @@ export function Documents({ all, matching, asked }: Props) {
   ) : (
     <Empty command={quorate('config', 'put', 'prod/greeting', 'hello')}>There is no document yet.</Empty>
   );
+  const actions = (
+    <>
+      {may.admin && !namespace && (
+        <a class="button bare" href="/config?view=secrets">
+          Keys of secrets
+        </a>
+      )}
+      {may.writeDocuments.length > 0 && <Button onClick={() => setNaming(true)}>New document</Button>}
+    </>
+  );
   return (
     <>
-      <Head title="Configuration" actions={mayWrite && <Button onClick={() => setNaming(true)}>New document</Button>}>
+      <Head title={namespace ?? 'Configuration'} crumbs={namespace ? namespaceCrumbs() : undefined} actions={actions}>
         {all.data && matching && summaryOf(all.data, matching)}
       </Head>
+      {namespace ? <NamespaceTabs /> : <Namespaces of={matching} />}
       <ReadFailure what="the documents" of={all} />
       {drafts.map(({ name }) => (
         <Notice key={fullName(name)}>
-          Your edit of <Link to={name} /> is not published.
+          Your edit of <DocumentLink to={name} /> is not published.
         </Notice>
       ))}
+      <UnderWayList namespace={namespace} />
       {(all.data || !all.error) && (
         <Section title="Changed last">
           <Table
@@ -80,11 +95,21 @@ function summaryOf(all: readonly DocumentSummary[], matching: readonly DocumentS
   return `${count(all.length, 'document')} in ${count(new Set(all.map((each) => each.namespace)).size, 'namespace')}`;
 }
 
-function Link({ to }: { to: DocumentName }) {
+function Namespaces({ of }: { of: readonly DocumentSummary[] | undefined }) {
+  const names = useMemo(() => [...new Set(of?.map(({ namespace }) => namespace))].sort(), [of]);
+  if (names.length === 0) return null;
   return (
-    <a href={documentHref(to)}>
-      <Name namespace={to.namespace} name={to.key} />
-    </a>
+    <nav class="filters" aria-label="Namespaces">
+      <span class="quiet">Releases, proposals and schemas of</span>
+      {names.slice(0, listed).map((name) => (
+        <a key={name} class="button chip" href={href(['config', name])}>
+          {name}
+        </a>
+      ))}
+      {names.length > listed && (
+        <span class="quiet">and {number(names.length - listed)} more: filter to find them</span>
+      )}
+    </nav>
   );
 }
 

@@ -4,8 +4,10 @@
  */
 import { useSession } from '../data/session.js';
 import { Store, useStore } from '../data/store.js';
+import { hexOf } from '../text/bytes.js';
 import { type Content, isSame, noContent } from './content.js';
 import { type DocumentName, fullName } from './names.js';
+import type { Plan } from './plan.js';
 import { exists, type Version } from './versions.js';
 
 export interface Draft {
@@ -18,6 +20,9 @@ export interface Draft {
   readonly original: Content;
   readonly content: Content;
   readonly comment: string;
+  /** It is to be sealed, also if `base` is not. */
+  readonly secret?: boolean;
+  readonly plan?: Plan;
 }
 
 export const drafts = new Store<readonly Draft[]>([]);
@@ -42,12 +47,23 @@ export function useDraft(name: DocumentName, newest: Version | undefined): Draft
 }
 
 /** Whether the version says what the draft does. */
-export function isPublishedAs({ content }: Draft, version: Version | undefined): boolean {
+export function isPublishedAs({ content, secret }: Draft, version: Version | undefined): boolean {
+  if (secret && !version?.secret) return false;
   return version !== undefined && exists(version) && isSame(content, version.content);
 }
 
+export function isSecret({ secret, base }: Draft): boolean {
+  return Boolean(secret || base?.content.hidden === 'secret');
+}
+
+/** What the member is to check or publish. */
+export function putOf({ content, base }: Draft, contentType: string) {
+  return { value: { hex: hexOf(content.bytes) }, contentType, part: base?.own && ('own' as const) };
+}
+
 export function keepDraft(draft: Draft): void {
-  const isBlank = !exists(draft.base) && draft.content.bytes.length === 0 && draft.comment === '';
+  const isBlank =
+    !exists(draft.base) && draft.content.bytes.length === 0 && draft.comment === '' && !draft.secret && !draft.plan;
   drafts.set(isBlank || isPublishedAs(draft, draft.base) ? othersThan(draft) : [...othersThan(draft), draft]);
 }
 

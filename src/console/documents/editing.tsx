@@ -1,21 +1,20 @@
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import type { Subscribers } from '../../api/subscribers.js';
 import { contentTypeFor } from '../../base/content-type.js';
-import { api } from '../data/api.js';
 import { useWrite } from '../data/use-write.js';
 import { hrefWith, navigate, place, setQuery } from '../frame/router.js';
-import { hexOf } from '../text/bytes.js';
 import { useParameter } from '../ui/filters.js';
 import { Notice } from '../ui/notice.js';
 import { Conflict, overtaking } from './conflict.js';
-import { type Draft, dropDraft, isPublishedAs, useDraft } from './drafts.js';
+import { useDelivery } from './delivery.js';
+import { type Draft, dropDraft, isPublishedAs, isSecret, keepDraft, putOf, useDraft } from './drafts.js';
 import { Editor, Reader } from './editor.js';
 import { type DocumentName, documentHref } from './names.js';
 import { Review } from './review.js';
-import { useAuthor, useMayPublish } from './rights.js';
+import { useMayPublish } from './rights.js';
 import { formatOf } from './syntax.js';
 import { useVerdict } from './verdict.js';
-import { conditionOf, exists, type Versions } from './versions.js';
+import { conditionOf, editable, exists, type Versions } from './versions.js';
 
 interface Props {
   readonly name: DocumentName;
@@ -24,12 +23,13 @@ interface Props {
 }
 
 /** The way of an edit: the editor, then its review, and between them the conflict if somebody else was quicker. */
-export function Editing({ name, versions: { newest, kept }, subscribers }: Props) {
+export function Editing({ name, versions: { newest: whole, kept, next }, subscribers }: Props) {
+  const newest = useMemo(() => editable(whole), [whole]);
   const draft = useDraft(name, newest);
   const contentType = kept.find(exists)?.contentType ?? contentTypeFor(name.key);
-  const verdict = useVerdict(draft.content, formatOf(name.key, contentType));
+  const verdict = useVerdict(draft.content, draft.content.hidden ? undefined : formatOf(name.key, contentType));
   const mayPublish = useMayPublish(name);
-  const author = useAuthor();
+  const delivery = useDelivery(name, draft.plan, (plan) => keepDraft({ ...draft, plan }));
   const write = useWrite();
   const inReview = useParameter('view') === 'review';
   const newer = newest?.revision === draft.base?.revision ? undefined : newest;
@@ -45,13 +45,11 @@ export function Editing({ name, versions: { newest, kept }, subscribers }: Props
 
   const publish = () =>
     write.run(async (requestId) => {
-      const { content, base, comment } = draft;
-      const fields = { value: { hex: hexOf(content.bytes) }, contentType, ifVersion: conditionOf(base), comment };
-      await api('PUT /documents/{namespace}/{key...}', { ...name, ...fields, author, requestId });
-      finish(draft);
+      const change = { ...putOf(draft, contentType), secret: isSecret(draft), ifVersion: conditionOf(draft.base) };
+      finish(draft, await delivery.send(change, draft.comment, requestId));
     });
 
-  if (!mayPublish) return <Reader name={name} version={newest} />;
+  if (!mayPublish) return <Reader name={name} version={whole} />;
   if (!inReview)
     return (
       <>
@@ -65,12 +63,22 @@ export function Editing({ name, versions: { newest, kept }, subscribers }: Props
     );
   if (newer && !write.busy && !write.error?.outcomeUnknown)
     return <Conflict draft={draft} newest={newer} reason={write.error?.reason} />;
-  return <Review draft={draft} verdict={verdict} subscribers={subscribers} write={write} onPublish={publish} />;
+  return (
+    <Review
+      draft={draft}
+      version={next}
+      contentType={contentType}
+      delivery={delivery}
+      verdict={verdict}
+      subscribers={subscribers}
+      write={write}
+      onPublish={publish}
+    />
+  );
 }
 
-function finish(draft: Draft): void {
+function finish(draft: Draft, next = hrefWith({ view: 'history' })): void {
   const { path, query } = place.value;
-  if (path === documentHref(draft.name) && query.get('view') === 'review')
-    navigate(hrefWith({ view: 'history' }), { replace: true });
+  if (path === documentHref(draft.name) && query.get('view') === 'review') navigate(next, { replace: true });
   dropDraft(draft);
 }

@@ -2,6 +2,7 @@ import { useId, useMemo, useState } from 'preact/hooks';
 import { hrefWith, navigate } from '../frame/router.js';
 import { count } from '../text/words.js';
 import { Button } from '../ui/button.js';
+import { Checkbox } from '../ui/checkbox.js';
 import { LoginLink } from '../ui/login-link.js';
 import { Notice } from '../ui/notice.js';
 import { State } from '../ui/state.js';
@@ -31,6 +32,15 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | un
   return (
     <>
       {fileProblem && <Notice tone="bad" title="The file was not loaded">{`${fileProblem}.`}</Notice>}
+      {before.hidden && (
+        <p class="lead">This is a secret: the console never reads its value. What you type replaces it.</p>
+      )}
+      {base?.own && (
+        <p class="lead">
+          This is its own part, over {count(base.layers?.length ?? 0, 'layer')}.{' '}
+          <a href={hrefWith({ view: 'layers' })}>See the result</a>
+        </p>
+      )}
       <ContentBox
         label={`Text of ${draft.name.key}`}
         content={content}
@@ -41,13 +51,16 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | un
       />
       <div class="under">
         <span class="standing">
-          <span id={verdictId} role="status">
-            {verdict && <State tone={tones[verdict.state]}>{verdict.text}</State>}
-          </span>
-          <span class="quiet">{isPublished ? 'as published' : `${changed}not published`}</span>
+          <VerdictState id={verdictId} of={verdict} />
+          <span class="quiet">{isPublished ? !before.hidden && 'as published' : `${changed}not published`}</span>
           {content.text && formOf(content) !== formOf(noContent) && <span class="faint">{formOf(content)}</span>}
         </span>
         <span class="actions">
+          {!before.hidden && !base?.own && (
+            <Checkbox checked={draft.secret ?? false} onChange={(secret) => change({ secret })}>
+              Secret
+            </Checkbox>
+          )}
           <Undo draft={draft} isChanged={!isSame(before, content)} />
           <LoadFile onLoad={(file) => change({ content: file, original: file })} onProblem={setFileProblem} />
           <Button
@@ -60,6 +73,14 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | un
         </span>
       </div>
     </>
+  );
+}
+
+export function VerdictState({ id, of }: { id: string; of: Verdict | undefined }) {
+  return (
+    <span id={id} role="status">
+      {of && <State tone={tones[of.state]}>{of.text}</State>}
+    </span>
   );
 }
 

@@ -3,9 +3,12 @@ import { useState } from 'preact/hooks';
 import type { DocumentSummary } from '../../api/documents.js';
 import type { Subscribers } from '../../api/subscribers.js';
 import { limits } from '../../base/limits.js';
+import { useSession } from '../data/session.js';
+import { useStore } from '../data/store.js';
+import { underWay } from '../data/under-way.js';
 import { useLive } from '../data/use-live.js';
-import { hrefWith } from '../frame/router.js';
-import { count } from '../text/words.js';
+import { hrefWith, navigate } from '../frame/router.js';
+import { count, list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { quorate } from '../ui/command.js';
 import { Empty } from '../ui/empty.js';
@@ -20,11 +23,13 @@ import { noContent } from './content.js';
 import { ContentBox } from './content-box.js';
 import { RollbackDialog } from './dialogs.js';
 import { Diff, useChange } from './diff.js';
+import { keepDraft, useDraft, useDrafts } from './drafts.js';
 import { changedLines } from './edits.js';
-import { type DocumentName, fullName } from './names.js';
+import { ForgetDialog } from './lazy-views.js';
+import { type DocumentName, documentHref, fullName, releaseHref } from './names.js';
 import { useMayPublish } from './rights.js';
 import { Reach } from './subscribers.js';
-import { exists, readVersion, type Version, type Versions } from './versions.js';
+import { editable, exists, isForAll, readVersion, type Version, type Versions } from './versions.js';
 
 interface Props {
   readonly name: DocumentName;
@@ -32,18 +37,20 @@ interface Props {
   readonly subscribers: Subscribers | undefined;
 }
 
-export function History({ name, versions: { kept, newest }, subscribers }: Props) {
-  const wanted = Number(useParameter('version')) || (newest?.version ?? 0);
-  const pair = kept.filter(({ version }) => version === wanted || version === wanted - 1);
+export function History({ name, versions: { kept, newest, next }, subscribers }: Props) {
+  const wanted = Number(useParameter('version')) || ((newest ?? kept[0])?.version ?? 0);
+  const pair = kept.filter((each) => each.version === wanted || (each.version < wanted && isForAll(each))).slice(0, 2);
   const read = useLive(() => Promise.all(pair.map(readVersion)), [wanted, pair[0]?.revision]);
-  const [rollback, setRollback] = useState<{ newest: Version; to: Version }>();
+  const [rollback, setRollback] = useState<{ newest: Version; to: Version; next: number }>();
+  const [forgetting, setForgetting] = useState<Version>();
+  const { admin } = useSession().may;
   const mayPublish = useMayPublish(name);
-  if (!newest)
+  if (kept.length === 0)
     return <Empty command={quorate('config', 'put', fullName(name), 'hello')}>Nothing was published yet.</Empty>;
 
   const isKept = pair[0]?.version === wanted;
   const [chosen, previous] = (isKept && read.data) || [];
-  const isNewest = wanted === newest.version;
+  const isNewest = wanted === newest?.version;
   const to = isNewest ? previous : chosen;
   return (
     <div class="split past">
@@ -54,21 +61,54 @@ export function History({ name, versions: { kept, newest }, subscribers }: Props
         {!read.data && !read.error && <Loading what={`version ${wanted}`} />}
         {chosen && (
           <VersionChange chosen={chosen} previous={previous} reach={isNewest ? subscribers : undefined}>
-            {mayPublish && to && exists(to) && (
-              <Button writes onClick={() => setRollback({ newest, to })}>
+            {mayPublish && newest && to && exists(to) && !to.forgotten && isForAll(to) && (
+              <Button writes onClick={() => setRollback({ newest, to, next })}>
                 <Icon name="back" />
                 Roll back to version {to.version}
               </Button>
             )}
+            {mayPublish && !isNewest && <EditFrom version={chosen} newest={newest} />}
+            {chosen.release && (
+              <a class="button" href={releaseHref({ ...name, id: chosen.release })}>
+                See release {chosen.release}
+              </a>
+            )}
+            {admin && !isNewest && exists(chosen) && !chosen.forgotten && (
+              <Button kind="bare" writes onClick={() => setForgetting(chosen)}>
+                Forget this version
+              </Button>
+            )}
           </VersionChange>
         )}
+        {forgetting && <ForgetDialog of={forgetting} onClose={() => setForgetting(undefined)} />}
         {rollback && <RollbackDialog {...rollback} subscribers={subscribers} onClose={() => setRollback(undefined)} />}
       </div>
     </div>
   );
 }
 
+/** The way to mend what was taken back, and to propose what is too old for a rollback without review. */
+function EditFrom({ version, newest }: { version: Version; newest: Version | undefined }) {
+  const { namespace, key } = version;
+  const draft = useDraft({ namespace, key }, editable(newest));
+  const isEdited = useDrafts().includes(draft);
+  const content = version.own ?? version.content;
+  if (!exists(version) || version.content.hidden || Boolean(version.own) !== Boolean(newest?.own)) return null;
+  const edit = () => {
+    keepDraft({ ...draft, original: content, content });
+    navigate(documentHref(version));
+  };
+  return (
+    <Button disabled={isEdited && 'You have an edit that is not published'} onClick={edit}>
+      Edit this text
+    </Button>
+  );
+}
+
 function VersionList({ kept, chosen }: { kept: readonly DocumentSummary[]; chosen: number }) {
+  const { releases } = useStore(underWay);
+  const fate = ({ release }: DocumentSummary) =>
+    release && (releases.some(({ id }) => id === release) ? 'in a release' : 'never for all');
   return (
     <Steady rows={kept} keyOf={({ version }) => String(version)} asked={String(chosen)}>
       {(shown, classOf) => (
@@ -77,7 +117,11 @@ function VersionList({ kept, chosen }: { kept: readonly DocumentSummary[]; chose
             <li key={each.version} class={classOf(each)}>
               <a href={hrefWith({ version: each.version })} aria-current={each.version === chosen || undefined}>
                 <b>{each.version}</b>
-                <div>{[each.deleted && 'deleted', each.comment].filter(Boolean).join(': ') || 'no comment'}</div>
+                <div>
+                  {[fate(each), each.forgotten && 'forgotten', each.deleted && 'deleted', each.comment]
+                    .filter(Boolean)
+                    .join(': ') || 'no comment'}
+                </div>
                 <span>
                   {each.author && `${each.author}, `}
                   <Time at={each.publishedAtMs} />
@@ -113,6 +157,16 @@ function VersionChange(props: {
       ) : (
         previous && <Diff label={`Changes of version ${chosen.version}`} of={change} />
       )}
+      {chosen.layers && (
+        <p class="hint breaks">
+          Merged from{' '}
+          {list(
+            chosen.layers.map((layer) => `${fullName(layer)}@${layer.version}`),
+            chosen.layers.length,
+          )}
+          .
+        </p>
+      )}
       <div class="actions field">
         {props.children}
         {exists(chosen) && exists(previous) && (
@@ -128,6 +182,6 @@ function VersionChange(props: {
 function effectOf(chosen: Version, previous: Version | undefined, lines: number): string {
   if (chosen.deleted) return 'deleted the document';
   if (chosen.version === 1 || previous?.deleted) return 'created the document';
-  if (!previous) return 'is the oldest that is kept';
+  if (!previous) return 'has no earlier one to compare with';
   return lines > 0 ? `changed ${count(lines, 'line')}` : `replaced version ${previous.version}`;
 }

@@ -22,6 +22,18 @@ export function documentHref({ namespace, key }: DocumentName, query?: Query): s
   return href(['config', namespace, ...(isTidy ? parts : [key])], query);
 }
 
+export function releaseHref({ namespace, id }: { namespace: string; id: number }): string {
+  return href(['config', namespace], { view: 'releases', id });
+}
+
+export function proposalHref({ namespace, id }: { namespace: string; id: number }): string {
+  return href(['config', namespace], { view: 'proposals', id });
+}
+
+export function schemaHref({ namespace, pattern }: { namespace: string; pattern: string }): string {
+  return href(['config', namespace], { view: 'schemas', pattern });
+}
+
 /** Why no document can have this name. */
 export function nameProblem({ namespace, key }: DocumentName): string | undefined {
   if (namespace === '' || key === '') return 'A name is a namespace, a slash and a key';

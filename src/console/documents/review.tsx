@@ -6,16 +6,22 @@ import { count } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
 import { Comment } from './comment.js';
-import { noContent } from './content.js';
+import { noContent, secretContent } from './content.js';
+import { type Delivery, publishingWords } from './delivery.js';
 import { Diff, useChange } from './diff.js';
-import { type Draft, keepDraft } from './drafts.js';
+import { type Draft, isSecret, keepDraft } from './drafts.js';
 import { changedLines } from './edits.js';
 import { audience } from './subscribers.js';
+import { MergeEffects, useTrial } from './trial.js';
 import { objection, type Verdict } from './verdict.js';
 import { exists } from './versions.js';
 
 interface Props {
   readonly draft: Draft;
+  /** That it will have. */
+  readonly version: number;
+  readonly contentType: string;
+  readonly delivery: Delivery;
   readonly verdict: Verdict | undefined;
   readonly subscribers: Subscribers | undefined;
   readonly write: Write;
@@ -23,12 +29,14 @@ interface Props {
 }
 
 /** What will change, and for whom. */
-export function Review({ draft, verdict, subscribers, write, onPublish }: Props) {
+export function Review({ draft, version, contentType, delivery, verdict, subscribers, write, onPublish }: Props) {
   const { base } = draft;
-  const change = useChange(base?.content ?? noContent, draft.content);
+  const change = useChange(base?.content ?? noContent, isSecret(draft) ? secretContent : draft.content);
   const lines = exists(base) ? changedLines(change.edits) : 0;
   const whole = exists(base) ? 'The bytes change' : 'A new document';
-  const version = (base?.version ?? 0) + 1;
+  const { merged, refusal } = useTrial(draft, contentType);
+  const mistake = verdict?.state === 'invalid' ? verdict.text : refusal?.message;
+  const words = delivery.words ?? publishingWords(version, audience(subscribers, lines > 1 ? 'them' : 'it'));
   // Past the tree, but not into the comment: an Enter that is kept down would publish.
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
@@ -44,26 +52,35 @@ export function Review({ draft, verdict, subscribers, write, onPublish }: Props)
         <h2 ref={heading} tabIndex={-1}>
           {lines > 0 ? count(lines, 'line changes', 'lines change') : whole}
         </h2>
-        <span class="quiet">{audience(subscribers, lines > 1 ? 'them' : 'it')}</span>
+        <span class="quiet">{words.outlook}</span>
       </div>
       <Diff label="Changes" of={change} />
+      <MergeEffects name={draft.name} merged={merged} />
+      {draft.secret && exists(base) && !base?.secret && (
+        <p class="hint">Older versions stay readable until an administrator forgets them in the history.</p>
+      )}
       <form class="review" onSubmit={submit}>
         <Comment value={draft.comment} onChange={(comment) => keepDraft({ ...draft, comment })} />
-        {verdict?.state === 'invalid' && (
-          <Notice tone="bad" title="This cannot be published">
-            {verdict.text}
+        {delivery.fields}
+        {mistake && !write.error && (
+          <Notice tone="bad" title="This cannot be published" reason={refusal?.reason}>
+            {mistake}
           </Notice>
         )}
-        <WriteFailure whether={`version ${version} was published`} of={write} />
+        <WriteFailure whether={words.whether} of={write} />
         <div class="actions field">
           <Button
             kind="main"
             submit
             writes
-            busy={write.busy && 'Publishing…'}
-            disabled={write.error?.outcomeUnknown ? 'It may be published already: ask again' : objection(verdict)}
+            busy={write.busy && words.busy}
+            disabled={
+              write.error?.outcomeUnknown
+                ? 'It may be published already: ask again'
+                : (objection(verdict) ?? mistake ?? delivery.problem)
+            }
           >
-            Publish version {version}
+            {words.button}
           </Button>
           <a class="button" href={hrefWith({ view: undefined })}>
             Go on editing

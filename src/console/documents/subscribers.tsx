@@ -1,20 +1,22 @@
 import type { Subscriber, Subscribers } from '../../api/subscribers.js';
 import { api } from '../data/api.js';
+import type { StreamEvent } from '../data/stream-messages.js';
 import { type Live, useLive } from '../data/use-live.js';
+import { duration } from '../text/times.js';
 import { count, list, number, sentence } from '../text/words.js';
 import { quorate } from '../ui/command.js';
 import { Empty } from '../ui/empty.js';
 import { Notice } from '../ui/notice.js';
 import { State } from '../ui/state.js';
 import { SubscriberTable } from '../ui/subscriber-table.js';
-import { type DocumentName, fullName } from './names.js';
+import { type DocumentName, fullName, releaseHref } from './names.js';
 import { changesDocument } from './versions.js';
 
 export function useSubscribers({ namespace, key }: DocumentName): Live<Subscribers> {
   return useLive(
     () => api('GET /subscribers/documents/{namespace}/{key...}', { namespace, key }),
     [namespace, key],
-    (event) => (event.name === 'subscribers' && event.data.documents) || changesDocument(event, { namespace, key }),
+    (event) => movesSubscribers(event, { namespace, key }),
     { backsOff: true },
   );
 }
@@ -35,27 +37,79 @@ export function Reach({ of: { total, current, silent } }: { of: Subscribers }) {
   return <State tone="ok">{total === 2 ? 'both' : `all ${number(total)}`} have it</State>;
 }
 
-export function Refusals({ of, version }: { of: Subscribers; version: number }) {
+/** @param props.version undefined during a release, when two are given out */
+export function Refusals({ of, version }: { of: Subscribers; version: number | undefined }) {
   const refusing = of.subscribers.filter(({ refusal }) => refusal !== undefined);
   const [first] = refusing;
   if (!first) return null;
-  const who = refusing.length > 1 ? count(refusing.length, 'program') : first.name;
+  const who = refusing.length > 1 ? count(refusing.length, 'program') : first.consumer || first.name;
   return (
-    <Notice tone="warn" title={`${who} refused version ${version}`} reason="CONFIG_INVALID">
+    <Notice
+      tone="warn"
+      title={`${who} refused ${version ? `version ${version}` : 'a version'}`}
+      reason="CONFIG_INVALID"
+    >
       {sentence(`${refusing.length > 1 ? 'One' : 'It'} works with ${versionOf(first)}, and says: ${first.refusal}`)}{' '}
-      Publish a correction, or roll back.
+      {version && 'Publish a correction, or roll back.'}
     </Notice>
   );
 }
 
 export function DocumentSubscribers({ name, of }: { name: DocumentName; of: Live<Subscribers> }) {
   return (
-    <SubscriberTable
-      of={of}
-      has={(subscriber) => <State tone={subscriber.current ? 'ok' : 'warn'}>{versionOf(subscriber)}</State>}
-      empty={<Empty command={quorate('config', 'watch', fullName(name))}>No program follows this document.</Empty>}
-    />
+    <>
+      {Boolean(of.data?.total) && <VersionShares name={name} />}
+      <SubscriberTable
+        of={of}
+        has={(subscriber) => (
+          <>
+            <State tone={subscriber.current ? 'ok' : 'warn'}>{versionOf(subscriber)}</State>
+            {subscriber.release ? (
+              <>
+                {' '}
+                <a href={releaseHref({ ...name, id: subscriber.release })}>of release {subscriber.release}</a>
+              </>
+            ) : null}
+            {subscriber.refusal !== undefined && (
+              <span class="quiet" title={subscriber.refusal}>
+                {' '}
+                refused another
+              </span>
+            )}
+          </>
+        )}
+        empty={<Empty command={quorate('config', 'watch', fullName(name))}>No program follows this document.</Empty>}
+      />
+    </>
   );
+}
+
+/** How many work with which version: of all, also where the table lists only some. */
+export function VersionShares({ name: { namespace, key } }: { name: DocumentName }) {
+  const { data } = useLive(
+    () => api('GET /consumers/{namespace}/{key...}', { namespace, key }),
+    [namespace, key],
+    (event) => movesSubscribers(event, { namespace, key }),
+    { backsOff: true },
+  );
+  if (!data) return null;
+  const { total, versions, refused, slowest, silent } = data;
+  const shares = versions.map(
+    ({ version, consumers }) =>
+      `${count(consumers, 'has', 'have')} ${version ? `version ${version}` : 'no known version'}`,
+  );
+  return (
+    <p class="lead breaks">
+      {total === 0 ? 'No program follows it.' : `Of ${count(total, 'program')}, ${list(shares)}.`}
+      {refused > 0 && ` ${number(refused)} refused what was sent.`}
+      {slowest && total > 1 && slowest.tookMs > 0 && ` The slowest, ${slowest.name}, took ${duration(slowest.tookMs)}.`}
+      {silent.length > 0 && ` Those at ${list(silent)} are not counted.`}
+    </p>
+  );
+}
+
+function movesSubscribers(event: StreamEvent, name: DocumentName): boolean {
+  return (event.name === 'subscribers' && event.data.documents) || changesDocument(event, name);
 }
 
 function versionOf({ version, current, revision }: Subscriber): string {

@@ -1,42 +1,68 @@
-import type { DocumentSummary } from '../../api/documents.js';
+import type { Document, DocumentSummary } from '../../api/documents.js';
 import { ApiError, api } from '../data/api.js';
 import type { StreamEvent } from '../data/stream-messages.js';
+import { changesNamespace } from '../data/under-way.js';
 import { type Live, useLive } from '../data/use-live.js';
 import { bytesOf } from '../text/bytes.js';
-import { type Content, contentOf, noContent } from './content.js';
+import { type Content, contentOf, noContent, secretContent } from './content.js';
 import { type DocumentName, fullName } from './names.js';
 
 export interface Version extends DocumentSummary {
   readonly content: Content;
+  /** Of a layered document: what it lays over its layers. */
+  readonly own?: Content;
 }
 
 export interface Versions {
   /** Newest first. */
   readonly kept: readonly DocumentSummary[];
-  /** Undefined: there has never been such a document. */
+  /** That is for all. Undefined: none ever was. */
   readonly newest: Version | undefined;
+  /** The number of the next one: releases take numbers, too. */
+  readonly next: number;
 }
 
 export function useVersions(name: DocumentName): Live<Versions> {
   const read = async (): Promise<Versions> => {
     const kept = await readHistory(name);
-    const [newest] = kept;
-    if (live.data && live.data.newest?.revision === newest?.revision) return live.data;
-    return { kept, newest: newest && (await readVersion(newest)) };
+    const forAll = kept.find(isForAll);
+    const known = live.data?.newest;
+    const newest = known?.revision === forAll?.revision ? known : forAll && (await readVersion(forAll));
+    return { kept, newest, next: (kept[0]?.version ?? 0) + 1 };
   };
   const live: Live<Versions> = useLive(read, [fullName(name)], (event) => changesDocument(event, name));
   return live;
 }
 
+/** Or may do so, by a release. */
 export function changesDocument(event: StreamEvent, name: DocumentName): boolean {
+  if (changesNamespace(event, name.namespace)) return true;
   return event.name === 'changes' && event.data.documents.some((each) => fullName(each) === fullName(name));
 }
 
 export async function readVersion(summary: DocumentSummary): Promise<Version> {
   const { namespace, key, version, deleted } = summary;
   if (deleted) return { ...summary, content: noContent };
-  const { value } = await api('GET /documents/{namespace}/{key...}', { namespace, key, version, stale: true });
-  return { ...summary, content: contentOf(bytesOf(value)) };
+  const asked = { namespace, key, version, stale: true };
+  const [document, source] = await Promise.all([
+    api('GET /documents/{namespace}/{key...}', asked),
+    summary.layers && api('GET /source/{namespace}/{key...}', asked),
+  ]);
+  return { ...summary, content: contentOfDocument(document), own: source && contentOf(bytesOf({ text: source.own })) };
+}
+
+export function contentOfDocument({ secret, forgotten, value }: Document): Content {
+  if (forgotten) return { ...noContent, hidden: 'forgotten' };
+  return secret ? secretContent : contentOf(bytesOf(value));
+}
+
+/** As the editor has it: writing back the result of layers would freeze their values. */
+export function editable(version: Version | undefined): Version | undefined {
+  return version?.own ? { ...version, content: version.own } : version;
+}
+
+export function isForAll({ release }: DocumentSummary): boolean {
+  return !release;
 }
 
 export function exists(version: DocumentSummary | undefined): boolean {
@@ -48,7 +74,7 @@ export function conditionOf(version: DocumentSummary | undefined): number {
   return version && exists(version) ? version.version : 0;
 }
 
-async function readHistory(name: DocumentName): Promise<DocumentSummary[]> {
+export async function readHistory(name: DocumentName): Promise<DocumentSummary[]> {
   try {
     return (await api('GET /history/{namespace}/{key...}', { ...name, stale: true })).versions;
   } catch (thrown) {

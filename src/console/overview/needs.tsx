@@ -4,6 +4,8 @@ import type { Cluster, Member } from '../../api/cluster.js';
 import { cluster, traffic } from '../data/cluster.js';
 import { nameOf, type Service, services } from '../data/services.js';
 import { Store } from '../data/store.js';
+import { type UnderWay, underWay } from '../data/under-way.js';
+import { fullName, proposalHref, releaseHref } from '../documents/names.js';
 import { href } from '../frame/router.js';
 import {
   alarmsOf,
@@ -25,7 +27,7 @@ import { Time } from '../ui/time.js';
 export interface Need {
   /** What it is about; the same for as long as it lasts. */
   readonly subject: string;
-  readonly area: 'services' | 'members';
+  readonly area: 'services' | 'config' | 'members';
   readonly tone: 'bad' | 'warn';
   readonly title: ComponentChildren;
   readonly text: ComponentChildren;
@@ -43,11 +45,12 @@ function update(): void {
     return;
   }
   const troubled = (data ?? []).filter(attentionOf).sort((a, b) => rankOf(a) - rankOf(b));
-  const all = [...ofCluster(cluster.value), ...troubled.map(ofService)];
+  const all = [...ofCluster(cluster.value), ...troubled.map(ofService), ...ofConfiguration(underWay.value)];
   needs.set(all.sort((a, b) => Number(a.tone === 'warn') - Number(b.tone === 'warn')));
 }
 cluster.subscribe(update);
 services.subscribe(update);
+underWay.subscribe(update);
 
 function* ofCluster(known: Cluster): Generator<Need> {
   const where = { area: 'members', href: '/members', action: 'Look at the members' } as const;
@@ -75,6 +78,27 @@ function* ofCluster(known: Cluster): Generator<Need> {
       tone: 'warn',
       title: `The data take ${size(used)} of a quota of ${size(known.quotaBytes)}`,
       text: 'At the quota, writes that add data are refused. Delete what is not needed, or give the members more memory.',
+    };
+}
+
+/** What was meant to go on by itself, and will not. */
+function* ofConfiguration({ releases, proposals }: UnderWay): Generator<Need> {
+  const kind = { area: 'config', tone: 'warn', action: 'Decide' } as const;
+  for (const release of releases.filter(({ state, byGuard }) => state === 'WAITING' && byGuard))
+    yield {
+      ...kind,
+      subject: `release ${release.id}`,
+      title: `The release of ${fullName(release)} waits for a person`,
+      text: sentence(release.why),
+      href: releaseHref(release),
+    };
+  for (const proposal of proposals.filter(({ state, atMs }) => state === 'OUTDATED' && atMs))
+    yield {
+      ...kind,
+      subject: `proposal ${proposal.id}`,
+      title: `Proposal ${proposal.id} is scheduled, but cannot be published`,
+      text: sentence(proposal.why),
+      href: proposalHref(proposal),
     };
 }
 

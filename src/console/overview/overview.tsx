@@ -3,6 +3,7 @@ import type { Cluster } from '../../api/cluster.js';
 import { cluster as clusterStore } from '../data/cluster.js';
 import { nameOf, type Service, services } from '../data/services.js';
 import { useStore } from '../data/store.js';
+import { UnderWayList } from '../documents/under-way-list.js';
 import { href } from '../frame/router.js';
 import { MemberTable } from '../members/member-table.js';
 import { clusterHeading, quorumText } from '../members/verdict.js';
@@ -78,6 +79,7 @@ export function Overview() {
       <div class="columns">
         <div>
           {needs.length > 0 && <Needs needs={needs} />}
+          <UnderWayList />
           <Resting services={registry.data ?? []} />
           <Section
             title="Members"
@@ -171,7 +173,9 @@ function Needs({ needs }: { needs: readonly Need[] }) {
       </Steady>
       {others.length > 0 && (
         <p class="hint">
-          <a href={others.some(({ area }) => area === 'services') ? '/services?state=attention' : '/members'}>
+          <a
+            href={others.some(({ area }) => area === 'services') ? '/services?state=attention' : `/${others[0]?.area}`}
+          >
             and {number(others.length)} more
           </a>
         </p>

@@ -13,6 +13,12 @@ export function duration(ms: number): string {
   return ms < day ? `${Math.floor(ms / hour)} h` : count(Math.floor(ms / day), 'day');
 }
 
+/** To the nearest unit: what comes in 8 h 59 min does not come "in 8 h". */
+export function ahead(ms: number): string {
+  const unit = [day, hour, minute].find((each) => ms >= each) ?? 1000;
+  return `in ${duration(Math.max(1, Math.round(ms / unit)) * unit)}`;
+}
+
 /** "4 min ago" up to a day, then the date. */
 export function ago(at: number, now: number): string {
   if (now - at < minute) return 'just now';

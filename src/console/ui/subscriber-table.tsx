@@ -26,7 +26,7 @@ export function SubscriberTable({ of, has, empty }: Props) {
       title: 'Program',
       names: true,
       cellClass: 'mono',
-      cell: ({ name }) => name || <span class="faint">no name</span>,
+      cell: ({ name, consumer }) => consumer || name || <span class="faint">no name</span>,
     },
     { title: 'Has', cell: has },
     { title: 'Address', class: 'opt', cellClass: 'mono', cell: ({ address }) => address },

@@ -11,11 +11,13 @@ interface Props {
   readonly placeholder?: string;
   readonly maxLength?: number;
   readonly required?: boolean;
+  /** A date and a time, without a zone. */
+  readonly isTime?: boolean;
   readonly autocomplete?: 'username' | 'current-password' | 'new-password';
   readonly inputRef?: Ref<HTMLInputElement>;
 }
 
-export function TextField({ label, onChange, hint, problem, autocomplete, inputRef, ...input }: Props) {
+export function TextField({ label, onChange, hint, problem, autocomplete, inputRef, isTime, ...input }: Props) {
   const id = useId();
   const note = problem ?? hint;
   return (
@@ -23,7 +25,11 @@ export function TextField({ label, onChange, hint, problem, autocomplete, inputR
       <label for={id}>{label}</label>
       <input
         {...input}
-        {...(autocomplete?.endsWith('password') ? { type: 'password' } : { type: 'text' })}
+        {...(autocomplete?.endsWith('password')
+          ? { type: 'password' }
+          : isTime
+            ? { type: 'datetime-local' }
+            : { type: 'text' })}
         id={id}
         ref={inputRef}
         autocomplete={autocomplete ?? 'off'}

@@ -4,8 +4,10 @@ import { z } from 'zod';
 import { json } from '../../../demo/shop/documents.js';
 import { breakShop } from '../../../demo/shop/faults.js';
 import type { Shop } from '../../../demo/shop/shop.js';
+import { connect } from '../../../src/client/index.js';
 import type { TestCluster } from '../../support/cluster.js';
-import { logIn, press, sees } from '../person.js';
+import { giveMasterKey } from '../master-key.js';
+import { confirm, follow, logIn, press, review, sees } from '../person.js';
 import { putKey } from '../put-key.js';
 import type { Camera } from './camera.js';
 
@@ -27,6 +29,9 @@ export class Tour {
     await this.services();
     await this.documents();
     await this.editing();
+    await this.releases();
+    await this.rules();
+    await this.proposalsAndSecrets();
     await this.keys();
     await this.users();
     await this.members();
@@ -92,6 +97,85 @@ export class Tour {
     await press(page, 'Ask again');
     await page.waitForURL(/view=history/);
     await this.open('document-subscribers', `/config/${database}?view=subscribers`, 'refused version 5');
+  }
+
+  private async releases(): Promise<void> {
+    const {
+      page,
+      cluster: { endpoints },
+    } = this;
+    const name = 'prod/web/rate.json';
+    await this.shop.quorate.config.put(name, '{"rate": 10}', json);
+    const clients = ['w1', 'w2', 'w3', 'w4'].map((name) => connect({ endpoints, consumer: { name } }));
+    try {
+      for (const { config } of clients)
+        await config.bind('prod', { key: 'web/rate.json' }, z.object({ rate: z.number().min(1) })).ready();
+      const plan = async (rate: number) => {
+        await page.goto(`/config/${name}`);
+        await review(page, `{"rate": ${rate}}`);
+        await press(page, 'Choose to whom and when');
+        await page.getByLabel('step by step').check();
+      };
+      await plan(0);
+      await this.show('plan', 'Time of each step');
+      await press(page, 'Begin the release');
+      await this.show('taken-back', 'was taken back by the guard');
+      await plan(0);
+      await press(page, 'Begin the release');
+      await sees(page, 'Send it although');
+      await page.goBack();
+      await review(page, '{"rate": 20}');
+      await press(page, 'Begin the release');
+      await this.show('release', 'Judged');
+      await confirm(page, 'Hold it');
+      await sees(page, 'waits for a person');
+      await this.open('who-has-it', `/config/${name}?view=subscribers`, '1 has version 3');
+      await this.open('releases', '/config/prod?view=releases', 'taken back');
+    } finally {
+      await Promise.all(clients.map((client) => client.close()));
+    }
+  }
+
+  private async rules(): Promise<void> {
+    const { page } = this;
+    const { config } = this.shop.quorate;
+    await config.put('base/defaults.yaml', '{timeout: 5, db: {host: localhost, port: 5432}}');
+    await config.put('base/eu.yaml', 'db: {host: db.eu}');
+    await config.put('prod/web/app.yaml', 'timeout: 10\n', { layers: ['base/defaults.yaml', 'base/eu.yaml'] });
+    await page.goto('/config/prod?view=schemas');
+    await press(page, 'New schema');
+    await page.getByLabel('For', { exact: true }).fill('prod/web/app*');
+    await press(page, 'Write the schema');
+    await review(page, '{"properties": {"timeout": {"maximun": 60}}}');
+    await press(page, 'Set the schema');
+    await this.dialog('schema', 'did you mean');
+    await review(page, '{"properties": {"timeout": {"maximum": 60}}}');
+    await press(page, 'Set the schema');
+    await this.show('schemas', 'Set in revision');
+    await follow(page, 'Settings');
+    await this.show('namespace', 'need no approval');
+    await this.open('layers', '/config/prod/web/app.yaml?view=layers', 'base/eu.yaml@1');
+    await follow(page, /^Document/);
+    await review(page, 'timeout: 600\n');
+    await this.show('refused', 'is more than 60');
+    await page.goBack();
+    await press(page, 'Undo changes');
+  }
+
+  private async proposalsAndSecrets(): Promise<void> {
+    const { config } = this.shop.quorate;
+    await config.proposals.propose([{ name: 'prod/web/sale.txt', put: 'All at half price' }], {
+      at: '+9h',
+      until: '+2d',
+    });
+    await this.open('under-way', '/config', 'is due in');
+    await this.open('proposals', '/config/prod?view=proposals', 'is due in');
+    await follow(this.page, 'sale.txt');
+    await this.show('proposal', 'half price');
+    await giveMasterKey(this.cluster);
+    await config.put('prod/checkout/password', 'correct horse', { secret: true });
+    await this.open('secret', '/config/prod/checkout/password', 'This is a secret');
+    await this.open('master-keys', '/config?view=secrets', 'sealed under k1');
   }
 
   private async keys(): Promise<void> {

@@ -1,0 +1,52 @@
+/** Releases and proposals that have not ended. */
+
+import type { Proposal } from '../../api/proposals.js';
+import type { OpenRelease } from '../../api/releases.js';
+import { fullName } from '../documents/names.js';
+import { api } from './api.js';
+import { Store } from './store.js';
+import type { StreamEvent } from './stream-messages.js';
+import { LiveRead } from './use-live.js';
+
+export interface UnderWay {
+  readonly releases: readonly OpenRelease[];
+  /** The newest 1,000. */
+  readonly proposals: readonly Proposal[];
+}
+
+const nothing: UnderWay = { releases: [], proposals: [] };
+export const underWay = new Store(nothing);
+
+/** @returns what ends it */
+export function followUnderWay(mayRead: boolean): () => void {
+  if (!mayRead) return () => {};
+  const live = new LiveRead(
+    async () => {
+      const [{ releases }, { proposals }] = await Promise.all([
+        api('GET /releases', { stale: true }),
+        api('GET /proposals', { limit: 1000, stale: true }),
+      ]);
+      return { releases, proposals };
+    },
+    { backsOff: true },
+  );
+  const unsubscribe = live.state.subscribe(({ data }) => underWay.set(data ?? nothing));
+  const stop = live.start((event) => changesNamespace(event) || overtakes(event, underWay.value.proposals));
+  return () => {
+    unsubscribe();
+    stop();
+    underWay.set(nothing);
+  };
+}
+
+/** Its releases, proposals, schemas or settings; without a name, those of any. */
+export function changesNamespace(event: StreamEvent, namespace?: string): boolean {
+  return event.name === 'changes' && event.data.namespaces.some((each) => !namespace || each === namespace);
+}
+
+/** A proposal is outdated by a change of one of its documents, and has no event for that. */
+export function overtakes(event: StreamEvent, proposals: readonly Proposal[]): boolean {
+  if (event.name !== 'changes') return false;
+  const changed = new Set(event.data.documents.map(fullName));
+  return changed.size > 0 && proposals.some(({ changes }) => changes.some((each) => changed.has(fullName(each))));
+}

@@ -1,0 +1,103 @@
+import type { ComponentChildren } from 'preact';
+import type { DocumentChange } from '../../api/documents.js';
+import { api } from '../data/api.js';
+import { useSettings } from '../rules/use-rules.js';
+import { count } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { useInsistence } from './insistence.js';
+import { type DocumentName, documentHref, proposalHref, releaseHref } from './names.js';
+import { atOnce, type Plan, planProblems, rolloutOf, timesOf } from './plan.js';
+import { PlanFields } from './plan-fields.js';
+import { useAuthor } from './rights.js';
+
+type Change = Omit<DocumentChange, 'key'>;
+
+/** How a change goes out: to all at once, as a release, or as a proposal. */
+export interface Delivery {
+  readonly fields: ComponentChildren;
+  /** Why it cannot be sent. */
+  readonly problem: string | undefined;
+  /** Undefined: it is simply published. */
+  readonly words: { button: string; busy: string; whether: string; outlook: string } | undefined;
+  /** @returns where to see what became of it */
+  send(change: Change, comment: string, requestId: string): Promise<string>;
+}
+
+/** @param chosen undefined until the person asks for more than the usual way */
+export function useDelivery(name: DocumentName, chosen: Plan | undefined, onChange: (plan: Plan) => void): Delivery {
+  const { namespace, key } = name;
+  const plan = chosen ?? atOnce;
+  const author = useAuthor();
+  const asked = useSettings(namespace).data?.approvals ?? 0;
+  const override = (asked > 0 && plan.override.trim()) || undefined;
+  const approvals = override ? 0 : asked || Number(plan.reviewed);
+  const rollout = rolloutOf(plan);
+  const times = timesOf(plan);
+  const isProposal = Boolean(approvals || override || times.at || times.until);
+  const { boxes, attempt } = useInsistence({ mayReplace: !isProposal });
+
+  const send: Delivery['send'] = (change, comment, requestId) =>
+    attempt(async ({ replace, again }) => {
+      const common = { namespace, comment, author, again, requestId };
+      const changes = [{ key, ...change }];
+      if (isProposal) {
+        const terms = { ...times, rollout, override, approvals: approvals || undefined };
+        return proposalHref(await api('POST /proposals', { ...common, ...terms, changes }));
+      }
+      if (rollout)
+        return releaseHref(
+          (await api('POST /releases/{namespace}', { ...common, ...rollout, changes, replace })).release,
+        );
+      const { value, ifVersion } = change;
+      if (value) await api('PUT /documents/{namespace}/{key...}', { ...common, ...change, key, value, replace });
+      else await api('DELETE /documents/{namespace}/{key...}', { ...common, key, ifVersion, replace });
+      return documentHref(name, { view: 'history' });
+    });
+  const fields = (
+    <>
+      {chosen ? (
+        <PlanFields name={name} plan={plan} approvals={asked} onChange={onChange} />
+      ) : (
+        <p class="field">
+          <Button onClick={() => onChange(atOnce)}>Choose to whom and when</Button>
+        </p>
+      )}
+      {boxes}
+    </>
+  );
+  return { fields, send, problem: Object.values(planProblems(plan)).find(Boolean), words: wordsOf(plan, approvals) };
+}
+
+export function publishingWords(version: number, outlook: string): NonNullable<Delivery['words']> {
+  return {
+    button: `Publish version ${version}`,
+    busy: 'Publishing…',
+    whether: `version ${version} was published`,
+    outlook,
+  };
+}
+
+function wordsOf({ at, inSteps }: Plan, approvals: number): Delivery['words'] {
+  if (approvals > 0)
+    return {
+      button: 'Propose the change',
+      busy: 'Proposing…',
+      whether: 'it was proposed',
+      outlook: `Nobody gets it before it has ${count(approvals, 'approval')}.`,
+    };
+  if (at)
+    return {
+      button: 'Schedule the change',
+      busy: 'Scheduling…',
+      whether: 'it was scheduled',
+      outlook: 'Nobody gets it before its time.',
+    };
+  if (inSteps)
+    return {
+      button: 'Begin the release',
+      busy: 'Beginning…',
+      whether: 'the release has begun',
+      outlook: 'Only the programs of the first step get it now.',
+    };
+  return undefined;
+}

@@ -1,0 +1,15 @@
+/** Who only publishes documents loads none of these. */
+import { lazy } from '../ui/lazy.js';
+
+const later = () => import('./later.js');
+
+export const ReleaseView = lazy(async () => (await later()).ReleaseView);
+export const Releases = lazy(async () => (await later()).Releases);
+export const ProposalView = lazy(async () => (await later()).ProposalView);
+export const Proposals = lazy(async () => (await later()).Proposals);
+export const Schemas = lazy(async () => (await later()).Schemas);
+export const SchemaView = lazy(async () => (await later()).SchemaView);
+export const NamespaceRules = lazy(async () => (await later()).NamespaceRules);
+export const MasterKeys = lazy(async () => (await later()).MasterKeys);
+export const ForgetDialog = lazy(async () => (await later()).ForgetDialog);
+export const Layers = lazy(async () => (await later()).Layers);

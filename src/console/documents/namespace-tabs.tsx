@@ -1,0 +1,40 @@
+import type { ComponentChildren } from 'preact';
+import { href } from '../frame/router.js';
+import { Head, Tabs } from '../ui/layout.js';
+
+const tabs = [
+  { value: '', text: 'Documents' },
+  { value: 'releases', text: 'Releases' },
+  { value: 'proposals', text: 'Proposals' },
+  { value: 'schemas', text: 'Schemas' },
+  { value: 'settings', text: 'Settings' },
+];
+
+export function NamespaceTabs() {
+  return <Tabs label="Namespace" tabs={tabs} />;
+}
+
+export function NamespaceHead({
+  namespace,
+  ...head
+}: {
+  namespace: string;
+  actions?: ComponentChildren;
+  children: string;
+}) {
+  return (
+    <>
+      <Head {...head} title={namespace} crumbs={namespaceCrumbs()} />
+      <NamespaceTabs />
+    </>
+  );
+}
+
+/** Of a namespace; with a tab, of something that this lists. */
+export function namespaceCrumbs(namespace = '', view?: string): [string, string][] {
+  const top: [string, string] = ['Configuration', '/config'];
+  const tab = tabs.find(({ value }) => value === view);
+  return tab
+    ? [top, [namespace, href(['config', namespace])], [tab.text, href(['config', namespace], { view })]]
+    : [top];
+}

@@ -1,0 +1,44 @@
+/** What is, or was, about to become of a document. */
+
+import type { DocumentSummary } from '../../api/documents.js';
+import { now } from '../data/live.js';
+import { useStore } from '../data/store.js';
+import { underWay } from '../data/under-way.js';
+import { standingOf } from '../proposals/proposal-state.js';
+import { progressOf } from '../releases/release-state.js';
+import { useRelease } from '../releases/use-release.js';
+import { count, sentence } from '../text/words.js';
+import { Notice } from '../ui/notice.js';
+import { type DocumentName, fullName, proposalHref, releaseHref } from './names.js';
+
+const mostProposals = 3;
+
+export function ReleaseNotice({ version: { namespace, version }, id }: { version: DocumentSummary; id: number }) {
+  const release = useRelease(namespace, String(id)).data;
+  if (!release || release.state === 'FOR_ALL') return null;
+  return (
+    <Notice tone={release.byGuard && release.state !== 'RUNNING' ? 'warn' : 'calm'}>
+      Version {version}: <a href={releaseHref(release)}>release {id}</a> {progressOf(release)}. {sentence(release.why)}
+    </Notice>
+  );
+}
+
+export function ProposalNotices({ name }: { name: DocumentName }) {
+  const time = useStore(now);
+  const own = useStore(underWay).proposals.filter(({ changes }) =>
+    changes.some((each) => fullName(each) === fullName(name)),
+  );
+  if (own.length === 0) return null;
+  return (
+    <Notice>
+      {own.slice(0, mostProposals).map((each) => (
+        <span key={each.id}>
+          <a href={proposalHref(each)}>Proposal {each.id}</a> {standingOf(each, time)}.{' '}
+        </span>
+      ))}
+      {own.length > mostProposals && `${count(own.length - mostProposals, 'more is', 'more are')} open. `}
+      {own.some(({ state }) => state === 'WAITING') && 'Another change of the document outdates what waits. '}
+      {own.some(({ state }) => state === 'TEMPORARY') && 'After another change of the document it is not undone.'}
+    </Notice>
+  );
+}

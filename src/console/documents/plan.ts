@@ -1,0 +1,54 @@
+/** To whom and when a change goes, as it is typed. The member checks the bounds. */
+import type { Input } from '../../api/routes.js';
+import { parseDuration } from '../../base/duration.js';
+
+export const atOnce = {
+  inSteps: false,
+  steps: '1, 25%',
+  guarded: true,
+  stepTime: '5m',
+  services: '',
+  where: '',
+  by: '',
+  at: '',
+  until: '',
+  reviewed: false,
+  override: '',
+};
+export type Plan = Readonly<typeof atOnce>;
+
+/** In which times are typed. */
+export function timeZone(): string {
+  return Intl.DateTimeFormat().resolvedOptions().timeZone;
+}
+
+export function planProblems({ inSteps, steps, guarded, stepTime }: Plan): { steps?: string; stepTime?: string } {
+  if (!inSteps) return {};
+  const isShare = (part: string) => /^([1-9]\d{0,8}|([1-9]\d?|100) ?%)$/.test(part.trim());
+  return {
+    steps: steps.split(',').every(isShare) ? undefined : 'Give numbers, or shares from 1% to 100%, with commas between',
+    stepTime: guarded && !parseDuration(stepTime.trim()) ? 'Give a number and its unit, such as 90s or 5m' : undefined,
+  };
+}
+
+export function rolloutOf(plan: Plan): Input<'POST /proposals'>['rollout'] {
+  if (!plan.inSteps) return undefined;
+  const steps = plan.steps.split(',').map((part) => ({
+    [part.includes('%') ? 'percent' : 'count']: Number.parseInt(part, 10),
+    services: plan.services.split(/[\s,]+/).filter(Boolean),
+    // Not at the commas of "tier in (beta, staff)".
+    expressions: plan.where
+      .split(/,(?![^(]*\))/)
+      .map((each) => each.trim())
+      .filter(Boolean),
+    by: plan.by.trim(),
+    forMs: plan.guarded ? parseDuration(plan.stepTime.trim()) : undefined,
+  }));
+  return { steps, byHand: !plan.guarded };
+}
+
+/** With the name of the zone, so that the member refuses a time that does not exist there, or twice. */
+export function timesOf({ at, until, inSteps }: Plan): { at?: string; until?: string } {
+  const zoned = (local: string) => (local ? `${local.replace('T', ' ')} ${timeZone()}` : undefined);
+  return { at: zoned(at), until: inSteps ? undefined : zoned(until) };
+}

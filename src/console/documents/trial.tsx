@@ -1,0 +1,32 @@
+import { api } from '../data/api.js';
+import { changesNamespace } from '../data/under-way.js';
+import { useLive } from '../data/use-live.js';
+import { list } from '../text/words.js';
+import { type Draft, isSecret, putOf } from './drafts.js';
+import { type DocumentName, fullName } from './names.js';
+
+const refusals: readonly (string | undefined)[] = ['SCHEMA_MISMATCH', 'DOCUMENT_MALFORMED'];
+
+/** What the member makes of a draft, with its schemas and layers. If it cannot tell, publishing will. */
+export function useTrial(draft: Draft, contentType: string) {
+  const { name } = draft;
+  const { data, error } = useLive(
+    // A refusal could quote what is not sealed yet.
+    async () =>
+      isSecret(draft) ? undefined : api('POST /check/{namespace}/{key...}', { ...name, ...putOf(draft, contentType) }),
+    [draft.content, draft.base],
+    (event) => changesNamespace(event, name.namespace),
+  );
+  return { merged: data?.merged ?? [], refusal: refusals.includes(error?.reason) ? error : undefined };
+}
+
+export function MergeEffects({ name, merged }: { name: DocumentName; merged: ReturnType<typeof useTrial>['merged'] }) {
+  const others = merged.map((each) => each.name).filter((each) => each !== fullName(name));
+  const removed = merged.flatMap((each) => each.removed.map((path) => `${path} from ${each.name}`));
+  return (
+    <>
+      {others.length > 0 && <p class="hint breaks">What builds on it is published with it: {list(others)}.</p>}
+      {removed.length > 0 && <p class="hint breaks">A null removes {list(removed)}.</p>}
+    </>
+  );
+}

@@ -1,0 +1,54 @@
+import { useState } from 'preact/hooks';
+import type { Subscribers } from '../../api/subscribers.js';
+import { contentTypeFor } from '../../base/content-type.js';
+import { noContent } from '../documents/content.js';
+import { publishingWords } from '../documents/delivery.js';
+import { ChangeDialog } from '../documents/dialogs.js';
+import { type DocumentName, fullName } from '../documents/names.js';
+import { audience } from '../documents/subscribers.js';
+import { conditionOf, editable, type Versions } from '../documents/versions.js';
+import { hexOf } from '../text/bytes.js';
+import { TextField } from '../ui/text-field.js';
+
+interface Props {
+  readonly name: DocumentName;
+  readonly versions: Versions;
+  readonly subscribers: Subscribers | undefined;
+  readonly onClose: () => void;
+}
+
+export function LayersDialog({ name, versions: { newest, next }, subscribers, onClose }: Props) {
+  const before = newest?.layers?.map(fullName).join(', ') ?? '';
+  const [typed, setTyped] = useState(before);
+  const layers = typed.split(/[\s,]+/).filter(Boolean);
+  const ends = layers.length === 0 && before !== '';
+  const { bytes } = (ends ? newest : editable(newest))?.content ?? noContent;
+  const change = {
+    value: { hex: hexOf(bytes) },
+    contentType: newest?.contentType || contentTypeFor(name.key),
+    ifVersion: conditionOf(newest),
+    ...(ends ? { part: 'whole' as const } : { layers }),
+  };
+  return (
+    <ChangeDialog
+      name={name}
+      change={change}
+      title={`Layers of ${fullName(name)}`}
+      words={publishingWords(next, audience(subscribers, 'the result'))}
+      effect={
+        ends
+          ? 'It keeps the values that it has now, and follows no layer.'
+          : 'Its own text is laid over them. Whoever may write a layer then changes this document.'
+      }
+      problem={layers.join(', ') === before ? 'Nothing is changed' : undefined}
+      onClose={onClose}
+    >
+      <TextField
+        label="Builds on"
+        value={typed}
+        onChange={setTyped}
+        hint="Later ones win: base/defaults.yaml, env/eu.yaml"
+      />
+    </ChangeDialog>
+  );
+}

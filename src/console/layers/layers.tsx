@@ -1,0 +1,140 @@
+import { useState } from 'preact/hooks';
+import type { Source } from '../../api/config-rules.js';
+import type { DocumentSummary } from '../../api/documents.js';
+import type { Subscribers } from '../../api/subscribers.js';
+import { api } from '../data/api.js';
+import { type Live, useLive } from '../data/use-live.js';
+import { ContentBox } from '../documents/content-box.js';
+import { DocumentLink } from '../documents/document-link.js';
+import { type DocumentName, fullName, parseName } from '../documents/names.js';
+import { useMayPublish } from '../documents/rights.js';
+import { exists, type Versions } from '../documents/versions.js';
+import { setQuery } from '../frame/router.js';
+import { Button } from '../ui/button.js';
+import { Empty, NoMatch } from '../ui/empty.js';
+import { matcher, TextFilter, useParameter } from '../ui/filters.js';
+import { Section } from '../ui/layout.js';
+import { ReadFailure } from '../ui/notice.js';
+import { Table } from '../ui/table.js';
+import type { Column } from '../ui/table-head.js';
+import { LayersDialog } from './layers-dialog.js';
+
+const columns: Column<Source['origins'][number]>[] = [
+  { title: 'Path', names: true, cellClass: 'mono breaks', cell: ({ path }) => path || 'all of it' },
+  { title: 'Value', cellClass: 'mono breaks', cell: ({ value }) => value },
+  {
+    title: 'From',
+    cellClass: 'breaks',
+    cell: ({ name, version }) => <DocumentLink to={parseName(name)} version={version} />,
+  },
+];
+
+/** What does it build on, what builds on it, and where did each value come from? */
+export function Layers({
+  name,
+  versions,
+  subscribers,
+}: {
+  name: DocumentName;
+  versions: Versions;
+  subscribers: Subscribers | undefined;
+}) {
+  const { newest } = versions;
+  const layers = newest?.layers;
+  const [changing, setChanging] = useState<Versions>();
+  const mayPublish = useMayPublish(name);
+  const source: Live<Source | undefined> = useLive(
+    async () =>
+      exists(newest) ? api('GET /source/{namespace}/{key...}', { ...name, origins: true, stale: true }) : undefined,
+    [newest?.revision],
+    (event) =>
+      event.name === 'changes' &&
+      event.data.documents.some((each) => buildsOn(each, name) !== dependents.includes(fullName(each))),
+  );
+  const dependents = source.data?.dependents ?? [];
+  if (newest?.secret) return <Empty>A secret neither is a layer nor has any.</Empty>;
+  return (
+    <>
+      <ReadFailure what="where its values came from" of={source} />
+      <Section
+        title="Builds on"
+        beside={layers && <span class="quiet">Later ones win, and its own part over all.</span>}
+      >
+        {layers ? (
+          <ol class="resting">
+            {layers.map((layer) => (
+              <li key={fullName(layer)}>
+                <DocumentLink to={layer} />
+                <span class="quiet">version {layer.version}</span>
+              </li>
+            ))}
+          </ol>
+        ) : (
+          <p class="quiet">No other document. With layers it takes their values, and says only what differs.</p>
+        )}
+        {mayPublish && (
+          <p class="field">
+            <Button writes onClick={() => setChanging(versions)}>
+              Choose the layers
+            </Button>
+          </p>
+        )}
+      </Section>
+      {dependents.length > 0 && (
+        <Section title="Is a layer of">
+          <ul class="resting">
+            {dependents.map((each) => (
+              <li key={each}>
+                <DocumentLink to={parseName(each)} />
+              </li>
+            ))}
+          </ul>
+        </Section>
+      )}
+      {layers && !source.error && <Origins of={source.data} />}
+      {layers && (
+        <Section title="The result">
+          <ContentBox label="The merged text" content={newest.content} />
+        </Section>
+      )}
+      {changing && (
+        <LayersDialog
+          name={name}
+          versions={changing}
+          subscribers={subscribers}
+          onClose={() => setChanging(undefined)}
+        />
+      )}
+    </>
+  );
+}
+
+function buildsOn({ layers = [] }: DocumentSummary, name: DocumentName): boolean {
+  return layers.some((layer) => fullName(layer) === fullName(name));
+}
+
+function Origins({ of }: { of: Source | undefined }) {
+  const filter = useParameter('path');
+  const matches = matcher(filter);
+  return (
+    <Section title="Where each value came from">
+      <div class="filters">
+        <TextFilter name="path" label="Filter values" />
+      </div>
+      <Table
+        label="Origins"
+        columns={columns}
+        rows={of?.origins.filter(({ path, value, name }) => matches(`${path} ${value} ${name}`.toLowerCase()))}
+        keyOf={({ path }) => path}
+        asked={filter}
+        empty={
+          filter ? (
+            <NoMatch what="value" onClear={() => setQuery({ path: undefined })} />
+          ) : (
+            <Empty>It has no values.</Empty>
+          )
+        }
+      />
+    </Section>
+  );
+}

@@ -1,0 +1,127 @@
+import { useState } from 'preact/hooks';
+import type { Proposal } from '../../api/proposals.js';
+import { api } from '../data/api.js';
+import { now } from '../data/live.js';
+import { covers, useSession } from '../data/session.js';
+import { useStore } from '../data/store.js';
+import { proposalHref } from '../documents/names.js';
+import { useAuthor } from '../documents/rights.js';
+import { navigate } from '../frame/router.js';
+import { count, sentence } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { TextField } from '../ui/text-field.js';
+import { WriteDialog } from '../ui/write-dialog.js';
+import { lackingApprovals } from './proposal-state.js';
+
+interface Props {
+  readonly of: Proposal;
+  readonly onClose: () => void;
+}
+
+export function Decisions({ of }: { of: Proposal }) {
+  const { user, may } = useSession();
+  const [open, setOpen] = useState<'approve' | 'renew' | 'withdraw'>();
+  const dialog = { of, onClose: () => setOpen(undefined) };
+  const allow = (names: readonly string[]) =>
+    of.changes.every(({ namespace, key, derived }) => derived || covers(names, namespace, key));
+  const [mayWrite, mayApprove] = [may.writeDocuments, may.approveDocuments].map(allow);
+  const needsApproval = of.state === 'WAITING' && lackingApprovals(of) > 0;
+  const hindrance = mayApprove ? hindranceOf(of, user) : 'Approving needs the grant config approve.';
+  const hasEnded = !['WAITING', 'OUTDATED', 'TEMPORARY'].includes(of.state);
+  return (
+    <>
+      <div class="actions field">
+        {needsApproval && !hindrance && (
+          <Button kind="main" writes onClick={() => setOpen('approve')}>
+            Approve
+          </Button>
+        )}
+        {of.state === 'OUTDATED' && mayWrite && (
+          <Button kind="main" writes onClick={() => setOpen('renew')}>
+            Propose it again
+          </Button>
+        )}
+        {!hasEnded && (mayWrite || mayApprove) && (
+          <Button kind="harm" writes onClick={() => setOpen('withdraw')}>
+            Withdraw
+          </Button>
+        )}
+        {needsApproval && <span class="quiet">{hindrance}</span>}
+      </div>
+      {open === 'approve' && <Approve {...dialog} />}
+      {open === 'renew' && <Renew {...dialog} />}
+      {open === 'withdraw' && <Withdraw {...dialog} />}
+    </>
+  );
+}
+
+function hindranceOf({ authors, approvers }: Proposal, user: string | undefined): string | undefined {
+  if (user === undefined) return 'Only a user who is logged in can approve.';
+  if (authors.includes(user)) return 'You wrote it, so somebody else must approve.';
+  return approvers.includes(user) ? 'You have approved it.' : undefined;
+}
+
+function Approve({ of, onClose }: Props) {
+  const left = lackingApprovals(of) - 1;
+  const when = (of.atMs ?? 0) > useStore(now) ? 'at its time' : 'at once';
+  return (
+    <WriteDialog
+      title={`Approve proposal ${of.id}?`}
+      button="Approve"
+      busy="Approving…"
+      whether="it was approved"
+      send={(requestId) => api('POST /proposals/{id}/approve', { id: String(of.id), requestId })}
+      onClose={onClose}
+    >
+      <p>
+        {left > 0
+          ? `It then waits for ${count(left, 'more approval')}.`
+          : `Yours is the last approval: ${of.rollout ? 'its release begins' : 'it is published to all'} ${when}.`}
+      </p>
+    </WriteDialog>
+  );
+}
+
+function Renew({ of: { namespace, id, comment, atMs }, onClose }: Props) {
+  const author = useAuthor();
+  const isLate = (atMs || Number.POSITIVE_INFINITY) <= useStore(now);
+  const send = async (requestId: string) =>
+    navigate(
+      proposalHref(await api('POST /proposals', { namespace, changes: [], replaces: id, comment, author, requestId })),
+    );
+  return (
+    <WriteDialog
+      title={`Propose ${id} again?`}
+      button="Make a new proposal"
+      busy="Proposing…"
+      whether="it was proposed"
+      send={send}
+      onClose={onClose}
+    >
+      <p>
+        The new proposal has the same texts, times and steps, and no approvals. Nothing is merged: it replaces what was
+        published meanwhile. {isLate && 'Its time has passed, so it is published as soon as no approval is lacking.'}
+      </p>
+    </WriteDialog>
+  );
+}
+
+function Withdraw({ of: { id, state, why }, onClose }: Props) {
+  const [reason, setReason] = useState('');
+  const fields = { id: String(id), reason, author: useAuthor() };
+  const undoing = sentence(why) || 'What was there before it comes back at once.';
+  return (
+    <WriteDialog
+      title={`Withdraw proposal ${id}?`}
+      button="Withdraw"
+      busy="Withdrawing…"
+      harms
+      whether="it was withdrawn"
+      send={(requestId) => api('POST /proposals/{id}/withdraw', { ...fields, requestId })}
+      onClose={onClose}
+    >
+      <p>{state === 'TEMPORARY' ? undoing : 'Nothing is published, and its texts are dropped.'}</p>
+      <TextField label="Reason, for the others" value={reason} onChange={setReason} />
+    </WriteDialog>
+  );
+}

@@ -1,0 +1,36 @@
+import type { Proposal } from '../../api/proposals.js';
+import { now } from '../data/live.js';
+import { useStore } from '../data/store.js';
+import { ahead, clock } from '../text/times.js';
+import { count } from '../text/words.js';
+import { State } from '../ui/state.js';
+
+export function lackingApprovals({ approvalsNeeded, approvers }: Proposal): number {
+  return Math.max(0, approvalsNeeded - approvers.length);
+}
+
+/** Follows "Proposal 12". */
+export function standingOf(proposal: Proposal, now: number): string {
+  const { state, atMs, untilMs = 0 } = proposal;
+  const lacking = lackingApprovals(proposal);
+  if (state === 'WAITING' && lacking > 0) return `waits for ${count(lacking, 'approval')}`;
+  return {
+    WAITING: atMs && atMs > now ? `is due ${ahead(atMs - now)}` : 'is due',
+    TEMPORARY: `is published until ${clock(untilMs, now)}`,
+    OUTDATED: 'is outdated',
+    PUBLISHED: 'was published',
+    EXPIRED: 'has expired',
+    WITHDRAWN: 'was withdrawn',
+  }[state];
+}
+
+export function ProposalState({ of }: { of: Proposal }) {
+  const text = standingOf(of, useStore(now));
+  if (of.state === 'OUTDATED') return <State tone="warn">{text}</State>;
+  if (of.state === 'PUBLISHED') return <State tone="ok">{text}</State>;
+  return (
+    <State tone="rest" icon={of.state === 'WAITING' || of.state === 'TEMPORARY' ? 'lease' : 'out'}>
+      {text}
+    </State>
+  );
+}

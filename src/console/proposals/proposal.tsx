@@ -1,0 +1,110 @@
+import { useMemo } from 'preact/hooks';
+import type { Proposal } from '../../api/proposals.js';
+import { api } from '../data/api.js';
+import { now } from '../data/live.js';
+import { useStore } from '../data/store.js';
+import { changesNamespace, overtakes } from '../data/under-way.js';
+import { type Live, useLive } from '../data/use-live.js';
+import { ChangeList, type ListedChange } from '../documents/change-list.js';
+import { noContent } from '../documents/content.js';
+import { fullName, releaseHref } from '../documents/names.js';
+import { namespaceCrumbs } from '../documents/namespace-tabs.js';
+import { timeZone } from '../documents/plan.js';
+import { contentOfDocument } from '../documents/versions.js';
+import { Steps } from '../releases/steps.js';
+import { list, quoted, sentence } from '../text/words.js';
+import { Fact, Head, Section } from '../ui/layout.js';
+import { Loading } from '../ui/loading.js';
+import { Notice, ReadFailure } from '../ui/notice.js';
+import { Time } from '../ui/time.js';
+import { Decisions } from './decisions.js';
+import { standingOf } from './proposal-state.js';
+
+/** What would it change, and what does it wait for? */
+export function ProposalView({ namespace, id }: { namespace: string; id: string }) {
+  const live: Live<Proposal> = useLive(
+    () => api('GET /proposals/{id}', { id, stale: true }),
+    [id],
+    (event) => changesNamespace(event, live.data?.namespace) || overtakes(event, live.data ? [live.data] : []),
+  );
+  const proposal = live.data;
+  const time = useStore(now);
+  return (
+    <>
+      <Head
+        title={`Proposal ${id}`}
+        heading={proposal && `Proposal ${id} ${standingOf(proposal, time)}`}
+        crumbs={namespaceCrumbs(proposal?.namespace ?? namespace, 'proposals')}
+      >
+        {proposal && (
+          <>
+            Made {proposal.author && `by ${proposal.author} `}
+            <Time at={proposal.proposedAtMs} />
+            {quoted(proposal.comment)}
+          </>
+        )}
+      </Head>
+      <ReadFailure what="this proposal" of={live} />
+      {proposal ? <Details of={proposal} /> : !live.error && <Loading what="the proposal" />}
+    </>
+  );
+}
+
+function Details({ of }: { of: Proposal }) {
+  const { namespace, state, why, approvers, approvalsNeeded, atMs, untilMs, rollout, revision } = of;
+  return (
+    <>
+      {why && <Notice tone={state === 'OUTDATED' || state === 'TEMPORARY' ? 'warn' : 'calm'}>{sentence(why)}</Notice>}
+      <dl class="facts">
+        <Fact name="Approvals">
+          {approvalsNeeded > 0 ? `${approvers.length} of ${approvalsNeeded}` : 'none needed'}
+        </Fact>
+        <Fact name="Approved by">{list(approvers, approvers.length)}</Fact>
+        <Fact name="Without review">{of.override}</Fact>
+        <Fact name="Not before">{atMs && instant(atMs)}</Fact>
+        <Fact name="Until">{untilMs && instant(untilMs)}</Fact>
+        <Fact name="Refusals accepted">{rollout?.acceptRefusals}</Fact>
+        <Fact name="Became">
+          {rollout && revision && <a href={releaseHref({ namespace, id: revision })}>release {revision}</a>}
+        </Fact>
+      </dl>
+      {rollout && (
+        <Section title={rollout.byHand ? 'Steps, taken by hand' : 'Steps, under a guard'}>
+          <Steps steps={rollout.steps} />
+        </Section>
+      )}
+      <ChangeList changes={useMemo(() => of.changes.map(listed), [of])} />
+      <Decisions of={of} />
+    </>
+  );
+}
+
+function listed({
+  namespace,
+  key,
+  baseVersion,
+  deleted,
+  derived,
+  document,
+}: Proposal['changes'][number]): ListedChange {
+  const layers = document?.layers?.map(fullName);
+  const note = layers && (
+    <p class="lead breaks">
+      It {derived ? 'changes because it builds' : 'builds'} on {list(layers, layers.length)}.
+    </p>
+  );
+  return {
+    namespace,
+    key,
+    base: baseVersion,
+    after: deleted ? noContent : document && contentOfDocument(document),
+    note,
+  };
+}
+
+/** Here and in UTC: whoever approves may sit in another zone than the author. */
+function instant(atMs: number): string {
+  const inZone = (zone: string) =>
+    `${new Date(atMs).toLocaleString('en-GB', { timeZone: zone, dateStyle: 'medium', timeStyle: 'medium' })} ${zone}`;
+  return [...new Set([timeZone(), 'UTC'])].map(inZone).join(', which is ');
+}

@@ -1,0 +1,82 @@
+import { useState } from 'preact/hooks';
+import type { Release } from '../../api/releases.js';
+import { api } from '../data/api.js';
+import { covers, useSession } from '../data/session.js';
+import { Comment } from '../documents/comment.js';
+import { useAuthor } from '../documents/rights.js';
+import { Button } from '../ui/button.js';
+import { WriteDialog } from '../ui/write-dialog.js';
+import { isOpen } from './release-state.js';
+import { audienceOf } from './steps.js';
+
+const moves = {
+  NEXT: { button: 'Take the next step', effect: nextEffect },
+  FINISH: {
+    button: 'Give it to all',
+    effect: () => 'Every program gets it at once. From then on no guard watches it, and only a rollback undoes it.',
+  },
+  HOLD: {
+    button: 'Hold it',
+    effect: () =>
+      'Who has it keeps it. The guard neither goes on nor takes it back, until somebody takes the next step.',
+  },
+  BACK: { button: 'Take it back', effect: () => 'Who has it gets what the others have, at once. The release ends.' },
+};
+type Move = keyof typeof moves;
+
+function nextEffect({ steps, step }: Release): string {
+  return `It goes to ${audienceOf(steps[step] ?? {})}.`;
+}
+
+export function Moves({ of }: { of: Release }) {
+  const { writeDocuments } = useSession().may;
+  // With the release as the person saw it: the guard may take a step while the dialog is open.
+  const [asked, setAsked] = useState<{ move: Move; release: Release }>();
+  const mayMove = isOpen(of) && of.versions.some(({ key }) => covers(writeDocuments, of.namespace, key));
+  const button = (move: Move) => (
+    <Button kind={move === 'BACK' ? 'harm' : undefined} writes onClick={() => setAsked({ move, release: of })}>
+      {moves[move].button}
+    </Button>
+  );
+  return (
+    <>
+      {mayMove && (
+        <div class="actions field">
+          {of.step < of.steps.length && button('NEXT')}
+          {button('FINISH')}
+          {of.state === 'RUNNING' && !of.byHand && button('HOLD')}
+          {button('BACK')}
+        </div>
+      )}
+      {asked && <MoveDialog {...asked} onClose={() => setAsked(undefined)} />}
+    </>
+  );
+}
+
+function MoveDialog({ move, release, onClose }: { move: Move; release: Release; onClose: () => void }) {
+  const [comment, setComment] = useState('');
+  const { namespace, id, step } = release;
+  const { button, effect } = moves[move];
+  const fields = {
+    namespace,
+    id: String(id),
+    move,
+    ifStep: move === 'NEXT' ? step : undefined,
+    comment,
+    author: useAuthor(),
+  };
+  return (
+    <WriteDialog
+      title={`Release ${id}: ${button.toLowerCase()}?`}
+      button={button}
+      busy="Sending…"
+      harms={move === 'BACK'}
+      whether="the release was moved"
+      send={(requestId) => api('POST /releases/{namespace}/{id}/move', { ...fields, requestId })}
+      onClose={onClose}
+    >
+      <p class="breaks">{effect(release)}</p>
+      <Comment value={comment} onChange={setComment} />
+    </WriteDialog>
+  );
+}

@@ -1,0 +1,67 @@
+import type { Release } from '../../api/releases.js';
+import { ChangeList } from '../documents/change-list.js';
+import { namespaceCrumbs } from '../documents/namespace-tabs.js';
+import { VersionShares } from '../documents/subscribers.js';
+import { quoted, sentence } from '../text/words.js';
+import { Head, Section } from '../ui/layout.js';
+import { Loading } from '../ui/loading.js';
+import { Notice, ReadFailure } from '../ui/notice.js';
+import { Time } from '../ui/time.js';
+import { Guard } from './guard.js';
+import { Moves } from './moves.js';
+import { isOpen, progressOf } from './release-state.js';
+import { Steps } from './steps.js';
+import { useRelease } from './use-release.js';
+
+/** How far is it, and does it do harm? */
+export function ReleaseView({ namespace, id }: { namespace: string; id: string }) {
+  const live = useRelease(namespace, id, { withJudgements: true });
+  const release = live.data;
+  return (
+    <>
+      <Head
+        title={`Release ${id}`}
+        heading={release && `Release ${id} ${progressOf(release)}`}
+        crumbs={namespaceCrumbs(namespace, 'releases')}
+      >
+        {release && (
+          <>
+            Begun {release.author && `by ${release.author} `}
+            <Time at={release.beganAtMs} />
+            {quoted(release.comment)}
+          </>
+        )}
+      </Head>
+      <ReadFailure what="this release" of={live} />
+      {release ? <Details of={release} /> : !live.error && <Loading what="the release" />}
+    </>
+  );
+}
+
+function Details({ of }: { of: Release }) {
+  const { namespace, state, byGuard, why } = of;
+  const changes = of.versions.map(({ key, base, version }) => ({
+    namespace,
+    key,
+    base,
+    after: version,
+    note: isOpen(of) && <VersionShares name={{ namespace, key }} />,
+  }));
+  return (
+    <>
+      {why && (
+        <Notice tone={byGuard && (state === 'WAITING' || state === 'TAKEN_BACK') ? 'warn' : 'calm'}>
+          {byGuard ? 'The guard' : of.movedBy || 'Somebody'}, <Time at={of.movedAtMs} />: {sentence(why)}
+          {state === 'TAKEN_BACK' &&
+            ' Who had it gets what the others have. To mend its text, open the version in the history.'}
+        </Notice>
+      )}
+      <Section title={of.byHand ? 'Steps, taken by hand' : 'Steps'}>
+        <Steps steps={of.steps} release={of} />
+        <Moves of={of} />
+      </Section>
+      {!of.byHand && <Guard of={of} />}
+      <ChangeList changes={changes} />
+    </>
+  );
+}

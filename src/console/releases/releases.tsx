@@ -1,0 +1,57 @@
+import type { Release } from '../../api/releases.js';
+import { api } from '../data/api.js';
+import { usePages } from '../data/pages.js';
+import { changesNamespace } from '../data/under-way.js';
+import { releaseHref } from '../documents/names.js';
+import { NamespaceHead } from '../documents/namespace-tabs.js';
+import { list } from '../text/words.js';
+import { quorate } from '../ui/command.js';
+import { Empty } from '../ui/empty.js';
+import { PagedTable } from '../ui/paged-table.js';
+import type { Column } from '../ui/table-head.js';
+import { Time } from '../ui/time.js';
+import { ReleaseState } from './release-state.js';
+
+const columns: Column<Release>[] = [
+  {
+    title: 'Release',
+    names: true,
+    cellClass: 'breaks',
+    cell: (each) => (
+      <a href={releaseHref(each)}>
+        {each.id}:{' '}
+        {list(
+          each.versions.map(({ key }) => key),
+          1,
+        )}
+      </a>
+    ),
+  },
+  { title: 'State', cell: (each) => <ReleaseState of={each} /> },
+  { title: 'By', class: 'opt', cell: ({ author }) => author },
+  { title: 'Comment', class: 'roomy', cellClass: 'quiet breaks', cell: ({ comment }) => comment },
+  { title: 'When', class: 'num opt', cellClass: 'quiet', cell: ({ beganAtMs }) => <Time at={beganAtMs} /> },
+];
+
+export function Releases({ namespace }: { namespace: string }) {
+  const read = async (token: string | undefined) => {
+    const page = await api('GET /releases/{namespace}', {
+      namespace,
+      beforeId: Number(token) || undefined,
+      stale: true,
+    });
+    return { rows: page.releases, nextPageToken: page.nextBeforeId?.toString() };
+  };
+  const pages = usePages(read, [namespace], (event) => changesNamespace(event, namespace));
+  const empty = (
+    <Empty command={quorate('config', 'release', `${namespace}/greeting`, 'hello')}>
+      There is no release yet. Begin one in the review of an edit, or in a shell.
+    </Empty>
+  );
+  return (
+    <>
+      <NamespaceHead namespace={namespace}>A release gives a change to some programs first.</NamespaceHead>
+      <PagedTable label="Releases" columns={columns} of={pages} empty={empty} />
+    </>
+  );
+}

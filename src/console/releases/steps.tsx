@@ -1,0 +1,46 @@
+import type { Release, ReleaseStep } from '../../api/releases.js';
+import { formatDuration } from '../../base/duration.js';
+import { count } from '../text/words.js';
+import { Step } from '../ui/layout.js';
+import { State } from '../ui/state.js';
+import { ReleaseState } from './release-state.js';
+
+/** "25 % of the programs of prod/web where tier=beta". */
+export function audienceOf(step: ReleaseStep): string {
+  const among = (words: string, values: readonly string[] = [], joint = ' or ') =>
+    values.length > 0 && `${words} ${values.join(joint)}`;
+  const share = step.percent ? `${step.percent} % of the programs` : 'all programs';
+  return [
+    step.count ? count(step.count, 'program') : share,
+    among('of', step.services),
+    among('in zone', step.zones),
+    among('of version', step.versions),
+    among('where', step.expressions, ' and '),
+    step.by && `(together by ${step.by})`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+/** @param props.release absent before it has begun */
+export function Steps({ steps, release }: { steps: readonly ReleaseStep[]; release?: Release }) {
+  const standing = (place: number) => {
+    if (!release || place > release.step) return null;
+    return place < release.step || release.state === 'FOR_ALL' ? (
+      <State tone="ok">done</State>
+    ) : (
+      <ReleaseState of={release} />
+    );
+  };
+  return (
+    <ol class="steps rollout">
+      {steps.map((step, at) => (
+        <Step key={at} title={`To ${audienceOf(step)}`}>
+          {step.forMs ? <span class="quiet">for {formatDuration(step.forMs)}</span> : null}
+          {standing(at + 1)}
+        </Step>
+      ))}
+      <Step title="To all">{release?.state === 'FOR_ALL' && <State tone="ok">done</State>}</Step>
+    </ol>
+  );
+}

@@ -1,0 +1,15 @@
+import type { Release } from '../../api/releases.js';
+import { api } from '../data/api.js';
+import { changesNamespace } from '../data/under-way.js';
+import { type Live, useLive } from '../data/use-live.js';
+
+export function useRelease(namespace: string, id: string, { withJudgements = false } = {}): Live<Release> {
+  // Judgements have no events.
+  const isJudged = () => withJudgements && live.data?.state === 'RUNNING' && !live.data.byHand;
+  const live: Live<Release> = useLive(
+    () => api('GET /releases/{namespace}/{id}', { namespace, id, stale: true }),
+    [namespace, id],
+    (event) => changesNamespace(event, namespace) || (event.name === 'heartbeat' && isJudged()),
+  );
+  return live;
+}

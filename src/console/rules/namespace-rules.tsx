@@ -1,0 +1,98 @@
+import { useState } from 'preact/hooks';
+import type { NamespaceSettings } from '../../api/config-rules.js';
+import { limits } from '../../base/limits.js';
+import { api } from '../data/api.js';
+import { useSession } from '../data/session.js';
+import { NamespaceHead } from '../documents/namespace-tabs.js';
+import { count } from '../text/words.js';
+import { Button } from '../ui/button.js';
+import { Checkbox } from '../ui/checkbox.js';
+import { Fact } from '../ui/layout.js';
+import { Loading } from '../ui/loading.js';
+import { ReadFailure } from '../ui/notice.js';
+import { WriteDialog } from '../ui/write-dialog.js';
+import { useSettings } from './use-rules.js';
+
+export function NamespaceRules({ namespace }: { namespace: string }) {
+  const live = useSettings(namespace);
+  const { admin } = useSession().may;
+  const [changing, setChanging] = useState(false);
+  const settings = live.data;
+  return (
+    <>
+      <NamespaceHead
+        namespace={namespace}
+        actions={
+          admin &&
+          settings && (
+            <Button writes onClick={() => setChanging(true)}>
+              Change the settings
+            </Button>
+          )
+        }
+      >
+        Administrators set these for all its documents.
+      </NamespaceHead>
+      <ReadFailure what="the settings" of={live} />
+      {settings ? (
+        <dl class="facts">
+          <Fact name="Review">
+            {settings.approvals > 0
+              ? `Every change needs ${count(settings.approvals, 'approval')}.`
+              : 'Changes need no approval.'}
+          </Fact>
+          <Fact name="Form">
+            Broken JSON, YAML and TOML are refused{!settings.checkForm && ' only under a schema or with layers'}.
+          </Fact>
+        </dl>
+      ) : (
+        !live.error && <Loading what="the settings" />
+      )}
+      {changing && settings && (
+        <SettingsDialog namespace={namespace} stored={settings} onClose={() => setChanging(false)} />
+      )}
+    </>
+  );
+}
+
+function SettingsDialog({
+  namespace,
+  stored,
+  onClose,
+}: {
+  namespace: string;
+  stored: NamespaceSettings;
+  onClose: () => void;
+}) {
+  // Only what was touched is sent, so that the change of another stays.
+  const [changed, setChanged] = useState<Partial<NamespaceSettings>>({});
+  const { approvals, checkForm } = { ...stored, ...changed };
+  return (
+    <WriteDialog
+      title={`Settings of ${namespace}`}
+      button="Set them"
+      busy="Setting…"
+      whether="the settings were changed"
+      send={(requestId) => api('PUT /namespaces/{namespace}/settings', { namespace, ...changed, requestId })}
+      onClose={onClose}
+    >
+      <p>A review needs users. It refuses direct writes, also those of programs and administrators.</p>
+      <label class="field">
+        Approvals for each change
+        <select
+          value={approvals}
+          onChange={(event) => setChanged({ ...changed, approvals: Number(event.currentTarget.value) })}
+        >
+          {Array.from({ length: limits.approvals + 1 }, (_, each) => (
+            <option key={each} value={each}>
+              {each || 'none'}
+            </option>
+          ))}
+        </select>
+      </label>
+      <Checkbox checked={checkForm} onChange={(on) => setChanged({ ...changed, checkForm: on })}>
+        Refuse broken JSON, YAML and TOML, also without a schema
+      </Checkbox>
+    </WriteDialog>
+  );
+}

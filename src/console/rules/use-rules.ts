@@ -1,0 +1,21 @@
+import type { NamespaceSettings, SchemaSummary } from '../../api/config-rules.js';
+import { api } from '../data/api.js';
+import { changesNamespace } from '../data/under-way.js';
+import { type Live, useLive } from '../data/use-live.js';
+
+export function useSettings(namespace: string): Live<NamespaceSettings> {
+  return useLive(
+    () => api('GET /namespaces/{namespace}/settings', { namespace, stale: true }),
+    [namespace],
+    (event) => changesNamespace(event, namespace),
+  );
+}
+
+/** With a key, those that cover this document. */
+export function useSchemas(namespace: string, key?: string): Live<SchemaSummary[]> {
+  return useLive(
+    async () => (await api('GET /schemas/{namespace}', { namespace, key, stale: true })).schemas,
+    [namespace, key],
+    (event) => changesNamespace(event, namespace),
+  );
+}

@@ -1,0 +1,167 @@
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
+import { connect, type QuorateClient } from '../../src/client/index.js';
+import { TestCluster } from '../support/cluster.js';
+import { confirm, describeInBrowser, expectAccessible, follow, logIn, press, review, sees } from './in-browser.js';
+import { giveMasterKey } from './master-key.js';
+
+const markup = '<img src=x onerror=alert(1)>';
+
+describeInBrowser('released configuration in the console', (visit) => {
+  let cluster: TestCluster;
+  let config: QuorateClient['config'];
+  beforeAll(async () => {
+    cluster = await TestCluster.start({ members: 1 });
+    config = cluster.client().config;
+  });
+  afterAll(() => cluster?.stop());
+  const open = async (url: string) => (await visit(cluster.endpoints, { timezoneId: 'Asia/Tokyo' })).open(url);
+  const stored = async (name: string) => (await config.get(name))?.text();
+
+  it('releases to some, edits the version for all meanwhile, and publishes over a release only when told to', async () => {
+    const name = 'prod/limit.json';
+    await config.put(name, '1', { contentType: 'application/json' });
+    for (const zone of ['eu', 'us']) {
+      const client = connect({ endpoints: cluster.endpoints, consumer: { name: zone, zone } });
+      onTestFinished(() => client.close());
+      await client.config.bind('prod', { key: 'limit.json' }, z.number()).ready();
+    }
+    const page = await open(`/config/${name}`);
+    await review(page, '2');
+    expect(
+      await page.evaluate('performance.getEntriesByType("resource").map(({ name }) => name).join()'),
+    ).not.toContain('/later-');
+    await press(page, 'Choose to whom and when');
+    await page.getByLabel('step by step').check();
+    await page.getByLabel('A guard').uncheck();
+    await page.getByLabel('Steps', { exact: true }).fill('1, 120%');
+    await sees(page, 'shares from 1% to 100%');
+    await page.getByLabel('Steps', { exact: true }).fill('1, 100%');
+    await page.getByLabel('Only where').fill('zone in (eu, asia)');
+    await page.getByLabel('Comment').fill(markup);
+    await press(page, 'Begin the release');
+    await sees(page, markup);
+    await confirm(page, 'Take the next step');
+    await sees(page, 'is at step 2 of 2');
+    await sees(page, '1 has version 2 and 1 has version 1');
+    await expectAccessible(page);
+
+    await follow(page, name);
+    expect(await page.getByLabel(/^Text of/).inputValue()).toBe('1');
+    await review(page, '3');
+    await press(page, 'Publish version 3');
+    await sees(page, 'RELEASE_RUNNING');
+    await page.getByLabel('Take the running release back').check();
+    await press(page, 'Publish version 3');
+    await sees(page, 'never for all');
+    await sees(page, 'Roll back to version 1');
+
+    const { id } = await config.release(name, '4', { byHand: true });
+    await follow(page, `release ${id}`);
+    await confirm(page, 'Give it to all');
+    await sees(page, `Release ${id} is for all`);
+    expect(await stored(name)).toBe('4');
+  });
+
+  it('holds the result of layers to a schema, and edits only the own part', async () => {
+    await config.put('base/all.json', { port: 80, motto: markup });
+    await config.put('web/app.json', { port: 8080 });
+    const page = await open('/config/web?view=schemas&pattern=*');
+    await review(page, '{"properties": {"port": {"maximum": 1024}}}');
+    await press(page, 'Set the schema');
+    await sees(page, '8080 is more than 1024');
+    await page.getByLabel('Only from now on').check();
+    await press(page, 'Set the schema');
+    await sees(page, 'Set in revision');
+
+    await follow(page, 'app.json');
+    await review(page, '{"port": 70000}');
+    await sees(page, 'at /port: 70000 is more than 1024');
+    expect(await page.getByRole('button', { name: 'Publish version 2' }).isDisabled()).toBe(true);
+    await page.goBack();
+    await press(page, 'Undo changes');
+    await config.put('web/app.json', '{"port": 81}');
+    await sees(page, 'Version 2, published');
+    await follow(page, 'Layers');
+    await press(page, 'Choose the layers');
+    await page.getByRole('dialog').getByLabel('Builds on').fill('base/all.json');
+    await press(page, 'Publish version 3');
+    await sees(page, 'Merged from base/all.json@1');
+    await follow(page, /^Document/);
+    await sees(page, 'This is its own part');
+    expect(await page.getByLabel(/^Text of/).inputValue()).toBe('{"port": 81}');
+    await review(page, '{"port": 82}');
+    await press(page, 'Publish version 4');
+    await sees(page, 'Version 4 changed');
+    await follow(page, 'Layers');
+    await sees(page.getByRole('row').filter({ hasText: markup }), 'base/all.json@1');
+  });
+
+  it('seals a document, never reads it, and keeps an edit secret when the secret is deleted meanwhile', async () => {
+    const name = 'prod/password';
+    await giveMasterKey(cluster);
+    await config.put(name, 'in the open');
+    const page = await open(`/config/${name}`);
+    await page.getByLabel('Secret').check();
+    await review(page, 'correct horse');
+    await sees(page, '(secret)');
+    await press(page, 'Publish version 2');
+    await sees(page, 'Version 2 replaced version 1');
+    expect(await stored(name)).toBe('correct horse');
+    expect(await page.content()).not.toContain('horse');
+    await follow(page, /^1 no comment/);
+    await confirm(page, 'Forget this version', 'Empty it for good');
+    await sees(page, '(forgotten)');
+
+    await follow(page, /^Document/);
+    expect(await page.getByLabel('Text of password').inputValue()).toBe('');
+    await review(page, 'battery staple');
+    await config.delete(name);
+    await press(page, 'Go on with mine');
+    await press(page, 'Publish version 4');
+    await sees(page, 'Version 4, published');
+    expect(await config.get(name)).toMatchObject({ secret: true });
+  });
+
+  it('schedules in the zone of the browser, and renews what was overtaken', async () => {
+    const day = new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10);
+    const page = await open('/config/prod/banner');
+    await review(page, 'sale');
+    await press(page, 'Choose to whom and when');
+    await page.getByLabel('Not before').fill(`${day}T12:00`);
+    await press(page, 'Schedule the change');
+    await sees(page, /12:00:00 Asia.Tokyo, which is .* 03:00:00 UTC/);
+    await config.put('prod/banner', 'hello');
+    await confirm(page, 'Propose it again', 'Make a new proposal');
+    await sees(page, 'is due in');
+    await confirm(page, 'Withdraw');
+    await sees(page, 'was withdrawn');
+    expect(await stored('prod/banner')).toBe('hello');
+  });
+
+  // The last, since it turns users on.
+  it('proposes where a namespace asks for review, and lets only another approve', async () => {
+    const { auth } = cluster.client();
+    await auth.addRole('reviewers', ['config read bank', 'config approve bank']);
+    await auth.addUser('bob', { password: 'password of bob', roles: ['reviewers'] });
+    await auth.enable('ann', 'password of ann');
+    const ann = await open('/config/bank?view=settings');
+    await logIn(ann, 'ann');
+    await press(ann, 'Change the settings');
+    await ann.getByLabel('Approvals').selectOption('1');
+    await press(ann, 'Set them');
+    await sees(ann, 'Every change needs 1 approval');
+    await ann.goto('/config/bank/rate');
+    await review(ann, markup);
+    await press(ann, 'Propose the change');
+    await sees(ann, 'somebody else must approve');
+
+    const bob = await open('/config');
+    await logIn(bob, 'bob');
+    await follow(bob, 'for bank/rate');
+    await sees(bob, markup);
+    await expectAccessible(bob);
+    await confirm(bob, 'Approve');
+    await sees(ann, 'was published');
+  });
+});
