@@ -1,10 +1,11 @@
 import { configDefaults, defineConfig } from 'vitest/config';
 
-/** Files that start real processes, and those that stop the clock, measure memory or count open sockets, for which nothing of another file may still run. */
+/** Files that start real processes, and those that stop the clock, replace a module, measure memory or count open sockets, for which nothing of another file may still run. */
 const alone = [
   'test/{cli,console,consul,demo,docs,e2e,etcd}/**/*.test.ts',
   'test/protocols/quorate/watch-*.test.ts',
   'test/protocols/etcd/watch-leader.test.ts',
+  'test/protocols/zookeeper/loading.test.ts',
   'test/base/complaints.test.ts',
   'test/machine/footprint.test.ts',
   'test/client/client.test.ts',

@@ -127,7 +127,7 @@ export class ClientPort {
   private readonly consul: OwnPort | undefined;
   /** Undefined until it is called, unless it has peers. */
   private eureka: Eureka | undefined;
-  private zookeeper: Promise<ZooKeeper> | undefined;
+  private zookeeper: Promise<ZooKeeper | undefined> | undefined;
   private readonly zookeeperListener: Listener | undefined;
   readonly calls: Calls;
   private readonly health: HealthService;
@@ -265,8 +265,16 @@ export class ClientPort {
   private acceptZooKeeper(socket: Socket, slot: Slot, isClientPort: boolean): void {
     this.zookeeper ??= import('./zookeeper/zookeeper.js').then(
       ({ ZooKeeper }) => new ZooKeeper(this.calls, this.options.log, () => this.isServing()),
+      (error: unknown) => {
+        const sentence =
+          "ZooKeeper's clients are turned away: this member cannot load its own files, as after an update: restart it";
+        this.options.log.warn({ cause: String(error) }, sentence);
+        return undefined;
+      },
     );
-    void this.zookeeper.then((zookeeper) => zookeeper.accept(socket, slot, isClientPort));
+    void this.zookeeper.then((zookeeper) =>
+      zookeeper ? zookeeper.accept(socket, slot, isClientPort) : socket.destroy(),
+    );
   }
 
   /** Now and then. Whoever reads on from a member that differs is sent to others. */

@@ -1,0 +1,12 @@
+import { expect, test, vi } from 'vitest';
+import { startMember } from './fixture.js';
+
+vi.mock('../../../src/protocols/zookeeper/zookeeper.js', () => Promise.reject(new Error('the file is gone')));
+
+test('a member whose files an update has replaced turns clients away, and goes on', async () => {
+  const { open, warnings, address } = await startMember();
+  await expect(open()).rejects.toThrow();
+  await expect(open()).rejects.toThrow();
+  expect(warnings).toEqual([expect.stringContaining('restart it')]);
+  expect((await fetch(`http://${address}/livez`)).status).toBe(200);
+});
