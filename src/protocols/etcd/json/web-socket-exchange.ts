@@ -35,10 +35,7 @@ class WebSocketExchange implements Exchange {
     this.caller = callerOf(request, webSocket);
     // After a wrong or too large frame ws closes, with a code that says why.
     this.input = createWebSocketStream(webSocket).on('error', () => {});
-    // Pongs must not pile up for a caller that does not read.
-    webSocket.on('ping', (data) => {
-      if (this.waitingBytes < limits.watchQueueBytes) webSocket.pong(data);
-    });
+    answerPings(webSocket);
   }
 
   readRequest(onText: (text: string) => void): void {
@@ -69,6 +66,20 @@ class WebSocketExchange implements Exchange {
     // The caller's own closing frame comes behind all that it has sent.
     this.input.removeAllListeners('data').resume();
   }
+}
+
+/** One pong at a time, for the latest ping (RFC 6455 §5.5.3): they must not pile up for a caller that does not read. */
+function answerPings(webSocket: WebSocket): void {
+  let latest: Buffer | undefined;
+  const answer = (ping: Buffer): void =>
+    webSocket.pong(ping, false, () => {
+      if (latest && latest !== ping) answer(latest);
+      else latest = undefined;
+    });
+  webSocket.on('ping', (ping) => {
+    if (!latest) answer(ping);
+    latest = ping;
+  });
 }
 
 /** A browser can set no headers, so it offers its token as a subprotocol: `new WebSocket(url, ['Bearer', token])`. */

@@ -43,6 +43,15 @@ describe('a WebSocket', () => {
     await until('the watch is gone', () => api.replica.hub.size === 0);
   });
 
+  test('answers the last of a flood of pings, and not each', async () => {
+    const { socket } = await open('/v3/watch', watchOfA);
+    const pongs: string[] = [];
+    socket.on('pong', (data) => pongs.push(data.toString()));
+    for (let at = 1; at <= 1_000; at++) socket.ping(String(at));
+    await until('the last is answered', () => pongs.at(-1) === '1000');
+    expect(pongs.length).toBeLessThan(1_000);
+  });
+
   test('tells of progress as often as the settings say', async () => {
     const { next } = await open('/v3/watch', { create_request: { key: 'YQ', progress_notify: true } });
     await next();
