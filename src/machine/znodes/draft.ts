@@ -32,6 +32,8 @@ export class Draft {
     if (!found) return undefined;
     const { record, owner, children } = found;
     const node: DraftNode = { path, record: { ...record }, owner, children, state: 'read', value: undefined };
+    // When its children changed last is not known, and an earlier zxid would hide that from a watch that reconnects.
+    if (!this.parts.znodes.records.get(path)) node.record.pzxid = this.parts.keys.revision;
     this.nodes.set(path, node);
     return node;
   }

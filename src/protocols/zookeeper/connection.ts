@@ -87,6 +87,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   checkRights(): void {
     this.client?.credentials.refresh();
     if (this.client?.credentials.areOutdated) this.finish();
+    else if (!this.socket.destroyed) this.client?.watcher.onRightsChanged();
   }
 
   /** A write that is under way still gets its reply. */

@@ -107,6 +107,7 @@ export class Pipeline {
         return;
       case 'auth':
         link.after(client.credentials.add(body.scheme, body.secret), (isTaken) => {
+          if (!this.caller.isAnonymous) client.watcher.onRightsChanged();
           // No zxid: clients send this before they have set their watches again.
           this.reply(request, isTaken ? ZnodeCode.ok : ZnodeCode.authFailed, 0);
           if (!isTaken) link.finish();

@@ -45,6 +45,8 @@ class NodeRead implements Read {
     private readonly op: number,
     private readonly path: Key,
     private readonly watches: boolean,
+    /** Shared by the parts of a multiRead. Children that are left out take time and no room, so the limit of a reply does not bound their cost. */
+    private readonly listed?: Map<Key, readonly Key[]>,
   ) {}
 
   private get tree(): ZnodeTree {
@@ -100,14 +102,21 @@ class NodeRead implements Read {
   }
 
   private writeChildren(): void {
-    const { out, credentials } = this.client;
-    const { caller } = credentials;
-    const prefix = childPrefix(this.path);
-    const all = [...this.tree.children.of(this.path)];
-    const seesAll = caller.rights.allows(need.keys('read', prefix, prefixEnd(prefix)));
-    out.list(seesAll ? all : all.filter((child) => caller.sees(child)), (child) => {
+    const { path, listed } = this;
+    const { out } = this.client;
+    const prefix = childPrefix(path);
+    const children = listed?.get(path) ?? this.visibleChildren(prefix);
+    listed?.set(path, children);
+    out.list(children, (child) => {
       if (out.messageBytes <= limits.zookeeperReplyBytes) out.path(child, prefix.length);
     });
+  }
+
+  private visibleChildren(prefix: Key): Key[] {
+    const { caller } = this.client.credentials;
+    const all = [...this.tree.children.of(this.path)];
+    const seesAll = caller.rights.allows(need.keys('read', prefix, prefixEnd(prefix)));
+    return seesAll ? all : all.filter((child) => caller.sees(child));
   }
 }
 
@@ -124,9 +133,10 @@ function descendants(tree: ZnodeTree, path: Key): number {
 
 function multiRead(input: JuteReader, client: Client): Read {
   const { out } = client;
+  const listed = new Map<Key, readonly Key[]>();
   const parts = readParts(input, (op) => {
     if (op !== Op.getData && op !== Op.getChildren) throw new JuteError('a multiRead has only reads');
-    return new NodeRead(client, op, input.path(), input.bool());
+    return new NodeRead(client, op, input.path(), input.bool(), listed);
   });
   if (parts.length > limits.zookeeperMultiOperations) throw new JuteError('a multi is too long');
   return {

@@ -2,6 +2,7 @@
 import type { Key } from '../../base/ids.js';
 import type { JuteReader } from '../../jute/reader.js';
 import { Op } from '../../jute/records.js';
+import type { ZnodeTree } from '../../machine/znodes/tree.js';
 import { EventType, ZnodeCode } from '../../model/znode.js';
 import type { Client } from './context.js';
 import type { Read } from './request.js';
@@ -54,36 +55,49 @@ function findWatches(path: Key, kinds: number | undefined, removes: boolean, { w
 }
 
 /** After a reconnect: each watch is set again, or gets the event that it has missed. Some clients send this before they log in, so rights are left to the events. */
-function setWatches(input: JuteReader, hasLasting: boolean, { credentials, session, watcher }: Client): Read {
+function setWatches(input: JuteReader, hasLasting: boolean, client: Client): Read {
+  const { session, watcher } = client;
   const since = input.long();
   const [data, absent, children] = [input.paths(), input.paths(), input.paths()];
   const [persistent, recursive] = hasLasting ? [input.paths(), input.paths()] : [[], []];
-  const restore = (paths: readonly Key[], kind: number, missed?: (path: Key) => EventType | false): void => {
-    for (const path of paths) {
-      const type = credentials.caller.sees(path) && missed?.(path);
-      if (type) watcher.tell(type, path);
-      else watcher.add(path, kind);
-    }
-  };
   return {
     kind: 'read',
     needs: () => [],
     before() {
       if (session.isLocal) return;
-      const tree = credentials.caller.machine.znodes;
-      restore(data, Watch.data, (path) => {
-        const node = tree.get(path);
-        return node ? node.record.mzxid > since && EventType.dataChanged : EventType.deleted;
-      });
-      restore(absent, Watch.data, (path) => tree.get(path) !== undefined && EventType.created);
-      restore(children, Watch.children, (path) => {
-        // Without a record nobody knows, and an event too many does no harm.
-        const changedAt = tree.records.get(path)?.pzxid ?? Number.POSITIVE_INFINITY;
-        return tree.get(path) ? changedAt > since && EventType.childrenChanged : EventType.deleted;
-      });
-      restore(persistent, Watch.persistent);
-      restore(recursive, Watch.recursive);
+      data.forEach(restorer(client, Watch.data, missedData, since));
+      absent.forEach(restorer(client, Watch.data, missedCreation, since));
+      children.forEach(restorer(client, Watch.children, missedChildren, since));
+      for (const path of persistent) watcher.add(path, Watch.persistent);
+      for (const path of recursive) watcher.add(path, Watch.recursive);
     },
     answer: () => (session.isLocal ? ZnodeCode.noAuth : ZnodeCode.ok),
+  };
+}
+
+/** The event that a one-shot watch has missed since a zxid. */
+type Missed = (tree: ZnodeTree, path: Key, since: number) => EventType | false;
+
+const missedData: Missed = (tree, path, since) => {
+  const node = tree.get(path);
+  return node ? node.record.mzxid > since && EventType.dataChanged : EventType.deleted;
+};
+
+const missedCreation: Missed = (tree, path) => tree.get(path) !== undefined && EventType.created;
+
+const missedChildren: Missed = (tree, path, since) => {
+  // Without a record nobody knows, and an event too many does no harm.
+  const changedAt = tree.records.get(path)?.pzxid ?? Number.POSITIVE_INFINITY;
+  return tree.get(path) ? changedAt > since && EventType.childrenChanged : EventType.deleted;
+};
+
+function restorer({ credentials, watcher }: Client, kind: number, missed: Missed, since: number) {
+  return function restore(path: Key): void {
+    const { caller } = credentials;
+    const isSeen = caller.sees(path);
+    const type = isSeen && missed(caller.machine.znodes, path, since);
+    if (type) watcher.tell(type, path);
+    else if (!isSeen && caller.isAnonymous) watcher.postpone(path, restore);
+    else watcher.add(path, kind);
   };
 }

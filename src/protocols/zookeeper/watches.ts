@@ -29,6 +29,7 @@ export class Watcher {
   lastEvent = 0;
   private readonly kinds = new Map<Key, number>();
   private bytes = 0;
+  private readonly postponed: (readonly [path: Key, look: (path: Key) => void])[] = [];
 
   /** @param tell gets the ACL that must let the client read */
   constructor(
@@ -45,6 +46,24 @@ export class Watcher {
     // No such node can ever be there.
     if (path.length > limits.znodePathBytes) return;
     this.change(path, kind, 0);
+    this.checkRoom();
+  }
+
+  /** For a path that the client may not see before it has logged in. @throws QuorateError OVERLOADED */
+  postpone(path: Key, look: (path: Key) => void): void {
+    this.postponed.push([path, look]);
+    this.bytes += watchBytes + path.length;
+    this.checkRoom();
+  }
+
+  onRightsChanged(): void {
+    for (const [path, look] of this.postponed.splice(0)) {
+      this.bytes -= watchBytes + path.length;
+      look(path);
+    }
+  }
+
+  private checkRoom(): void {
     if (this.bytes > limits.zookeeperWatchBytes)
       throw new QuorateError('OVERLOADED', `its watches take more than ${limits.zookeeperWatchBytes} bytes`);
   }

@@ -55,6 +55,18 @@ test('after a move no write of the earlier connection is applied, and lasting wa
   expect(after.events).toEqual(['created /a', 'children /', 'created /a/b']);
 });
 
+test('a watch that reconnects hears of a child that was put as a key before its parent got a record', async () => {
+  const { open, replica, address } = await startMember();
+  replica.apply(put('/a', ''));
+  const [before, other] = [await open(), await open()];
+  await before.must('getChildren', '/a');
+  replica.apply(put('/a/b', ''));
+  await other.must('setData', '/a');
+  const after = await before.moveTo(address);
+  await after.send({ op: 'setWatches', since: before.zxid, lists: [[], [], ['/a']] });
+  expect(after.events).toEqual(['children /a']);
+});
+
 test('a member that cannot renew a session answers no ping', async () => {
   const { open, replica } = await startMember();
   const [client, patient] = [await open({ timeoutMs: 30_000 }), await open({ timeoutMs: 300_000 })];

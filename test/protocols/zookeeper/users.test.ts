@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Op } from '../../../src/jute/records.js';
+import { Caller } from '../../../src/protocols/zookeeper/caller.js';
 import { Audited } from '../../audit/fixture.js';
-import { put } from '../../machine/words.js';
+import { del, put } from '../../machine/words.js';
 import { until } from '../../support/until.js';
 import { type Call, Mode } from '../../zookeeper/calls.js';
 import { type Client, say } from '../../zookeeper/client.js';
@@ -68,6 +69,31 @@ test('lists and events have only what may be read, for as long as it may', async
   users.change({ action: 'deleteUser', user: name });
   await client.closed;
   expect(await say(address, 'stat')).toContain('this cluster has users');
+});
+
+test('watches that are set again before the login get what they have missed after it', async () => {
+  const { showing, users, replica, address } = await withUsers();
+  const { secret } = users.with('key read /app/*');
+  const before = await showing(secret);
+  await before.must('ping');
+  for (const key of [path, '/other']) replica.apply(del(key));
+  const after = await before.moveTo(address);
+  await after.send({ op: 'setWatches', since: before.zxid, lists: [[path, '/other'], ['/app/b', '/app/c'], []] });
+  replica.apply(put('/app/b', ''));
+  await after.must('ping');
+  expect(after.events).toEqual([]);
+  await after.must('auth', '', { scheme: 'token', data: secret });
+  replica.apply(put('/app/c', ''));
+  expect(await after.news()).toEqual([`deleted ${path}`, 'created /app/b', 'created /app/c']);
+});
+
+test('a multiRead looks at each child once, however often it names the parent', async () => {
+  const client = await (await withUsers()).having('key read /app/*');
+  const sees = vi.spyOn(Caller.prototype, 'sees');
+  onTestFinished(() => sees.mockRestore());
+  const { parts } = await client.send({ op: 'multiRead', parts: Array(50).fill({ op: 'getChildren' }) });
+  expect(parts?.map(({ names }) => names)).toEqual(Array(50).fill(['app', 'zookeeper']));
+  expect(sees).toHaveBeenCalledTimes(3);
 });
 
 test('a write is not applied whose grant is revoked on its way', async () => {
