@@ -4,6 +4,7 @@ import type { Revision } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
 import type { AuthChange } from '../machine/commands/change-auth.js';
+import type { VerbOf } from '../model/grant.js';
 import type { Call } from './call.js';
 import { atLevel } from './level.js';
 
@@ -13,11 +14,29 @@ export function changeAuth<Answer>(
   requestId: string,
   answer: (revision: Revision) => Answer,
 ): void {
-  atLevel(call, change.action === 'setPerson' ? since.proposals : since.users, () =>
+  atLevel(call, levelFor(change), () =>
     call.apply({ kind: 'changeAuth', change }, requestId, 'changeAuth', (_result, revision) =>
       call.reply(answer(revision)),
     ),
   );
+}
+
+/** To a member that does not know a verb it allows nothing, so that one would refuse the writes that the others apply. */
+const levelOfVerb: Readonly<Record<VerbOf<'config'>, number>> = {
+  read: since.users,
+  write: since.users,
+  approve: since.proposals,
+  override: since.proposals,
+  secrets: since.secrets,
+};
+
+function levelFor(change: AuthChange): number {
+  if (change.action === 'setPerson') return since.proposals;
+  const grants = 'grants' in change ? change.grants : [];
+  const used = Object.entries(levelOfVerb).filter(([verb]) =>
+    grants.some((grant) => grant.kind === 'config' && grant.verb === verb),
+  );
+  return Math.max(since.users, ...used.map(([, level]) => level));
 }
 
 /** Hashing is costly: require first what the caller needs. @param password undefined: there is none, nor a hash */

@@ -319,7 +319,7 @@ const bugs: readonly Mutant[] = [
     name: 'users-before-their-level',
     plants: 'Changes of users are proposed while members of an older version are there.',
     why: 'Those cannot read the command.',
-    edits: [{ file: 'src/server/change-auth.ts', find: 'since.users', replace: 'since.first' }],
+    edits: [{ file: 'src/server/change-auth.ts', find: 'levelFor(change),', replace: 'since.first,' }],
     seeds: 60,
     expect: ['levels'],
   },
