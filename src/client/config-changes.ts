@@ -3,7 +3,7 @@
 import { QuorateError } from '../base/errors.js';
 import type { ConfigChangeIn } from '../proto/quorate.js';
 import { content, list, wrong } from './checks.js';
-import type { PublishChange, PublishOptions } from './config.js';
+import type { PublishChange, PublishOptions, PutOptions } from './config.js';
 import type { Connection } from './connection.js';
 import { type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
 import { layeringMessage } from './layers.js';
@@ -18,6 +18,11 @@ export function publishRequest(connection: Connection, changes: readonly Publish
     again: options?.again,
     requestId: connection.nextRequestId(),
   };
+}
+
+/** A member that does not know these fields passes over them: it would store a secret in the open, and an own part as the whole. */
+export function needsNewMembers({ secret, layers, part }: Pick<PutOptions, 'secret' | 'layers' | 'part'>): boolean {
+  return Boolean(secret || layers?.length || part === 'own');
 }
 
 function changeMessage(change: PublishChange, i: number): ConfigChangeIn {

@@ -21,7 +21,7 @@ import type { Place } from './binding/document-tree.js';
 import { SecretReferences } from './binding/secret-references.js';
 import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js';
 import { type Content, content, jsonContent, list, text, wrong } from './checks.js';
-import { bytesOf, invalidName, publishRequest, refOf } from './config-changes.js';
+import { bytesOf, invalidName, needsNewMembers, publishRequest, refOf } from './config-changes.js';
 import { type ConfigSelection, ConfigSource, configViewModel } from './config-watch.js';
 import type { Connection } from './connection.js';
 import type { ForAllOption } from './consumer.js';
@@ -154,6 +154,7 @@ export class ConfigClient {
   readonly releases: ReleaseClient;
   readonly proposals: ProposalClient;
   readonly schemas: SchemaClient;
+  private hasNewMembers = false;
 
   /** Made by connect(). */
   constructor(private readonly connection: Connection) {
@@ -204,7 +205,21 @@ export class ConfigClient {
       again: options?.again,
       requestId: this.connection.nextRequestId(),
     };
-    return waitingCall(this.connection, procedures.put, request, options);
+    const send = () => waitingCall(this.connection, procedures.put, request, options);
+    if (!options || !needsNewMembers(options)) return send();
+    return this.requireNewMembers([{ ...options, name, put: value, contentType }], options).then(send);
+  }
+
+  /** A check of secrets or layers passes only when all members know them, and from then on they always do. */
+  private async requireNewMembers(changes: readonly PublishChange[], options?: CallOptions): Promise<void> {
+    if (this.hasNewMembers) return;
+    try {
+      await this.check(changes, options);
+    } catch (error) {
+      if (!(error instanceof QuorateError) || error.reason !== 'UNIMPLEMENTED') throw error;
+      throw new QuorateError('LEVEL_NOT_KNOWN', 'secrets and layers need all members to know them: update all first');
+    }
+    this.hasNewMembers = true;
   }
 
   /** Publishes a value as JSON text, with content type application/json unless told otherwise. */
@@ -240,6 +255,8 @@ export class ConfigClient {
     options?: PublishOptions,
   ): Promise<Omit<Published, 'version'> & { readonly versions: readonly number[] }> {
     const request = publishRequest(this.connection, changes, options);
+    if (changes.some((change) => 'put' in change && needsNewMembers(change)))
+      await this.requireNewMembers(changes, options);
     return waitingCall(this.connection, procedures.publish, request, options);
   }
 

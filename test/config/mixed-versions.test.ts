@@ -2,7 +2,9 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { since } from '../../src/base/levels.js';
 import { connect } from '../../src/client/index.js';
+import { configService } from '../../src/proto/quorate.js';
 import { Call } from '../../src/server/call.js';
+import { FakeCluster } from '../client/fake-server.js';
 import { startApi } from '../server/api-client.js';
 import { said } from './ruled-member.js';
 
@@ -27,3 +29,19 @@ it('a grant waits until all members know its verb', async () => {
     expect(await said(auth.addRole('ops', [`config ${verb} prod`]))).toMatch(/^LEVEL_NOT_KNOWN/);
   expect(await said(auth.addRole('ops', ['config write prod']))).toBe('ok');
 });
+
+it.each([{ secret: true }, { layers: ['base/all'] }])(
+  '%j is not sent to a member that would ignore it',
+  async (options) => {
+    const cluster = await FakeCluster.start(1);
+    onTestFinished(() => cluster.stop());
+    cluster.member(0).onUnary(configService.put, (_request, call) => call.answer({ version: 1 }));
+    cluster.member(0).onUnary(configService.publish, (_request, call) => call.answer({ versions: [1] }));
+    const { config } = cluster.client();
+    const changes = [{ name: 'prod/a', put: '1', ...options }];
+    expect(await said(config.put('prod/a', '1'))).toBe('ok');
+    expect(await said(config.put('prod/a', '1', options))).toMatch(/^LEVEL_NOT_KNOWN/);
+    expect(await said(config.publish(changes))).toMatch(/^LEVEL_NOT_KNOWN/);
+    expect(await said((await amongOlderMembers()).config.check(changes))).toMatch(/^LEVEL_NOT_KNOWN/);
+  },
+);

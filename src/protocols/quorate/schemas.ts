@@ -70,11 +70,15 @@ export function onListSchemas(request: wire.ListSchemasRequest, call: UnaryCall<
 export function onCheck({ changes }: wire.CheckConfigRequest, call: UnaryCall<wire.CheckConfigResponseIn>): void {
   const wish = wishOf({ changes, preconditions: [] });
   call.require(...needsOf(wish));
-  call.readAt(undefined, ({ revision }) =>
-    call.after(mergeAndCheck(call, markSecrets(call, wish.changes)), ({ merged }) =>
-      call.reply({ header: headerOf(call.replica, revision), merged }),
-    ),
-  );
+  const check = (): void =>
+    call.readAt(undefined, ({ revision }) =>
+      call.after(mergeAndCheck(call, markSecrets(call, wish.changes)), ({ merged }) =>
+        call.reply({ header: headerOf(call.replica, revision), merged }),
+      ),
+    );
+  // Clients conclude from the answer that no member will pass over either field.
+  const isNew = wish.changes.some(({ content }) => content !== 'delete' && (content.secret || content.part === 'own'));
+  atLevel(call, isNew ? Math.max(since.layers, since.secrets) : since.first, check);
 }
 
 function checkName({ namespace, pattern }: SchemaName): void {
