@@ -81,6 +81,16 @@ it('an override and a rollback within a day need no approval', async () => {
   expect(await said(ann.config.rollback(name, 1))).toMatch(/^REVIEW_NEEDED/);
 });
 
+it('no rollback keeps for good what was approved for an hour', async () => {
+  const { ann, bob } = await reviewed();
+  const { id } = await ann.config.proposals.propose([...change, { name: 'prod/debug', put: 'on' }], { until: '+1h' });
+  await bob.config.proposals.approve(id);
+  for (const version of [1, 2]) expect(await said(ann.config.rollback(name, version))).toContain(`withdraw ${id}`);
+  expect(await ann.config.proposals.withdraw(id)).toMatchObject({ state: 'EXPIRED' });
+  expect(await said(ann.config.rollback(name, 2))).toMatch(/^REVIEW_NEEDED.*limited time/);
+  expect(await said(ann.config.rollback(name, 1))).toBe('ok');
+});
+
 it('a layer is no way around it', async () => {
   const { root, bob } = await reviewed();
   const { config } = root;

@@ -4,7 +4,7 @@ import { type Insistence, insistenceOf, type Label, type Publication } from '../
 import { checkPublication, writePublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { checkVersion } from '../config/publishing.js';
-import { mayComeBack } from '../config/review.js';
+import { checkTimeLimit, mayComeBack } from '../config/review.js';
 import { stale } from '../config/staleness.js';
 import { failure } from '../failure.js';
 import { type CommandType, isLive } from './command-type.js';
@@ -57,7 +57,9 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
       preconditions: [],
       ...insistenceOf(command),
     };
-    const refused = checkPublication(parts, publication, { needsNoReview: mayComeBack(parts, target) });
+    const refused =
+      checkTimeLimit(parts, target) ??
+      checkPublication(parts, publication, { needsNoReview: mayComeBack(parts, target) });
     if (refused !== undefined) return refused;
     const versions = writePublication(parts, publication, command);
     parts.keys.commit();

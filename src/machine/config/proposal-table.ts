@@ -25,6 +25,8 @@ export interface ProposalHead extends Pick<Proposal, 'namespace' | 'id'> {
   readonly isOpen: boolean;
   readonly nextTimeMs: number;
   readonly changedAt: number;
+  /** The revision that published it for a limited time; 0: none did. */
+  readonly temporaryAt: number;
 }
 
 export class ProposalTable {
@@ -120,7 +122,8 @@ export class ProposalTable {
   private note(proposal: Proposal, changedAt: number): void {
     const { namespace, id, state } = proposal;
     const isOpen = isUnpublished(proposal) || state === 'TEMPORARY';
-    const head = { namespace, id, isOpen, nextTimeMs: nextTimeOf(proposal), changedAt };
+    const temporaryAt = proposal.terms.untilMs ? proposal.publishedAt : 0;
+    const head = { namespace, id, isOpen, nextTimeMs: nextTimeOf(proposal), changedAt, temporaryAt };
     this.forget(id);
     this.byId.set(id, head);
     this.byNamespace.set(namespace, (this.byNamespace.get(namespace) ?? new Set<ProposalHead>()).add(head));

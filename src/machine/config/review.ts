@@ -69,3 +69,22 @@ export function mayComeBack({ keys, documents, releases, rules, wallMs }: Parts,
   }
   return true;
 }
+
+/** What was approved for a limited time must not stay for good by a rollback: to it, or of one of its documents, after which none would be undone. */
+export function checkTimeLimit(
+  { keys, documents, proposals, rules }: Parts,
+  target: ConfigVersion,
+): ErrorResult | undefined {
+  const { namespace, key } = target;
+  if (rules.settingsOf(namespace).approvals === 0) return undefined;
+  const forAll = configVersion(keys, namespace, key, documents.versionForAll(namespace, key));
+  const limited = proposals
+    .heads(namespace)
+    .find(({ temporaryAt, isOpen }) => temporaryAt === target.revision || (isOpen && temporaryAt === forAll?.revision));
+  if (!limited) return undefined;
+  const advice = limited.isOpen
+    ? `end it with "quorate config withdraw ${limited.id}"`
+    : 'use "quorate config propose"';
+  const sentence = `proposal ${limited.id} changed ${fullName(target)} for a limited time: ${advice}`;
+  return failure('REVIEW_NEEDED', sentence, { namespace });
+}
