@@ -2,9 +2,9 @@
 import type { Revision } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Machine } from '../machine/machine.js';
-import type { ConfigVersion, DocumentName } from '../model/config-keys.js';
+import { type ConfigVersion, type DocumentName, fullName } from '../model/config-keys.js';
 import { type Consumer, consumerName } from '../model/consumer.js';
-import type { ConsumerState, Uptake } from '../proto/consumer.js';
+import type { ConsumerState, HeldBack, Uptake } from '../proto/consumer.js';
 import type { Replica } from '../replica/types.js';
 import { actsBy } from '../watch/subscribers.js';
 import { type Documents, isOfDocuments, type Subscription } from '../watch/subscriptions.js';
@@ -33,9 +33,13 @@ export function lastMove(machine: Machine, { namespace, key }: DocumentName): nu
 /** Of the watches that this member serves. */
 export function watchStates({ machine, subscribers, memberName }: Host, query: UptakeQuery): WatchState[] {
   const { documents } = query;
-  const names = new Set(documents.map(({ namespace, key }) => `${namespace}/${key}`));
+  const names = new Set(documents.map(fullName));
   const [only] = documents.length === 1 ? documents : [];
   const versionAt = only && versionFinder(machine, only);
+  const secrets = new Set(documents.filter(({ namespace, key }) => machine.secrets.has(namespace, key)).map(fullName));
+  // A program's reason may quote the value.
+  const reasonOf = (namespace: string, { key, reason }: HeldBack) =>
+    secrets.has(fullName({ namespace, key })) ? '(secret)' : reason;
   const stateOf = (subscription: Subscription<Documents>): WatchState => {
     const { namespace, consumer, reports } = subscription.subject;
     const { position } = subscription;
@@ -52,7 +56,7 @@ export function watchStates({ machine, subscribers, memberName }: Host, query: U
       version: had?.version ?? 0,
       release: had?.release ?? 0,
       // Until then, what it holds back is an earlier version.
-      refusal: hasJudged && held ? held.reason : '',
+      refusal: hasJudged && held ? reasonOf(namespace, held) : '',
       tookMs: reports?.tookMs ?? 0,
     };
   };

@@ -73,6 +73,11 @@ export function weigh(evidence: Evidence, guard: Guard): Finding {
   return weighErrors(chosen, rest) ?? { verdict: 'GOOD', why: health };
 }
 
+/** A finding without what a consumer has said, which may quote from any document of the release. */
+export function withoutQuote(why: string): string {
+  return why.replace(/ \(.*/s, '');
+}
+
 /** Undefined: nothing speaks against it. Programs need not report their calls. */
 function weighErrors(chosen: Counts, rest: Counts): Finding | undefined {
   if (chosen.calls + rest.calls === 0) return undefined;

@@ -164,6 +164,24 @@ it('answers a repeat alike, lists in pages, and goes by the rights to its docume
   expect(await move(ofOne, 'BACK')).toMatchObject({ state: 'TAKEN_BACK', versions: [{ key: 'a' }] });
 });
 
+it('tells what a refusal quotes only to those who may read all of its documents', async () => {
+  const { replica, client, judge } = await guardedApi();
+  const users = new Users(replica).enable();
+  const ofAll = client({ token: users.with('config write prod').secret, consumer: { name: 'w' } }).config;
+  const ofOne = client({ token: users.with('config write prod/a').secret }).config;
+  await ofAll.bind('prod', { key: 'b' }, z.undefined({ error: ({ input }) => `${input} is wrong` })).ready();
+  const release = await ofAll.releases.begin([
+    { name: 'prod/a', put: '1' },
+    { name: 'prod/b', put: 'private' },
+  ]);
+  await until('it has refused', async () => (await ofAll.consumers('prod/b')).refused === 1);
+  await judge();
+  expect((await ofAll.releases.get(release)).why).toContain('private is wrong');
+  const why = '1 of 1 that had it refused it';
+  expect(await ofOne.releases.get(release)).toMatchObject({ why, judgement: { why } });
+  await expect(ofOne.put('prod/a', '1')).rejects.toThrow(`(${why})`);
+});
+
 const registered = (status: string) => register('w', { namespace: 'prod', service: 'web', id: 'w', status }, '');
 const [up, drained] = [registered('UP'), registered('DRAINING')];
 

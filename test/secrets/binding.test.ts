@@ -57,3 +57,11 @@ it('a binding does not say what a parser or a schema quotes of a secret', async 
   ];
   await Promise.all(bindings.map((each) => expect(each.ready()).rejects.toThrow(/^[^§]*the secret is not valid$/)));
 });
+
+it('a member does not pass on why a program refuses a secret', async () => {
+  const { config } = await startMember();
+  await config.put(password, '§§', secret);
+  config.bind('prod', 'db', z.object({ password: quoting }));
+  await until('it has refused', async () => (await config.consumers(password)).refused === 1);
+  expect((await config.consumers(password)).consumers).toMatchObject([{ refusal: '(secret)' }]);
+});

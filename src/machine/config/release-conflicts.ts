@@ -1,5 +1,6 @@
 /** What releases mean for other publications of their documents. */
 import type { ConfigVersion } from '../../model/config-keys.js';
+import { withoutQuote } from '../../model/judgement.js';
 import type { ConfigChange, Label, Publication } from '../../model/publication.js';
 import type { Release } from '../../model/release.js';
 import { failure } from '../failure.js';
@@ -51,7 +52,9 @@ function checkNotTakenBack({ keys, documents, releases }: Parts, change: ConfigC
   if (version === undefined || isSame(documents.versionForAll(namespace, key))) return undefined;
   // Somebody has said `again` before.
   for (let later = documents.lastVersion(namespace, key); later > version; later--) if (isSame(later)) return undefined;
-  const why = releases.ofVersion(namespace, key, version)?.why;
+  const release = releases.ofVersion(namespace, key, version);
+  // The caller need not be allowed to read a document that it has not named.
+  const why = release?.versions.length === 1 && !change.derived ? release.why : withoutQuote(release?.why ?? '');
   const [what, advice] = content === 'delete' ? ['this deletion was', ''] : ['these bytes were', 'change them, or '];
   return failure(
     'TAKEN_BACK',

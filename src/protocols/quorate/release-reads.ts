@@ -4,6 +4,7 @@ import { releaseNotFound } from '../../machine/commands/release-move.js';
 import { asError } from '../../machine/failure.js';
 import type { Machine } from '../../machine/machine.js';
 import { need } from '../../model/grant.js';
+import { withoutQuote } from '../../model/judgement.js';
 import { currentStep, isOpen, type Release, type ReleasedVersion } from '../../model/release.js';
 import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../model/validate.js';
 import { _quorate_v1_Judgement_Verdict as Verdict } from '../../proto/gen/quorate/v1/Judgement.js';
@@ -83,14 +84,18 @@ export function keptRelease(call: Access, namespace: string, id: number): Releas
 export function releaseMessage(call: Access, release: Release): ReleaseIn {
   const judgement = call.machine.releases.judgementOf(release);
   const isOfThisStep = judgement?.movedAt === release.movedAt;
+  const versions = readable(call, release);
+  const told = (why: string) => (versions.length < release.versions.length ? withoutQuote(why) : why);
   return {
     ...release,
+    why: release.byGuard ? told(release.why) : release.why,
     state: State[release.state],
-    versions: readable(call, release),
+    versions,
     rollout: rolloutMessage(release),
     step: currentStep(release) + 1,
     judgement: judgement && {
       ...judgement,
+      why: told(judgement.why),
       verdict: Verdict[judgement.verdict],
       goodMs: isOfThisStep ? judgement.goodMs : 0,
     },
