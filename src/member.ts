@@ -14,6 +14,7 @@ import { notifyReady } from './base/service-manager.js';
 import { tuneCollector } from './collector.js';
 import { ProposalSchedule } from './config/proposal-schedule.js';
 import { ReleaseGuard } from './config/release-guard.js';
+import { noteMove } from './config/release-notice.js';
 import type { Connections } from './connections/connections.js';
 import { shareFiles } from './connections/files.js';
 import { DnsServer } from './dns/server.js';
@@ -206,7 +207,12 @@ export class Member {
     const reset = new ResetListener(self.dataDirectory, api.calls, log);
     const [dns, consulDns] = this.dnsServers(replica, instances, connections, api);
     const agentChecks = new AgentChecks({ replica, instances, isConnected, log, probes });
-    const releaseGuard = new ReleaseGuard({ replica, census: censusOf(replica), clock });
+    const releaseGuard = new ReleaseGuard({
+      replica,
+      census: censusOf(replica),
+      clock,
+      onMoved: (release) => noteMove(release, log, audit),
+    });
     const askClocks = async () => (await new Inquirer(replica, 'wallClock').askAll(null)).answers;
     const schedule = new ProposalSchedule({ replica, audit, log, askClocks });
     this.hasBegun = true;

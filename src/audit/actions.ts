@@ -6,6 +6,7 @@ import { limits } from '../base/limits.js';
 import { RESERVED_ROOT } from '../base/ranges.js';
 import type { SingleCommand } from '../machine/commands/all.js';
 import type { AuthChange } from '../machine/commands/change-auth.js';
+import type { ReleaseMoveCommand } from '../machine/commands/release-move.js';
 import type { SecretKeysCommand } from '../machine/commands/secret-keys.js';
 import type { TxnCommand } from '../machine/commands/txn.js';
 import type { Operation, Result } from '../machine/types.js';
@@ -50,7 +51,7 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
     case 'releaseBegin':
       return command.changes.map(({ namespace, key }) => on('config release', `${namespace}/${key}`));
     case 'releaseMove':
-      return [on(`config ${command.move.toLowerCase()}`, `${command.namespace}/`, `release ${command.id}`)];
+      return [onRelease(command)];
     case 'propose': {
       const { override } = command.terms;
       return command.changes.map(({ namespace, key }) =>
@@ -167,6 +168,10 @@ function ofRecords({ success, needs = [] }: TxnCommand, result: Result | undefin
   const once = new Map(writing.map((need) => [grantText(need), need]));
   const all = [...ofKeys, ...[...once.values()].map(actionOfNeed)];
   return all.length > 0 ? all : [{ action: 'write' }];
+}
+
+export function onRelease({ namespace, id, move }: Pick<ReleaseMoveCommand, 'namespace' | 'id' | 'move'>): Action {
+  return on(`config ${move.toLowerCase()}`, `${namespace}/`, `release ${id}`);
 }
 
 function ofSecretKeys(command: SecretKeysCommand): readonly Action[] {

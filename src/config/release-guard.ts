@@ -4,6 +4,7 @@ import { MEMBER } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import { JUDGED_GAP_MS } from '../machine/bounds.js';
 import type { ReleaseJudgeCommand } from '../machine/commands/release-judge.js';
+import type { Outcome } from '../machine/types.js';
 import type { Evidence } from '../model/judgement.js';
 import { currentLimit, currentStep, NO_PLACE, type Release } from '../model/release.js';
 import { CommandQueue } from '../replica/command-queue.js';
@@ -17,6 +18,8 @@ export interface ReleaseGuardOptions {
   readonly census: Census;
   /** Milliseconds of a clock that never goes back, and since 1970. */
   readonly clock: { now(): number; wall(): number };
+  /** A judgement of this member has moved the release. */
+  onMoved?(release: Release): void;
   /** Only tests set them. */
   readonly times?: Readonly<Record<'judgeEveryMs' | 'youngLeaderMs', number>>;
 }
@@ -104,6 +107,11 @@ export class ReleaseGuard {
     const { replica, clock } = this.options;
     if (replica.leadsSinceMs === undefined) return;
     const deadline = clock.now() + this.times.judgeEveryMs;
-    await new Promise((done) => replica.submit(command, '', deadline, done, this.queue, MEMBER));
+    const outcome = await new Promise<Outcome | undefined>((resolve) => {
+      replica.submit(command, '', deadline, (_error, found) => resolve(found), this.queue, MEMBER);
+    });
+    if (outcome?.result.kind !== 'configPublish') return;
+    const release = replica.machine.releases.get(command.namespace, command.id);
+    if (release?.movedAt === outcome.revision && release.movedAt > command.movedAt) this.options.onMoved?.(release);
   }
 }

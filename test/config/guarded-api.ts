@@ -1,9 +1,11 @@
 /** A member in this process, whose guard of releases judges when a test says so. */
 import { onTestFinished } from 'vitest';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
+import { silentLog } from '../../src/base/log.js';
 import { run } from '../../src/cli/program.js';
 import { type ConnectOptions, connect } from '../../src/client/index.js';
 import { ReleaseGuard } from '../../src/config/release-guard.js';
+import { noteMove } from '../../src/config/release-notice.js';
 import { censusOf } from '../../src/protocols/quorate/inquiry/census.js';
 import { FakeTerminal } from '../cli/fake-terminal.js';
 import { startApi } from '../server/api-client.js';
@@ -15,14 +17,17 @@ export async function guardedApi() {
   Object.assign(replica, { members: replica.members.filter(({ id }) => id === replica.memberId) });
   replica.advance(0);
   const endpoint = `127.0.0.1:${api.server.port}`;
+  const audited: string[] = [];
   const guard = new ReleaseGuard({
     replica,
     census: censusOf(replica),
     clock: { now: () => performance.now(), wall: Date.now },
+    onMoved: (release) => noteMove(release, silentLog, { note: (_caller, { action }) => void audited.push(action) }),
   });
   return {
     replica,
     endpoint,
+    audited,
     judge(afterMs = 5_000): Promise<void> {
       replica.advance(afterMs);
       return guard.round();

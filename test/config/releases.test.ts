@@ -46,24 +46,26 @@ async function fleet(size: number) {
 }
 
 it('goes to one, to a share and to all by itself', async () => {
-  const { quorate, having, judgeFor } = await fleet(4);
+  const { quorate, having, judgeFor, audited } = await fleet(4);
   const command = quorate(...`config release ${name} {"limit":2} --to 1,60% --for 1m --follow`.split(' '));
   for (const count of [1, 3]) {
     await having(count);
     await judgeFor(60_000);
   }
   await having(4);
+  expect(audited).toEqual(['config next', 'config finish']);
   const story = /version 2 goes to 1 of 4 now, 60 s later to 60 %, 60 s later to all\n.*\nrelease \d+: for all/;
   expect(await command).toEqual({ code: 0, output: expect.stringMatching(story) });
 });
 
 it('is taken back when who has it fails, and comes again only when told', async () => {
-  const { config, quorate, having, judgeFor, say } = await fleet(4);
+  const { config, quorate, having, judgeFor, say, audited } = await fleet(4);
   await config.release(name, { limit: 2 }, { steps: [{ expressions: ['instance=w2'] }] });
   expect(await having(1)).toMatchObject([{ id: 'w2' }]);
   say('w2', 'FAILING');
   await judgeFor(10_000);
   await having(0);
+  expect(audited).toEqual(['config back']);
   expect((await quorate('config', 'history', name)).output).toContain(
     'taken back after 20 s: 1 of 1 that had it FAILING, 0 of 3 others (prod/web/w2: NOT_SERVING)',
   );
