@@ -3,7 +3,7 @@
 import { QuorateError } from '../base/errors.js';
 import type { ConfigChangeIn } from '../proto/quorate.js';
 import { content, list, wrong } from './checks.js';
-import type { PublishChange, PublishOptions, PutOptions } from './config.js';
+import type { InsistOptions, MutationOptions, PublishChange, PublishOptions, PutOptions } from './config.js';
 import type { Connection } from './connection.js';
 import { type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
 import { layeringMessage } from './layers.js';
@@ -12,6 +12,13 @@ export function publishRequest(connection: Connection, changes: readonly Publish
   return {
     changes: list(changes, 'changes').map(changeMessage),
     preconditions: options?.preconditions?.map(({ name, version }) => ({ ...refOf(name), version })),
+    ...mutationFields(connection, options),
+  };
+}
+
+/** What every request has that changes documents. */
+export function mutationFields(connection: Connection, options?: MutationOptions & InsistOptions) {
+  return {
     author: options?.author,
     comment: options?.comment,
     replace: options?.replace,

@@ -21,7 +21,7 @@ import type { Place } from './binding/document-tree.js';
 import { SecretReferences } from './binding/secret-references.js';
 import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js';
 import { type Content, content, jsonContent, list, text, wrong } from './checks.js';
-import { bytesOf, invalidName, needsNewMembers, publishRequest, refOf } from './config-changes.js';
+import { bytesOf, invalidName, mutationFields, needsNewMembers, publishRequest, refOf } from './config-changes.js';
 import { type ConfigSelection, ConfigSource, configViewModel } from './config-watch.js';
 import type { Connection } from './connection.js';
 import type { ForAllOption } from './consumer.js';
@@ -199,11 +199,7 @@ export class ConfigClient {
       ...layeringMessage(options),
       contentType,
       ifVersion: options?.ifVersion,
-      author: options?.author,
-      comment: options?.comment,
-      replace: options?.replace,
-      again: options?.again,
-      requestId: this.connection.nextRequestId(),
+      ...mutationFields(this.connection, options),
     };
     const send = () => waitingCall(this.connection, procedures.put, request, options);
     if (!options || !needsNewMembers(options)) return send();
@@ -240,11 +236,7 @@ export class ConfigClient {
       namespace: ref.namespace,
       key: ref.key,
       ifVersion: options?.ifVersion,
-      author: options?.author,
-      comment: options?.comment,
-      replace: options?.replace,
-      again: options?.again,
-      requestId: this.connection.nextRequestId(),
+      ...mutationFields(this.connection, options),
     };
     return waitingCall(this.connection, procedures.delete, request, options);
   }
@@ -373,11 +365,7 @@ export class ConfigClient {
       key: ref.key,
       toVersion,
       ifVersion: options?.ifVersion,
-      author: options?.author,
-      comment: options?.comment,
-      replace: options?.replace,
-      again: options?.again,
-      requestId: this.connection.nextRequestId(),
+      ...mutationFields(this.connection, options),
     };
     return waitingCall(this.connection, procedures.rollback, request, options);
   }

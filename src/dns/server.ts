@@ -12,7 +12,7 @@ import type { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { plainAddress } from '../auth/origin.js';
 import type { Address } from '../base/address.js';
 import { formatAddress, parseAddress } from '../base/address.js';
-import { asBuffer } from '../base/bytes.js';
+import { decodeJson } from '../base/bytes.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { portError } from '../base/port-error.js';
@@ -145,8 +145,7 @@ export class DnsServer {
   private nodeOf(name: string, filter: ReadFilter): Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined {
     const { machine, members } = this.options.replica;
     const version = current(machine, nodeKey(name));
-    if (version && this.follower.consul.showsNode(name, filter))
-      return JSON.parse(asBuffer(version.value).toString()) as NodeRecord;
+    if (version && this.follower.consul.showsNode(name, filter)) return decodeJson<NodeRecord>(version.value);
     const member = members.find((each) => each.name.toLowerCase() === name);
     const address = member && parseAddress(member.clientAddress);
     const toRead = need.service('read', this.options.consul.namespace, membersService);

@@ -1,7 +1,15 @@
 /** A consumer: a program that says who it is when it reads documents, so that releases can choose it. */
-import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
-import { checkInstanceId, checkLabel, checkNamespace, checkNotNegative, checkServiceName, shown } from './validate.js';
+import {
+  checkAtMost,
+  checkInstanceId,
+  checkLabel,
+  checkNamespace,
+  checkNotNegative,
+  checkServiceName,
+  invalidField,
+  shown,
+} from './validate.js';
 
 /** Texts are empty where it has said nothing. */
 export interface Consumer {
@@ -26,7 +34,7 @@ export function checkConsumer(consumer: Consumer | null | undefined): Consumer |
   if (!consumer) return undefined;
   const { name, service, instance, zone, version, holds } = consumer;
   checkSize(consumer);
-  if (name === '' && instance === '') refuse('consumer', 'must have a name, or a service and an instance');
+  if (name === '' && instance === '') throw invalidField('consumer', 'must have a name, or a service and an instance');
   if (service !== '' || instance !== '') checkService(service);
   if (instance !== '') checkInstanceId(instance, 'consumer.instance');
   checkLabel(name, 'consumer.name');
@@ -39,7 +47,7 @@ export function checkConsumer(consumer: Consumer | null | undefined): Consumer |
 function checkService(path: string): void {
   const field = 'consumer.service';
   const slash = path.indexOf('/');
-  if (slash < 0) refuse(field, `${shown(path)} must be namespace/service`);
+  if (slash < 0) throw invalidField(field, `${shown(path)} must be namespace/service`);
   checkNamespace(path.slice(0, slash), field);
   checkServiceName(path.slice(slash + 1), field);
 }
@@ -54,10 +62,3 @@ function checkSize({ name, service, instance, zone, version, labels, holds }: Co
 }
 
 /** @throws QuorateError INVALID_FIELD */
-export function checkAtMost(field: string, count: number, unit: string, most: number): void {
-  if (count > most) refuse(field, `of ${count} ${unit} must have at most ${most}`);
-}
-
-function refuse(field: string, rule: string): never {
-  throw new QuorateError('INVALID_FIELD', `${field} ${rule}`, { field });
-}

@@ -3,7 +3,7 @@ import { QuorateError } from '../base/errors.js';
 import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
 import type { HealthCheck } from '../proto/quorate.js';
-import { checkLabel, checkPort, checkSpan, shown } from './validate.js';
+import { checkLabel, checkPort, checkSpan, invalidField, shown } from './validate.js';
 
 /** What a check uses that leaves it to us. */
 export const checkDefaults = { intervalMs: 10_000, timeoutMs: 2_000, rise: 2, fall: 3, path: '/' } as const;
@@ -25,13 +25,13 @@ const pathPattern = /^\/[\x21-\x7e]*$/;
 /** @throws QuorateError INVALID_FIELD for checks that cannot be carried out */
 export function checkChecks(checks: readonly HealthCheck[], field: string): void {
   if (checks.length > limits.checksPerInstance)
-    throw invalid(field, `of ${checks.length} entries must have at most ${limits.checksPerInstance}`);
+    throw invalidField(field, `of ${checks.length} entries must have at most ${limits.checksPerInstance}`);
   for (const [position, check] of checks.entries()) checkOne(check, `${field}[${position}]`);
 }
 
 function checkOne(check: HealthCheck, field: string): void {
   const { grpc, http, tcp } = check;
-  if (!grpc && !http && !tcp) throw invalid(field, 'must be a grpc, an http or a tcp check');
+  if (!grpc && !http && !tcp) throw invalidField(field, 'must be a grpc, an http or a tcp check');
   if (grpc) checkLabel(grpc.service, `${field}.grpc.service`);
   if (http) checkPath(http.path, `${field}.http.path`);
   checkPort(check.port, `${field}.port`);
@@ -53,14 +53,10 @@ export function checkChecksAreKnown(checks: readonly HealthCheck[], level: numbe
 /** The path goes into the first line of a request as it is. */
 function checkPath(path: string, field: string): void {
   if (path !== '' && (path.length > limits.checkPathLength || !pathPattern.test(path)))
-    throw invalid(
+    throw invalidField(
       field,
       `${shown(path)} must begin with / and have at most ${limits.checkPathLength} printable ASCII characters without blanks`,
     );
-}
-
-function invalid(field: string, rule: string): QuorateError {
-  return new QuorateError('INVALID_FIELD', `${field} ${rule}`, { field });
 }
 
 /** What is stored of a check that was let in: fields in number order, defaults filled in. */

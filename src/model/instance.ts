@@ -1,6 +1,6 @@
 /** Registered instances in their two forms: the proto3 JSON that the key space holds, and the message of the API. */
 import { AssertionFailure } from '../base/assert.js';
-import { asBuffer } from '../base/bytes.js';
+import { decodeJson } from '../base/bytes.js';
 import { Health } from '../proto/gen/quorate/v1/Health.js';
 import { InstanceStatus } from '../proto/gen/quorate/v1/InstanceStatus.js';
 import type { StatusMark__Output as StatusMark } from '../proto/gen/quorate/v1/StatusMark.js';
@@ -174,7 +174,7 @@ export function isUsable({ status, health }: Pick<Instance, 'status' | 'health'>
 
 function parse({ key, value }: KeyVersion): InstanceJson {
   try {
-    return JSON.parse(asBuffer(value).toString()) as InstanceJson;
+    return decodeJson<InstanceJson>(value);
   } catch (cause) {
     throw new AssertionFailure(`the value of ${key} is not JSON, though only the registry writes it: ${String(cause)}`);
   }

@@ -2,7 +2,7 @@
  * Changes that wait for approvals, for a time, or both: JSON at `/quorate/proposal/{namespace}/{id, 16 digits}`, and the content of its n-th change at `…/{n}`.
  * What is proposed never changes: an amendment is another proposal, so an approval of an id is one of those bytes, base versions, times and steps.
  */
-import { asBuffer } from '../base/bytes.js';
+import { asBuffer, decodeJson } from '../base/bytes.js';
 import type { Key, Principal, Revision } from '../base/ids.js';
 import type { DocumentName } from './config-keys.js';
 import { allNames, type Need, need, type VerbOf } from './grant.js';
@@ -80,7 +80,7 @@ export function proposalIdOf(key: Key): number | undefined {
 }
 
 export function parseProposal(record: Uint8Array): Proposal {
-  return JSON.parse(asBuffer(record).toString()) as Proposal;
+  return decodeJson<Proposal>(record);
 }
 
 /** A line of JSON, then the bytes. */

@@ -2,7 +2,7 @@
  * A release: changes of one namespace that go to some consumers first, and then to all or back. It is JSON at
  * `/quorate/release/{namespace}/{id, 16 digits}`; its contents are history records that name it. The documents themselves stay as they are until it is for all.
  */
-import { asBuffer } from '../base/bytes.js';
+import { decodeJson } from '../base/bytes.js';
 import type { Key } from '../base/ids.js';
 import { type Metadata, metadataFilter } from './expression.js';
 
@@ -103,7 +103,7 @@ export function releaseRecord(release: Release): Uint8Array {
 }
 
 export function parseRelease(record: Uint8Array): Release {
-  return JSON.parse(asBuffer(record).toString('utf8')) as Release;
+  return decodeJson<Release>(record);
 }
 
 /** It has not ended. */

@@ -1,6 +1,6 @@
 /** Settings of services in their two forms: the proto3 JSON that the key space holds, and the message of the API. */
 import { AssertionFailure } from '../base/assert.js';
-import { asBuffer } from '../base/bytes.js';
+import { decodeJson } from '../base/bytes.js';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { ServiceSettings } from '../proto/quorate.js';
@@ -89,7 +89,7 @@ export function settingsFromVersion(namespace: string, name: string, version: Ke
 
 function parse({ key, value }: KeyVersion): SettingsJson {
   try {
-    return JSON.parse(asBuffer(value).toString()) as SettingsJson;
+    return decodeJson<SettingsJson>(value);
   } catch (cause) {
     throw new AssertionFailure(`the value of ${key} is not JSON, though only the registry writes it: ${String(cause)}`);
   }

@@ -22,6 +22,15 @@ export function shown(value: string): string {
     : `${JSON.stringify(value.slice(0, shownLength))}… (${value.length} characters)`;
 }
 
+/** @param rule completes "FIELD …" */
+export function invalidField(field: string, rule: string): QuorateError {
+  return new QuorateError('INVALID_FIELD', `${field} ${rule}`, { field });
+}
+
+export function checkAtMost(field: string, count: number, unit: string, most: number): void {
+  if (count > most) throw invalidField(field, `of ${count} ${unit} must have at most ${most}`);
+}
+
 function refuse(reason: Reason, field: string, value: string, rule: string): never {
   throw new QuorateError(reason, `${field} ${value} ${rule}`, { field });
 }

@@ -4,7 +4,7 @@ import { since } from '../../base/levels.js';
 import type { AuditHead } from '../../model/audit-head.js';
 import { need } from '../../model/grant.js';
 import { failure } from '../failure.js';
-import type { CommandType } from './command-type.js';
+import { asJson, type CommandType } from './command-type.js';
 
 /** The log has it as JSON: the names of the fields are part of the format. */
 export interface AuditHeadsCommand {
@@ -19,8 +19,7 @@ export interface AuditHeadsCommand {
 }
 
 export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
-  toMessage: (command) => ({ json: JSON.stringify(command) }),
-  fromMessage: ({ json }) => JSON.parse(json) as AuditHeadsCommand,
+  ...asJson,
   lacks: () => need.admin,
   apply({ auth: { auditHeads: kept }, level, principal }, { member, heads, oldest, gone }) {
     if (level < since.users) return failure('LEVEL_NOT_KNOWN', 'the audit needs all members to know it');

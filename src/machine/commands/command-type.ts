@@ -30,6 +30,12 @@ export interface CommandType<K extends Kind, C> {
   growth(keys: KeySpace, command: C): Growth;
 }
 
+/** For commands that the log has as JSON: the names of their fields are part of the format. */
+export const asJson = {
+  toMessage: (command: object) => ({ json: JSON.stringify(command) }),
+  fromMessage: <C>({ json }: { readonly json: string }) => JSON.parse(json) as C,
+};
+
 export function isLive(keys: KeySpace, key: Parameters<typeof keys.index.get>[0]): boolean {
   return keys.index.get(key)?.live ?? false;
 }

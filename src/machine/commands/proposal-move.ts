@@ -13,7 +13,7 @@ import { reviewNeedsUsers } from '../config/review.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import type { CommandType } from './command-type.js';
+import { asJson, type CommandType } from './command-type.js';
 
 export type ProposalMove =
   | { readonly move: 'approve' }
@@ -33,8 +33,7 @@ export type ProposalMoveCommand = ProposalMove & {
 type Moved = number[] | ErrorResult;
 
 export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
-  toMessage: (command) => ({ json: JSON.stringify(command) }),
-  fromMessage: ({ json }) => JSON.parse(json) as ProposalMoveCommand,
+  ...asJson,
   lacks(rights, { id, move }, { proposals }) {
     if (move === 'due') return need.admin;
     const proposal = proposals.get(id);

@@ -3,7 +3,7 @@ import { need } from '../../model/grant.js';
 import { type NamespaceSettings, namespaceKey } from '../../model/namespace-settings.js';
 import { checkApprovals } from '../config/review.js';
 import { failure } from '../failure.js';
-import { type CommandType, isLive } from './command-type.js';
+import { asJson, type CommandType, isLive } from './command-type.js';
 
 /** The log has it as JSON: the names of the fields are part of the format. */
 export interface PutNamespaceCommand {
@@ -14,8 +14,7 @@ export interface PutNamespaceCommand {
 }
 
 export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
-  toMessage: (command) => ({ json: JSON.stringify(command) }),
-  fromMessage: ({ json }) => JSON.parse(json) as PutNamespaceCommand,
+  ...asJson,
   lacks: () => need.admin,
   apply(parts, { namespace, change }) {
     const { keys, rules, level } = parts;

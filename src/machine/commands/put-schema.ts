@@ -10,7 +10,7 @@ import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { lastChangeIn } from '../range.js';
 import type { ErrorResult } from '../types.js';
-import { type CommandType, isLive } from './command-type.js';
+import { asJson, type CommandType, isLive } from './command-type.js';
 
 /** The log has it as JSON: the names of the fields are part of the format. */
 export interface PutSchemaCommand extends SchemaName {
@@ -22,8 +22,7 @@ export interface PutSchemaCommand extends SchemaName {
 }
 
 export const putSchema: CommandType<'putSchema', PutSchemaCommand> = {
-  toMessage: (command) => ({ json: JSON.stringify(command) }),
-  fromMessage: ({ json }) => JSON.parse(json) as PutSchemaCommand,
+  ...asJson,
   lacks: (rights, command) => rights.lacks(coveredBy('write', command)),
   apply(parts, command) {
     const { namespace, pattern, text } = command;

@@ -8,7 +8,7 @@ import { BAD_JUDGEMENTS, JUDGED_GAP_MS, UNSURE_MS } from '../bounds.js';
 import { goOn, hold, type Mover, raiseLimit, takeBack } from '../config/release-moves.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
-import type { CommandType } from './command-type.js';
+import { asJson, type CommandType } from './command-type.js';
 
 /** The log has it as JSON: the names of the fields are part of the format. */
 export interface ReleaseJudgeCommand {
@@ -27,8 +27,7 @@ export interface ReleaseJudgeCommand {
 }
 
 export const releaseJudge: CommandType<'releaseJudge', ReleaseJudgeCommand> = {
-  toMessage: (command) => ({ json: JSON.stringify(command) }),
-  fromMessage: ({ json }) => JSON.parse(json) as ReleaseJudgeCommand,
+  ...asJson,
   apply(parts, command) {
     if (parts.level < since.releaseGuard) return failure('LEVEL_NOT_KNOWN', 'the guard needs all members to know it');
     if (parts.principal !== MEMBER) return failure('PERMISSION_DENIED', 'only members judge releases');

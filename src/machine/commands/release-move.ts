@@ -4,7 +4,7 @@ import type { Rights } from '../../model/rights.js';
 import { finish, goOn, hold, takeBack } from '../config/release-moves.js';
 import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
-import type { CommandType } from './command-type.js';
+import { asJson, type CommandType } from './command-type.js';
 
 /** The log has it as JSON: the names of the fields are part of the format. */
 export interface ReleaseMoveCommand {
@@ -21,8 +21,7 @@ export interface ReleaseMoveCommand {
 }
 
 export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
-  toMessage: (command) => ({ json: JSON.stringify(command) }),
-  fromMessage: ({ json }) => JSON.parse(json) as ReleaseMoveCommand,
+  ...asJson,
   apply(parts, { namespace, id, move, ifStep, limit, author, comment }) {
     const release = parts.releases.get(namespace, id);
     if (!release) return releaseNotFound(namespace, id);

@@ -12,7 +12,7 @@ import {
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { Result } from '../types.js';
-import type { CommandType } from './command-type.js';
+import { asJson, type CommandType } from './command-type.js';
 
 /** The log has it as JSON: the names of the fields are part of the format. */
 export type SecretKeysCommand = { readonly kind: 'secretKeys' } & (
@@ -22,8 +22,7 @@ export type SecretKeysCommand = { readonly kind: 'secretKeys' } & (
 );
 
 export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
-  toMessage: (command) => ({ json: JSON.stringify(command) }),
-  fromMessage: ({ json }) => JSON.parse(json) as SecretKeysCommand,
+  ...asJson,
   /** The first data key of a namespace comes with its first secret. */
   lacks: (rights, command) =>
     command.action === 'add' && command.key.number === 1

@@ -1,6 +1,6 @@
 /** Releases, now and as of a revision. Derived from their records in the key space. */
 
-import { asBuffer } from '../../base/bytes.js';
+import { decodeJson } from '../../base/bytes.js';
 import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { RecentMap } from '../../base/recent-map.js';
@@ -123,7 +123,7 @@ export class ReleaseTable {
   /** The guard's last one. */
   judgementOf(release: Release): Judgement | undefined {
     const entry = this.keys.index.get(judgementKey(release));
-    return entry?.live ? (JSON.parse(asBuffer(this.keys.newest(entry).value).toString()) as Judgement) : undefined;
+    return entry?.live ? decodeJson<Judgement>(this.keys.newest(entry).value) : undefined;
   }
 
   /** Kept versions that a guard has taken back, rising. */

@@ -1,5 +1,5 @@
 /** Which schemas, layers and settings apply to a document. Derived from their records, so that a publication to which none apply reads none. */
-import { asBuffer } from '../../base/bytes.js';
+import { decodeJson } from '../../base/bytes.js';
 import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../../base/ids.js';
 import { RESERVED_ROOT } from '../../base/ranges.js';
 import { type DocumentName, fullName, splitNamespace } from '../../model/config-keys.js';
@@ -94,9 +94,9 @@ export class ConfigRules {
   private note(key: Key, value: Uint8Array | undefined, revision: Revision): void {
     if (key.startsWith(SCHEMA_ROOT)) this.noteSchema(key.slice(SCHEMA_ROOT.length), value && revision);
     else if (key.startsWith(LAYERS_ROOT))
-      this.noteLayers(key.slice(LAYERS_ROOT.length), value && parsed<Layer[]>(value), revision);
+      this.noteLayers(key.slice(LAYERS_ROOT.length), value && decodeJson<Layer[]>(value), revision);
     else if (key.startsWith(NAMESPACE_ROOT) && value) {
-      const settings = { ...defaultNamespaceSettings, ...parsed<NamespaceSettings>(value) };
+      const settings = { ...defaultNamespaceSettings, ...decodeJson<NamespaceSettings>(value) };
       this.namespaces.set(key.slice(NAMESPACE_ROOT.length), { settings, revision });
     }
   }
@@ -130,8 +130,4 @@ export class ConfigRules {
       if (dependents?.size === 0) this.dependents.delete(layer);
     }
   }
-}
-
-function parsed<T>(json: Uint8Array): T {
-  return JSON.parse(asBuffer(json).toString()) as T;
 }

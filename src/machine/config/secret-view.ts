@@ -1,4 +1,4 @@
-import { asBuffer } from '../../base/bytes.js';
+import { decodeJson } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { prefixEnd } from '../../base/ranges.js';
 import {
@@ -62,6 +62,6 @@ export class SecretView {
 
   private read<Record>(key: Key): Record | undefined {
     const entry = this.keys.index.get(key);
-    return entry?.live ? JSON.parse(asBuffer(this.keys.newest(entry).value).toString()) : undefined;
+    return entry?.live ? decodeJson(this.keys.newest(entry).value) : undefined;
   }
 }

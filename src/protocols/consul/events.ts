@@ -1,7 +1,7 @@
 /** Events that clients send each other; the last ones are kept. */
 
 import { createHash, randomUUID } from 'node:crypto';
-import { asBuffer } from '../../base/bytes.js';
+import { decodeJson } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { rangeQuery } from '../../instances/range-query.js';
@@ -33,7 +33,7 @@ function eventsIn(machine: Machine): readonly { readonly key: Key; readonly even
   const { items } = machine.range(
     rangeQuery(all.key, all.end, { revision: machine.revision, limit: 0, keysOnly: false }),
   );
-  return items.map(({ key, value }) => ({ key, event: JSON.parse(asBuffer(value).toString()) as Event }));
+  return items.map(({ key, value }) => ({ key, event: decodeJson<Event>(value) }));
 }
 
 function onFire(request: ConsulRequest): void {

@@ -4,7 +4,7 @@
  */
 
 import { randomBytes, randomUUID } from 'node:crypto';
-import { asBuffer } from '../../base/bytes.js';
+import { decodeJson } from '../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE, type Principal, type Revision } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { rangeQuery } from '../../instances/range-query.js';
@@ -44,7 +44,7 @@ const uuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 export const allSessions = prefixRange(sessionRoot as Key);
 
 export function parseSession(version: KeyVersion): SessionRecord {
-  return JSON.parse(asBuffer(version.value).toString()) as SessionRecord;
+  return decodeJson<SessionRecord>(version.value);
 }
 
 export function newSessionId(): string {

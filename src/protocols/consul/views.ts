@@ -1,5 +1,5 @@
 /** What clients see of instances, whoever has registered them: a service of a node, with checks. */
-import { asBuffer } from '../../base/bytes.js';
+import { decodeJson } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
 import type { Machine } from '../../machine/machine.js';
@@ -119,7 +119,7 @@ const alive: Omit<CheckRecord, 'changedAtMs'> = {
 };
 
 export function nodeOfVersion(version: KeyVersion): NodeView {
-  const record = JSON.parse(asBuffer(version.value).toString()) as NodeRecord;
+  const record = decodeJson<NodeRecord>(version.value);
   return nodeOfRecord(record, version.createRevision, version.modRevision);
 }
 

@@ -6,7 +6,7 @@ import { limits } from '../../base/limits.js';
 import type { Command } from '../../machine/commands/all.js';
 import type { ConfigPublishCommand } from '../../machine/commands/config-publish.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
-import { checkComment, checkLabel, checkLease, checkStream } from '../../model/validate.js';
+import { checkComment, checkLabel, checkLease, checkStream, invalidField } from '../../model/validate.js';
 import { BulkFields, bulkActions, operationsTag, reading } from '../../proto/bulk-fields.js';
 import { encodeOperation, packBulk, publicationToWire, refusalToWire } from '../../replica/bulk-codec.js';
 import { changeOf, contentOf } from './config-publish.js';
@@ -98,9 +98,10 @@ class PacketReader {
     this.endSlice();
     const { count, pieces } = this;
     checkStream(stream);
-    if (first < 1) throw wrong('first', `${first} must be 1 or more`);
-    if (acknowledged < 0 || acknowledged >= first) throw wrong('acknowledged', `${acknowledged} must be below first`);
-    if (count === 0) throw wrong('operations', 'is empty');
+    if (first < 1) throw invalidField('first', `${first} must be 1 or more`);
+    if (acknowledged < 0 || acknowledged >= first)
+      throw invalidField('acknowledged', `${acknowledged} must be below first`);
+    if (count === 0) throw invalidField('operations', 'is empty');
     checkLabel(author, 'author');
     checkComment(comment);
     this.checkSize();
@@ -165,7 +166,7 @@ class PacketReader {
   private change(): Buffer {
     const { action, keyStart, keyEnd, valueStart, valueEnd, namespace, contentType, ifVersion } = this.fields;
     if (action !== bulkActions.publish && action !== bulkActions.unpublish)
-      throw wrong('action', `${action} is no action`);
+      throw invalidField('action', `${action} is no action`);
     const value = this.request.subarray(valueStart, valueEnd);
     const content = action === bulkActions.publish ? contentOf(value, contentType, '') : 'delete';
     const key = this.request.toString('utf8', keyStart, keyEnd);
@@ -196,10 +197,6 @@ class PacketReader {
         { field: 'operations' },
       );
   }
-}
-
-function wrong(field: string, rule: string): QuorateError {
-  return new QuorateError('INVALID_FIELD', `${field} ${rule}`, { field });
 }
 
 function putOf(key: Buffer, value: Buffer, lease: string): Command {

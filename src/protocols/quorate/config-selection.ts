@@ -5,9 +5,8 @@ import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import type { Span } from '../../instances/key-pages.js';
 import { configKey, configPrefix, historyPrefix } from '../../model/config-keys.js';
-import { checkAtMost } from '../../model/consumer.js';
 import { type Need, need } from '../../model/grant.js';
-import { checkConfigKey, checkConfigPrefix, checkNamespace } from '../../model/validate.js';
+import { checkAtMost, checkConfigKey, checkConfigPrefix, checkNamespace } from '../../model/validate.js';
 import type { WatchConfigRequest } from '../../proto/quorate.js';
 
 export interface ConfigSelection {

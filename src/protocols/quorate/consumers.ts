@@ -5,9 +5,9 @@ import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { joinedUptake, lastMove, type UptakeQuery } from '../../config/uptake.js';
 import type { DocumentName } from '../../model/config-keys.js';
-import { checkAtMost } from '../../model/consumer.js';
 import { allNames, type Need, need } from '../../model/grant.js';
 import {
+  checkAtMost,
   checkConfigKey,
   checkLabel,
   checkLimit,

@@ -1,11 +1,19 @@
 /** The rollout of a release, from and to its message. */
 import { formatDuration } from '../../base/duration.js';
-import { QuorateError } from '../../base/errors.js';
+import type { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { metadataFilter } from '../../model/expression.js';
 import type { Audience, Step } from '../../model/release.js';
 import type { Rollout } from '../../model/rollout.js';
-import { checkLabel, checkNamespace, checkNotNegative, checkServiceName, shown } from '../../model/validate.js';
+import {
+  checkAtMost,
+  checkLabel,
+  checkNamespace,
+  checkNotNegative,
+  checkServiceName,
+  invalidField,
+  shown,
+} from '../../model/validate.js';
 import type { RolloutIn, Rollout as RolloutMessage } from '../../proto/release.js';
 
 type StepMessage = RolloutMessage['steps'][number];
@@ -19,12 +27,12 @@ const defaultSteps: readonly StepMessage[] = [
 /** With its defaults filled in. @throws QuorateError INVALID_FIELD, INVALID_NAME */
 export function rolloutOf(message: RolloutMessage | null): Rollout {
   const { steps: given = [], byHand = false, acceptRefusals = 0 } = message ?? {};
-  checkCount(given, 'steps', limits.stepsPerRelease);
+  checkAtMost('steps', given.length, 'entries', limits.stepsPerRelease);
   checkNotNegative(acceptRefusals, 'accept_refusals');
   if (byHand && acceptRefusals > 0) throw needsGuard('accept_refusals');
   const steps = (given.length > 0 ? given : defaultSteps).map((step, i) => stepOf(step, byHand, `steps[${i}]`));
   const bytes = Buffer.byteLength(JSON.stringify(steps));
-  if (bytes > limits.rolloutBytes) throw invalid('steps', `of ${bytes} bytes must have at most ${limits.rolloutBytes}`);
+  checkAtMost('steps', bytes, 'bytes', limits.rolloutBytes);
   return { steps, guard: byHand ? undefined : { acceptRefusals } };
 }
 
@@ -43,15 +51,16 @@ export function rolloutMessage({ steps, guard }: Rollout): RolloutIn {
 }
 
 function stepOf({ who, count, percent, by, forMs }: StepMessage, byHand: boolean, field: string): Step {
-  if (count !== undefined && percent !== undefined) throw invalid(field, 'must have a count or a percent, not both');
-  if (count !== undefined && count < 1) throw invalid(`${field}.count`, `${count} must be 1 or more`);
+  if (count !== undefined && percent !== undefined)
+    throw invalidField(field, 'must have a count or a percent, not both');
+  if (count !== undefined && count < 1) throw invalidField(`${field}.count`, `${count} must be 1 or more`);
   if (percent !== undefined && (percent < 1 || percent > 100))
-    throw invalid(`${field}.percent`, `${percent} must be 1 to 100`);
+    throw invalidField(`${field}.percent`, `${percent} must be 1 to 100`);
   checkLabel(by, `${field}.by`);
   if (byHand && forMs !== 0) throw needsGuard(`${field}.for_ms`);
   if (forMs !== 0 && (forMs < limits.leastStepMs || forMs > limits.mostStepMs)) {
     const [given, least, most] = [forMs, limits.leastStepMs, limits.mostStepMs].map(formatDuration);
-    throw invalid(field, `of ${given} must last ${least} to ${most}`);
+    throw invalidField(field, `of ${given} must last ${least} to ${most}`);
   }
   return {
     who: audienceOf(who, `${field}.who`),
@@ -65,7 +74,7 @@ function stepOf({ who, count, percent, by, forMs }: StepMessage, byHand: boolean
 function audienceOf(who: StepMessage['who'], field: string): Audience {
   const checked = (name: keyof Audience, check: (value: string, field: string) => void): readonly string[] => {
     const values = who?.[name] ?? [];
-    checkCount(values, `${field}.${name}`, limits.conditionsPerAudience);
+    checkAtMost(`${field}.${name}`, values.length, 'entries', limits.conditionsPerAudience);
     for (const value of values) check(value, `${field}.${name}`);
     return values;
   };
@@ -79,19 +88,11 @@ function audienceOf(who: StepMessage['who'], field: string): Audience {
 
 function checkService(name: string, field: string): void {
   const slash = name.indexOf('/');
-  if (slash < 0) throw invalid(field, `${shown(name)} must be namespace/service`);
+  if (slash < 0) throw invalidField(field, `${shown(name)} must be namespace/service`);
   checkNamespace(name.slice(0, slash), field);
   checkServiceName(name.slice(slash + 1), field);
 }
 
-function checkCount(list: readonly unknown[], field: string, most: number): void {
-  if (list.length > most) throw invalid(field, `of ${list.length} entries must have at most ${most}`);
-}
-
 function needsGuard(field: string): QuorateError {
-  return invalid(field, 'is for the guard, and a release by hand has none');
-}
-
-function invalid(field: string, rule: string): QuorateError {
-  return new QuorateError('INVALID_FIELD', `${field} ${rule}`, { field });
+  return invalidField(field, 'is for the guard, and a release by hand has none');
 }

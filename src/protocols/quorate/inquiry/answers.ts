@@ -1,4 +1,4 @@
-import { asBuffer } from '../../../base/bytes.js';
+import { decodeJson } from '../../../base/bytes.js';
 import { ownPlaces, ownWatches } from '../../../config/census.js';
 import { ownUptake } from '../../../config/uptake.js';
 import type { HealthChecks } from '../../../health/health-checks.js';
@@ -34,7 +34,7 @@ export function answerInquiries(calls: Calls, checks: Pick<HealthChecks, 'lastPr
   const answer = <T extends Topic>({ topic, question }: Inquiry<T>) => answerers[topic](question);
   replica.inquiries.answer = async (data) => {
     try {
-      return encodeJson(await answer(JSON.parse(asBuffer(data).toString()) as Inquiry));
+      return encodeJson(await answer(decodeJson<Inquiry>(data)));
     } catch (thrown) {
       // A bug goes into the log. To the one who asks, a member that cannot answer is silent.
       calls.errorOf(thrown, 'an inquiry');

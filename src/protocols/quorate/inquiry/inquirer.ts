@@ -1,4 +1,4 @@
-import { asBuffer } from '../../../base/bytes.js';
+import { decodeJson } from '../../../base/bytes.js';
 import type { MemberId } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { SharedWork } from '../../../base/shared-work.js';
@@ -53,6 +53,6 @@ export class Inquirer<T extends Topic> {
   private async ask(member: MemberId, question: Questions[T]): Promise<Answers[T] | null> {
     const inquiry: Inquiry<T> = { topic: this.topic, question };
     const data = await this.replica.inquiries.ask(member, encodeJson(inquiry), this.waitMs);
-    return data ? JSON.parse(asBuffer(data).toString()) : null;
+    return data ? decodeJson(data) : null;
   }
 }

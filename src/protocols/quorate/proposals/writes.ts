@@ -12,21 +12,21 @@ import type { Publication } from '../../../model/publication.js';
 import { NO_PLACE } from '../../../model/release.js';
 import type { ReleasePlan } from '../../../model/rollout.js';
 import { isSecret } from '../../../model/secret.js';
-import { checkLabel, checkRequestId } from '../../../model/validate.js';
+import { checkLabel, checkRequestId, invalidField } from '../../../model/validate.js';
 import type { ApproveRequest, ProposeRequest, WithdrawRequest } from '../../../proto/proposal.js';
 import { atLevel } from '../../../server/level.js';
 import { checkProvenance, labelOf, wishedAgain, wishOf } from '../config-publish.js';
 import { censusOf } from '../inquiry/census.js';
 import { rolloutOf } from '../release-rollout.js';
 import { type ProposalCall, proposalOf, replyWith } from './reads.js';
-import { invalid, noTerms, termsOf } from './terms.js';
+import { noTerms, termsOf } from './terms.js';
 
 export function onPropose(request: ProposeRequest, call: ProposalCall): void {
   checkProvenance(request);
   const isRenewal = request.replaces !== 0 && request.changes.length === 0;
   const wish = isRenewal ? undefined : wishOf({ changes: request.changes, preconditions: [] });
   if (new Set(wish?.changes.map(({ namespace }) => namespace)).size > 1)
-    throw invalid('changes', 'of a proposal must be of one namespace');
+    throw invalidField('changes', 'of a proposal must be of one namespace');
   call.require(...needsFor(request.override ? 'override' : 'write', wish));
   atLevel(call, since.proposals, () =>
     call.readAt(undefined, (machine) => {
