@@ -8,7 +8,7 @@ import type { ConsumerState, HeldBack, Uptake } from '../proto/consumer.js';
 import type { Replica } from '../replica/types.js';
 import { actsBy } from '../watch/subscribers.js';
 import { type Documents, isOfDocuments, type Subscription } from '../watch/subscriptions.js';
-import { choose } from './given.js';
+import { choose } from './releases/given.js';
 
 export interface UptakeQuery {
   readonly documents: readonly DocumentName[];

@@ -43,13 +43,13 @@ import { serveAudit } from './quorate/audit.js';
 import { serveUsers } from './quorate/auth.js';
 import { serveBulk } from './quorate/bulk.js';
 import { serveCluster } from './quorate/cluster.js';
-import { serveConfig } from './quorate/config.js';
-import { serveConfigRules } from './quorate/config-rules.js';
+import { serveConfig } from './quorate/config/config.js';
+import { serveProposals } from './quorate/config/proposals/proposals.js';
+import { serveReleases } from './quorate/config/releases/releases.js';
+import { serveConfigRules } from './quorate/config/rules.js';
+import { serveSecrets } from './quorate/config/secrets.js';
 import { answerInquiries } from './quorate/inquiry/answers.js';
-import { serveProposals } from './quorate/proposals/proposals.js';
 import { serveRegistry } from './quorate/registry.js';
-import { serveReleases } from './quorate/release.js';
-import { serveSecrets } from './quorate/secrets.js';
 import type { ZooKeeper } from './zookeeper/zookeeper.js';
 
 export interface ClientPortOptions {

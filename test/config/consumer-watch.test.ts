@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { present } from '../../src/base/assert.js';
 import { limits } from '../../src/base/limits.js';
-import { followersOf, ownPlaces, ownWatches } from '../../src/config/census.js';
-import { placeOf } from '../../src/config/place.js';
+import { followersOf, ownPlaces, ownWatches } from '../../src/config/releases/census.js';
+import { placeOf } from '../../src/config/releases/place.js';
 import { ownUptake } from '../../src/config/uptake.js';
 import { ReportRequest, type ReportRequestIn } from '../../src/proto/consumer.js';
 import type { WatchConfigRequestIn } from '../../src/proto/quorate.js';

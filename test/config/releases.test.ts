@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import type { ReleaseOptions } from '../../src/client/index.js';
-import { Tally } from '../../src/config/release-evidence.js';
+import { Tally } from '../../src/config/releases/evidence.js';
 import { instanceKey } from '../../src/model/registry-keys.js';
 import { KEYED_HASH } from '../../src/model/secret.js';
 import { ReleaseDriver } from '../machine/release-words.js';

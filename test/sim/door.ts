@@ -7,7 +7,7 @@ import {
   WatchRegistryRequest,
   type WatchRegistryRequestIn,
 } from '../../src/proto/quorate.js';
-import { watchConfig } from '../../src/protocols/quorate/watch-config.js';
+import { watchConfig } from '../../src/protocols/quorate/config/watch.js';
 import { progressClock } from '../../src/protocols/quorate/watch-progress.js';
 import { watchRegistry } from '../../src/protocols/quorate/watch-registry.js';
 import type { MemberReplica } from '../../src/replica/replica.js';

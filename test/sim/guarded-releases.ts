@@ -1,8 +1,8 @@
 /** One guarded release after the other, under the product's own guard. Its consumers are made up, and leaders die between two bad judgements. */
 import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
-import type { Census, Follower } from '../../src/config/census.js';
-import { ReleaseGuard } from '../../src/config/release-guard.js';
+import type { Census, Follower } from '../../src/config/releases/census.js';
+import { ReleaseGuard } from '../../src/config/releases/guard.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
 import { begin, step } from '../machine/release-words.js';
 import { guardedNamespace as namespace, stepMs } from './checkers/judgements.js';

@@ -9,7 +9,7 @@ import type { ConfigChange, Publication } from '../../model/publication.js';
 import { checkComment, checkLabel, checkLease, checkStream, invalidField } from '../../model/validate.js';
 import { BulkFields, bulkActions, operationsTag, reading } from '../../proto/bulk-fields.js';
 import { encodeOperation, packBulk, publicationToWire, refusalToWire } from '../../replica/bulk-codec.js';
-import { changeOf, contentOf } from './config-publish.js';
+import { changeOf, contentOf } from './config/publish.js';
 
 export interface BulkPacket {
   readonly stream: string;

@@ -1,7 +1,7 @@
 /** Watches as those of subscribers: listed for people, and waited for by drains. */
 
 import type { Revision } from '../../base/ids.js';
-import { concerns } from '../../config/given.js';
+import { concerns } from '../../config/releases/given.js';
 import { checkSubscriber } from '../../model/validate.js';
 import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';

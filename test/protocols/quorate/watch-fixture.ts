@@ -16,7 +16,7 @@ import {
   type WatchRegistryRequestIn,
   WatchRegistryResponse,
 } from '../../../src/proto/quorate.js';
-import { watchConfig } from '../../../src/protocols/quorate/watch-config.js';
+import { watchConfig } from '../../../src/protocols/quorate/config/watch.js';
 import { watchRegistry } from '../../../src/protocols/quorate/watch-registry.js';
 import type { MessageStream, Running } from '../../../src/server/message-stream.js';
 import type { StreamingCall } from '../../../src/server/streaming-call.js';

@@ -7,7 +7,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'Nobody leaves a running release.',
     edits: [
       {
-        file: 'src/config/place.ts',
+        file: 'src/config/releases/place.ts',
         find: '  if (consumer.holds.includes(release.id)) return release.id;\n',
         replace: '',
       },
@@ -20,7 +20,11 @@ export const readerBugs: readonly Mutant[] = [
     plants: 'What comes back after a release has the revision of its first publication.',
     why: 'Clients order by `since`, which never falls.',
     edits: [
-      { file: 'src/config/given.ts', find: 'Math.max(forAll.revision, takenBackAt)', replace: 'forAll.revision' },
+      {
+        file: 'src/config/releases/given.ts',
+        find: 'Math.max(forAll.revision, takenBackAt)',
+        replace: 'forAll.revision',
+      },
     ],
     seeds: 40,
     expect: ['readings', 'liveness'],
@@ -31,7 +35,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'No release is seen in part.',
     edits: [
       {
-        file: 'src/config/given.ts',
+        file: 'src/config/releases/given.ts',
         find: 'if (releases.length === 0) return page.keys;',
         replace: 'if (releases.length >= 0) return page.keys;',
       },
@@ -43,7 +47,7 @@ export const readerBugs: readonly Mutant[] = [
     name: 'reader-keeps-taken-back',
     plants: 'Who has a release is not told that it was taken back.',
     why: 'Who had it gets what the others have.',
-    edits: [{ file: 'src/config/release-changes.ts', find: ': entered !== undefined;', replace: ': false;' }],
+    edits: [{ file: 'src/config/releases/changes.ts', find: ': entered !== undefined;', replace: ': false;' }],
     seeds: 40,
     expect: ['readings', 'liveness'],
   },
@@ -53,7 +57,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'What a consumer has follows from the revision and its facts.',
     edits: [
       {
-        file: 'src/config/release-changes.ts',
+        file: 'src/config/releases/changes.ts',
         find: 'if (!consumer || after === 0) return true;',
         replace: 'if (!consumer || after >= 0) return true;',
       },
@@ -67,7 +71,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'Every member gives the same answer at the same revision.',
     edits: [
       {
-        file: 'src/config/release-changes.ts',
+        file: 'src/config/releases/changes.ts',
         find: 'standing(namespace, key, record.modRevision)',
         replace: 'standing(namespace, key)',
       },
@@ -81,7 +85,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'Who is not chosen sees the value for all.',
     edits: [
       {
-        file: 'src/protocols/quorate/watch-config.ts',
+        file: 'src/protocols/quorate/config/watch.ts',
         find: 'version.release === undefined',
         replace: 'version.version > 0',
       },

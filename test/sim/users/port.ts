@@ -13,7 +13,7 @@ import { serveLease } from '../../../src/protocols/etcd/lease.js';
 import { serveWatch } from '../../../src/protocols/etcd/watch.js';
 import { serveUsers } from '../../../src/protocols/quorate/auth.js';
 import { serveBulk } from '../../../src/protocols/quorate/bulk.js';
-import { serveConfig } from '../../../src/protocols/quorate/config.js';
+import { serveConfig } from '../../../src/protocols/quorate/config/config.js';
 import { serveRegistry } from '../../../src/protocols/quorate/registry.js';
 import type { MemberReplica } from '../../../src/replica/replica.js';
 import { Calls } from '../../../src/server/calls.js';

@@ -1,9 +1,9 @@
 import type { NamespaceSettings, SchemaSummary } from '../../../api/config-rules.js';
 import { present } from '../../../base/assert.js';
 import { configRulesService, type NamespaceResponse, parts, schemaService } from '../../../proto/config-rules.js';
-import { onGetSource } from '../config-source.js';
-import { onGetNamespace, onPutNamespace } from '../namespace-settings.js';
-import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from '../schemas.js';
+import { onGetNamespace, onPutNamespace } from '../config/namespace-settings.js';
+import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from '../config/schemas.js';
+import { onGetSource } from '../config/source.js';
 import { bytesFrom, readOf, written } from './fields.js';
 import { native, type RouteHandlers } from './router.js';
 

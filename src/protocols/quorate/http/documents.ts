@@ -14,8 +14,8 @@ import { parts } from '../../../proto/config-rules.js';
 import { type ConfigChangeIn, configService, type Document } from '../../../proto/quorate.js';
 import type { Access } from '../../../server/access.js';
 import type { UnaryCall } from '../../../server/unary-call.js';
-import { notFound, onGet } from '../config.js';
-import { onDelete, onPut, onRollback } from '../config-publish.js';
+import { notFound, onGet } from '../config/config.js';
+import { onDelete, onPut, onRollback } from '../config/publish.js';
 import { authorOf, bytesFrom, bytesJson, defaultPageSize, placeOf, published, readOf, tokenOf } from './fields.js';
 import { json, native, type RouteHandlers } from './router.js';
 

@@ -3,7 +3,7 @@ import { need } from '../../../model/grant.js';
 import { isSecret } from '../../../model/secret.js';
 import { checkConfigKey, checkNamespace } from '../../../model/validate.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
-import { notFound } from '../config.js';
+import { notFound } from '../config/config.js';
 import { ConditionalRead, checkQuery } from './conditional-read.js';
 
 /** What may stand in a header. */

@@ -1,8 +1,8 @@
 import { plainProposal } from '../../../proto/plain-proposal.js';
 import { rolloutRequest } from '../../../proto/plain-release.js';
 import { type ProposalResponse, proposalService } from '../../../proto/proposal.js';
-import { onGetProposal, onListProposals } from '../proposals/reads.js';
-import { onApprove, onPropose, onWithdraw } from '../proposals/writes.js';
+import { onGetProposal, onListProposals } from '../config/proposals/reads.js';
+import { onApprove, onPropose, onWithdraw } from '../config/proposals/writes.js';
 import { changesFrom, documentJson } from './documents.js';
 import { authorOf, idFrom, readOf, written } from './fields.js';
 import { native, type RouteHandlers } from './router.js';

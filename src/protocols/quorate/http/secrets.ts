@@ -1,7 +1,7 @@
 import { configService } from '../../../proto/quorate.js';
 import { secretService } from '../../../proto/secret.js';
-import { onForget } from '../config-forget.js';
-import { onSecretStatus } from '../secrets.js';
+import { onForget } from '../config/forget.js';
+import { onSecretStatus } from '../config/secrets.js';
 import { published } from './fields.js';
 import { native, type RouteHandlers } from './router.js';
 

@@ -6,7 +6,7 @@ import { need } from '../../../model/grant.js';
 import { servicePrefix } from '../../../model/registry-keys.js';
 import { asItIs } from '../../../server/call.js';
 import type { Calls } from '../../../server/calls.js';
-import { readUptake } from '../consumers.js';
+import { readUptake } from '../config/consumers.js';
 import { type Heard, Inquirer } from '../inquiry/inquirer.js';
 import { laggingFirst } from '../inquiry/own-subscribers.js';
 import { type Catalog, type SharedCatalog, serviceNameOf } from './catalog.js';

@@ -1,5 +1,5 @@
 import { decodeJson } from '../../../base/bytes.js';
-import { ownPlaces, ownWatches } from '../../../config/census.js';
+import { ownPlaces, ownWatches } from '../../../config/releases/census.js';
 import { ownUptake } from '../../../config/uptake.js';
 import type { HealthChecks } from '../../../health/health-checks.js';
 import type { Calls } from '../../../server/calls.js';

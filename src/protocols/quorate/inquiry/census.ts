@@ -1,5 +1,5 @@
 import { limits } from '../../../base/limits.js';
-import { type Census, followersOf } from '../../../config/census.js';
+import { type Census, followersOf } from '../../../config/releases/census.js';
 import type { Replica } from '../../../replica/types.js';
 import { Inquirer } from './inquirer.js';
 import { mayHaveClients } from './silence.js';

@@ -4,7 +4,7 @@ import type { Cluster, MemberReport } from '../../../api/cluster.js';
 import type { Subscribers } from '../../../api/subscribers.js';
 import type { Page } from '../../../audit/list.js';
 import type { Key } from '../../../base/ids.js';
-import type { Places, PlacesQuery, WatchRow } from '../../../config/census.js';
+import type { Places, PlacesQuery, WatchRow } from '../../../config/releases/census.js';
 import type { UptakeQuery } from '../../../config/uptake.js';
 import type { LastProbe } from '../../../health/checked-instance.js';
 import type { MasterKeyId } from '../../../model/secret.js';

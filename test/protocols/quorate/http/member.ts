@@ -1,7 +1,7 @@
 /** A fake member for each test of a file. */
 import { afterEach, beforeEach } from 'vitest';
 import { keyOf, type LeaseId, NO_LEASE } from '../../../../src/base/ids.js';
-import { changeOf, contentOf } from '../../../../src/protocols/quorate/config-publish.js';
+import { changeOf, contentOf } from '../../../../src/protocols/quorate/config/publish.js';
 import { type Api, startApi } from '../../../server/api-client.js';
 import type { FakeReplica } from '../../../support/fake-replica.js';
 import { HttpApi } from '../../../support/http-api.js';

@@ -1,0 +1,39 @@
+import { Argument, type Command } from 'commander';
+import type { Release } from '../../../../client/index.js';
+import { callCommand } from '../../../call.js';
+import { type DocumentName, documentPrefix, positive } from '../../../parse.js';
+import { releaseText } from '../../../release-text.js';
+import { withClient } from '../../../session.js';
+import { type Cell, table, time } from '../../../table.js';
+import type { Terminal } from '../../../terminal.js';
+
+export function releasesCommand(terminal: Terminal): Command {
+  return callCommand('releases', 'show releases and what their guards find, newest first')
+    .addArgument(
+      new Argument('<namespace>', 'namespace, or namespace/key for those of one document').argParser(documentPrefix),
+    )
+    .option('--open', 'only those that have not ended')
+    .option('--limit <n>', 'at most so many', positive, 100)
+    .addHelpText(
+      'after',
+      `
+Examples:
+  quorate config releases prod --open
+  quorate config releases prod/web/limits.json --limit 1 --json`,
+    )
+    .action(({ namespace, key }: DocumentName, { open, limit }: { open?: boolean; limit: number }, self: Command) =>
+      withClient(self, terminal, async ({ client, answer }) => {
+        const releases: Release[] = [];
+        for await (const release of client.config.releases.list(namespace, { key, open }))
+          if (releases.push(release) === limit) break;
+        answer({ releases }, () =>
+          table(['RELEASE', 'DOCUMENT', 'VERSION', 'BEGAN', 'AUTHOR', 'STATE'], releases.flatMap(rowsOf)),
+        );
+      }),
+    );
+}
+
+function rowsOf(release: Release): Cell[][] {
+  const about = [time(release.beganAtMs), release.author, releaseText(release)];
+  return release.versions.map(({ key, version }, i) => [release.id, key, version, ...(i === 0 ? about : [])]);
+}

@@ -1,0 +1,101 @@
+/** `quorate.v1.ConfigService`. */
+
+import { QuorateError } from '../../../base/errors.js';
+import { limits } from '../../../base/limits.js';
+import { givenTo } from '../../../config/releases/given.js';
+import type { Machine } from '../../../machine/machine.js';
+import { checkConsumer } from '../../../model/consumer.js';
+import { need } from '../../../model/grant.js';
+import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../model/validate.js';
+import {
+  configService,
+  type DocumentIn,
+  type GetConfigRequest,
+  type GetConfigResponseIn,
+  type HistoryRequest,
+  type HistoryResponseIn,
+} from '../../../proto/quorate.js';
+import type { Handlers } from '../../../server/handlers.js';
+import { headerOf } from '../../../server/header.js';
+import type { UnaryCall } from '../../../server/unary-call.js';
+import { onListNamespaces } from '../namespaces.js';
+import { onConsumers, onReport } from './consumers.js';
+import { documentOf, documentSize } from './document.js';
+import { onForget } from './forget.js';
+import { onList } from './list.js';
+import { onDelete, onPublish, onPut, onRollback } from './publish.js';
+import { watchConfig } from './watch.js';
+
+export function serveConfig(table: Handlers): void {
+  table.unary(configService.get, onGet);
+  table.unary(configService.list, onList);
+  table.unary(configService.listNamespaces, onListNamespaces);
+  table.unary(configService.put, onPut);
+  table.unary(configService.delete, onDelete);
+  table.unary(configService.publish, onPublish);
+  table.unary(configService.history, onHistory);
+  table.unary(configService.forget, onForget);
+  table.unary(configService.rollback, onRollback);
+  table.serverStream(configService.watch, watchConfig);
+  table.unary(configService.report, onReport);
+  table.unary(configService.consumers, onConsumers);
+}
+
+export function onGet(request: GetConfigRequest, call: UnaryCall<GetConfigResponseIn>): void {
+  const { namespace, key, version } = request;
+  checkNamespace(namespace);
+  checkConfigKey(key);
+  checkNotNegative(version, 'version');
+  const consumer = checkConsumer(request.consumer);
+  call.require(need.document('read', namespace, key));
+  call.read(request.read, (machine) => {
+    const found =
+      version === 0 ? givenTo(machine, { namespace, consumer }, key) : machine.configVersion(namespace, key, version);
+    if (!found || (found.deleted && version === 0)) throw missing(machine, namespace, key, version);
+    call.reply({
+      header: headerOf(call.replica, machine.revision),
+      document: documentOf(found, true, request.withoutSecret ? undefined : call),
+    });
+  });
+}
+
+export function missing(machine: Machine, namespace: string, key: string, version: number): QuorateError {
+  if (version === 0 || machine.configHistory(namespace, key, 0, 1).length === 0) return notFound(namespace, key);
+  return new QuorateError('VERSION_NOT_FOUND', `${namespace}/${key} has no version ${version}, or none any more`, {
+    namespace,
+    key,
+    version: String(version),
+  });
+}
+
+export function notFound(namespace: string, key: string): QuorateError {
+  return new QuorateError('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key}`, { namespace, key });
+}
+
+function onHistory(request: HistoryRequest, call: UnaryCall<HistoryResponseIn>): void {
+  const { namespace, key, beforeVersion } = request;
+  checkNamespace(namespace);
+  checkConfigKey(key);
+  checkNotNegative(beforeVersion, 'before_version');
+  const withValues = !request.withoutValues;
+  const limit = checkLimit(request.limit, 'limit', limits.keptVersions, limits.keptVersions);
+  call.require(need.document('read', namespace, key));
+  call.read(request.read, (machine) => {
+    if (machine.configHistory(namespace, key, 0, 1).length === 0) throw notFound(namespace, key);
+    const header = headerOf(call.replica, machine.revision);
+    const versions: DocumentIn[] = [];
+    let before = beforeVersion;
+    let bytes = 0;
+    call.inTurns((current) => {
+      const found = current.configHistory(namespace, key, before, 1)[0];
+      bytes += found ? documentSize(found, withValues) : 0;
+      const fits = found !== undefined && (versions.length === 0 || bytes <= limits.pageBytes);
+      if (fits) versions.push(documentOf(found, withValues, call));
+      before = found?.version ?? 0;
+      // Before version 1 there is none, and 0 would mean the newest.
+      const over = !fits || versions.length === limit || before <= 1;
+      if (over) call.reply({ header, versions });
+      return over;
+    });
+  });
+}

@@ -1,0 +1,134 @@
+/** Who has a document: what consumers report, and those who ask or wait for it. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { QuorateError } from '../../../base/errors.js';
+import { limits } from '../../../base/limits.js';
+import { joinedUptake, lastMove, type UptakeQuery } from '../../../config/uptake.js';
+import type { DocumentName } from '../../../model/config-keys.js';
+import { allNames, type Need, need } from '../../../model/grant.js';
+import {
+  checkAtMost,
+  checkConfigKey,
+  checkLabel,
+  checkLimit,
+  checkNamespace,
+  checkNotNegative,
+  checkSubscriber,
+} from '../../../model/validate.js';
+import type {
+  ConsumersRequest,
+  ConsumersResponseIn,
+  ReportRequest,
+  ReportResponseIn,
+  Uptake,
+} from '../../../proto/consumer.js';
+import type { Access, Member } from '../../../server/access.js';
+import type { Call } from '../../../server/call.js';
+import { headerOf } from '../../../server/header.js';
+import type { UnaryCall } from '../../../server/unary-call.js';
+import { Inquirer } from '../inquiry/inquirer.js';
+import { mayHaveClients } from '../inquiry/silence.js';
+
+const readsSome = need.some({ kind: 'config', verb: 'read', ...allNames });
+
+export function onReport(request: ReportRequest, call: UnaryCall<ReportResponseIn>): void {
+  checkReport(request);
+  call.require(readsSome);
+  const known = call.replica.subscribers.all.report(request, call.userName);
+  call.reply({ header: headerOf(call.replica, call.revision), known });
+}
+
+function checkReport({ subscriber, revision, heldBack, calls, errors }: ReportRequest): void {
+  checkSubscriber(subscriber);
+  checkNotNegative(revision, 'revision');
+  checkLimit(errors, 'errors', 0, calls);
+  checkAtMost('held_back', heldBack.length, 'entries', limits.heldBackDocuments);
+  for (const { key, version, reason } of heldBack) {
+    const field = 'held_back.reason';
+    checkConfigKey(key, 'held_back.key');
+    checkNotNegative(version, 'held_back.version');
+    checkLabel(reason, field);
+    if (reason === '') throw new QuorateError('INVALID_FIELD', `${field} must not be empty`, { field });
+  }
+}
+
+export function onConsumers(request: ConsumersRequest, call: UnaryCall<ConsumersResponseIn>): void {
+  readUptake(request, call, (uptake) => ({ header: headerOf(call.replica, call.revision), uptake }));
+}
+
+export function readUptake<Answer>(
+  { namespace, key, waitMs }: ConsumersRequest,
+  call: Call<Answer>,
+  answer: (uptake: Uptake) => Answer,
+): void {
+  checkNamespace(namespace);
+  checkConfigKey(key);
+  checkWait(waitMs);
+  call.require(need.document('read', namespace, key));
+  call.readAt(undefined, (machine) => {
+    const query = { documents: [{ namespace, key }], revision: lastMove(machine, { namespace, key }) };
+    awaitUptake(call, query, waitMs, answer);
+  });
+}
+
+/** Before a publication: who waits for its consumers is told of them, and so must be allowed to read. */
+export function requireWait(call: Access, waitMs: number, documents: readonly DocumentName[]): void {
+  if (waitMs === 0) return;
+  checkWait(waitMs);
+  call.require(...documents.map(readNeed));
+}
+
+/** After a publication: answers at once, or with the uptake when the caller waits for that. */
+export function replyToPublisher<Response extends object>(
+  call: UnaryCall<Response>,
+  waitMs: number,
+  { documents, revision }: UptakeQuery,
+  response: Response,
+): void {
+  if (waitMs === 0) {
+    call.reply(response);
+    return;
+  }
+  // What builds on a layer is published with it, whoever may read that.
+  const readable = documents.filter((document) => !call.denialOf([readNeed(document)]));
+  const query = { documents: readable.map(({ namespace, key }) => ({ namespace, key })), revision };
+  awaitUptake(call, query, waitMs, (uptake) => ({ ...response, uptake }));
+}
+
+function readNeed({ namespace, key }: DocumentName): Need {
+  return need.document('read', namespace, key);
+}
+
+function checkWait(waitMs: number): void {
+  checkLimit(waitMs, 'wait_ms', 0, limits.maxUptakeWaitMs);
+}
+
+/** Answers when each consumer is current or has refused, or when the time is up. */
+function awaitUptake<Answer>(
+  call: Call<Answer>,
+  query: UptakeQuery,
+  waitMs: number,
+  answer: (uptake: Uptake) => Answer,
+): void {
+  const { replica } = call;
+  const inquirer = new Inquirer(replica, 'uptake');
+  // The caller must still be there after a last round with a silent member.
+  const deadline = call.waitAtMost(waitMs + limits.inquiryMs) - limits.inquiryMs;
+  const ask = (): void =>
+    call.after(
+      inquirer.askEach(() => query),
+      ({ answers, silent }) => {
+        const uptake = joinedUptake([...answers.values()], mayHaveClients(replica, silent));
+        const leftMs = deadline - performance.now();
+        if (leftMs <= 0 || isSettled(uptake, replica)) call.reply(answer(uptake));
+        else call.after(sleep(Math.min(leftMs, limits.uptakePollMs)), ask);
+      },
+    );
+  call.endsAtStop = true;
+  ask();
+}
+
+function isSettled({ total, current, refused, silentMembers }: Uptake, { inquiries }: Member): boolean {
+  if (current + refused < total) return false;
+  return silentMembers.length === 0 || !inquiries.reachOthers;
+}

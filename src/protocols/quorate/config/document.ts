@@ -1,0 +1,46 @@
+import type { Given } from '../../../config/releases/given.js';
+import { reveal } from '../../../config/reveal.js';
+import type { ConfigVersion } from '../../../model/config-keys.js';
+import { isSecret, KEYED_HASH } from '../../../model/secret.js';
+import type { DocumentIn } from '../../../proto/quorate.js';
+import type { Access } from '../../../server/access.js';
+
+const noValue = Buffer.alloc(0);
+/** Upper bounds for the encoded message: bytes of one UTF-16 unit, and of numbers, tags, lengths and the hash together. */
+const bytesPerChar = 3;
+const layerBytes = 20;
+const fixedBytes = 180;
+
+/** The message for one version of a config document. @param call undefined: a secret is withheld */
+export function documentOf(version: Given, withValue: boolean, call?: Access): DocumentIn {
+  const document = {
+    namespace: version.namespace,
+    key: version.key,
+    value: withValue ? version.value : noValue,
+    version: version.version,
+    contentType: version.contentType,
+    sha256: version.sha256,
+    author: version.author,
+    layers: version.source?.layers.slice(),
+    comment: version.comment,
+    publishedAtMs: version.publishedAtMs,
+    revision: version.revision,
+    deleted: version.deleted,
+    since: version.since ?? version.revision,
+    release: version.release,
+  };
+  if (version.forgotten) return { ...document, forgotten: true };
+  if (!isSecret(version)) return document;
+  const value = withValue && call && reveal(call, version);
+  // By the hash, somebody who may only write could try out guesses.
+  if (!value) return { ...document, secret: true, withheld: true, value: noValue, sha256: '' };
+  return { ...document, secret: true, value, sha256: version.sha256.slice(KEYED_HASH.length) };
+}
+
+/** At most how many bytes the message takes: pages are bounded by it. */
+export function documentSize(version: ConfigVersion, withValue: boolean): number {
+  const texts = version.contentType.length + version.author.length + version.comment.length;
+  let names = version.namespace.length + version.key.length;
+  for (const layer of version.source?.layers ?? []) names += layerBytes + layer.namespace.length + layer.key.length;
+  return fixedBytes + names + texts * bytesPerChar + (withValue ? version.value.length : 0);
+}

@@ -1,0 +1,94 @@
+import { present } from '../../../base/assert.js';
+import type { Key, Revision } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { prefixEnd } from '../../../base/ranges.js';
+import { givenTo, type Reading, withReleased } from '../../../config/releases/given.js';
+import type { Machine } from '../../../machine/machine.js';
+import type { KeysResult } from '../../../machine/types.js';
+import { configKey, configPrefix, parseConfigKey } from '../../../model/config-keys.js';
+import { checkConsumer } from '../../../model/consumer.js';
+import { need } from '../../../model/grant.js';
+import { checkConfigPrefix, checkLimit, checkNamespace } from '../../../model/validate.js';
+import type { DocumentIn, ListConfigRequest, ListConfigResponseIn } from '../../../proto/quorate.js';
+import type { Access } from '../../../server/access.js';
+import { headerOf } from '../../../server/header.js';
+import type { UnaryCall } from '../../../server/unary-call.js';
+import { type PagePosition, pageToken, parsePageToken, readOfPage } from '../page-token.js';
+import { documentOf, documentSize } from './document.js';
+
+export const defaultPageSize = 100;
+
+export function onList(request: ListConfigRequest, call: UnaryCall<ListConfigResponseIn>): void {
+  const { namespace, prefix } = request;
+  checkNamespace(namespace);
+  checkConfigPrefix(prefix);
+  const pageSize = checkLimit(request.pageSize, 'page_size', defaultPageSize, limits.pageItems);
+  const consumer = checkConsumer(request.consumer);
+  const reading = { namespace, consumer, selects: (key: string) => key.startsWith(prefix) };
+  const list = `${namespace}/${prefix}`;
+  const after = request.pageToken === '' ? undefined : parsePageToken(list, request.pageToken, prefix);
+  call.require(need.documents('read', namespace, prefix));
+  call.read(readOfPage(after, request.read), (machine) => {
+    const revision = after?.revision ?? machine.revision;
+    const keys = readKeys(machine, reading, prefix, after, revision, pageSize);
+    const page = new Page(keys, reading, revision, !request.keysOnly, call);
+    call.inTurns((current) => {
+      if (!page.add(current)) return false;
+      const { documents, last } = page;
+      const nextPageToken = last === undefined ? '' : pageToken(list, { revision, key: last });
+      call.reply({ header: headerOf(call.replica, revision), documents, nextPageToken });
+      return true;
+    });
+  });
+}
+
+function readKeys(
+  machine: Machine,
+  reading: Reading,
+  prefix: string,
+  after: PagePosition | undefined,
+  revision: Revision,
+  limit: number,
+): KeysResult {
+  const { namespace } = reading;
+  const selected = configPrefix(namespace, prefix);
+  const last = after ? configKey(namespace, after.key) : '';
+  const start = after ? (`${last}\0` as Key) : selected;
+  const forAll = machine.keysAt({ key: start, end: prefixEnd(selected), revision, limit });
+  const keys = withReleased(machine, reading, revision, { ...forAll, after: last });
+  return { keys: keys.slice(0, limit), more: forAll.more || keys.length > limit };
+}
+
+/** A page on its way, document by document: reading many large values at once would hold the event loop. */
+class Page {
+  readonly documents: DocumentIn[] = [];
+  /** Key of the last document, if there are more after it. */
+  last: string | undefined;
+  private next = 0;
+  private bytes = 0;
+
+  constructor(
+    private readonly found: KeysResult,
+    private readonly reading: Reading,
+    private readonly revision: Revision,
+    private readonly withValues: boolean,
+    private readonly call: Access,
+  ) {}
+
+  /** Adds one document. True: the page is complete. */
+  add(machine: Machine): boolean {
+    const name = this.found.keys[this.next++];
+    if (name === undefined) {
+      if (!this.found.more) this.last = undefined;
+      return true;
+    }
+    const { key } = present(parseConfigKey(name), 'every key of the range is that of a document');
+    const found = givenTo(machine, this.reading, key, this.revision);
+    const version = present(found, 'a key that exists at a revision is a document then');
+    this.bytes += documentSize(version, this.withValues);
+    if (this.documents.length > 0 && this.bytes > limits.pageBytes) return true;
+    if (!version.deleted) this.documents.push(documentOf(version, this.withValues, this.call));
+    this.last = key;
+    return false;
+  }
+}

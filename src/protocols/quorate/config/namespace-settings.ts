@@ -1,0 +1,35 @@
+/** GetNamespace and PutNamespace. */
+import { limits } from '../../../base/limits.js';
+import { levelFor } from '../../../machine/commands/put-namespace.js';
+import { need } from '../../../model/grant.js';
+import { checkNamespace, checkRequestId, checkSpan } from '../../../model/validate.js';
+import type { GetNamespaceRequest, NamespaceResponseIn, PutNamespaceRequest } from '../../../proto/config-rules.js';
+import { headerOf } from '../../../server/header.js';
+import { atLevel } from '../../../server/level.js';
+import type { UnaryCall } from '../../../server/unary-call.js';
+
+export function onGetNamespace({ namespace, read }: GetNamespaceRequest, call: UnaryCall<NamespaceResponseIn>): void {
+  checkNamespace(namespace);
+  call.require(need.some(need.documents('read', namespace, '')));
+  call.read(read, ({ revision, rules }) =>
+    call.reply({ header: headerOf(call.replica, revision), settings: rules.settingsOf(namespace) }),
+  );
+}
+
+export function onPutNamespace(request: PutNamespaceRequest, call: UnaryCall<NamespaceResponseIn>): void {
+  const { namespace, settings, requestId } = request;
+  checkNamespace(namespace);
+  checkRequestId(requestId);
+  checkSpan(settings?.approvals ?? 0, 'approvals', 1, limits.approvals);
+  call.require(need.admin);
+  const change = {
+    ...(settings?.checkForm !== undefined && { checkForm: settings.checkForm }),
+    ...(settings?.approvals !== undefined && { approvals: settings.approvals }),
+  };
+  atLevel(call, levelFor(change), () =>
+    call.submit({ kind: 'putNamespace', namespace, change }, requestId, 'configPublish', (_, header, { rules }) => ({
+      header,
+      settings: rules.settingsOf(namespace),
+    })),
+  );
+}

@@ -1,0 +1,49 @@
+import { approvalsNeeded, approversOf } from '../../../../machine/config/approvals.js';
+import { need } from '../../../../model/grant.js';
+import { isUnpublished, type Proposal } from '../../../../model/proposal.js';
+import { ProposalState } from '../../../../proto/gen/quorate/v1/ProposalState.js';
+import type { ProposalIn, ProposedChangeIn } from '../../../../proto/proposal.js';
+import type { Access } from '../../../../server/access.js';
+import { documentOf } from '../document.js';
+import { rolloutMessage } from '../releases/rollout.js';
+
+/** How much is said of each change. */
+export type Detail = 'names' | 'contents' | 'secrets';
+
+export function proposalMessage(call: Access, proposal: Proposal, detail: Detail): ProposalIn {
+  const { machine } = call;
+  const { id, namespace, state, terms, author, comment, proposedAtMs } = proposal;
+  // Publications do not look for proposals, so the record learns of this only when its time comes.
+  const overtaken = state === 'WAITING' || state === 'TEMPORARY' ? machine.proposals.overtaken(proposal) : undefined;
+  const waits = isUnpublished(proposal);
+  return {
+    id,
+    namespace,
+    state: ProposalState[`PROPOSAL_${overtaken && waits ? 'OUTDATED' : state}`],
+    why: overtaken && !waits ? `it will not be undone: ${overtaken}` : (overtaken ?? proposal.why),
+    changes: changeMessages(call, proposal, detail),
+    author,
+    comment,
+    proposedAtMs,
+    atMs: terms.atMs,
+    untilMs: terms.untilMs,
+    authors: proposal.authors.map(({ user }) => user),
+    approvers: (waits ? approversOf(machine, proposal) : proposal.approvers).map(({ user }) => user),
+    approvalsNeeded: waits ? approvalsNeeded(machine, proposal) : terms.approvals,
+    override: terms.override,
+    rollout: terms.plan && rolloutMessage(terms.plan),
+    revision: proposal.publishedAt,
+  };
+}
+
+function changeMessages(call: Access, proposal: Proposal, detail: Detail): ProposedChangeIn[] {
+  const { author, comment, publishedAt: revision } = proposal;
+  return proposal.changes.flatMap(({ base: baseVersion, ...change }, position): ProposedChangeIn | [] => {
+    if (!call.rights.allows(need.document('read', change.namespace, change.key))) return [];
+    const content = detail !== 'names' && call.machine.proposals.proposed(proposal, position);
+    if (!content || content === 'delete') return { ...change, baseVersion };
+    const version = { ...change, ...content, author, comment, revision, publishedAtMs: 0 };
+    const document = documentOf(version, true, detail === 'secrets' ? call : undefined);
+    return { ...change, baseVersion, document };
+  });
+}

@@ -1,0 +1,13 @@
+/** `quorate.v1.ProposalService`. */
+import { proposalService } from '../../../../proto/proposal.js';
+import type { Handlers } from '../../../../server/handlers.js';
+import { onGetProposal, onListProposals } from './reads.js';
+import { onApprove, onPropose, onWithdraw } from './writes.js';
+
+export function serveProposals(table: Handlers): void {
+  table.unary(proposalService.propose, onPropose);
+  table.unary(proposalService.approve, onApprove);
+  table.unary(proposalService.withdraw, onWithdraw);
+  table.unary(proposalService.get, onGetProposal);
+  table.unary(proposalService.list, onListProposals);
+}

@@ -1,0 +1,79 @@
+import { QuorateError } from '../../../../base/errors.js';
+import { limits } from '../../../../base/limits.js';
+import { proposalNotFound } from '../../../../machine/config/proposing.js';
+import { asError } from '../../../../machine/failure.js';
+import { namesBelow, need } from '../../../../model/grant.js';
+import { needsFor, type Proposal } from '../../../../model/proposal.js';
+import { checkLimit, checkNamespace } from '../../../../model/validate.js';
+import type {
+  GetProposalRequest,
+  ListProposalsRequest,
+  ListProposalsResponseIn,
+  ProposalIn,
+  ProposalResponseIn,
+} from '../../../../proto/proposal.js';
+import type { Access } from '../../../../server/access.js';
+import { headerOf } from '../../../../server/header.js';
+import type { UnaryCall } from '../../../../server/unary-call.js';
+import { defaultPageSize } from '../list.js';
+import { type Detail, proposalMessage } from './message.js';
+
+export type ProposalCall = UnaryCall<ProposalResponseIn>;
+
+export function onGetProposal({ id, read, reveal }: GetProposalRequest, call: ProposalCall): void {
+  call.require(...needsFor('read', undefined));
+  call.read(read, () => replyWith(call, id, reveal ? 'secrets' : 'contents'));
+}
+
+/** @throws QuorateError PROPOSAL_NOT_FOUND, or a denial unless the caller has the verb for its documents */
+export function proposalOf(call: Access, id: number, verb: 'read' | 'write'): Proposal {
+  const proposal = call.machine.proposals.get(id);
+  if (!proposal) throw asError(proposalNotFound(id));
+  // A denial would name its documents.
+  if (!mayRead(call, proposal)) call.require(need.documents(verb, proposal.namespace, ''));
+  call.require(...needsFor(verb, proposal));
+  return proposal;
+}
+
+function mayRead({ rights }: Access, proposal: Proposal): boolean {
+  return needsFor('read', proposal).every((each) => rights.allows(each));
+}
+
+export function replyWith(call: ProposalCall, id: number, detail: Detail = 'names'): void {
+  const proposal = proposalMessage(call, proposalOf(call, id, 'read'), detail);
+  call.reply({ header: headerOf(call.replica, call.revision), proposal });
+}
+
+export function onListProposals(request: ListProposalsRequest, call: UnaryCall<ListProposalsResponseIn>): void {
+  const { namespace, all } = request;
+  if (namespace !== '') checkNamespace(namespace);
+  const size = checkLimit(request.pageSize, 'page_size', defaultPageSize, limits.pageItems);
+  const first = firstIdOf(request.pageToken);
+  call.require(need.some({ kind: 'config', verb: 'read', ...namesBelow(namespace && `${namespace}/`) }));
+  call.read(request.read, (machine) => {
+    const header = headerOf(call.replica, machine.revision);
+    const left = machine.proposals
+      .heads(namespace)
+      .filter(({ id, isOpen }) => id <= first && (all || isOpen))
+      .reverse();
+    const proposals: ProposalIn[] = [];
+    let bytes = 0;
+    call.inTurns((current) => {
+      const proposal = current.proposals.get(left.pop()?.id ?? 0);
+      if (proposal && mayRead(call, proposal)) {
+        proposals.push(proposalMessage(call, proposal, 'names'));
+        bytes += Buffer.byteLength(JSON.stringify(proposal));
+      }
+      const isOver = left.length === 0 || proposals.length === size || bytes >= limits.pageBytes;
+      if (isOver) call.reply({ header, proposals, nextPageToken: String(left.at(-1)?.id ?? '') });
+      return isOver;
+    });
+  });
+}
+
+function firstIdOf(token: string): number {
+  if (/^\d{0,16}$/.test(token)) return Number(token || Number.POSITIVE_INFINITY);
+  throw new QuorateError('INVALID_PAGE_TOKEN', 'page_token is not the next_page_token of this list', {
+    field: 'page_token',
+  });
+}

@@ -1,0 +1,107 @@
+/** Who may read one of its documents may read a release, without the names of the others. */
+import { limits } from '../../../../base/limits.js';
+import { releaseNotFound } from '../../../../machine/commands/release-move.js';
+import { asError } from '../../../../machine/failure.js';
+import type { Machine } from '../../../../machine/machine.js';
+import { need } from '../../../../model/grant.js';
+import { withoutQuote } from '../../../../model/judgement.js';
+import { currentStep, isOpen, type Release, type ReleasedVersion } from '../../../../model/release.js';
+import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../../model/validate.js';
+import { _quorate_v1_Judgement_Verdict as Verdict } from '../../../../proto/gen/quorate/v1/Judgement.js';
+import { _quorate_v1_Release_State as State } from '../../../../proto/gen/quorate/v1/Release.js';
+import type {
+  GetReleaseRequest,
+  GetReleaseResponseIn,
+  ListReleasesRequest,
+  ListReleasesResponseIn,
+  ReleaseIn,
+} from '../../../../proto/release.js';
+import type { Access } from '../../../../server/access.js';
+import { headerOf } from '../../../../server/header.js';
+import type { UnaryCall } from '../../../../server/unary-call.js';
+import { rolloutMessage } from './rollout.js';
+
+export function onGetRelease({ namespace, id, read }: GetReleaseRequest, call: UnaryCall<GetReleaseResponseIn>): void {
+  checkNamespace(namespace);
+  checkNotNegative(id, 'id');
+  call.require(need.some(need.documents('read', namespace, '')));
+  call.read(read, ({ revision }) =>
+    call.reply({
+      header: headerOf(call.replica, revision),
+      release: releaseMessage(call, keptRelease(call, namespace, id)),
+    }),
+  );
+}
+
+export function onListReleases(request: ListReleasesRequest, call: UnaryCall<ListReleasesResponseIn>): void {
+  const { namespace, key } = request;
+  checkNamespace(namespace);
+  if (key !== '') checkConfigKey(key);
+  checkNotNegative(request.beforeId, 'before_id');
+  const limit = checkLimit(request.limit, 'limit', limits.releasesPerPage, limits.releasesPerPage);
+  call.require(key === '' ? need.some(need.documents('read', namespace, '')) : need.document('read', namespace, key));
+  call.read(request.read, (machine) => {
+    const header = headerOf(call.replica, machine.revision);
+    const ids = idsFor(machine, request, limit + 1);
+    const releases: ReleaseIn[] = [];
+    let seen = 0;
+    let bytes = 0;
+    call.inTurns((current) => {
+      const id = ids[seen++] ?? 0;
+      const release = current.releases.get(namespace, id);
+      if (release && readable(call, release).length > 0 && (!request.open || isOpen(release))) {
+        releases.push(releaseMessage(call, release));
+        bytes += Buffer.byteLength(JSON.stringify(release));
+      }
+      const isOver = seen >= Math.min(limit, ids.length) || bytes >= limits.pageBytes;
+      if (isOver) call.reply({ header, releases, nextBeforeId: seen < ids.length ? id : 0 });
+      return isOver;
+    });
+  });
+}
+
+function idsFor({ releases, revision }: Machine, request: ListReleasesRequest, most: number): readonly number[] {
+  const { namespace, key, open } = request;
+  const before = Math.min(request.beforeId || Number.POSITIVE_INFINITY, revision + 1);
+  if (key === '' && !open) return releases.idsBefore(namespace, before, most);
+  const ids =
+    key === ''
+      ? releases
+          .open(namespace)
+          .map(({ id }) => id)
+          .reverse()
+      : releases.idsOf(namespace, key);
+  return ids.filter((id) => id < before);
+}
+
+/** @throws QuorateError RELEASE_NOT_FOUND, also where the caller may read none of its documents */
+export function keptRelease(call: Access, namespace: string, id: number): Release {
+  const release = call.machine.releases.get(namespace, id);
+  if (!release || readable(call, release).length === 0) throw asError(releaseNotFound(namespace, id));
+  return release;
+}
+
+export function releaseMessage(call: Access, release: Release): ReleaseIn {
+  const judgement = call.machine.releases.judgementOf(release);
+  const isOfThisStep = judgement?.movedAt === release.movedAt;
+  const versions = readable(call, release);
+  const told = (why: string) => (versions.length < release.versions.length ? withoutQuote(why) : why);
+  return {
+    ...release,
+    why: release.byGuard ? told(release.why) : release.why,
+    state: State[release.state],
+    versions,
+    rollout: rolloutMessage(release),
+    step: currentStep(release) + 1,
+    judgement: judgement && {
+      ...judgement,
+      why: told(judgement.why),
+      verdict: Verdict[judgement.verdict],
+      goodMs: isOfThisStep ? judgement.goodMs : 0,
+    },
+  };
+}
+
+export function readable({ rights }: Access, { namespace, versions }: Release): ReleasedVersion[] {
+  return versions.filter(({ key }) => rights.allows(need.document('read', namespace, key)));
+}

@@ -1,0 +1,98 @@
+/** The rollout of a release, from and to its message. */
+import { formatDuration } from '../../../../base/duration.js';
+import type { QuorateError } from '../../../../base/errors.js';
+import { limits } from '../../../../base/limits.js';
+import { metadataFilter } from '../../../../model/expression.js';
+import type { Audience, Step } from '../../../../model/release.js';
+import type { Rollout } from '../../../../model/rollout.js';
+import {
+  checkAtMost,
+  checkLabel,
+  checkNamespace,
+  checkNotNegative,
+  checkServiceName,
+  invalidField,
+  shown,
+} from '../../../../model/validate.js';
+import type { RolloutIn, Rollout as RolloutMessage } from '../../../../proto/release.js';
+
+type StepMessage = RolloutMessage['steps'][number];
+
+const defaultStepMs = 300_000;
+const defaultSteps: readonly StepMessage[] = [
+  { who: null, count: 1, by: '', forMs: 0 },
+  { who: null, percent: 25, by: '', forMs: 0 },
+];
+
+/** With its defaults filled in. @throws QuorateError INVALID_FIELD, INVALID_NAME */
+export function rolloutOf(message: RolloutMessage | null): Rollout {
+  const { steps: given = [], byHand = false, acceptRefusals = 0 } = message ?? {};
+  checkAtMost('steps', given.length, 'entries', limits.stepsPerRelease);
+  checkNotNegative(acceptRefusals, 'accept_refusals');
+  if (byHand && acceptRefusals > 0) throw needsGuard('accept_refusals');
+  const steps = (given.length > 0 ? given : defaultSteps).map((step, i) => stepOf(step, byHand, `steps[${i}]`));
+  const bytes = Buffer.byteLength(JSON.stringify(steps));
+  checkAtMost('steps', bytes, 'bytes', limits.rolloutBytes);
+  return { steps, guard: byHand ? undefined : { acceptRefusals } };
+}
+
+export function rolloutMessage({ steps, guard }: Rollout): RolloutIn {
+  return {
+    steps: steps.map(({ who: { services, zones, versions, expressions }, count, percent, by, forMs }) => ({
+      who: { services: [...services], zones: [...zones], versions: [...versions], expressions: [...expressions] },
+      count: count || undefined,
+      percent: percent || undefined,
+      by,
+      forMs,
+    })),
+    byHand: !guard,
+    acceptRefusals: guard?.acceptRefusals,
+  };
+}
+
+function stepOf({ who, count, percent, by, forMs }: StepMessage, byHand: boolean, field: string): Step {
+  if (count !== undefined && percent !== undefined)
+    throw invalidField(field, 'must have a count or a percent, not both');
+  if (count !== undefined && count < 1) throw invalidField(`${field}.count`, `${count} must be 1 or more`);
+  if (percent !== undefined && (percent < 1 || percent > 100))
+    throw invalidField(`${field}.percent`, `${percent} must be 1 to 100`);
+  checkLabel(by, `${field}.by`);
+  if (byHand && forMs !== 0) throw needsGuard(`${field}.for_ms`);
+  if (forMs !== 0 && (forMs < limits.leastStepMs || forMs > limits.mostStepMs)) {
+    const [given, least, most] = [forMs, limits.leastStepMs, limits.mostStepMs].map(formatDuration);
+    throw invalidField(field, `of ${given} must last ${least} to ${most}`);
+  }
+  return {
+    who: audienceOf(who, `${field}.who`),
+    count: count ?? 0,
+    percent: percent ?? 0,
+    by,
+    forMs: byHand ? 0 : forMs || defaultStepMs,
+  };
+}
+
+function audienceOf(who: StepMessage['who'], field: string): Audience {
+  const checked = (name: keyof Audience, check: (value: string, field: string) => void): readonly string[] => {
+    const values = who?.[name] ?? [];
+    checkAtMost(`${field}.${name}`, values.length, 'entries', limits.conditionsPerAudience);
+    for (const value of values) check(value, `${field}.${name}`);
+    return values;
+  };
+  return {
+    services: checked('services', checkService),
+    zones: checked('zones', checkLabel),
+    versions: checked('versions', checkLabel),
+    expressions: checked('expressions', metadataFilter),
+  };
+}
+
+function checkService(name: string, field: string): void {
+  const slash = name.indexOf('/');
+  if (slash < 0) throw invalidField(field, `${shown(name)} must be namespace/service`);
+  checkNamespace(name.slice(0, slash), field);
+  checkServiceName(name.slice(slash + 1), field);
+}
+
+function needsGuard(field: string): QuorateError {
+  return invalidField(field, 'is for the guard, and a release by hand has none');
+}

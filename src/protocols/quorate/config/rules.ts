@@ -1,0 +1,17 @@
+/** The methods for schemas, layers and the settings of namespaces. */
+import { configRulesService, schemaService } from '../../../proto/config-rules.js';
+import type { Handlers } from '../../../server/handlers.js';
+import { onGetNamespace, onPutNamespace } from './namespace-settings.js';
+import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from './schemas.js';
+import { onGetSource } from './source.js';
+
+export function serveConfigRules(table: Handlers): void {
+  table.unary(schemaService.put, onPutSchema);
+  table.unary(schemaService.get, onGetSchema);
+  table.unary(schemaService.delete, onDeleteSchema);
+  table.unary(schemaService.list, onListSchemas);
+  table.unary(schemaService.check, onCheck);
+  table.unary(configRulesService.getSource, onGetSource);
+  table.unary(configRulesService.getNamespace, onGetNamespace);
+  table.unary(configRulesService.putNamespace, onPutNamespace);
+}

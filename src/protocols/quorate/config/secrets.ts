@@ -1,0 +1,128 @@
+/** `quorate.v1.SecretService`. */
+import { QuorateError } from '../../../base/errors.js';
+import { since } from '../../../base/levels.js';
+import { limits } from '../../../base/limits.js';
+import { nextDataKey } from '../../../config/seal.js';
+import type { SecretKeysCommand } from '../../../machine/commands/secret-keys.js';
+import { need } from '../../../model/grant.js';
+import { isSameMaster, type MasterKeyId } from '../../../model/secret.js';
+import { checkNamespace, checkRequestId } from '../../../model/validate.js';
+import {
+  type RotateDataKeyRequest,
+  type RotateDataKeyResponseIn,
+  type SecretStatusResponseIn,
+  secretService,
+  type UseMasterKeyRequest,
+} from '../../../proto/secret.js';
+import { masterKeyName, masterKeyNameRule } from '../../../secrets/key-file.js';
+import type { Access } from '../../../server/access.js';
+import type { Call } from '../../../server/call.js';
+import type { Handlers } from '../../../server/handlers.js';
+import { headerOf } from '../../../server/header.js';
+import { atLevel } from '../../../server/level.js';
+import type { UnaryCall } from '../../../server/unary-call.js';
+import { type Heard, Inquirer } from '../inquiry/inquirer.js';
+
+type StatusCall = UnaryCall<SecretStatusResponseIn>;
+type KeyFiles = Heard<'masterKeys'>;
+
+export function serveSecrets(table: Handlers): void {
+  table.unary(secretService.status, onSecretStatus);
+  table.unary(secretService.useMasterKey, onUse);
+  table.unary(secretService.rotateDataKey, onRotate);
+}
+
+export function onSecretStatus(_request: object, call: StatusCall): void {
+  withKeyFiles(call, (files) => call.reply(statusOf(call, files)));
+}
+
+function onUse({ name }: UseMasterKeyRequest, call: StatusCall): void {
+  if (!masterKeyName.test(name))
+    throw new QuorateError('INVALID_FIELD', `name must have ${masterKeyNameRule}`, { field: 'name' });
+  withKeyFiles(call, (files) => {
+    const master = keyOfAll(name, files);
+    // From here on the machine takes no data key of another master key, so none is missed below.
+    call.apply({ kind: 'secretKeys', action: 'use', master }, '', 'configPublish', () => {
+      const commands = rewrapping(call, master);
+      const next = (): void => {
+        const { done, value } = commands.next();
+        if (done) call.reply(statusOf(call, files));
+        else call.apply(value, '', 'configPublish', next);
+      };
+      next();
+    });
+  });
+}
+
+function onRotate({ namespace, requestId }: RotateDataKeyRequest, call: UnaryCall<RotateDataKeyResponseIn>): void {
+  checkNamespace(namespace);
+  checkRequestId(requestId);
+  asAdministrator(call, () => {
+    if (!call.machine.secrets.areUsedIn(namespace))
+      throw new QuorateError('CONFIG_NOT_FOUND', `${namespace} has never had a secret`, { namespace });
+    call.submit(nextDataKey(call, namespace), requestId, 'configPublish', (_result, header, { secrets }) => ({
+      header,
+      number: secrets.newestDataKey(namespace)?.number,
+    }));
+  });
+}
+
+function asAdministrator<Answer>(call: Call<Answer>, step: () => void): void {
+  call.require(need.admin);
+  call.readAt(undefined, () => atLevel(call, since.secrets, step));
+}
+
+function withKeyFiles(call: StatusCall, step: (files: KeyFiles) => void): void {
+  asAdministrator(call, () => call.after(new Inquirer(call.replica, 'masterKeys').askAll(null), step));
+}
+
+/** @throws QuorateError NO_MASTER_KEY */
+function keyOfAll(name: string, files: KeyFiles): MasterKeyId {
+  const faults = problemsOf(files);
+  let first: { readonly member: string; readonly key: MasterKeyId } | undefined;
+  for (const [member, { keys, problem }] of files.answers) {
+    const key = keys.find((each) => each.name === name);
+    if (key) {
+      first ??= { member, key };
+      if (!isSameMaster(key, first.key)) faults.push(`${member} has another key of that name than ${first.member}`);
+    } else if (!problem) faults.push(`${member} does not have it`);
+  }
+  if (first && faults.length === 0) return first.key;
+  throw new QuorateError('NO_MASTER_KEY', `every member needs the master key ${name}: ${faults.join('; ')}`, { name });
+}
+
+/** What this member cannot unwrap stays as it is, and the status shows it: a master key that is lost must not keep a new one out. */
+function* rewrapping({ keyring, machine }: Access, id: MasterKeyId): Generator<SecretKeysCommand, void> {
+  const master = keyring.master(id);
+  const known = keyring.readFile().keys;
+  const due = machine.secrets.dataKeys().filter((record) => !isSameMaster(record.master, id));
+  while (due.length > 0) {
+    const keys = due.splice(0, limits.keysPerRewrap).flatMap((record) => {
+      const bytes = known.find((old) => isSameMaster(old.id, record.master))?.unwrap(record);
+      return bytes ? [master.wrap(record, bytes)] : [];
+    });
+    if (keys.length > 0) yield { kind: 'secretKeys', action: 'rewrap', keys };
+  }
+}
+
+function statusOf({ replica, revision, machine }: Access, files: KeyFiles): SecretStatusResponseIn {
+  const { master } = machine.secrets;
+  const wrapping = machine.secrets.dataKeys().map((record) => record.master);
+  const members = [...files.answers];
+  const mentioned = [...(master ? [master] : []), ...wrapping, ...members.flatMap(([, { keys }]) => keys)];
+  const distinct = new Map(mentioned.map((id) => [`${id.name} ${id.fingerprint}`, id]));
+  const keys = [...distinct]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, id]) => {
+      const isIt = (other: MasterKeyId | undefined) => isSameMaster(id, other);
+      const lacking = members.flatMap(([member, file]) => (file.keys.some(isIt) ? [] : [member]));
+      const missingOn = [...lacking, ...files.silent].sort();
+      return { ...id, inUse: isIt(master), dataKeys: wrapping.filter(isIt).length, missingOn };
+    });
+  return { header: headerOf(replica, revision), keys, problems: problemsOf(files) };
+}
+
+function problemsOf({ answers, silent }: KeyFiles): string[] {
+  const unread = [...answers].flatMap(([member, { problem }]) => (problem ? [`${member}: ${problem}`] : []));
+  return [...unread, ...silent.map((member) => `${member} does not answer`)].sort();
+}

@@ -1,0 +1,59 @@
+/** The documents that a watch asks for, and where they are in the key space. */
+import { QuorateError } from '../../../base/errors.js';
+import type { Key } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { prefixRange } from '../../../base/ranges.js';
+import type { Span } from '../../../instances/key-pages.js';
+import { configKey, configPrefix, historyPrefix } from '../../../model/config-keys.js';
+import { type Need, need } from '../../../model/grant.js';
+import { checkAtMost, checkConfigKey, checkConfigPrefix, checkNamespace } from '../../../model/validate.js';
+import type { WatchConfigRequest } from '../../../proto/quorate.js';
+
+export interface ConfigSelection {
+  /** Equal only for equal selections. */
+  readonly name: string;
+  readonly needs: readonly Need[];
+  readonly documents: readonly Span[];
+  /** Each version of a document is a key with all of its metadata, so the history says more than the documents' own keys. */
+  readonly history: readonly Span[];
+  readonly selects: (key: string) => boolean;
+}
+
+/** @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD */
+export function selectionOf({ namespace, key, keys, prefix }: WatchConfigRequest): ConfigSelection {
+  checkNamespace(namespace);
+  if (key !== undefined) checkConfigKey(key);
+  if (prefix !== undefined) checkConfigPrefix(prefix);
+  if (keys.length === 0) return key === undefined ? byPrefix(namespace, prefix ?? '') : byKeys(namespace, [key]);
+  if (key !== undefined || prefix !== undefined)
+    throw new QuorateError('INVALID_FIELD', 'keys must not be given with key or prefix', { field: 'keys' });
+  checkAtMost('keys', keys.length, 'entries', limits.keysPerWatch);
+  for (const each of keys) checkConfigKey(each, 'keys');
+  return byKeys(namespace, keys);
+}
+
+function byKeys(namespace: string, wanted: readonly string[]): ConfigSelection {
+  const set = new Set(wanted);
+  const keys = [...set].sort();
+  return {
+    name: `keys ${namespace}/${keys.join()}`,
+    needs: keys.map((key) => need.document('read', namespace, key)),
+    documents: keys.map((key) => ({ key: configKey(namespace, key), end: `${configKey(namespace, key)}\0` as Key })),
+    // Only versions of this very document: ten digits follow, and ':' comes after the digits.
+    history: keys.map((key) => ({
+      key: historyPrefix(namespace, `${key}/0`),
+      end: historyPrefix(namespace, `${key}/:`),
+    })),
+    selects: (key) => set.has(key),
+  };
+}
+
+function byPrefix(namespace: string, prefix: string): ConfigSelection {
+  return {
+    name: `prefix ${namespace}/${prefix}`,
+    needs: [need.documents('read', namespace, prefix)],
+    documents: [prefixRange(configPrefix(namespace, prefix))],
+    history: [prefixRange(historyPrefix(namespace, prefix))],
+    selects: (key) => key.startsWith(prefix),
+  };
+}

@@ -1,0 +1,33 @@
+/** GetSource: what a document is made of. */
+import { originsOf } from '../../../config/origins.js';
+import { fullName } from '../../../model/config-keys.js';
+import { need } from '../../../model/grant.js';
+import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../model/validate.js';
+import type { GetSourceRequest, GetSourceResponseIn } from '../../../proto/config-rules.js';
+import { headerOf } from '../../../server/header.js';
+import type { UnaryCall } from '../../../server/unary-call.js';
+import { missing } from './config.js';
+
+export function onGetSource(request: GetSourceRequest, call: UnaryCall<GetSourceResponseIn>): void {
+  const { namespace, key, version } = request;
+  checkNamespace(namespace);
+  checkConfigKey(key);
+  checkNotNegative(version, 'version');
+  call.require(need.document('read', namespace, key));
+  call.read(request.read, (machine) => {
+    const found = version === 0 ? machine.config(namespace, key) : machine.configVersion(namespace, key, version);
+    if (!found) throw missing(machine, namespace, key, version);
+    const dependents = machine.rules
+      .dependentsOf(found)
+      .filter((each) => call.rights.allows(need.document('read', each.namespace, each.key)));
+    const answer = {
+      header: headerOf(call.replica, machine.revision),
+      version: found.version,
+      layers: found.source?.layers.slice(),
+      own: found.source?.own,
+      dependents: dependents.map(fullName).sort(),
+    };
+    if (!request.origins || !found.source) call.reply(answer);
+    else call.after(originsOf(call, found), (origins) => call.reply({ ...answer, origins }));
+  });
+}

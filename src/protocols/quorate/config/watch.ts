@@ -1,0 +1,201 @@
+/** The watch of `quorate.v1.ConfigService`. */
+
+import type { Key, Revision } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { prefixRange } from '../../../base/ranges.js';
+import { canResume, type GivenRecord, withMoves } from '../../../config/releases/changes.js';
+import { concerns, type Given, givenTo, type Reading, withReleased } from '../../../config/releases/given.js';
+import { followGrants } from '../../../config/reveal.js';
+import { KeyPages, type Span } from '../../../instances/key-pages.js';
+import type { Machine } from '../../../machine/machine.js';
+import type { Change } from '../../../machine/types.js';
+import {
+  type ConfigVersion,
+  configKey,
+  parseConfigKey,
+  parseHistoryKey,
+  parseHistoryRecord,
+} from '../../../model/config-keys.js';
+import { checkConsumer } from '../../../model/consumer.js';
+import type { KeyVersion } from '../../../model/key-version.js';
+import { releasePrefix } from '../../../model/release.js';
+import { checkRevision, checkSubscriber } from '../../../model/validate.js';
+import type { ReportPace } from '../../../proto/consumer.js';
+import {
+  type DocumentIn,
+  type ProgressIn,
+  type ResponseHeaderIn,
+  type WatchConfigRequest,
+  WatchConfigResponse,
+} from '../../../proto/quorate.js';
+import type { Running } from '../../../server/message-stream.js';
+import type { StreamingCall } from '../../../server/streaming-call.js';
+import { Reports } from '../../../watch/reports.js';
+import type { Documents } from '../../../watch/subscriptions.js';
+import type { KeyRange } from '../../../watch/types.js';
+import { subscribe } from '../subscribe.js';
+import { WatchStream } from '../watch-stream.js';
+import type { News, StateReader, WatchView } from '../watch-view.js';
+import { documentOf, documentSize } from './document.js';
+import { type ConfigSelection, selectionOf } from './selection.js';
+
+/**
+ * Follows documents, a prefix or a namespace until the stream ends.
+ * @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD
+ */
+export function watchConfig(request: WatchConfigRequest, call: StreamingCall): Running {
+  const { namespace, afterRevision, subscriber } = request;
+  const selection = selectionOf(request);
+  const consumer = checkConsumer(request.consumer);
+  const after = afterRevision === undefined ? undefined : checkRevision(afterRevision, 'after_revision');
+  if (request.reports) checkSubscriber(subscriber);
+  call.require(...selection.needs);
+  const reports = request.reports ? new Reports() : undefined;
+  const subject: Documents = { kind: 'documents', namespace, selects: selection.selects, consumer, reports };
+  return subscribe(call, subscriber, subject, new WatchStream(call, new ConfigView(call, subject, selection)), after);
+}
+
+class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
+  readonly ranges: readonly KeyRange[];
+  readonly remembers = false;
+  readonly nothing: DocumentIn[] = [];
+  readonly selection: string;
+  readonly seesMore: () => boolean;
+  private readonly spans: readonly Span[];
+
+  constructor(
+    private readonly call: StreamingCall,
+    private readonly subject: Documents,
+    { name, documents, history }: ConfigSelection,
+  ) {
+    this.selection = subject.reports ? `${name} with pace` : name;
+    this.seesMore = followGrants(call, subject.namespace);
+    this.spans = documents;
+    this.ranges = subject.consumer ? [...history, prefixRange(releasePrefix(subject.namespace))] : history;
+  }
+
+  stateAt(revision: Revision): StateReader<ConfigVersion> {
+    return new DocumentReader(this.spans, this.subject, revision);
+  }
+
+  canResume(after: Revision): boolean {
+    return canResume(this.call.machine, this.subject, after);
+  }
+
+  translate(revision: Revision, changes: readonly Change[]): readonly Change[] | undefined {
+    return withMoves(this.call.machine, this.subject, revision, changes);
+  }
+
+  heldAt(): undefined {}
+
+  pass(): boolean {
+    return true;
+  }
+
+  sizeOf(version: ConfigVersion): number {
+    return documentSize(version, true);
+  }
+
+  forget(): void {}
+
+  remember(): void {}
+
+  nameOf(version: KeyVersion): Key | undefined {
+    const news = this.newsIn(version);
+    return news && configKey(news.namespace, news.key);
+  }
+
+  contentOf(news: Iterable<News>): DocumentIn[] | undefined {
+    const versions = [...news].flatMap(({ current }) => this.newsIn(current) ?? []);
+    return versions.length > 0 ? this.documentsOf(versions) : undefined;
+  }
+
+  isPersonal(documents: DocumentIn[]): boolean {
+    return documents.some(({ secret }) => secret);
+  }
+
+  encodeSnapshot(header: ResponseHeaderIn, items: readonly ConfigVersion[], resync: boolean, more: boolean): Buffer {
+    const documents = this.documentsOf(items.filter(({ deleted }) => !deleted));
+    const deletions = this.documentsOf(items.filter(({ deleted }) => deleted));
+    return WatchConfigResponse.encode({ header, snapshot: { documents, deletions, resync, more }, pace: this.pace() });
+  }
+
+  encodeChanges(header: ResponseHeaderIn, documents: DocumentIn[], conflated: boolean): Buffer {
+    return WatchConfigResponse.encode({ header, changes: { documents, conflated }, pace: this.pace() });
+  }
+
+  encodeProgress(header: ResponseHeaderIn, progress: ProgressIn): Buffer {
+    return WatchConfigResponse.encode({ header, progress, pace: this.pace() });
+  }
+
+  private documentsOf(versions: readonly Given[]): DocumentIn[] {
+    return versions.map((version) => documentOf(version, true, this.call));
+  }
+
+  private newsIn(record: GivenRecord): Given | undefined {
+    if (record.given) return record.given;
+    // A deleted history key is a version too old to be kept: no news about the document.
+    if (record.deleted) return undefined;
+    const name = parseHistoryKey(record.key);
+    if (!name || !this.subject.selects(name.key)) return undefined;
+    const version = parseHistoryRecord(record);
+    return version.release === undefined && !version.forgotten ? version : undefined;
+  }
+
+  private pace(): ReportPace | undefined {
+    const { call, subject } = this;
+    if (!subject.reports) return undefined;
+    const releases = subject.consumer ? call.machine.releases.open(subject.namespace) : [];
+    return {
+      spreadMs: Math.floor(call.replica.subscribers.all.size * limits.reportSpreadMs),
+      everyMs: releases.some((release) => release.guard && concerns(release, subject)) ? limits.reportEveryMs : 0,
+    };
+  }
+}
+
+/** Documents loaded in one go: each may be a read of the disk. */
+const documentsPerRead = 32;
+const bytesPerRead = 256 * 1024;
+const keysPerPage = 500;
+
+class DocumentReader implements StateReader<ConfigVersion> {
+  private readonly pages: KeyPages;
+  private keys: readonly Key[] = [];
+  private next = 0;
+  /** The last key of all pages so far. */
+  private after = '';
+
+  constructor(
+    spans: readonly Span[],
+    private readonly reading: Reading,
+    private readonly revision: Revision,
+  ) {
+    this.pages = new KeyPages(spans, revision, { keysOnly: true, pageKeys: keysPerPage, pageBytes: bytesPerRead });
+  }
+
+  get done(): boolean {
+    return this.next === this.keys.length && this.pages.done;
+  }
+
+  read(machine: Machine): readonly ConfigVersion[] {
+    if (this.next === this.keys.length) this.turnPage(machine);
+    const found: ConfigVersion[] = [];
+    let bytes = 0;
+    while (this.next < this.keys.length && found.length < documentsPerRead && bytes < bytesPerRead) {
+      const key = this.keys[this.next++];
+      const name = key === undefined ? undefined : parseConfigKey(key);
+      const document = name && givenTo(machine, this.reading, name.key, this.revision);
+      if (!document) continue;
+      bytes += document.value.length;
+      found.push(document);
+    }
+    return found;
+  }
+
+  private turnPage(machine: Machine): void {
+    const keys = this.pages.next(machine).map(({ key }) => key);
+    this.keys = withReleased(machine, this.reading, this.revision, { keys, after: this.after, more: !this.pages.done });
+    this.after = keys.at(-1) ?? this.after;
+    this.next = 0;
+  }
+}
