@@ -91,6 +91,14 @@ it('no rollback keeps for good what was approved for an hour', async () => {
   expect(await said(ann.config.rollback(name, 1))).toBe('ok');
 });
 
+it('nor does a second time limit, which would bring back the first value', async () => {
+  const { proposals } = (await startMember()).config;
+  const { id } = await proposals.propose(change, { until: '+1h' });
+  expect(await said(proposals.propose(change, { until: '+2h' }))).toContain(`withdraw ${id}`);
+  await proposals.withdraw(id);
+  expect(await proposals.propose(change, { until: '+2h' })).toMatchObject({ state: 'TEMPORARY' });
+});
+
 it('a layer is no way around it', async () => {
   const { root, bob } = await reviewed();
   const { config } = root;

@@ -66,7 +66,7 @@ function checkChanges(parts: Parts, command: ProposeCommand): ErrorResult | unde
   return (
     checkPublication(parts, command, { needsNoReview: true }) ??
     (plan && checkRelease(parts, command)) ??
-    (untilMs ? checkUndoable(parts, command) : undefined)
+    (untilMs ? (checkUndoable(parts, command) ?? checkNotTemporary(parts, command)) : undefined)
   );
 }
 
@@ -82,6 +82,17 @@ function checkUndoable({ documents, secrets }: Parts, { changes }: Publication):
   return failure('INVALID_FIELD', `${fullName(sealed)} cannot be a secret for a while: a secret stays one`, {
     field: 'until',
   });
+}
+
+/** At its end it would bring back the other one's value, for good. */
+function checkNotTemporary({ proposals }: Parts, { changes }: Publication): ErrorResult | undefined {
+  for (const change of changes) {
+    const id = proposals.limiting(change)?.id;
+    if (id === undefined) continue;
+    const sentence = `${fullName(change)} has a temporary value already: end it first with "quorate config withdraw ${id}"`;
+    return failure('INVALID_FIELD', sentence, { field: 'until' });
+  }
+  return undefined;
 }
 
 function checkFormer(id: number, former: Proposal | undefined): ErrorResult | undefined {

@@ -1,7 +1,7 @@
 /** The records of proposals. Of each, memory has what it takes to find, count and schedule it. */
 import { type Key, NO_LEASE } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { fullName } from '../../model/config-keys.js';
+import { type DocumentName, fullName } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import {
   contentKey,
@@ -76,6 +76,12 @@ export class ProposalTable {
     if (proposal.state === 'WAITING') return this.proposed(proposal, position);
     if (proposal.state !== 'TEMPORARY' || !change) return undefined;
     return change.base === 0 ? 'delete' : this.kept(change, change.base);
+  }
+
+  /** The proposal that has published the version for all, and has yet to undo it. */
+  limiting({ namespace, key }: DocumentName): ProposalHead | undefined {
+    const changedAt = configVersion(this.keys, namespace, key, this.documents.versionForAll(namespace, key))?.revision;
+    return [...this.timed].find(({ temporaryAt }) => temporaryAt === changedAt);
   }
 
   /** Says which document somebody else has published since; undefined: none. */

@@ -71,16 +71,11 @@ export function mayComeBack({ keys, documents, releases, rules, wallMs }: Parts,
 }
 
 /** What was approved for a limited time must not stay for good by a rollback: to it, or of one of its documents, after which none would be undone. */
-export function checkTimeLimit(
-  { keys, documents, proposals, rules }: Parts,
-  target: ConfigVersion,
-): ErrorResult | undefined {
-  const { namespace, key } = target;
+export function checkTimeLimit({ proposals, rules }: Parts, target: ConfigVersion): ErrorResult | undefined {
+  const { namespace } = target;
   if (rules.settingsOf(namespace).approvals === 0) return undefined;
-  const forAll = configVersion(keys, namespace, key, documents.versionForAll(namespace, key));
-  const limited = proposals
-    .heads(namespace)
-    .find(({ temporaryAt, isOpen }) => temporaryAt === target.revision || (isOpen && temporaryAt === forAll?.revision));
+  const limited =
+    proposals.limiting(target) ?? proposals.heads(namespace).find(({ temporaryAt }) => temporaryAt === target.revision);
   if (!limited) return undefined;
   const advice = limited.isOpen
     ? `end it with "quorate config withdraw ${limited.id}"`
