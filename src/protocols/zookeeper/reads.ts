@@ -78,6 +78,8 @@ class NodeRead implements Read {
   /** Sets the watch, too. */
   private find(): Znode | ZnodeCode {
     const { op, path, client } = this;
+    // Of all reads, ZooKeeper checks the path only here.
+    if (op === Op.exists && path.includes('\0')) return ZnodeCode.badArguments;
     const node = this.tree.get(path);
     if (op !== Op.exists) {
       if (!node) return ZnodeCode.noNode;

@@ -62,6 +62,7 @@ test('paths, multis and replies have their limits', async () => {
   const client = await (await startMember()).open();
   for (const path of ['', 'a', '/.', '//a', '/\x1f', '/😀', '/'.padEnd(limits.znodePathBytes + 1, 'a')])
     expect(await client.code('create', path), path).toBe('badArguments');
+  expect(await client.code('exists', '/\0')).toBe('badArguments');
   await client.must('create', '/'.padEnd(limits.znodePathBytes, 'a'));
   const deep = Array.from({ length: limits.znodeDepth + 1 }, (_, at) => client.code('create', '/d'.repeat(at + 1)));
   expect((await Promise.all(deep)).slice(-2)).toEqual(['ok', 'badArguments']);
