@@ -3,6 +3,7 @@
 Tests stop and start a member by POST to KAZOO_CONTROL/stop/ADDRESS and KAZOO_CONTROL/run/ADDRESS.
 """
 import http.client
+import logging
 import os
 import socket
 
@@ -13,6 +14,9 @@ import pytest
 HOSTS = os.environ['KAZOO_HOSTS'].split(',')
 # These start ZooKeepers with settings of their own.
 OWN_SERVERS = ('SSL', 'Sasl', 'SASL', 'gssapi', 'read_only', 'TestReconfig')
+
+# Clients that tests leave behind complain by the hundred when Python ends.
+logging.getLogger('kazoo').addHandler(logging.NullHandler())
 
 look_up = socket.getaddrinfo
 connect = utils.create_tcp_connection

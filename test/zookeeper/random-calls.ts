@@ -53,7 +53,14 @@ export class RandomCalls {
     return this.top + Array.from({ length: this.pick([1, 1, 1, 2, 2, 3]) }, name).join('');
   }
 
-  next(): Call {
+  /** Nothing follows a setAcl: while that is under way ZooKeeper checks writes against the old ACL. */
+  burst(): Call[] {
+    const calls = this.some(6, () => this.next());
+    const last = calls.findIndex(({ op }) => op === 'setAcl');
+    return last < 0 ? calls : calls.slice(0, last + 1);
+  }
+
+  private next(): Call {
     const path = this.random() < 0.1 ? this.top : this.anyPath();
     const watch = this.random() < 0.7;
     return this.pick<() => Call>([

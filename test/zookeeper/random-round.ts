@@ -34,11 +34,7 @@ export class RandomRound {
         const [who, chance] = [this.calls.pick(writers), this.calls.random()];
         if (chance < 0.03) await this.replace(who);
         else if (chance < 0.1) await this.move(who, this.calls.pick(zxids));
-        else
-          await this.burst(
-            who,
-            this.calls.some(6, () => this.calls.next()),
-          );
+        else await this.burst(who, this.calls.burst());
         // The ephemerals of a session go in no order.
         await this.noteEvents(chance < 0.03);
         zxids.push(this.client(0).zxid);

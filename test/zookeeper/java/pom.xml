@@ -37,5 +37,10 @@
       <artifactId>jackson-databind</artifactId>
       <version>2.16.2</version>
     </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <version>1.7.36</version>
+    </dependency>
   </dependencies>
 </project>

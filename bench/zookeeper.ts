@@ -1,0 +1,121 @@
+/**
+ * Three members beside three ZooKeepers, called by one client over 64 connections. The two take turns, and a row has the medians of its runs.
+ *
+ *   npm run bench:zookeeper -- [--runs 3] [--seconds 3] [--warm-up 15] [--only setData]
+ */
+import { parseArgs } from 'node:util';
+import { Op, writeAcl } from '../src/jute/records.js';
+import type { JuteWriter } from '../src/jute/writer.js';
+import { OPEN_ACL } from '../src/model/znode-acl.js';
+import { TestCluster } from '../test/support/cluster.js';
+import { Mode } from '../test/zookeeper/calls.js';
+import { Client } from '../test/zookeeper/client.js';
+import { missingZooKeeper, RealZooKeeper } from '../test/zookeeper/real-zookeeper.js';
+import { median } from './loads/samples.js';
+import { aligned, quantity } from './table.js';
+import { secondsSinceStart } from './usage.js';
+
+const { values } = parseArgs({
+  options: {
+    runs: { type: 'string', default: '3' },
+    seconds: { type: 'string', default: '3' },
+    'warm-up': { type: 'string', default: '15' },
+    only: { type: 'string' },
+  },
+});
+const connections = 64;
+/** Calls under way on each connection. */
+const depths = [1, 16];
+const value = Buffer.alloc(256, 'v');
+
+interface Load {
+  readonly op: keyof typeof Op;
+  /** Nodes pile up, so its warm-up is short. That of the load before it has compiled nearly the same code. */
+  readonly grows?: boolean;
+  write(out: JuteWriter, ownPath: string): unknown;
+}
+
+const loads: readonly Load[] = [
+  { op: 'getData', write: (out, path) => out.path(path).bool(false) },
+  { op: 'setData', write: (out, path) => out.path(path).bytes(value).int(-1) },
+  {
+    op: 'create',
+    grows: true,
+    write: (out) => writeAcl(out.path('/0/n-').bytes(value), OPEN_ACL).int(Mode.sequential),
+  },
+];
+
+interface Store {
+  readonly clients: readonly Client[];
+  readonly pids: readonly number[];
+}
+
+interface Sample {
+  readonly rate: number;
+  /** Of the three servers together, for one call. */
+  readonly cpuMicroseconds: number;
+}
+
+async function connectTo(endpoints: readonly string[], pids: readonly number[]): Promise<Store> {
+  const open = async (_: unknown, at: number) => {
+    const client = await Client.openPatiently(endpoints[at % endpoints.length] ?? '');
+    client.wire.keepAlive(client.terms.timeoutMs);
+    client.wire.onReply = () => {};
+    await client.must('create', `/${at}`, { data: value.toString() });
+    return client;
+  };
+  return { clients: await Promise.all(Array.from({ length: connections }, open)), pids };
+}
+
+async function measure({ clients, pids }: Store, load: Load, depth: number, seconds: number): Promise<Sample> {
+  const cpuSeconds = async () => (await Promise.all(pids.map(secondsSinceStart))).reduce((a, b) => a + b);
+  const cpuBefore = await cpuSeconds();
+  const begunAt = performance.now();
+  let calls = 0;
+  const keepCalling = async ({ wire }: Client, path: string) => {
+    const write = (out: JuteWriter) => load.write(out, path);
+    for (; performance.now() - begunAt < seconds * 1_000; calls++) {
+      const { code } = await wire.call(Op[load.op], write);
+      if (code !== 0) throw new Error(`${load.op} has failed with ${code}`);
+    }
+  };
+  await Promise.all(clients.flatMap((client, at) => Array.from({ length: depth }, () => keepCalling(client, `/${at}`))));
+  const rate = (1_000 * calls) / (performance.now() - begunAt);
+  return { rate, cpuMicroseconds: (1e6 * ((await cpuSeconds()) - cpuBefore)) / calls };
+}
+
+async function rowOf(stores: readonly Store[], load: Load, depth: number): Promise<string[]> {
+  const seconds = Number(values.seconds);
+  for (const store of stores) await measure(store, load, depth, load.grows ? seconds : Number(values['warm-up']));
+  const samples = stores.map((): Sample[] => []);
+  for (let run = 0; run < Number(values.runs); run++)
+    for (const [at, store] of stores.entries()) samples[at]?.push(await measure(store, load, depth, seconds));
+  const medians = (field: keyof Sample) => samples.map((runs) => median(runs.map((sample) => sample[field])));
+  const [theirs = 0, ours = 0] = medians('rate');
+  const rates = [quantity(theirs, '/s'), quantity(ours, '/s'), `${(ours / theirs).toFixed(2)} ×`];
+  return [load.op, String(depth), ...rates, ...medians('cpuMicroseconds').map((each) => `${each.toFixed(1)} µs`)];
+}
+
+if (missingZooKeeper) throw new Error(missingZooKeeper);
+const chosen = loads.filter(({ op }) => op === (values.only ?? op));
+if (chosen.length === 0) throw new Error(`--only is one of ${loads.map(({ op }) => op).join(', ')}`);
+
+const cluster = await TestCluster.start({ timers: 'default' });
+let real: RealZooKeeper | undefined;
+try {
+  // The heap that its own start script gives it.
+  real = await RealZooKeeper.start(3, ['-Xmx1000m']);
+  const pids = cluster.members.map(({ name }) => cluster.pid(name));
+  const stores = [await connectTo(real.endpoints, real.pids), await connectTo(cluster.endpoints, pids)];
+  const rows = [['', 'under way', 'ZooKeeper', 'Quorate', 'ratio', 'CPU of ZooKeeper', 'of Quorate']];
+  for (const load of chosen) {
+    console.error(`measuring ${load.op}`);
+    for (const depth of depths) rows.push(await rowOf(stores, load, depth));
+  }
+  console.log(aligned(rows));
+} catch (error) {
+  console.error(cluster.started.map((name) => cluster.output(name)).join('\n'));
+  throw error;
+} finally {
+  await Promise.all([real?.stop(), cluster.stop()]);
+}
