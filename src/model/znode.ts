@@ -76,6 +76,25 @@ export function newRecord(zxid: number, wallMs: number): ZnodeRecord {
   };
 }
 
+/** Field by field: V8 is slow to spread what was itself made by spreading, and each write copies the last copy. */
+export function copyOfRecord(record: Readonly<ZnodeRecord>): ZnodeRecord {
+  return {
+    czxid: record.czxid,
+    mzxid: record.mzxid,
+    pzxid: record.pzxid,
+    ctime: record.ctime,
+    mtime: record.mtime,
+    version: record.version,
+    aversion: record.aversion,
+    childrenEver: record.childrenEver,
+    acl: record.acl,
+    isNull: record.isNull,
+    isContainer: record.isContainer,
+    ttlMs: record.ttlMs,
+    deadline: record.deadline,
+  };
+}
+
 export interface Znode {
   readonly record: Readonly<ZnodeRecord>;
   /** The session of an ephemeral node. */

@@ -1,5 +1,5 @@
 import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
-import { EventType, newRecord, type ZnodeEvent, type ZnodeRecord } from '../../model/znode.js';
+import { copyOfRecord, EventType, newRecord, type ZnodeEvent, type ZnodeRecord } from '../../model/znode.js';
 import { parentOf } from '../../model/znode-path.js';
 import type { Parts } from '../parts.js';
 import { EMPTY_VALUE } from '../values.js';
@@ -31,7 +31,7 @@ export class Draft {
     const found = this.parts.znodes.get(path);
     if (!found) return undefined;
     const { record, owner, children } = found;
-    const node: DraftNode = { path, record: { ...record }, owner, children, state: 'read', value: undefined };
+    const node: DraftNode = { path, record: copyOfRecord(record), owner, children, state: 'read', value: undefined };
     // When its children changed last is not known, and an earlier zxid would hide that from a watch that reconnects.
     if (!this.parts.znodes.records.get(path)) node.record.pzxid = this.parts.keys.revision;
     this.nodes.set(path, node);

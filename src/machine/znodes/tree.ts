@@ -8,7 +8,14 @@ import { present } from '../../base/assert.js';
 import { clusterTime, type Key, NO_LEASE } from '../../base/ids.js';
 import { prefixEnd } from '../../base/ranges.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import { EventType, newRecord, type Znode, type ZnodeEvent, type ZnodeRecord } from '../../model/znode.js';
+import {
+  copyOfRecord,
+  EventType,
+  newRecord,
+  type Znode,
+  type ZnodeEvent,
+  type ZnodeRecord,
+} from '../../model/znode.js';
 import { type Acl, OPEN_ACL, READ_ONLY_ACL } from '../../model/znode-acl.js';
 import { isPath, isSetApart, parentOf, ROOT, systemPaths } from '../../model/znode-path.js';
 import { DeadlineHeap, type Timed } from '../deadlines.js';
@@ -152,7 +159,7 @@ export class ZnodeTree {
   private stamp(path: Key, change: typeof stampData, zxid: number): void {
     const before = this.records.get(path);
     if (!before) return;
-    const record = { ...before };
+    const record = copyOfRecord(before);
     change(record, zxid, this.clocks());
     this.records.set(path, record);
   }
