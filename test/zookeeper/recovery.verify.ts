@@ -11,7 +11,9 @@ let owner: Client;
 let expected: unknown[];
 
 async function treeOf(client: Client, path = '/'): Promise<unknown[]> {
-  const seen: unknown[] = await Promise.all((['exists', 'getData', 'getAcl'] as const).map((op) => client.ask(op, path)));
+  const seen: unknown[] = await Promise.all(
+    (['exists', 'getData', 'getAcl'] as const).map((op) => client.ask(op, path)),
+  );
   for (const name of (await client.ask('getChildren', path)).names ?? [])
     seen.push(name, await treeOf(client, `${path === '/' ? '' : path}/${name}`));
   return seen;

@@ -1,19 +1,23 @@
 /**
  * Three members beside three ZooKeepers, called by one client over 64 connections. The two take turns, and a row has the medians of its runs.
  *
- *   npm run bench:zookeeper -- [--runs 3] [--seconds 3] [--warm-up 15] [--only setData]
+ *   npm run bench:zookeeper -- [--runs 3] [--seconds 3] [--warm-up 15] [--only setData] [--profile]
  */
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { Op, writeAcl } from '../src/jute/records.js';
-import type { JuteWriter } from '../src/jute/writer.js';
-import { OPEN_ACL } from '../src/model/znode-acl.js';
-import { TestCluster } from '../test/support/cluster.js';
-import { Mode } from '../test/zookeeper/calls.js';
-import { Client } from '../test/zookeeper/client.js';
-import { missingZooKeeper, RealZooKeeper } from '../test/zookeeper/real-zookeeper.js';
-import { median } from './loads/samples.js';
-import { aligned, quantity } from './table.js';
-import { secondsSinceStart } from './usage.js';
+import { Op, writeAcl } from '../../src/jute/records.js';
+import type { JuteWriter } from '../../src/jute/writer.js';
+import { OPEN_ACL } from '../../src/model/znode-acl.js';
+import { TestCluster } from '../../test/support/cluster.js';
+import { until } from '../../test/support/until.js';
+import { Mode } from '../../test/zookeeper/calls.js';
+import { Client } from '../../test/zookeeper/client.js';
+import { missingZooKeeper, RealZooKeeper } from '../../test/zookeeper/real-zookeeper.js';
+import { median } from '../loads/samples.js';
+import { summarize } from '../profile/cpu-profile.js';
+import { report } from '../profile/report.js';
+import { aligned, quantity } from '../table.js';
+import { secondsSinceStart } from '../usage.js';
 
 const { values } = parseArgs({
   options: {
@@ -21,8 +25,10 @@ const { values } = parseArgs({
     seconds: { type: 'string', default: '3' },
     'warm-up': { type: 'string', default: '15' },
     only: { type: 'string' },
+    profile: { type: 'boolean' },
   },
 });
+const seconds = Number(values.seconds);
 const connections = 64;
 /** Calls under way on each connection. */
 const depths = [1, 16];
@@ -67,50 +73,73 @@ async function connectTo(endpoints: readonly string[], pids: readonly number[]):
   return { clients: await Promise.all(Array.from({ length: connections }, open)), pids };
 }
 
-async function measure({ clients, pids }: Store, load: Load, depth: number, seconds: number): Promise<Sample> {
+async function measure({ clients, pids }: Store, load: Load, depth: number, forSeconds = seconds): Promise<Sample> {
   const cpuSeconds = async () => (await Promise.all(pids.map(secondsSinceStart))).reduce((a, b) => a + b);
   const cpuBefore = await cpuSeconds();
   const begunAt = performance.now();
   let calls = 0;
   const keepCalling = async ({ wire }: Client, path: string) => {
     const write = (out: JuteWriter) => load.write(out, path);
-    for (; performance.now() - begunAt < seconds * 1_000; calls++) {
+    for (; performance.now() - begunAt < forSeconds * 1_000; calls++) {
       const { code } = await wire.call(Op[load.op], write);
       if (code !== 0) throw new Error(`${load.op} has failed with ${code}`);
     }
   };
-  await Promise.all(clients.flatMap((client, at) => Array.from({ length: depth }, () => keepCalling(client, `/${at}`))));
+  await Promise.all(
+    clients.flatMap((client, at) => Array.from({ length: depth }, () => keepCalling(client, `/${at}`))),
+  );
   const rate = (1_000 * calls) / (performance.now() - begunAt);
   return { rate, cpuMicroseconds: (1e6 * ((await cpuSeconds()) - cpuBefore)) / calls };
 }
 
 async function rowOf(stores: readonly Store[], load: Load, depth: number): Promise<string[]> {
-  const seconds = Number(values.seconds);
   for (const store of stores) await measure(store, load, depth, load.grows ? seconds : Number(values['warm-up']));
   const samples = stores.map((): Sample[] => []);
   for (let run = 0; run < Number(values.runs); run++)
-    for (const [at, store] of stores.entries()) samples[at]?.push(await measure(store, load, depth, seconds));
+    for (const [at, store] of stores.entries()) samples[at]?.push(await measure(store, load, depth));
   const medians = (field: keyof Sample) => samples.map((runs) => median(runs.map((sample) => sample[field])));
   const [theirs = 0, ours = 0] = medians('rate');
   const rates = [quantity(theirs, '/s'), quantity(ours, '/s'), `${(ours / theirs).toFixed(2)} ×`];
   return [load.op, String(depth), ...rates, ...medians('cpuMicroseconds').map((each) => `${each.toFixed(1)} µs`)];
 }
 
+/** Where the time of the leader goes meanwhile. */
+async function profileOf(cluster: TestCluster, run: () => Promise<unknown>): Promise<string> {
+  const pid = cluster.pid(await cluster.leader());
+  const file = `${cluster.directory}/${pid}`;
+  process.kill(pid, 'SIGUSR2');
+  await run();
+  process.kill(pid, 'SIGUSR2');
+  await until('the profile is written', () => existsSync(`${file}.json`), 60_000);
+  rmSync(`${file}.json`);
+  return report(summarize(JSON.parse(readFileSync(`${file}.cpuprofile`, 'utf8'))), 25);
+}
+
 if (missingZooKeeper) throw new Error(missingZooKeeper);
 const chosen = loads.filter(({ op }) => op === (values.only ?? op));
 if (chosen.length === 0) throw new Error(`--only is one of ${loads.map(({ op }) => op).join(', ')}`);
 
-const cluster = await TestCluster.start({ timers: 'default' });
+// With limits, members run file by file, so that a profile names the files.
+const cluster = await TestCluster.prepare({ timers: 'default', ...(values.profile && { limits: {} }) });
+if (values.profile) {
+  process.env.NODE_OPTIONS = `--import ${new URL('../profile/agent.mjs', import.meta.url)}`;
+  process.env.QUORATE_PROFILE = cluster.directory;
+}
 let real: RealZooKeeper | undefined;
 try {
+  for (const { name } of cluster.members) cluster.boot(name);
+  await cluster.leader();
   // The heap that its own start script gives it.
   real = await RealZooKeeper.start(3, ['-Xmx1000m']);
   const pids = cluster.members.map(({ name }) => cluster.pid(name));
-  const stores = [await connectTo(real.endpoints, real.pids), await connectTo(cluster.endpoints, pids)];
+  const [theirs, ours] = [await connectTo(real.endpoints, real.pids), await connectTo(cluster.endpoints, pids)];
   const rows = [['', 'under way', 'ZooKeeper', 'Quorate', 'ratio', 'CPU of ZooKeeper', 'of Quorate']];
   for (const load of chosen) {
-    console.error(`measuring ${load.op}`);
-    for (const depth of depths) rows.push(await rowOf(stores, load, depth));
+    for (const depth of depths) {
+      console.log(`${load.op}, ${depth} under way`);
+      rows.push(await rowOf([theirs, ours], load, depth));
+      if (values.profile) console.log(await profileOf(cluster, () => measure(ours, load, depth)));
+    }
   }
   console.log(aligned(rows));
 } catch (error) {
