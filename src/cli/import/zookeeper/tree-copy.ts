@@ -1,7 +1,7 @@
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import type { Stat } from '../../../model/znode.js';
-import { isKnownIdentity } from '../../../model/znode-acl.js';
+import { fitsLimits, isKnownIdentity } from '../../../model/znode-acl.js';
 import { isBuiltIn, isPath, isSetApart, parentOf, ROOT } from '../../../model/znode-path.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { type CopiedNode, shownPath, type ZooKeeperServer } from './zookeeper-server.js';
@@ -86,7 +86,7 @@ export class TreeCopy {
 function fits({ path, data, acl }: CopiedNode): boolean {
   const aclBytes = acl.reduce((sum, { scheme, id }) => sum + entryBytes + Buffer.byteLength(scheme + id), 0);
   const bytes = requestBytes + path.length + (data?.length ?? 0) + aclBytes;
-  return isPath(path) && !isSetApart(path) && bytes <= limits.zookeeperRequestBytes;
+  return isPath(path) && !isSetApart(path) && fitsLimits(acl) && bytes <= limits.zookeeperRequestBytes;
 }
 
 function isAlike(a: Stat, b: Stat | undefined): boolean {
