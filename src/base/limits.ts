@@ -287,6 +287,8 @@ export const limits = {
   zookeeperUnsentBytes: 16 * MiB,
   zookeeperWatchBytes: 64 * MiB,
   zookeeperDigests: 16,
+  /** Watches and buffers of all connections of a member. */
+  zookeeperHeldBytes: 512 * MiB,
   /** Timeouts of sessions, by how much at most their leases are longer, and how long a handshake or sync waits for the cluster. */
   zookeeperMinTimeoutMs: 4_000,
   zookeeperMaxTimeoutMs: 300_000,

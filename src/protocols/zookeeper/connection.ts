@@ -66,6 +66,10 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     return this.pipeline?.outstanding ?? 0;
   }
 
+  get heldBytes(): number {
+    return this.frames.heldBytes + this.out.length + this.socket.writableLength + (this.client?.watcher.bytes ?? 0);
+  }
+
   /** Events that are held back do not count: it takes a request to free them. */
   private get isFull(): boolean {
     return this.socket.writableLength >= windowBytes || (this.owesReply && this.out.length >= windowBytes);
@@ -225,7 +229,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   };
 
   /** The protocol has no way to say why, so the log does. */
-  private readonly fail = (thrown: unknown): void => {
+  readonly fail = (thrown: unknown): void => {
     const { calls, complaints } = this.shared;
     const error = thrown instanceof JuteError ? thrown : calls.errorOf(thrown, callPath);
     if (!this.socket.destroyed && !calls.stopping) {

@@ -28,7 +28,7 @@ export class Watcher {
   /** The last event that it was told of: it hears of each once, however many of its watches are concerned. */
   lastEvent = 0;
   private readonly kinds = new Map<Key, number>();
-  private bytes = 0;
+  bytes = 0;
   private readonly postponed: (readonly [path: Key, look: (path: Key) => void])[] = [];
 
   /** @param tell gets the ACL that must let the client read */

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { Frames } from '../../../src/jute/frames.js';
 import { Op } from '../../../src/jute/records.js';
@@ -103,6 +103,19 @@ test('who reads no events, or watches too much, is dropped', async () => {
   };
   await expect(watchAll()).rejects.toThrow();
   expect(await say(address, 'mntr')).toContain('zk_watch_count\t0\n');
+});
+
+test('when all together hold too much, the connection that holds most is dropped', async () => {
+  const { zookeeperHeldBytes } = limits;
+  onTestFinished(() => void Object.assign(limits, { zookeeperHeldBytes }));
+  const { open, warnings } = await startMember();
+  const [modest, greedy] = [await open(), await open()];
+  await modest.must('addWatch', '/'.padEnd(4_000, 'a'));
+  await greedy.must('addWatch', '/'.padEnd(8_000, 'a'));
+  Object.assign(limits, { zookeeperHeldBytes: 10_000 });
+  await greedy.closed;
+  expect(await modest.code('ping')).toBe('ok');
+  expect(warnings).toEqual([expect.stringContaining('this one the most')]);
 });
 
 test('four-letter words, on a port of its own', async () => {
