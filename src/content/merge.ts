@@ -1,17 +1,10 @@
 /** Lays the own part of a document over its layers. */
+
+import { declaredFormat, type Format } from '../base/content-type.js';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { JobDocument, MergeResult } from './jobs.js';
-import {
-  assignmentsOf,
-  blaming,
-  declaredFormat,
-  type Format,
-  formatOf,
-  isStructured,
-  textOf,
-  treesOf,
-} from './reading.js';
+import { assignmentsOf, blaming, formatOf, isStructured, textOf, treesOf } from './reading.js';
 import { writeJson, writeToml, writeYaml } from './structured.js';
 import { below, branchOf, cut, find, isBranch, Malformed, type Tree } from './tree.js';
 

@@ -1,26 +1,11 @@
 /** Which format a document has, and what it says. */
+import { declaredFormat, type Format } from '../base/content-type.js';
 import { QuorateError } from '../base/errors.js';
 import { readPeopleText } from '../base/people-text.js';
 import { readEnv, readProperties } from './assignments.js';
 import type { JobDocument } from './jobs.js';
 import { readJson, readToml, readYaml } from './structured.js';
 import { branchOf, cut, Malformed, type Tree } from './tree.js';
-
-const formats = [
-  { format: 'JSON', type: /[/+]json$/, ending: /\.json$/i },
-  { format: 'YAML', type: /[/+-]ya?ml$/, ending: /\.ya?ml$/i },
-  { format: 'TOML', type: /[/+-]toml$/, ending: /\.toml$/i },
-  { format: 'properties', type: /[/-]properties$/, ending: /\.properties$/i },
-  { format: 'env', type: /[/-](?:dot)?env$/, ending: /\.env$/i },
-] as const;
-
-export type Format = (typeof formats)[number]['format'] | 'text';
-
-/** What its content type says, or else the ending of its key. */
-export function declaredFormat({ contentType, key }: JobDocument): Format | undefined {
-  const mediaType = contentType.replace(/;.*/s, '').trim().toLowerCase();
-  return (formats.find(({ type }) => type.test(mediaType)) ?? formats.find(({ ending }) => ending.test(key)))?.format;
-}
 
 /** An object is JSON even if nothing says so: a forgotten content type must not get it past a schema's `properties`. */
 export function formatOf(document: JobDocument): Format {

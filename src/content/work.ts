@@ -1,6 +1,7 @@
 /** Does the jobs, each within its time. */
 import { createContext, Script } from 'node:vm';
 import { present } from '../base/assert.js';
+import { declaredFormat } from '../base/content-type.js';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { RecentMap } from '../base/recent-map.js';
@@ -19,7 +20,7 @@ import type {
 import { merge } from './merge.js';
 import { misfitOf } from './misfit.js';
 import { origins } from './origins.js';
-import { declaredFormat, formatOf, isStructured, treesOf } from './reading.js';
+import { formatOf, isStructured, treesOf } from './reading.js';
 import { CompiledSchema } from './schema.js';
 import { readJson } from './structured.js';
 import type { Tree } from './tree.js';

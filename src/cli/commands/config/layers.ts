@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { contentTypeFor } from '../../../base/content-type.js';
+import { contentTypeFor, declaredFormat } from '../../../base/content-type.js';
 import { checkHasValue } from '../../../client/document.js';
 import type { ConfigClient } from '../../../client/index.js';
 import { fullName } from '../../../model/config-keys.js';
@@ -63,7 +63,7 @@ async function set(
   const value = (options.none ? before?.value : await asWritten(before, session)) ?? '';
   const change = {
     ifVersion: options.ifVersion ?? before?.version ?? 0,
-    contentType: before?.contentType || contentTypeFor(name.key) || (await typeOf(layers.at(-1), config)),
+    contentType: before?.contentType || (await typeOf(name, layers.at(-1), config)),
     part: options.none ? 'whole' : 'own',
     layers,
   } as const;
@@ -76,6 +76,8 @@ async function set(
   );
 }
 
-async function typeOf(layer: DocumentName | undefined, config: ConfigClient): Promise<string> {
+/** Only a document whose name tells no format takes that of its layer. */
+async function typeOf({ key }: DocumentName, layer: DocumentName | undefined, config: ConfigClient): Promise<string> {
+  if (declaredFormat({ key, contentType: '' })) return contentTypeFor(key);
   return layer ? (await config.get(layer))?.contentType || contentTypeFor(layer.key) : '';
 }
