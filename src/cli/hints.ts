@@ -19,11 +19,25 @@ const otherWords: Readonly<Record<string, readonly string[]>> = {
   create: ['add', 'new'],
   history: ['log', 'versions'],
   rollback: ['undo', 'revert'],
+  release: ['gray', 'grey', 'beta', 'canary', 'rollout'],
+  back: ['abandon', 'abort', 'cancel'],
+  hold: ['pause'],
+  next: ['resume', 'continue'],
+  who: ['consumers', 'listeners', 'subscribers'],
+  check: ['validate'],
+  propose: ['schedule'],
+  withdraw: ['reject', 'cancel'],
   watch: ['follow', 'tail'],
   namespaces: ['ns'],
   register: ['add', 'create'],
   deregister: ['delete', 'remove'],
   members: ['list', 'ls'],
+};
+
+/** Options that people look for at the wrong command. */
+const optionsElsewhere: Readonly<Record<string, { readonly options: RegExp; readonly meant: string }>> = {
+  'quorate config put': { options: /^--(?:to|where|by-hand)$/, meant: 'quorate config release' },
+  'quorate config release': { options: /^--(?:at|propose|override)$/, meant: 'quorate config propose --to …' },
 };
 
 /** Commander's complaint, without secrets and with what to try next. */
@@ -35,7 +49,7 @@ export function withHints(complaint: string, command: Command): string {
       : [];
   const meant =
     stray === undefined
-      ? []
+      ? commandsWithOption(complaint, command)
       : commandsCalled(stray, command)
           .slice(0, 4)
           .map((each) => `"${pathOf(each)}"`);
@@ -48,6 +62,12 @@ export function withHints(complaint: string, command: Command): string {
       ? '\n(If it is an option of your program, put -- before the program.)'
       : '';
   return `${said}${dashes}\nUsage: ${pathOf(command)} ${command.usage()}\n"${help}" has the options and examples.`;
+}
+
+function commandsWithOption(complaint: string, command: Command): string[] {
+  const [, option = ''] = /unknown option '([\w-]+)/.exec(complaint) ?? [];
+  const elsewhere = optionsElsewhere[pathOf(command)];
+  return elsewhere?.options.test(option) ? [`"${elsewhere.meant}"`] : [];
 }
 
 /** Within the command if there are any, else further up. */

@@ -7,7 +7,7 @@ import { zipOf } from './zip-of.js';
 const { quorate, api } = ruledMember();
 const nacos = 'import --from-nacos export.zip --namespace prod';
 const failure = (code: number, text: string) => ({ code, errors: expect.stringContaining(text) });
-const exported = (files: Record<string, string>) => save('export.zip', zipOf(files));
+const exported = (files: Record<string, string | Buffer>) => save('export.zip', zipOf(files));
 
 function stored(key: string) {
   const found = api().replica.machine.config('prod', key);
@@ -82,6 +82,16 @@ describe('an export of Nacos', () => {
     exported({ 'G/app.yaml': 'b: 2\n' });
     await quorate(`${nacos} --force`);
     expect(stored('G/app.yaml')?.[1]).toBe('a: 1\nb: 2\n');
+  });
+
+  it('warns of options that do nothing and of text in GBK, and names a folder as such', async () => {
+    exported({ 'G/a': Buffer.from('c9ccb5ea', 'hex') });
+    expect((await quorate(`${nacos} --rename G=H --rename H=I --rename ^PROD=x --skip a`)).errors.split('\n')).toEqual([
+      'warning: --rename ^PROD=x changes no name, such as prod/I/a',
+      'warning: --skip a matches no whole name, such as prod/I/a',
+      'warning: prod/I/a is not UTF-8, and is kept as it is',
+    ]);
+    expect(await quorate('import --from-apollo .')).toMatchObject(failure(2, 'it is a folder'));
   });
 
   it('lists all names that cannot stay', async () => {

@@ -10,7 +10,7 @@ function words(...numbers: number[]): Buffer {
 const hex = (text: string) => Buffer.from(text, 'hex');
 
 /** Laid out as by Java's ZipOutputStream: deflated, names in UTF-8, sizes after the data. @param claims said of each entry instead of the truth */
-export function zipOf(files: Record<string, string>, claims: { crc?: number; size?: number } = {}): Buffer {
+export function zipOf(files: Record<string, string | Buffer>, claims: { crc?: number; size?: number } = {}): Buffer {
   const versionFlagsMethodTime = hex('14000808080000002100');
   const directory: Buffer[] = [];
   let body = Buffer.alloc(0);

@@ -48,6 +48,8 @@ export async function givenContent(
   const strange = noText.test(options.contentType ?? '') ? undefined : strangeEncoding(bytes);
   if (strange !== undefined) terminal.complain(`warning: the value ${strange}; --to-utf8 converts it`);
   if (!options.secret) warnOfSyntax(`${name.namespace}/${name.key}`, bytes, options.contentType, terminal);
+  else if (/^[^\n]+\n$/.test(Buffer.from(bytes).toString()))
+    terminal.complain('warning: the line break at its end is part of the secret; echo adds one, printf does not');
   return { put: bytes, secret: options.secret, contentType: options.contentType, part: options.part };
 }
 

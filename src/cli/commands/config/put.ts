@@ -5,6 +5,7 @@ import { withClient } from '../../session.js';
 import { hint, type Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { addContentOptions, type ContentOptions, givenContent } from './content-options.js';
+import { changeOf, surprisesOf } from './former-version.js';
 import { mergedText } from './layering.js';
 import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
 import { concludeWait, waitOption } from './uptake-text.js';
@@ -33,9 +34,12 @@ Examples:
   quorate config put prod/lock me --if-version 0`,
     )
     .action(async (name: DocumentName, value: string | undefined, options: PutOptions, self: Command) => {
-      const { put, ...content } = await givenContent(name, value, options, terminal);
+      const given = await givenContent(name, value, options, terminal);
       if (hasTerms(options))
-        return withClient(self, terminal, (session) => propose(session, [{ name, put, ...content }], options));
+        return withClient(self, terminal, async (session) =>
+          propose(session, [await changeOf(session.client.config, name, given)], options),
+        );
+      const { put, ...content } = given;
       await withClient(self, terminal, async ({ client, format, ownName, answer }) => {
         const published = await client.config.put(name, put, {
           ...(await changeOptions(options, ownName)),
@@ -45,6 +49,10 @@ Examples:
           { ...name, ...published },
           () => `${name.namespace}/${name.key}: version ${published.version}${mergedText(name, published.merged)}`,
         );
+        // It takes another call, which the plain put of a script is spared.
+        if (published.version > 1 && (terminal.interactive || options.secret || published.uptake?.refused))
+          for (const surprise of await surprisesOf(client.config, name, given, published.version))
+            terminal.complain(`warning: ${surprise}`);
         concludeWait(published.uptake, format, terminal);
         if (published.version === 1 && !format)
           hint(

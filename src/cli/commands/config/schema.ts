@@ -8,7 +8,7 @@ import { type DocumentName, documentPrefix, filePath } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { withSubcommands } from '../../subcommands.js';
 import { table } from '../../table.js';
-import type { Terminal } from '../../terminal.js';
+import { hint, type Terminal } from '../../terminal.js';
 import { bytesOf } from './content-options.js';
 
 const nameHelp = "namespace/key, or 'namespace/prefix*'";
@@ -52,6 +52,8 @@ Examples:
       await withClient(self, terminal, async ({ client, answer }) => {
         const { revision } = await client.config.schemas.put(name, text, { fromNowOn, dryRun });
         answer({ name, revision, applied: !dryRun }, () => `schema ${name} ${dryRun ? 'would be' : 'is'} set`);
+        if (!/\*$|\.\w+$/.test(name))
+          hint(terminal, `it covers only the document of this name; '${name}/*' covers those below it`);
       });
     });
 }

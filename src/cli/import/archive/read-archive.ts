@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -20,11 +21,30 @@ export async function readArchive(file: string, options: ArchiveOptions, termina
   // A slip in a pattern would publish passwords in the open.
   const idle = (options.secret || []).find((pattern) => !documents.some(({ name }) => matches(name, pattern)));
   if (idle !== undefined) throw usage(`--secret ${idle} matches no whole name, such as ${documents[0]?.name}`);
+  for (const doubt of doubtsOf(found, documents, options)) terminal.complain(`warning: ${escapeControls(doubt)}`);
   const faults = faultsOf(documents);
   for (const fault of faults) terminal.complain(escapeControls(fault));
   if (faults.length > 0)
     throw usage(`nothing was published: --rename or --skip the ${counted(faults.length, 'document')} named above`);
   return documents;
+}
+
+function* doubtsOf(
+  found: readonly Exported[],
+  wanted: readonly Exported[],
+  { rename = [], skip = [] }: ArchiveOptions,
+): Generator<string> {
+  let names = found.map(({ name }) => name);
+  for (const rule of rename) {
+    const after = names.map((name) => renamed(name, [rule]));
+    if (after.every((name, i) => name === names[i]))
+      yield `--rename ${rule.join('=')} changes no name, such as ${names[0]}`;
+    names = after;
+  }
+  for (const pattern of skip)
+    if (!names.some((name) => matches(name, pattern)))
+      yield `--skip ${pattern} matches no whole name, such as ${names[0]}`;
+  for (const { name, value } of wanted) if (value && !isUtf8(value)) yield `${name} is not UTF-8, and is kept as it is`;
 }
 
 function asWanted(document: Exported, { rename = [], skip = [], secret = [] }: ArchiveOptions): Exported {

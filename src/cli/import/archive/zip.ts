@@ -24,7 +24,8 @@ export async function readZip(file: string): Promise<Files> {
     }
     return files;
   } catch (error) {
-    const cause = escapeControls((error as Error).message);
+    const { code, message } = error as NodeJS.ErrnoException;
+    const cause = code === 'EISDIR' ? 'it is a folder; give the export as it was downloaded' : escapeControls(message);
     throw new CommandError(`${file} cannot be read as a zip file: ${cause}`, CommandExit.USAGE);
   } finally {
     zip?.close();

@@ -7,7 +7,7 @@ import { type Session, withClient } from '../../../session.js';
 import type { Terminal } from '../../../terminal.js';
 import { addChangeOptions, type ChangeOptions } from '../change-options.js';
 import { addContentOptions, type ContentOptions, givenContent } from '../content-options.js';
-import { changeOf } from '../releases/begin.js';
+import { changeOf } from '../former-version.js';
 import { addRolloutOptions, hasRollout, rolloutOptions, type StepOptions } from '../releases/rollout-options.js';
 import { differences } from './differences.js';
 import { addTermOptions, propose, type TermOptions } from './terms.js';

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { callCommand } from '../../../call.js';
+import { CommandError, CommandExit } from '../../../exit-codes.js';
 import { positive } from '../../../parse.js';
 import { withClient } from '../../../session.js';
 import type { Terminal } from '../../../terminal.js';
@@ -19,6 +20,11 @@ Example:
       withClient(self, terminal, async ({ client, ownName, answer }) => {
         const proposal = await client.config.proposals.withdraw(id, await changeOptions(options, ownName));
         answer(proposalJson(proposal), () => proposalText(proposal));
+        if (proposal.state === 'PUBLISHED')
+          throw new CommandError(
+            'nothing was undone: "quorate config rollback" brings back an older version',
+            CommandExit.PRECONDITION,
+          );
       }),
     );
 }

@@ -1,14 +1,14 @@
 import { Argument, type Command, Option } from 'commander';
-import { reasonOf } from '../../../../client/errors.js';
-import type { BegunRelease, ConfigClient, PublishChange } from '../../../../client/index.js';
+import type { BegunRelease } from '../../../../client/index.js';
 import { callCommand } from '../../../call.js';
 import { CommandError, CommandExit } from '../../../exit-codes.js';
 import { type DocumentName, documentName } from '../../../parse.js';
 import { releaseLine, share, span } from '../../../release-text.js';
 import { type Session, withClient } from '../../../session.js';
-import type { Terminal } from '../../../terminal.js';
+import { hint, type Terminal } from '../../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from '../change-options.js';
-import { addContentOptions, type ContentOptions, type GivenContent, givenContent } from '../content-options.js';
+import { addContentOptions, type ContentOptions, givenContent } from '../content-options.js';
+import { changeOf } from '../former-version.js';
 import { addRolloutOptions, rolloutOptions, type StepOptions } from './rollout-options.js';
 
 interface ReleaseOptions extends ContentOptions, StepOptions, ChangeOptions {
@@ -30,6 +30,9 @@ export function releaseCommand(terminal: Terminal): Command {
       'after',
       `
 After the last step it is for all. The content type stays as it was unless one is given.
+
+--where and --service only narrow the choice: add --to 100% for all who match. "config propose --to" begins a release at a
+time or after approval.
 
 Examples:
   quorate config release prod/web/limits.json '{"limit": 5}'
@@ -54,24 +57,6 @@ Examples:
     });
 }
 
-export async function changeOf(
-  config: ConfigClient,
-  name: DocumentName,
-  content?: GivenContent,
-): Promise<PublishChange> {
-  if (!content) return { name, delete: true };
-  return { name, ...content, contentType: content.contentType ?? (await contentTypeOf(config, name)) };
-}
-
-/** Without reading the value, which may be a secret. */
-async function contentTypeOf(config: ConfigClient, name: DocumentName): Promise<string | undefined> {
-  const versions = await config.history(name, { withoutValues: true }).catch((error) => {
-    if (reasonOf(error) !== 'CONFIG_NOT_FOUND') throw error;
-    return [];
-  });
-  return versions.find(({ release }) => !release)?.contentType;
-}
-
 async function tell(
   { ended, ...begun }: BegunRelease,
   { follow }: ReleaseOptions,
@@ -81,6 +66,11 @@ async function tell(
   if (begun.silent.length > 0)
     terminal.complain(
       `warning: no answer from ${begun.silent.join(', ')}: more may get it, and meanwhile the guard acts only on refusals`,
+    );
+  if (begun.of === 0 && !format)
+    hint(
+      terminal,
+      'no consumer fits: check the name, --where and --service; "quorate config put" publishes to all at once',
     );
   if (!follow || !format) answer(begun, () => planText(begun));
   if (!follow) return;

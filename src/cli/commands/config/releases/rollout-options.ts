@@ -61,8 +61,18 @@ export function rolloutOptions(options: StepOptions): RolloutOptions {
 function shares(text: string, previous: readonly ReleaseStep[] = []): ReleaseStep[] {
   const steps = text.split(',').map((part) => {
     const [, digits, percent] = /^(\d{1,9}) ?(%?)$/.exec(part.trim()) ?? [];
-    if (!digits) throw new InvalidArgumentError('Give a whole number of consumers, or a share such as 25%.');
+    if (!digits)
+      throw new InvalidArgumentError(
+        "Give a whole number of consumers, or a share such as 25%. To name them: --to 100% --where 'instance in (w1, w2)'.",
+      );
     return percent ? { percent: Number(digits) } : { count: Number(digits) };
   });
-  return [...previous, ...steps];
+  const all = [...previous, ...steps];
+  if (falls(all, 'count') || falls(all, 'percent'))
+    throw new InvalidArgumentError('A step includes those before it, so it cannot be smaller: --to 10% --to 50%.');
+  return all;
+}
+
+function falls(steps: readonly ReleaseStep[], measure: 'count' | 'percent'): boolean {
+  return steps.flatMap((step) => step[measure] ?? []).some((size, i, sizes) => size < (sizes[i - 1] ?? 0));
 }

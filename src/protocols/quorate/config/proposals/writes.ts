@@ -48,7 +48,7 @@ function propose(request: ProposeRequest, given: readonly WishedChange[] | undef
   const former = replaces === 0 ? undefined : proposalOf(call, replaces, 'write');
   if (former && !isUnpublished(former)) throw asError(proposalEnded(former));
   const terms = termsOf(request, Date.now(), former?.terms);
-  const label = labelOf({ ...request, comment: request.comment || (former?.comment ?? '') });
+  const label = labelOf({ requestId, author: request.author, comment: request.comment || (former?.comment ?? '') });
   const changes = former ? amended(changesAgain(call.machine, former), given) : (given ?? []);
   const submit = (plan?: ReleasePlan): void =>
     submitPublication(call, {

@@ -1,0 +1,48 @@
+/** Commands that succeed, or nearly, and may not do what their author thinks. */
+import { expect, it } from 'vitest';
+import { ruledMember } from '../config/ruled-member.js';
+import { startMember } from '../secrets/fixture.js';
+
+const { quorate, client } = ruledMember();
+const person = { interactive: true };
+
+it('a proposal keeps the content type, and a put that drops it says so', async () => {
+  const { config } = client();
+  await config.put('prod/a', {});
+  await quorate('config put prod/a 1 --until +1h');
+  expect(await config.get('prod/a')).toMatchObject({ version: 2, contentType: 'application/json' });
+  expect((await quorate('config put prod/a 2', person)).errors).toContain('version 2 was application/json');
+  expect((await quorate('config put prod/a 3', person)).errors).not.toContain('warning');
+});
+
+it('a document has the format of its name, not that of its layer', async () => {
+  await quorate("config put prod/base.yaml 'a: 1'");
+  await quorate("config put prod/app.toml 'b = 2'");
+  await quorate('config layers prod/app.toml prod/base.yaml');
+  expect((await quorate('config get prod/app.toml')).output).toBe('a = 1\nb = 2\n');
+  expect((await quorate('config layers prod/app.properties prod/base.yaml')).errors).toContain('LAYERS_INVALID');
+});
+
+it('a withdrawal that undoes nothing fails', async () => {
+  const { config } = client();
+  const { id } = await config.proposals.propose([{ name: 'prod/a', put: '1' }], { until: '+1h' });
+  await config.put('prod/a', '2');
+  expect(await quorate(`config withdraw ${id}`)).toMatchObject({
+    code: 4,
+    errors: expect.stringContaining('nothing was undone'),
+  });
+});
+
+it('a release to nobody and a schema without its star get a hint', async () => {
+  expect((await quorate('config release prod/a 1', person)).errors).toContain('no consumer fits');
+  expect((await quorate('config schema put prod/web -', { ...person, input: '{}' })).errors).toContain("'prod/web/*'");
+});
+
+it('a secret is warned of that has open versions, or the line break of echo', async () => {
+  const { command } = await startMember();
+  const seal = async (value: string) => (await command('config put prod/a --secret -', value)).errors;
+  await command('config put prod/a oops');
+  expect(await seal('x')).toContain('config forget prod/a --version 1');
+  expect(await seal('x\r\n')).toContain('line break');
+  expect(await seal('a key\nof two lines\n')).toBe('');
+});
