@@ -24,6 +24,11 @@ vi.mock('../../src/cli/call.js', { spy: true });
 
 /** What pages take for granted before their examples, and leave to the reader after them. */
 const around: Readonly<Record<string, readonly [string, string]>> = {
+  'docs/config-review.md': [
+    `import { connect } from 'quorate';
+    const quorate = connect({ endpoints: '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103' });`,
+    'await quorate.close();',
+  ],
   'docs/calling-services.md': [
     `import { Client as ComputeClient } from '@grpc/grpc-js';
     import { ServicePicker } from 'quorate';
@@ -40,6 +45,7 @@ describe('examples', () => {
     'docs/client.md',
     'docs/config-bind.md',
     'docs/config-consumers.md',
+    'docs/config-review.md',
     'docs/calling-services.md',
   ].map((file) => new Page(file));
   const tours = ['README.md', 'docs/command.md'].map((file) => new Page(file));
