@@ -6,7 +6,9 @@ interface Documented {
   readonly reason: string;
 }
 
-const known: readonly Documented[] = [];
+const known: readonly Documented[] = [
+  { begins: ['member', 'add', 'n9', '--peer-urls=http://127.0.0.1:1'], reason: 'a new voter is a learner first' },
+];
 
 /** Why the outputs of a command may differ; undefined: they may not. */
 export function documented({ words }: Command): string | undefined {

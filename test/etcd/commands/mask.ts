@@ -29,7 +29,9 @@ export function maskedLines(
   words: readonly string[],
   directory: string,
 ): string[] {
-  const errors = stderr.split('\n').filter((line) => /^(Error|error|FAIL|PASS)/.test(line));
+  // Its verdict is about the machine. What counts is that it gets to one, and that no call fails.
+  if (words[0] === 'check') return (stdout + stderr).match(/Throughput|too many errors|^Error.*/gm) ?? [];
+  const errors = stderr.split('\n').filter((line) => /^(Error|error)/.test(line));
   // The help that follows a wrong option says nothing of the store.
   const [answer = ''] = stdout.split(/^NAME:$/m);
   const lines = [...answer.split('\n'), ...errors]
@@ -47,8 +49,6 @@ function maskLine(line: string, words: readonly string[]): string[] {
   // The members stand in the order of their ids.
   const [, before, members] = /^(ETCD_INITIAL_CLUSTER=")(.*)"$/.exec(line) ?? [];
   if (members !== undefined) return [maskText(`${before}${members.split(',').sort().join(',')}"`)];
-  // The bars of its progress are no lines.
-  if (words[0] === 'check') return [...line.matchAll(/(?:PASS|FAIL): \D+/g)].map(([verdict]) => verdict);
   return [maskText(line)];
 }
 
