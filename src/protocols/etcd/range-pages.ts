@@ -116,7 +116,7 @@ export class PlainPages implements Pages {
   }
 
   /** How many items are still to come; what is behind them is only counted. */
-  private get wanted(): number {
+  get wanted(): number {
     const { countOnly, limit } = this.query;
     if (countOnly) return 0;
     return limit > 0 ? limit - this.taken - this.items.length : Number.POSITIVE_INFINITY;

@@ -78,11 +78,13 @@ class RangeStream implements Running {
   private sendPage(pages: PlainPages): boolean {
     const { call } = this;
     const isLast = pages.next(call.machine);
+    // The keys that fill the limit wait while the rest is counted: Kubernetes reads no further, and takes revision and count from their message.
+    if (!isLast && pages.wanted === 0) return true;
     const items = itemsAnswer(pages.take());
-    // Pages behind the limit are only counted.
-    if (!isLast) return items.length === 0 || call.write(messageOf(items));
+    if (!isLast) return call.write(messageOf(items));
     const { more, count } = pages.result;
     const summary = RangeResponse.encode({ header: etcdHeader(call.replica, pages.current), more, count });
+    this.over = true;
     call.write(messageOf(items, summary));
     call.end();
     return false;

@@ -85,6 +85,7 @@ test.each([5, limits.pageItems, limits.pageItems + 1, keys.length])('a limit of 
   await reader.readRest();
   expect(reader.pairs).toEqual(pairs.slice(0, limit));
   expect(reader.parts.at(-1)).toMatchObject({ count: String(keys.length), more: limit < keys.length });
+  expect(reader.parts.at(-1)?.kvs, 'the count comes with the last keys').not.toHaveLength(0);
 });
 
 test('large values make short pages', async () => {
