@@ -7,7 +7,7 @@ import { Audit } from './audit/audit.js';
 import { parseAddress } from './base/address.js';
 import { present } from './base/assert.js';
 import { ExitCode, FatalError } from './base/errors.js';
-import type { ClusterId, MemberId } from './base/ids.js';
+import type { MemberId } from './base/ids.js';
 import type { Log } from './base/log.js';
 import { packageVersion } from './base/package.js';
 import { notifyReady } from './base/service-manager.js';
@@ -21,6 +21,7 @@ import { DnsServer } from './dns/server.js';
 import { SharedDnsPort } from './dns/shared-port.js';
 import { HealthChecks } from './health/health-checks.js';
 import { InstanceMirror } from './instances/mirror.js';
+import { type Joining, openJoining, openOwn, type Start } from './open-member.js';
 import { ClientPort } from './protocols/client-port.js';
 import { AgentChecks } from './protocols/consul/probing/agent-checks.js';
 import { censusOf } from './protocols/quorate/inquiry/census.js';
@@ -29,21 +30,16 @@ import { OtherHistory } from './raft/accepted-loss.js';
 import { boundsFor } from './replica/bounds.js';
 import { MemberReplica } from './replica/replica.js';
 import { Ticker } from './replica/ticker.js';
-import type { MemberInfo } from './replica/types.js';
 import { answerParent } from './server/answer-parent.js';
 import { ResetListener } from './server/reset-listener.js';
 import { auditDirectoryOf } from './settings/audit-directory.js';
-import { holdingOf } from './settings/holding.js';
-import type { Newcomer } from './settings/join.js';
+import { type Holding, holdingOf } from './settings/holding.js';
 import { boundAddress } from './settings/listening.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
 import type { Verified } from './storage/files/open-files.js';
-import { LevelStore } from './storage/leveldb.js';
 import { leftBehind, unrecoverable } from './storage/lost-data.js';
-import { openStore } from './storage/member-store.js';
 import { lastRunOf, markOutdated, refuseOutdated } from './storage/outdated.js';
-import type { Identity, StoredState } from './storage/store.js';
-import { openMemberTls } from './tls/member-tls.js';
+import { openMemberTls, type PeerTls } from './tls/member-tls.js';
 import { GrpcTransport } from './transport/grpc.js';
 
 /** How long a leader that stops waits for its successor. */
@@ -57,36 +53,8 @@ const filesCheckMs = 5_000;
 /** Ticks in a heartbeat interval: the grain of all timers. */
 const heartbeatTicks = 4;
 
-/** A member that joins a running cluster. */
-export interface Joining {
-  readonly newcomer: Newcomer;
-  /** There is no cluster yet: what it is told is that it founds one alone. */
-  readonly founds?: boolean;
-  /** Asks the cluster. `known`: the id in its data directory. Undefined: it was removed. @throws FatalError */
-  ask(known: MemberId | undefined): Promise<Welcome | undefined>;
-}
-
-/** What a newcomer is told by the cluster. */
-export interface Welcome {
-  readonly clusterId: number;
-  readonly memberId: number;
-  readonly members: readonly {
-    readonly id: number;
-    readonly name: string;
-    readonly clientAddress: string;
-    readonly peerAddress: string;
-  }[];
-}
-
-/** What a member has to know before it can run. */
-interface Start {
-  readonly identity: Identity;
-  /** `members` are those that found the cluster. */
-  readonly bootstraps: boolean;
-  readonly members: readonly MemberInfo[];
-  readonly store: LevelStore;
-  readonly stored: StoredState;
-}
+const clock = { now: () => performance.now(), wall: Date.now };
+const { heap_size_limit: heapBytes } = getHeapStatistics();
 
 /** One running member. */
 export class Member {
@@ -120,63 +88,19 @@ export class Member {
   }
 
   async run(): Promise<ExitCode> {
-    const { settings, self, log } = this;
-    const { heap_size_limit: heapBytes } = getHeapStatistics();
+    const { settings, self, log, tickMs } = this;
     const holding = holdingOf(settings.quotaBytes, heapBytes);
     const tls = settings.tls && openMemberTls(settings.tls, settings.clusterName, self.name, log);
     refuseOutdated(self.dataDirectory);
-    const start = await (this.joining ? this.join(this.joining) : this.openOwn());
+    const opening = { onFatal: this.fail, verified: this.files };
+    const start = await (this.joining
+      ? openJoining(this.joining, self, opening)
+      : openOwn(settings, self, opening, log));
     if (!start) return this.sayRemoved();
-    const { identity, bootstraps, members, store, stored } = start;
+    const { identity, store, stored } = start;
     if (stored.loss) log.warn({}, `data directory ${self.dataDirectory}: ${stored.loss.what}`);
     const { connections, probes } = shareFiles(log);
-    const tickMs = settings.raft.heartbeatMs / heartbeatTicks;
-    const transport = new GrpcTransport({
-      self: {
-        id: identity.memberId,
-        name: self.name,
-        peerAddress: self.peerAddress,
-        boundAddress: boundAddress(self.peerAddress, settings),
-        clientAddress: self.clientAddress,
-      },
-      peers: members
-        .filter(({ id }) => id !== identity.memberId)
-        .map(({ id, name, peerAddress }) => ({ id, name, address: peerAddress })),
-      clusterId: identity.clusterId,
-      incarnation: stored.incarnation,
-      standing: () => replica.standing,
-      lastRun: lastRunOf(stored),
-      onOutdated: (witness) => this.fail(markOutdated(self.dataDirectory, witness)),
-      onDuplicate: (sentence) => this.fail(new FatalError(sentence, ExitCode.SETTINGS)),
-      log,
-      connections,
-      tls: tls?.peers,
-    });
-    const clock = { now: () => performance.now(), wall: Date.now };
-    const replica = await MemberReplica.open({
-      identity,
-      members,
-      bootstraps,
-      incarnation: stored.incarnation,
-      store,
-      stored,
-      transport,
-      tickMs,
-      heartbeatTicks,
-      electionTicks: Math.round(settings.raft.electionMs / tickMs),
-      retentionMs: settings.retention.compactionMs,
-      keepLogBytes: settings.retention.logBytes,
-      ...holding,
-      comparesClocks: true,
-      bounds: boundsFor(heapBytes),
-      random: Math.random,
-      scheduler: { ...clock, defer: setImmediate, afterAnswers: process.nextTick },
-      log,
-      onFatal: (error) =>
-        this.fail(error instanceof OtherHistory ? leftBehind(self.dataDirectory, error.message) : error),
-      onHopeless: (others) => this.fail(unrecoverable(self.dataDirectory, stored.loss, others)),
-      onRemoved: () => this.onRemoved(),
-    });
+    const { replica, transport } = await this.openReplica(start, holding, connections, tls?.peers);
     tuneCollector();
     const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
     const snapshots = await this.snapshotSchedule(replica);
@@ -277,6 +201,65 @@ export class Member {
     return ExitCode.OK;
   }
 
+  private get tickMs(): number {
+    return this.settings.raft.heartbeatMs / heartbeatTicks;
+  }
+
+  private async openReplica(
+    { identity, bootstraps, members, store, stored }: Start,
+    holding: Holding,
+    connections: Connections,
+    tls: PeerTls | undefined,
+  ): Promise<{ readonly replica: MemberReplica; readonly transport: GrpcTransport }> {
+    const { settings, self, log, tickMs } = this;
+    const transport = new GrpcTransport({
+      self: {
+        id: identity.memberId,
+        name: self.name,
+        peerAddress: self.peerAddress,
+        boundAddress: boundAddress(self.peerAddress, settings),
+        clientAddress: self.clientAddress,
+      },
+      peers: members
+        .filter(({ id }) => id !== identity.memberId)
+        .map(({ id, name, peerAddress }) => ({ id, name, address: peerAddress })),
+      clusterId: identity.clusterId,
+      incarnation: stored.incarnation,
+      standing: () => replica.standing,
+      lastRun: lastRunOf(stored),
+      onOutdated: (witness) => this.fail(markOutdated(self.dataDirectory, witness)),
+      onDuplicate: (sentence) => this.fail(new FatalError(sentence, ExitCode.SETTINGS)),
+      log,
+      connections,
+      tls,
+    });
+    const replica = await MemberReplica.open({
+      identity,
+      members,
+      bootstraps,
+      incarnation: stored.incarnation,
+      store,
+      stored,
+      transport,
+      tickMs,
+      heartbeatTicks,
+      electionTicks: Math.round(settings.raft.electionMs / tickMs),
+      retentionMs: settings.retention.compactionMs,
+      keepLogBytes: settings.retention.logBytes,
+      ...holding,
+      comparesClocks: true,
+      bounds: boundsFor(heapBytes),
+      random: Math.random,
+      scheduler: { ...clock, defer: setImmediate, afterAnswers: process.nextTick },
+      log,
+      onFatal: (error) =>
+        this.fail(error instanceof OtherHistory ? leftBehind(self.dataDirectory, error.message) : error),
+      onHopeless: (others) => this.fail(unrecoverable(self.dataDirectory, stored.loss, others)),
+      onRemoved: () => this.onRemoved(),
+    });
+    return { replica, transport };
+  }
+
   private async snapshotSchedule(replica: MemberReplica) {
     if (!this.settings.snapshots) return undefined;
     const { SnapshotSchedule } = await import('./snapshot/schedule.js');
@@ -314,57 +297,6 @@ export class Member {
         ? undefined
         : new SharedDnsPort({ ...common, address: addressOf(consul.dnsAddress) }, log),
     ];
-  }
-
-  /** The member of the settings. */
-  private async openOwn(): Promise<Start> {
-    const { settings, self, log } = this;
-    const identity = { clusterId: settings.clusterId, memberId: self.id, memberName: self.name };
-    const { store, stored } = await openStore(self.dataDirectory, identity, {
-      onFatal: this.fail,
-      verified: this.files,
-      hasOthers: settings.members.length > 1,
-      log,
-    });
-    const members = settings.members.map(({ id, name, clientAddress, peerAddress }) => ({
-      id,
-      name,
-      clientAddress,
-      peerAddress,
-    }));
-    return { identity, bootstraps: true, members, store, stored };
-  }
-
-  /** The member that its data directory, or else the cluster, says it is. Undefined: it was removed. */
-  private async join(joining: Joining): Promise<Start | undefined> {
-    const { name, dataDirectory } = this.self;
-    const store = new LevelStore(dataDirectory, { onFatal: this.fail, verified: this.files });
-    let identity: Identity | undefined;
-    let welcome: Welcome | undefined;
-    const stored = await store.open(async (found) => {
-      if (found && found.memberName !== name)
-        throw new FatalError(
-          `data directory ${dataDirectory} belongs to member ${found.memberName}, not to ${name}: give this member its own directory`,
-          ExitCode.DATA,
-        );
-      identity = found;
-      if (identity) return identity;
-      welcome = present(await joining.ask(undefined), 'a newcomer is not removed');
-      const { clusterId, memberId } = welcome;
-      identity = { clusterId: clusterId as ClusterId, memberId: memberId as MemberId, memberName: name };
-      return identity;
-    });
-    const known = present(identity, 'an open store has an identity');
-    const knowsMembers = stored.machine?.membership.records !== undefined || stored.laterMemberships.length > 0;
-    if (!knowsMembers && !welcome) {
-      welcome = await joining.ask(known.memberId);
-      if (!welcome) {
-        await store.close();
-        return undefined;
-      }
-    }
-    const members = (welcome?.members ?? []).map((member) => ({ ...member, id: member.id as MemberId }));
-    return { identity: known, bootstraps: joining.founds === true && !knowsMembers, members, store, stored };
   }
 
   private sayRemoved(): ExitCode {

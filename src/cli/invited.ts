@@ -3,7 +3,7 @@
 import { type Address, formatAddress } from '../base/address.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Credentials } from '../client/credentials.js';
-import type { Joining, Welcome } from '../member.js';
+import type { Joining, Welcome } from '../open-member.js';
 import { clusterIdOf, memberIdOf } from '../settings/identity.js';
 import { invitationIn, type JoinFile } from '../settings/join-file.js';
 
