@@ -166,7 +166,12 @@ export class PeerLink {
         return;
       }
       const fields = { peer: name, address: this.at };
-      this.complaints.tell('tls', fields, `cannot connect to ${name} at ${this.at}: ${result.message}`);
+      this.complaints.tell(
+        'tls',
+        fields,
+        `cannot connect to ${name} at ${this.at}: ${result.message}`,
+        String(result.cause),
+      );
       this.retryLater();
     });
   }
@@ -232,7 +237,7 @@ export class PeerLink {
     if (unwanted) {
       const fields = { peer: this.peer.name, address: this.at };
       const why = isOtherPort ? 'this is no port for members; is it the client address of the member?' : end.details;
-      this.complaints.tell('refused', fields, `${this.peer.name} at ${this.at} refuses us: ${why}`);
+      this.complaints.tell('refused', fields, `${this.peer.name} at ${this.at} refuses us: ${why}`, String(end.code));
       this.delayMs = LONGEST_DELAY_MS;
     }
     if (wasOpen && !unwanted) {

@@ -50,7 +50,7 @@ export function encrypt(
   const timer = setTimeout(() => settle(new Error('it does not answer to TLS')), timeoutMs);
   secure.once('secureConnect', () => settle(secure));
   secure.on('error', (error: NodeJS.ErrnoException) =>
-    settle(new Error(untrustedMember(error, secure.getPeerX509Certificate()))),
+    settle(new Error(untrustedMember(error, secure.getPeerX509Certificate()), { cause: error.code ?? 'name' })),
   );
   secure.once('close', () => settle(new Error('it ended the connection during the TLS handshake')));
   return () => settle(undefined);

@@ -27,3 +27,10 @@ it('tells each cause at most once a minute, and at once again when it was settle
   tell();
   expect(log.lines.slice(4)).toEqual(['other sender']);
 });
+
+it('tells another kind of the same cause at once', () => {
+  const log = new Warnings();
+  const complaints = new Complaints(log);
+  for (const kind of ['reset', 'untrusted', 'reset', 'untrusted']) complaints.tell('tls', {}, kind, kind);
+  expect(log.lines).toEqual(['reset', 'untrusted']);
+});
