@@ -60,7 +60,7 @@ it('refuses what the guard has taken back, under any number, until somebody says
   driver.ok(put({ a: 'other', gone: 'old' }), 'configPublish');
   for (const command of [put({ a: 'bad' }), begin({ a: 'bad' }), rollback('prod/a', 2)])
     expect(driver.refused(command).message).toBe(
-      'prod/a: these bytes were taken back as version 2 (1 of 1 that had it refused it (too small)): change them, or say --again',
+      'prod/a: these bytes were taken back as version 2 (1 of 1 that had it refused it): change them, or say --again',
     );
   for (const command of [{ ...put({ a: 'bad' }), again: true }, put({ a: 'other' }), put({ a: 'bad' })])
     driver.ok(command, 'configPublish');

@@ -71,14 +71,14 @@ it('an updated cluster stays as it was, and can go back, until it is told', asyn
     [1, 1, 1],
     [1, 1, 1],
   ]);
-  expect(await raise(cluster.followers[0] ?? first)).toBe(2);
+  expect(await raise(cluster.followers[0] ?? first)).toBe(KNOWN_LEVEL);
   await cluster.even();
   expect([levels(), formats()]).toEqual([
-    [2, 2, 2],
-    [2, 2, 2],
+    [KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL],
+    [KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL],
   ]);
   await write();
-  expect(await raise(first)).toBe(2);
+  expect(await raise(first)).toBe(KNOWN_LEVEL);
 });
 
 it('the level does not rise while a member is away', async () => {
@@ -88,7 +88,7 @@ it('the level does not rise while a member is away', async () => {
   await away.stop();
   expect(await raise(cluster.leader as TestMember)).toMatch(`n${away.id} cannot be reached`);
   await away.start();
-  expect(await raise(away)).toBe(2);
+  expect(await raise(away)).toBe(KNOWN_LEVEL);
 });
 
 it('it rises by itself when all have known it for long', async () => {

@@ -1,4 +1,5 @@
 /** What the transport tests share: small clusters of one transport each, and recorders that keep what arrives. */
+import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { index, type MemberId, term } from '../../src/base/ids.js';
 import type { Log } from '../../src/base/log.js';
 import type { Heartbeat, SnapshotMeta } from '../../src/raft/types.js';
@@ -20,7 +21,7 @@ export function heartbeat(from: MemberId, to: MemberId, readRound: number): Hear
 }
 
 /** Of a member that was never in a cluster. */
-export const newcomer: Standing = { founded: false, recovering: false, knows: 2, format: 2 };
+export const newcomer: Standing = { founded: false, recovering: false, knows: KNOWN_LEVEL, format: 2 };
 
 /** Keeps everything that a transport reports, in order. */
 export class Recorder implements TransportHandlers {
