@@ -27,13 +27,15 @@ const parts = values.parts.split(',');
 const cluster = await TestCluster.start({ timers: 'default' });
 const agent = values.consul === undefined ? undefined : await ConsulAgent.start(values.consul);
 try {
-  const [first = '', second = ''] = cluster.endpoints;
+  const [first = '', second = '', third = ''] = cluster.endpoints;
   if (parts.includes('waiting')) {
     const own = await ownAnswerTimes(new Api(first), new Api(second), Number(values.waiting));
     console.log(
       `${values.waiting} blocked queries, each for a service of its own: answered after ${own[own.length >> 1]?.toFixed(1)} ms (median), ${own.at(-1)?.toFixed(1)} ms (most)`,
     );
     const count = Number(values.waiting);
+    // The callers' own code is compiled at another member, so that the first changes show a cold member and not cold callers.
+    await answerTimes(new Api(third), new Api(second), count, false, 'rehearsal');
     const { changes, woken } = await answerTimes(new Api(first), new Api(second), count, values['ask-at-once']);
     const row = (place: number) => changes.map((times) => times.at(place)?.toFixed(0).padStart(4)).join('');
     console.log(

@@ -21,10 +21,10 @@ const askMs = 1_000;
  * All wait for one service.
  * @param asksAtOnce each asks again as soon as it has its answer, which holds up the reading of the others' in this one process; else when all have theirs
  */
-export async function answerTimes(member: Api, other: Api, count: number, asksAtOnce: boolean): Promise<Times> {
-  const register = (Port: number, Name = 'web') => other.put('agent/service/register', { Name, Port });
+export async function answerTimes(member: Api, other: Api, count: number, asksAtOnce: boolean, service = 'web'): Promise<Times> {
+  const register = (Port: number, Name = service) => other.put('agent/service/register', { Name, Port });
   await register(1);
-  const path = 'health/service/web?passing';
+  const path = `health/service/${service}?passing`;
   const index = await indexWhenKnown(member, path);
   let arrivals: { readonly at: number; readonly answer: Answer }[] = [];
   const waiters = Array.from({ length: count }, () => {
