@@ -21,7 +21,13 @@ const askMs = 1_000;
  * All wait for one service.
  * @param asksAtOnce each asks again as soon as it has its answer, which holds up the reading of the others' in this one process; else when all have theirs
  */
-export async function answerTimes(member: Api, other: Api, count: number, asksAtOnce: boolean, service = 'web'): Promise<Times> {
+export async function answerTimes(
+  member: Api,
+  other: Api,
+  count: number,
+  asksAtOnce: boolean,
+  service = 'web',
+): Promise<Times> {
   const register = (Port: number, Name = service) => other.put('agent/service/register', { Name, Port });
   await register(1);
   const path = `health/service/${service}?passing`;

@@ -1,6 +1,7 @@
 /** What the transport tests share: small clusters of one transport each, and recorders that keep what arrives. */
-import { KNOWN_LEVEL } from '../../src/base/levels.js';
+
 import { index, type MemberId, term } from '../../src/base/ids.js';
+import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import type { Log } from '../../src/base/log.js';
 import type { Heartbeat, SnapshotMeta } from '../../src/raft/types.js';
 import type { IncomingSnapshot, PeerMessage, Standing, TransportHandlers } from '../../src/transport/transport.js';
