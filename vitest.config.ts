@@ -7,9 +7,15 @@ const alone = [
   'test/protocols/etcd/watch-leader.test.ts',
   'test/protocols/zookeeper/loading.test.ts',
   'test/base/complaints.test.ts',
-  'test/machine/footprint.test.ts',
   'test/client/client.test.ts',
   'test/transport/{grpc,commit-notices}.test.ts',
+];
+
+/** `npm run test:slow`: with these CI would take more than 15 minutes. */
+const slow = [
+  'test/e2e/{overload,pause,slow-disks}.test.ts',
+  'test/etcd/membership.test.ts',
+  'test/machine/footprint.test.ts',
 ];
 
 export default defineConfig({
@@ -20,14 +26,15 @@ export default defineConfig({
     testTimeout: 120_000,
     hookTimeout: 120_000,
     projects: [
-      { extends: true, test: { name: 'alone', include: alone } },
+      { extends: true, test: { name: 'alone', include: alone, exclude: [...configDefaults.exclude, ...slow] } },
+      { extends: true, test: { name: 'slow', include: slow } },
       {
         // To load the program again for each of these files would take as long as the tests in them.
         extends: true,
         test: {
           name: 'together',
           include: ['test/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, ...alone],
+          exclude: [...configDefaults.exclude, ...alone, ...slow],
           isolate: false,
         },
       },
