@@ -86,6 +86,7 @@ function reject(raft: RaftState, message: AppendRequest): void {
 export function onHeartbeat(raft: RaftState, message: Heartbeat): void {
   // The leader never names more than this member has acknowledged to it; one that lost its data cannot follow.
   if (!raft.recovering && message.commit <= raft.log.last) raft.commitTo(message.commit);
+  raft.replicated = message.replicated;
   // A member that lost its data may have voted for a later leader, so it vouches for none.
   const readRound = raft.recovering ? 0 : message.readRound;
   const { id: from, term, persistence } = raft;

@@ -101,13 +101,20 @@ function hearsQuorum(raft: RaftState): boolean {
 
 export function broadcastHeartbeat(raft: RaftState): void {
   raft.heartbeatElapsed = 0;
+  raft.replicated = replicatedIndex(raft);
   for (const [to, progress] of raft.progress) sendHeartbeat(raft, to, progress);
 }
 
+function replicatedIndex({ commit, log, progress }: RaftState): Index {
+  let least = Math.min(commit, log.persisted);
+  for (const { match } of progress.values()) least = Math.min(least, match);
+  return least as Index;
+}
+
 function sendHeartbeat(raft: RaftState, to: MemberId, progress: Progress): void {
-  const { id: from, term, readRound } = raft;
+  const { id: from, term, readRound, replicated } = raft;
   const commit = Math.min(raft.commit, progress.match) as Index;
-  raft.send({ kind: 'heartbeat', from, to, term, commit, readRound });
+  raft.send({ kind: 'heartbeat', from, to, term, commit, readRound, replicated });
 }
 
 /** A new stream to a follower: find out again where it stands. */

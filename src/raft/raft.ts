@@ -202,6 +202,11 @@ export class Raft {
     return onSnapshot(raft, meta);
   }
 
+  /** No member needs the entries up to here, as far as is known: one that loses its data, or joins, does. */
+  get replicated(): Index {
+    return this.state.replicated;
+  }
+
   /** The log on disk now begins after start.index. */
   trimmed(start: SnapshotMeta): void {
     const raft = this.state;

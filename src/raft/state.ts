@@ -69,6 +69,9 @@ export class RaftState {
   /** Whose candidacy this member agreed to last, maybe its own, and when; see disk-pace.ts. Undefined: nobody's since a leader was heard of. */
   backed: { readonly candidate: MemberId; readonly since: number } | undefined = undefined;
 
+  /** What the last heartbeat, sent or received, said that all members have. */
+  replicated = 0 as Index;
+
   /** Leader: all other members. */
   readonly progress = new Map<MemberId, Progress>();
   /** Leader: something happened that may let appends go. */

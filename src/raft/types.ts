@@ -154,6 +154,8 @@ export interface Heartbeat extends Addressed {
   readonly commit: Index;
   /** Newest read-index round; 0: none. An answer confirms this round and all before it. */
   readonly readRound: number;
+  /** Every member, learners too, has the committed entries up to here on disk. 0: the leader does not know, or is of version 0.1.0. */
+  readonly replicated: Index;
 }
 export interface HeartbeatReply extends Addressed {
   readonly kind: 'heartbeatReply';

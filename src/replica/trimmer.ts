@@ -1,6 +1,9 @@
 /**
  * Trims the log: behind what the machine has synced, behind images under way, and leaving enough for members that
- * were away for a short while. Remembers the term at some indexes, for the log must begin at a known (index, term).
+ * are away for a short while. Remembers the term at some indexes, for the log must begin at a known (index, term).
+ *
+ * What all members have goes soon: LevelDB then drops an entry at its first merge of tables, instead of copying it from level to level. Only a log that still
+ * has its first entry stays as long as it may, since `quorate data rescue` can make the whole state again from it.
  */
 import type { Index, Term } from '../base/ids.js';
 import { limits } from '../base/limits.js';
@@ -21,14 +24,17 @@ interface Point {
 export class Trimmer {
   private points: Point[] = [];
   private bytes = 0;
+  /** The bytes at the last trim. */
+  private trimmedBytes = 0;
   private trimming = false;
 
-  /** @param keepBytes log kept behind the applied index */
+  /** @param keepBytes log kept behind the applied index for members that lack it */
   constructor(
     private readonly store: Store,
     private readonly sender: SnapshotSender,
     private readonly keepBytes: number,
     private readonly bounds: ReplicaBounds,
+    private hasFirstEntry: boolean,
   ) {}
 
   /** @param membership after the entry */
@@ -43,6 +49,7 @@ export class Trimmer {
   /** The machine was replaced: what was remembered lies before the log. */
   reset(): void {
     this.points = [];
+    this.hasFirstEntry = false;
   }
 
   /** Trims if there is something worth it and no trim is under way. */
@@ -50,9 +57,10 @@ export class Trimmer {
     if (this.trimming) return undefined;
     const { syncedApplied } = this.store;
     const sending = this.sender.oldestIndex ?? syncedApplied;
-    const start = this.next(applied, sending < syncedApplied ? sending : syncedApplied);
+    const start = this.next(applied, sending < syncedApplied ? sending : syncedApplied, raft.replicated);
     if (!start) return undefined;
     this.trimming = true;
+    this.hasFirstEntry = false;
     // First of all Raft: it must not ask for an entry that is being taken away.
     raft.trimmed(start);
     return this.store.trimLog(start).then(() => {
@@ -61,19 +69,21 @@ export class Trimmer {
   }
 
   /** Where the log should begin; nothing after `upTo` may go. */
-  private next(applied: Index, upTo: Index): SnapshotMeta | undefined {
-    let chosen: number | undefined;
-    for (let i = 0; i < this.points.length; i++) {
-      const point = this.points[i] as Point;
-      const kept = applied - point.index;
-      const keptBytes = this.bytes - point.bytes;
-      if (point.index > upTo || (kept < limits.logKeepEntries && keptBytes < this.keepBytes)) break;
-      chosen = i;
+  private next(applied: Index, upTo: Index, replicated: Index): SnapshotMeta | undefined {
+    const unneeded = this.hasFirstEntry ? 0 : replicated;
+    let passed = 0;
+    for (const { index, bytes } of this.points) {
+      const isKept = index > unneeded && applied - index < limits.logKeepEntries && this.bytes - bytes < this.keepBytes;
+      if (index > upTo || isKept) break;
+      passed++;
     }
-    // A few points at once: each trim costs a write and a range delete.
-    if (chosen === undefined || chosen < this.bounds.trimPoints) return undefined;
-    const { index, term, membership } = this.points[chosen] as Point;
-    this.points.splice(0, chosen + 1);
-    return { index, term, membership };
+    const point = this.points[passed - 1];
+    if (!point) return undefined;
+    // Each trim costs writes of its own, so it waits for a few points, unless their bytes are worth it.
+    const isWorthIt = point.index <= unneeded && point.bytes - this.trimmedBytes >= this.bounds.trimBytes;
+    if (passed <= this.bounds.trimPoints && !isWorthIt) return undefined;
+    this.points.splice(0, passed);
+    this.trimmedBytes = point.bytes;
+    return { index: point.index, term: point.term, membership: point.membership };
   }
 }

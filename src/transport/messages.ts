@@ -194,7 +194,7 @@ function numbersOf(m: PeerMessage): Numbers {
     case 'appendReply':
       return numbers.set(m.term, Number(m.rejected), m.index, m.hintIndex, m.hintTerm);
     case 'heartbeat':
-      return numbers.set(m.term, m.commit, m.readRound, 0, 0);
+      return numbers.set(m.term, m.commit, m.readRound, m.replicated, 0);
     case 'heartbeatReply':
       return numbers.set(m.term, m.readRound, Number(m.recovering), 0, 0);
     case 'readIndexRequest':
@@ -314,7 +314,7 @@ function numbersOnly(kind: number, from: MemberId, to: MemberId): PeerMessage | 
       return { kind: 'appendReply', from, to, term: t, rejected, index: index(c), hintIndex, hintTerm: term(e) };
     }
     case Kind.heartbeat:
-      return { kind: 'heartbeat', from, to, term: t, commit: index(b), readRound: c };
+      return { kind: 'heartbeat', from, to, term: t, commit: index(b), readRound: c, replicated: index(d) };
     case Kind.heartbeatReply:
       return { kind: 'heartbeatReply', from, to, term: t, readRound: b, recovering: c !== 0 };
     case Kind.readIndexRequest:

@@ -31,7 +31,7 @@ describe('election timeout', () => {
     const lone = new Lone({ term: 1 });
     for (let beat = 0; beat < 10; beat++) {
       lone.tick(9);
-      lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0 }));
+      lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     }
     expect(lone.status).toMatchObject({ role: 'follower', term: 1, leader: 2 });
     expect(only(lone.timeOut(), 'preVoteRequest')).toHaveLength(2);
@@ -230,7 +230,7 @@ describe('vote', () => {
 
   it('is refused while a leader is heard of, and the term stays (dissertation §4.2.3)', () => {
     const lone = new Lone({ term: 1 });
-    lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0 }));
+    lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     lone.tick(9);
     expect(lone.step(ask(lone, 3, 2))).toEqual([]);
     expect(lone.status).toMatchObject({ term: 1, leader: 2 });
@@ -240,13 +240,13 @@ describe('vote', () => {
 
   it('is granted although a leader is heard of, when that leader wishes it (dissertation §4.2.3, §3.10)', () => {
     const lone = new Lone({ term: 1 });
-    lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0 }));
+    lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     expect(one(lone.step(ask(lone, 3, 2, 0, 0, true)), 'voteReply').granted).toBe(true);
   });
 
   it('is granted although a leader was heard of, when its process is gone', () => {
     const lone = new Lone({ term: 1 });
-    lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0 }));
+    lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     lone.raft.peerGone(id(2));
     expect(one(lone.step(ask(lone, 3, 2)), 'voteReply').granted).toBe(true);
   });

@@ -8,7 +8,8 @@ import { ticksPerElection } from './sim-member.js';
 const ask = (lone: Lone, from: number, term: number, lastIndex = 0, lastTerm = 0) =>
   lone.from('preVoteRequest', from, { term: inTerm(term), lastIndex: at(lastIndex), lastTerm: inTerm(lastTerm) });
 
-const heartbeat = (lone: Lone, from: number) => lone.from('heartbeat', from, { commit: at(0), readRound: 0 });
+const heartbeat = (lone: Lone, from: number) =>
+  lone.from('heartbeat', from, { commit: at(0), readRound: 0, replicated: at(0) });
 
 describe('pre-candidate', () => {
   it('keeps its term and its vote, and asks for the next term (§9.6)', () => {

@@ -148,7 +148,7 @@ describe('the leader', () => {
 describe('another member', () => {
   const follower = (): Lone => {
     const lone = new Lone({ term: 1 });
-    lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0 }));
+    lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     return lone;
   };
 
@@ -199,7 +199,7 @@ describe('another member', () => {
     lone.raft.readIndex(9);
     for (let ticks = 0; ticks < 10; ticks++) {
       expect(readStates(lone)).toEqual([]);
-      lone.raft.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0 }));
+      lone.raft.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
       lone.tick();
     }
     expect(readStates(lone)).toEqual([{ token: 9, index: 0, failed: true }]);

@@ -11,7 +11,7 @@ const ask = (lone: Lone, from: number, term: number) =>
 
 /** A heartbeat of its leader; returns what is sent then. */
 const beat = (lone: Lone, term: number = lone.status.term, leader = 2) =>
-  lone.step(lone.from('heartbeat', leader, { term: inTerm(term), commit: at(0), readRound: 0 }));
+  lone.step(lone.from('heartbeat', leader, { term: inTerm(term), commit: at(0), readRound: 0, replicated: at(0) }));
 
 /** Its leader says what it had committed when a majority followed it. */
 function answer(lone: Lone, index: number): void {
@@ -127,7 +127,10 @@ describe('a recovering member', () => {
 
   it('does not vouch for a leader’s reads, and believes no commit index that is not sent with entries', () => {
     const lone = lost();
-    const reply = one(lone.step(lone.from('heartbeat', 2, { commit: at(9), readRound: 7 })), 'heartbeatReply');
+    const reply = one(
+      lone.step(lone.from('heartbeat', 2, { commit: at(9), readRound: 7, replicated: at(0) })),
+      'heartbeatReply',
+    );
     expect(reply.readRound).toBe(0);
     expect(lone.status).toMatchObject({ commit: 0, recovering: true });
   });
@@ -234,7 +237,7 @@ describe('after a loss was accepted', () => {
 
   it.each<[string, (lone: Lone) => RaftMessage]>([
     ['campaigns', (lone) => lone.from('preVoteRequest', 2, { term: inTerm(2), lastIndex: at(3), lastTerm: inTerm(1) })],
-    ['leads', (lone) => lone.from('heartbeat', 2, { term: inTerm(1), commit: at(0), readRound: 0 })],
+    ['leads', (lone) => lone.from('heartbeat', 2, { term: inTerm(1), commit: at(0), readRound: 0, replicated: at(0) })],
   ])('an only voter by its own log never leads alone when another one %s, and votes for it', (_does, message) => {
     const lone = accepted(2, { membership: voters(1) });
     lone.step(message(lone));

@@ -379,9 +379,9 @@ describe('follower', () => {
     const lone = follower({ log: logOf(1, 1, 1, 1), term: 1 });
     lone.step(lone.append({ commit: at(4), entries: [entry(1, 1), entry(2, 1)] }));
     expect(lone.status.commit).toBe(2);
-    lone.step(lone.from('heartbeat', 2, { commit: at(3), readRound: 0 }));
+    lone.step(lone.from('heartbeat', 2, { commit: at(3), readRound: 0, replicated: at(0) }));
     expect(lone.status.commit).toBe(3);
-    lone.step(lone.from('heartbeat', 2, { commit: at(1), readRound: 0 }));
+    lone.step(lone.from('heartbeat', 2, { commit: at(1), readRound: 0, replicated: at(0) }));
     expect(lone.status.commit).toBe(3);
   });
 

@@ -93,7 +93,7 @@ describe('the leader', () => {
 describe('another member', () => {
   const follower = (setup: ConstructorParameters<typeof Lone>[0] = {}): Lone => {
     const lone = new Lone({ term: 1, log: logOf(1), ...setup });
-    lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0 }));
+    lone.step(lone.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
     return lone;
   };
 

@@ -18,7 +18,7 @@ export const meta: SnapshotMeta = {
 
 /** A message that can be told from others by `readRound`. */
 export function heartbeat(from: MemberId, to: MemberId, readRound: number): Heartbeat {
-  return { kind: 'heartbeat', from, to, term: term(1), commit: index(1), readRound };
+  return { kind: 'heartbeat', from, to, term: term(1), commit: index(1), readRound, replicated: index(1) };
 }
 
 /** Of a member that was never in a cluster. */

@@ -69,8 +69,15 @@ const samples: readonly [PeerMessage, PeerMessageIn][] = [
     { appendReply: { term: big, rejected: true, index: big, hintIndex: 127, hintTerm: 128 } },
   ],
   [
-    { kind: 'heartbeat', ...addressed, term: term(2 ** 28 - 1), commit: index(2 ** 28), readRound: 2 ** 35 },
-    { heartbeat: { term: 2 ** 28 - 1, commit: 2 ** 28, readRound: 2 ** 35 } },
+    {
+      kind: 'heartbeat',
+      ...addressed,
+      term: term(2 ** 28 - 1),
+      commit: index(2 ** 28),
+      readRound: 2 ** 35,
+      replicated: index(2 ** 27),
+    },
+    { heartbeat: { term: 2 ** 28 - 1, commit: 2 ** 28, readRound: 2 ** 35, replicated: 2 ** 27 } },
   ],
   [
     { kind: 'heartbeatReply', ...addressed, term: term(1), readRound: 0, recovering: true },

@@ -20,6 +20,7 @@ const heartbeat = (at: number): PeerMessage => ({
   term: term(1),
   commit: index(at),
   readRound: 0,
+  replicated: index(0),
 });
 
 /** Which messages went, in their order. */

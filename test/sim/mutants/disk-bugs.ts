@@ -49,8 +49,8 @@ export const diskBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/trimmer.ts',
-        find: 'this.next(applied, sending < syncedApplied ? sending : syncedApplied)',
-        replace: 'this.next(applied, applied)',
+        find: 'this.next(applied, sending < syncedApplied ? sending : syncedApplied,',
+        replace: 'this.next(applied, applied,',
       },
     ],
     seeds: 200,
