@@ -126,6 +126,7 @@ export class Member {
       audit,
       keyFile: settings.keyFile,
       snapshots: snapshots?.report,
+      peers: () => transport.traffic(),
       onFatal: this.fail,
     });
     const reset = new ResetListener(self.dataDirectory, api.calls, log);

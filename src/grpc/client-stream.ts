@@ -27,10 +27,13 @@ export interface ClientStreamEvents {
   onSent(): void;
   /** By the server, or because the connection broke. Nothing is told after that, nor after cancel(). */
   onEnded(end: CallEnd): void;
+  /** Whoever wants to know is told how long a ping took: once the call is accepted, and every few seconds from then on. */
+  onRoundTrip?(ms: number): void;
 }
 
 const id = 1;
 const checkEveryMs = 1_000;
+const roundTripEveryMs = 5_000;
 
 export class ClientStream extends Session {
   private readonly stream = { id, sendWindow: defaultWindow };
@@ -41,6 +44,8 @@ export class ClientStream extends Session {
   /** Of the one answer that there may be, which says nothing. */
   private answerBytes = 0;
   private failure: string | undefined;
+  private pingedAt = Number.NEGATIVE_INFINITY;
+  private awaitsPing = false;
 
   /** @param socket is connected */
   constructor(
@@ -84,6 +89,19 @@ export class ClientStream extends Session {
     this.socket.destroy();
   }
 
+  override checkAlive(now: number): void {
+    super.checkAlive(now);
+    this.timeRoundTrip(now);
+  }
+
+  private timeRoundTrip(now: number): void {
+    if (!this.events.onRoundTrip || !this.accepted || this.over) return;
+    if (this.awaitsPing || now - this.pingedAt < roundTripEveryMs) return;
+    this.awaitsPing = true;
+    this.pingedAt = now;
+    this.sendTimedPing();
+  }
+
   /** @returns whether something was sent */
   private sendWaiting(): boolean {
     let sent = false;
@@ -108,7 +126,13 @@ export class ClientStream extends Session {
       if (this.accepted) throw protocolError('headers in the middle of an answer');
       this.accepted = true;
       this.events.onAccepted(headers);
+      this.timeRoundTrip(performance.now());
     }
+  }
+
+  protected override onTimedPing(): void {
+    if (this.awaitsPing) this.events.onRoundTrip?.(performance.now() - this.pingedAt);
+    this.awaitsPing = false;
   }
 
   protected onData(stream: number, _content: Buffer, taken: number, ended: boolean): void {

@@ -30,6 +30,8 @@ const headerListBytes = 64 * 1024;
 /** With so much that the other side does not read, we read nothing of it either. */
 const unreadBytes = 1024 * 1024;
 const pingBytes = Buffer.from('quorate?');
+/** Its answer must not be taken for that of the other ping, which tells how much has arrived. */
+const timedPingBytes = Buffer.from('how far?');
 
 export abstract class Session {
   readonly output: Output;
@@ -102,6 +104,8 @@ export abstract class Session {
   protected abstract onClosed(why: string): void;
   /** Settings have come. */
   protected onSettled(): void {}
+  /** The answer to sendTimedPing() has come. */
+  protected onTimedPing(): void {}
 
   // ---- its life ----
 
@@ -117,6 +121,10 @@ export abstract class Session {
     else if (found === 'ask') this.output.frame(FrameType.PING, 0, 0, pingBytes);
     // On a slow line the other side's own ping waits behind its data: it learns this way that they arrive.
     else if (connectionWindowBytes - this.receiveWindow >= defaultFrameBytes) this.credit();
+  }
+
+  protected sendTimedPing(): void {
+    this.output.frame(FrameType.PING, 0, 0, timedPingBytes);
   }
 
   destroy(): void {
@@ -280,7 +288,8 @@ export abstract class Session {
     if (stream !== 0) throw protocolError('a ping of a stream');
     if (payload.length !== 8) throw sizeError('a ping');
     if ((flags & Flag.ACK) !== 0) {
-      this.liveness.onAnswer();
+      if (payload.equals(timedPingBytes)) this.onTimedPing();
+      else this.liveness.onAnswer();
       return;
     }
     this.output.frame(FrameType.PING, Flag.ACK, 0, payload);

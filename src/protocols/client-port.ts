@@ -35,6 +35,7 @@ import { serveLease } from './etcd/lease.js';
 import { serveLock } from './etcd/lock.js';
 import { serveMaintenance } from './etcd/maintenance.js';
 import { addEtcdMetrics } from './etcd/metrics.js';
+import { addPeerMetrics, type TrafficByPeer } from './etcd/peer-metrics.js';
 import { serveWatch, type WatchTiming } from './etcd/watch.js';
 import type { Eureka, EurekaSettings } from './eureka/eureka.js';
 import { ProbePort } from './probe-port.js';
@@ -89,6 +90,8 @@ export interface ClientPortOptions {
   readonly keyFile?: string;
   /** Undefined: none are scheduled. */
   readonly snapshots?: SnapshotReport | undefined;
+  /** For the metrics; by default there are none. */
+  readonly peers?: () => TrafficByPeer;
   /** Only tests set it. */
   readonly hasher?: PasswordHasher;
   /** The environment failed under a call, such as a damaged record that a read met. By default thrown as an uncaught exception. */
@@ -185,7 +188,10 @@ export class ClientPort {
         all: connections,
         credentials: tls?.credentials,
         snapshots: options.snapshots,
-        addOthers: (page) => addEtcdMetrics(page, replica, this.listener.traffic()),
+        addOthers: (page) => {
+          addEtcdMetrics(page, replica, this.listener.traffic());
+          addPeerMetrics(page, options.peers?.() ?? new Map());
+        },
       });
     metrics(this.http);
     if (options.probes !== undefined) {

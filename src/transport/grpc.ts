@@ -10,6 +10,7 @@ import type { PeerTls } from '../tls/member-tls.js';
 import { type Handshake, handshakeMetadata } from './handshake.js';
 import { type LinkEvents, PeerLink } from './peer-link.js';
 import { PeerServer, type Self } from './peer-server.js';
+import { counted, PeerTraffic } from './peer-traffic.js';
 import { isOutdated, type Run } from './runs.js';
 import { isStreamError, streamSnapshot } from './snapshot-stream.js';
 import type { PeerAddress, PeerMessage, Standing, Transport, TransportHandlers } from './transport.js';
@@ -63,7 +64,8 @@ export class GrpcTransport implements Transport {
     const level = () => this.level;
     const known = { self, clusterId, peerNames, removed, standing, level };
     const onForward = (peer: MemberId) => this.links.get(peer)?.notices.onForward();
-    const options = { ...known, log, connections, tls, onCaller, onForward, onUnknown, isGuest };
+    const trafficOf = (peer: MemberId) => this.links.get(peer)?.traffic ?? new PeerTraffic();
+    const options = { ...known, log, connections, tls, onCaller, onForward, onUnknown, isGuest, trafficOf };
     this.server = new PeerServer(options, handlers);
     if (this.links.size === 0) this.setPeers(peers, []);
     await this.server.start();
@@ -155,11 +157,15 @@ export class GrpcTransport implements Transport {
     const peer = this.links.get(to);
     if (!peer || this.stopping.signal.aborted) return false;
     const metadata = handshakeMetadata(this.handshakeWith(to));
+    const sent = counted(chunks, (bytes) => {
+      peer.traffic.sentBytes += bytes;
+    });
     try {
-      const image = { term, meta, chunks, sha256 };
+      const image = { term, meta, chunks: sent, sha256 };
       return await streamSnapshot(peer, metadata, image, this.stopping.signal, this.ownTls);
     } catch (error) {
       if (!isStreamError(error)) throw error;
+      peer.traffic.sendFailures++;
       if (!this.stopping.signal.aborted) {
         const fields = { peer: peer.name, error: error.details };
         this.options.log.warn(fields, `snapshot to ${peer.name} failed: ${error.details}`);
@@ -186,6 +192,10 @@ export class GrpcTransport implements Transport {
 
   isConnected(peer: MemberId): boolean {
     return this.links.get(peer)?.connected ?? false;
+  }
+
+  traffic(): ReadonlyMap<MemberId, PeerTraffic> {
+    return new Map([...this.links].map(([id, link]) => [id, link.traffic]));
   }
 
   async stop(): Promise<void> {

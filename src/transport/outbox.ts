@@ -30,6 +30,7 @@ export class Outbox {
   constructor(
     private readonly stream: EnvelopeStream,
     private readonly onDropped: (message: PeerMessage, why: string) => void,
+    private readonly traffic = { sentBytes: 0 },
   ) {}
 
   /** Queues; the envelope goes with flush(), or when the code that runs now has ended. */
@@ -80,7 +81,9 @@ export class Outbox {
         bytes += size;
       }
       const whole = begin === 0 && end === this.queue.length;
-      this.stream.write(encodeEnvelope(whole ? this.queue : this.queue.slice(begin, end)));
+      const envelope = encodeEnvelope(whole ? this.queue : this.queue.slice(begin, end));
+      this.stream.write(envelope);
+      this.traffic.sentBytes += envelope.length;
       this.queuedBytes -= bytes;
       begin = end;
     }

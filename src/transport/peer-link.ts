@@ -24,6 +24,7 @@ import {
 } from './handshake.js';
 import { Outbox } from './outbox.js';
 import { encrypt } from './peer-tls.js';
+import { PeerTraffic } from './peer-traffic.js';
 import type { Run } from './runs.js';
 import type { PeerAddress, PeerMessage, Standing } from './transport.js';
 
@@ -52,7 +53,11 @@ export interface LinkEvents {
  * nobody answers where it should be, it is looked for there, too, so that one that has moved is found whichever side hears of it first.
  */
 export class PeerLink {
-  readonly notices = new CommitNotices((message) => this.outbox?.send(message));
+  readonly traffic = new PeerTraffic();
+  readonly notices = new CommitNotices((message) => {
+    if (this.outbox) this.outbox.send(message);
+    else this.traffic.sendFailures++;
+  });
   private stopped = false;
   private call: ClientStream | undefined;
   private outbox: Outbox | undefined;
@@ -194,6 +199,7 @@ export class PeerLink {
         onAccepted: (answer) => this.onAccepted(call, parseStanding(answer), parseLastRun(answer)),
         onSent: () => this.outbox?.flush(),
         onEnded: (end) => this.onEnded(end),
+        onRoundTrip: (ms) => this.traffic.roundTrips.record(ms),
       },
     );
     this.call = call;
@@ -212,12 +218,15 @@ export class PeerLink {
     this.loss = 'none';
     this.complaints.settle('refused');
     this.complaints.settle('older');
-    this.outbox = new Outbox(call, (message, why) => {
-      const fields = { peer: this.peer.name, kind: message.kind };
-      this.complaints.tell('dropped', fields, `message to ${this.peer.name} dropped: it ${why}`);
-    });
+    this.outbox = new Outbox(call, (message, why) => this.onDropped(message, why), this.traffic);
     this.log.debug({ peer: this.peer.name, address: this.at }, `connected to ${this.peer.name}`);
     this.events.onConnected(this.peer.id, standing);
+  }
+
+  private onDropped({ kind }: PeerMessage, why: string): void {
+    const { name } = this.peer;
+    this.traffic.sendFailures++;
+    this.complaints.tell('dropped', { peer: name, kind }, `message to ${name} dropped: it ${why}`);
   }
 
   /** @param end undefined: there was no answer in time */

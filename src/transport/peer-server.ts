@@ -30,6 +30,7 @@ import { IncomingRecords } from './incoming-records.js';
 import { decodeEnvelope } from './messages.js';
 import { PeerPort } from './peer-port.js';
 import { peerPortTls } from './peer-tls.js';
+import { counted, type PeerTraffic } from './peer-traffic.js';
 import { PeerRuns } from './runs.js';
 import { incomingSnapshot } from './snapshot-stream.js';
 import type { PeerMessage, Standing, TransportHandlers } from './transport.js';
@@ -65,9 +66,11 @@ export interface PeerServerOptions {
   readonly onForward: (peer: MemberId) => void;
   /** A peer that only itself has told of. */
   readonly isGuest: (peer: MemberId) => boolean;
+  readonly trafficOf: (peer: MemberId) => PeerTraffic;
 }
 
 interface Incoming extends Handshake {
+  readonly traffic: PeerTraffic;
   close(why: string): void;
 }
 
@@ -171,7 +174,7 @@ export class PeerServer {
     }
     older?.close('a newer stream of this member has come');
     const close = (why: string) => call.end({ code: ABORTED, details: why });
-    const stream: Incoming = { ...handshake, close };
+    const stream: Incoming = { ...handshake, traffic: this.options.trafficOf(from), close };
     this.incoming.set(from, stream);
     const onOver = (): void => {
       if (this.incoming.get(from) === stream) this.incoming.delete(from);
@@ -190,6 +193,7 @@ export class PeerServer {
 
   private onEnvelope(bytes: Buffer, from: MemberId, stream: Incoming): void {
     if (this.stopped) return;
+    stream.traffic.receivedBytes += bytes.length;
     for (const message of this.decoded(kept(bytes), from, stream)) {
       this.runs.onMessage(message, stream);
       if (message.kind === 'forward') this.options.onForward(from);
@@ -207,6 +211,7 @@ export class PeerServer {
       if (!(error instanceof DecodeError)) throw error;
       const peer = this.nameOf(from);
       this.complaints.tell('garbled', { peer, error: error.message }, `${peer} sent something that is no envelope`);
+      stream.traffic.receiveFailures++;
       stream.close(`not an envelope: ${error.message}`);
       return [];
     }
@@ -216,9 +221,11 @@ export class PeerServer {
     const handshake = this.accept(call);
     if (!handshake) return deaf;
     const records = new IncomingRecords(call);
-    void this.install(records, handshake.from).then(
+    const traffic = this.options.trafficOf(handshake.from);
+    void this.install(records, handshake.from, traffic).then(
       (installed) => answer(call, service.installSnapshot.response.encode({ installed })),
       (error: unknown) => {
+        traffic.receiveFailures++;
         const reason = error instanceof Error ? error.message : String(error);
         const peer = this.nameOf(handshake.from);
         if (!this.stopped) this.options.log.warn({ peer, error: reason }, `snapshot from ${peer} failed: ${reason}`);
@@ -228,10 +235,13 @@ export class PeerServer {
     return records;
   }
 
-  private async install(records: IncomingRecords, from: MemberId): Promise<boolean> {
+  private async install(records: IncomingRecords, from: MemberId, traffic: PeerTraffic): Promise<boolean> {
     const snapshot = await incomingSnapshot(records, from);
     if (!snapshot) throw new DecodeError('a snapshot begins with its start record');
-    return this.handlers.onSnapshot(snapshot);
+    const chunks = counted(snapshot.chunks, (bytes) => {
+      traffic.receivedBytes += bytes;
+    });
+    return this.handlers.onSnapshot({ ...snapshot, chunks });
   }
 
   /** The caller's handshake, or undefined when it was refused. */

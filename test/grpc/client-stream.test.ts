@@ -3,9 +3,9 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Metadata, Server, ServerCredentials, type ServerReadableStream, type sendUnaryData } from '@grpc/grpc-js';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { CallEnd } from '../../src/grpc/call-headers.js';
-import { ClientStream, type ClientStreamOptions } from '../../src/grpc/client-stream.js';
+import { ClientStream, type ClientStreamEvents, type ClientStreamOptions } from '../../src/grpc/client-stream.js';
 import { ErrorCode, Flag, FrameType, Setting } from '../../src/grpc/frames.js';
 import { INTERNAL, UNAVAILABLE, UNKNOWN } from '../../src/grpc/status.js';
 import { TestGrpcServer } from '../support/grpc-server.js';
@@ -19,7 +19,11 @@ afterEach(async () => {
 });
 
 /** A call, and what it was told. */
-async function call(port: number, options: Partial<ClientStreamOptions> = {}) {
+async function call(
+  port: number,
+  options: Partial<ClientStreamOptions> = {},
+  events: Partial<ClientStreamEvents> = {},
+) {
   const socket = connect({ port, host: '127.0.0.1' });
   await once(socket, 'connect');
   const told = { accepted: [] as string[], sent: 0, ends: [] as CallEnd[], bugs: [] as unknown[] };
@@ -40,6 +44,7 @@ async function call(port: number, options: Partial<ClientStreamOptions> = {}) {
       onAccepted: (metadata) => void told.accepted.push(String(metadata.get('an-answer')[0])),
       onSent: () => void told.sent++,
       onEnded: (end) => void told.ends.push(end),
+      ...events,
     },
   );
   cleanups.push(() => {
@@ -51,10 +56,14 @@ async function call(port: number, options: Partial<ClientStreamOptions> = {}) {
 }
 
 /** A call to a server that says only what a test tells it to. */
-async function rawCall(options: Partial<ClientStreamOptions> = {}, first = settings()) {
+async function rawCall(
+  options: Partial<ClientStreamOptions> = {},
+  first = settings(),
+  events: Partial<ClientStreamEvents> = {},
+) {
   let called: ReturnType<typeof call> | undefined;
   const server = await RawClient.accept((port) => {
-    called = call(port, options);
+    called = call(port, options, events);
   });
   cleanups.push(() => server.close());
   if (first.length > 0) server.send(first);
@@ -118,6 +127,30 @@ describe('a server of grpc-js', () => {
     expect([end.code, end.details, end.metadata.get('a-reason')]).toEqual([9, 'K\u00f6ln, 100 %', ['none']]);
     expect(told.accepted).toEqual([]);
   });
+});
+
+test('round trips are timed every five seconds, one at a time, by a ping of their own', async () => {
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(1_000);
+  cleanups.push(() => clock.mockRestore());
+  const trips: number[] = [];
+  const { server, stream } = await rawCall({}, settings(), { onRoundTrip: (ms) => trips.push(ms) });
+  const pings = () => server.of(0, FrameType.PING).filter(({ flags }) => flags === 0);
+  const pingsAt = async (now: number, ...frames: Buffer[]) => {
+    clock.mockReturnValue(now);
+    await server.send(...frames).settled();
+    stream.checkAlive(now);
+    await server.settled();
+    return pings().length;
+  };
+  expect(await pingsAt(1_000)).toBe(0);
+  expect(await pingsAt(1_000, accepted)).toBe(1);
+  const answer = frame(FrameType.PING, Flag.ACK, 0, pings()[0]?.payload ?? Buffer.alloc(0));
+  expect(await pingsAt(1_010, frame(FrameType.PING, Flag.ACK, 0, Buffer.alloc(8)))).toBe(1);
+  expect(await pingsAt(1_030, answer, answer)).toBe(1);
+  expect(await pingsAt(6_000)).toBe(2);
+  expect(await pingsAt(12_000)).toBe(2);
+  await pingsAt(13_000, answer);
+  expect(trips).toEqual([30, 7_000]);
 });
 
 test('our own server hears everything, also what was written just before the call was given up', async () => {

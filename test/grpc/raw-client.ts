@@ -75,6 +75,7 @@ export function request(stream: number, path: string, bytes: Uint8Array, more: R
 }
 
 export class RawClient {
+  private pings = 0;
   readonly frames: Frame[] = [];
   ended = false;
   /** Its own, by which a server tells it from others. */
@@ -168,7 +169,7 @@ export class RawClient {
 
   /** Waits until everything that was sent before has been looked at. */
   async settled(): Promise<void> {
-    const token = Buffer.from(String(Math.trunc(performance.now() * 1_000)).padStart(16, '0'), 'hex');
+    const token = Buffer.from(String(++this.pings).padStart(16, '0'), 'hex');
     this.send(frame(FrameType.PING, 0, 0, token));
     await until(
       'a ping is answered',

@@ -11,7 +11,7 @@ import { encodeEnvelope } from '../../src/transport/messages.js';
 import type { PeerMessage } from '../../src/transport/transport.js';
 import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
-import { A, B, C, heartbeat, newcomer, Recorder, Warnings } from './fixture.js';
+import { A, B, C, chunksOf, heartbeat, meta, newcomer, Recorder, Warnings } from './fixture.js';
 import { type Cleanups, countingPeer, listener, rawStream, spawnPeer, threadedPeer, throwAt } from './raw-peer.js';
 import { transportSuite } from './transport-suite.js';
 
@@ -92,6 +92,49 @@ describe('GrpcTransport', () => {
     });
     await until('the long one is there', () => a.messages.length === 2);
     expect([...a.sending]).toEqual([B]);
+  });
+
+  describe('counts for each peer', () => {
+    async function pair() {
+      const { create, addressOf } = await cluster();
+      const [a, b] = [create(A), create(B)];
+      const [, heard] = await Promise.all([start(a), start(b)]);
+      await until('A is connected', () => a.isConnected(B));
+      const sendImage = (to: MemberId) => a.sendSnapshot(to, term(3), meta, chunksOf(5_000, 2_000), async () => 'ab');
+      return { a, b, heard, sendImage, addressOf };
+    }
+
+    it('the bytes of envelopes and images, alike at both ends', async () => {
+      const { a, b, heard, sendImage } = await pair();
+      a.send(heartbeat(A, B, 1));
+      await until('it has come', () => heard.messages.length === 1);
+      expect(await sendImage(B)).toBe(true);
+      const bytes = encodeEnvelope([heartbeat(A, B, 1)]).length + 5_000;
+      expect(a.traffic().get(B)).toMatchObject({ sentBytes: bytes, receivedBytes: 0, sendFailures: 0 });
+      expect(b.traffic().get(A)).toMatchObject({ sentBytes: 0, receivedBytes: bytes, receiveFailures: 0 });
+      expect(a.traffic().get(C)).toMatchObject({ sentBytes: 0, receivedBytes: 0 });
+    });
+
+    it('what could not be sent or read', async () => {
+      const { a, sendImage, addressOf } = await pair();
+      a.send(heartbeat(A, C, 1));
+      expect(await sendImage(C)).toBe(false);
+      const commands = [Buffer.alloc(limits.peerMessageBytes)];
+      a.send({ kind: 'forward', from: A, to: B, incarnation: 1, firstSequence: 1, commands });
+      const { call, ended } = caller(addressOf(A), { from: C });
+      call.write(Buffer.from([0x0a, 0xff, 0xff]));
+      await ended;
+      expect(a.traffic().get(B)).toMatchObject({ sentBytes: 0, sendFailures: 1, receiveFailures: 0 });
+      expect(a.traffic().get(C)).toMatchObject({ sendFailures: 2, receiveFailures: 1 });
+    });
+
+    it('round trips, and forgets one that is removed', async () => {
+      const { a, addressOf } = await pair();
+      await until('a ping is back', () => a.traffic().get(B)?.roundTrips.count === 1);
+      expect(a.traffic().get(C)?.roundTrips.count).toBe(0);
+      a.setPeers([{ id: B, name: 'b', address: addressOf(B) }], [C]);
+      expect([...a.traffic().keys()]).toEqual([B]);
+    });
   });
 
   describe('at the handshake', () => {
