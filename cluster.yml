@@ -66,6 +66,8 @@ etcd:
   progress: 10m
   # Web pages that may call etcd's JSON gateway, by CORS and WebSocket, such as [https://admin.example.com]. Default: none
   origins: []
+  # `extensive` adds how long calls take (grpc_server_handling_seconds), for two readings of the clock a call. Default: basic
+  metrics: basic
 
 consul:
   # Consul's HTTP API is under /v1/ of each client address. Its clients call 127.0.0.1:8500 unless they are told otherwise, and 127.0.0.1:8600 for DNS: with

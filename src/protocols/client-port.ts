@@ -11,6 +11,7 @@ import type { HealthChecks } from '../health/health-checks.js';
 import { InstanceMirror } from '../instances/mirror.js';
 import type { Replica } from '../replica/types.js';
 import { Keyring } from '../secrets/keyring.js';
+import { CallCounts } from '../server/call-counts.js';
 import { Calls, differsError, stoppingError } from '../server/calls.js';
 import { type Handlers, HandlerTable } from '../server/handlers.js';
 import { HealthService, type Serving } from '../server/health-service.js';
@@ -68,7 +69,7 @@ export interface ClientPortOptions {
   readonly hosts?: readonly string[];
   /** Undefined: nothing is encrypted. */
   readonly tls?: PortTls | undefined;
-  readonly etcd?: Partial<WatchTiming> & { readonly origins?: readonly string[] };
+  readonly etcd?: Partial<WatchTiming> & { readonly origins?: readonly string[]; readonly timesCalls?: boolean };
   readonly consul?: ConsulSettings & {
     /** host:port that the members of this machine share; undefined: there is none. */
     readonly address?: string | undefined;
@@ -160,6 +161,7 @@ export class ClientPort {
       new Authenticator(replica, options.hasher),
       options.audit,
       new Keyring(replica, options.keyFile),
+      new CallCounts(options.etcd?.timesCalls),
     );
     const table = new HandlerTable(this.server, this.calls);
     serveConfigRules(table);

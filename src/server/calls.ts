@@ -22,7 +22,6 @@ export class Calls {
   stopping = false;
   /** Since the start. */
   reads = 0;
-  readonly counts = new CallCounts();
   readonly open = new OpenCalls();
   readonly queues = new CommandQueues();
   readonly longWork = new LongWork();
@@ -39,6 +38,7 @@ export class Calls {
     readonly authenticator = new Authenticator(replica),
     readonly audit = new Audit(replica, log),
     readonly keyring = new Keyring(replica),
+    readonly counts = new CallCounts(),
   ) {}
 
   /** From now on streams follow the rights of their callers. */

@@ -2,7 +2,7 @@ import type { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { StreamCall } from '../grpc/call.js';
 import { CANCELLED, OK } from '../grpc/status.js';
-import type { MethodCounts } from './call-counts.js';
+import type { CountedCall, MethodCounts } from './call-counts.js';
 import { type Dialect, nativeDialect } from './dialect.js';
 
 /** The answering half of a stream, for messages that are already encoded. Bounded: who writes to it minds what write returns. */
@@ -40,6 +40,7 @@ export interface Input {
 
 /** A MessageStream over a call of gRPC. */
 export class GrpcMessageStream implements MessageStream {
+  private readonly counted: CountedCall | undefined;
   private full = false;
   private ended = false;
   private drained: () => void = () => {};
@@ -47,9 +48,9 @@ export class GrpcMessageStream implements MessageStream {
   constructor(
     private readonly call: StreamCall,
     private readonly dialect: Dialect = nativeDialect,
-    private readonly counts?: MethodCounts,
+    counts?: MethodCounts,
   ) {
-    counts?.onStart();
+    this.counted = counts?.onStart();
     call.onSent(() => this.onSent());
   }
 
@@ -68,13 +69,13 @@ export class GrpcMessageStream implements MessageStream {
     if (this.ended) return;
     this.ended = true;
     const status = error ? this.dialect.statusOf(error) : { code: OK, details: '' };
-    this.counts?.onEnd(status.code);
+    this.counted?.onEnd(status.code);
     this.call.end(status);
   }
 
   /** The call is over (cancelled, or its status is sent): nothing more is written. */
   close(): void {
-    if (!this.ended) this.counts?.onEnd(CANCELLED);
+    if (!this.ended) this.counted?.onEnd(CANCELLED);
     this.ended = true;
   }
 

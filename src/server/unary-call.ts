@@ -6,7 +6,7 @@ import type { ReadOptions, ResponseHeaderIn } from '../proto/quorate.js';
 import type { Message } from '../proto/schema.js';
 import { checkAnswerSize } from './answer-size.js';
 import { Call, type ResultKind, type ResultOf } from './call.js';
-import type { MethodCounts } from './call-counts.js';
+import type { CountedCall, MethodCounts } from './call-counts.js';
 import type { Calls } from './calls.js';
 import type { Dialect } from './dialect.js';
 import { headerOf } from './header.js';
@@ -15,16 +15,18 @@ import type { Failure } from './status.js';
 
 /** A call that is answered with a message. */
 export class UnaryCall<Res extends object> extends Call<Res> {
+  private readonly counted: CountedCall | undefined;
+
   constructor(
     calls: Calls,
     private readonly dialect: Dialect,
     private readonly call: SingleCall,
     path: string,
     private readonly response: Pick<Message<Res, object>, 'encode'>,
-    private readonly counts?: MethodCounts,
+    counts?: MethodCounts,
   ) {
     super(calls, call, path, dialect.waitMs);
-    counts?.onStart();
+    this.counted = counts?.onStart();
   }
 
   /** Replicates a command and answers with what `answer` makes of its result. */
@@ -56,7 +58,7 @@ export class UnaryCall<Res extends object> extends Call<Res> {
   }
 
   override onOver(): void {
-    if (!this.over) this.counts?.onEnd(CANCELLED);
+    if (!this.over) this.counted?.onEnd(CANCELLED);
     super.onOver();
   }
 
@@ -66,14 +68,14 @@ export class UnaryCall<Res extends object> extends Call<Res> {
 
   protected sendFailure(failure: Failure): void {
     const status = this.dialect.statusOf(failure);
-    this.counts?.onEnd(status.code);
+    this.counted?.onEnd(status.code);
     this.call.respond(status);
   }
 
   private respond(bytes: Buffer): void {
     checkAnswerSize(bytes.length, this.dialect.answerBytes);
     this.finish();
-    this.counts?.onEnd(OK);
+    this.counted?.onEnd(OK);
     this.call.respond(null, bytes);
   }
 }

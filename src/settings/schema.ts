@@ -194,6 +194,7 @@ const origin = z
 const etcd = section({
   progress: duration('100ms', '1d').default(limits.etcdProgressMs),
   origins: z.array(origin, { error: 'must be a list of origins' }).default([]),
+  metrics: z.enum(['basic', 'extensive'], { error: 'must be basic or extensive' }).default('basic'),
 });
 
 const consul = section({

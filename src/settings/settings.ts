@@ -80,6 +80,8 @@ export interface Settings {
     readonly progressMs: number;
     /** Of the web pages that may call the JSON gateway. */
     readonly origins: readonly string[];
+    /** For the metrics, those of the native API too. */
+    readonly timesCalls: boolean;
   };
   readonly consul: {
     /** "host:port" that the members of a machine share for Consul's clients, and the same for DNS; undefined: there is none. */
@@ -261,7 +263,11 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
     },
     http: settings.http,
     dns: { namespace: settings.dns.namespace, ttlSeconds: settings.dns.ttl / 1_000 },
-    etcd: { progressMs: settings.etcd.progress, origins: settings.etcd.origins },
+    etcd: {
+      progressMs: settings.etcd.progress,
+      origins: settings.etcd.origins,
+      timesCalls: settings.etcd.metrics === 'extensive',
+    },
     consul: {
       ...settings.consul,
       address: consul.address && formatAddress(consul.address),

@@ -74,7 +74,11 @@ describe('values', () => {
 
   it("reads what etcd's API needs", () => {
     const { etcd } = parseSettings(`${minimal}etcd: { progress: 5s, origins: ["http://localhost:3000"] }\n`, 'c.yml');
-    expect(etcd).toEqual({ progressMs: 5_000, origins: ['http://localhost:3000'] });
+    expect(etcd).toEqual({ progressMs: 5_000, origins: ['http://localhost:3000'], timesCalls: false });
+    expect(parseSettings(`${minimal}etcd: { metrics: extensive }\n`, 'c.yml').etcd.timesCalls).toBe(true);
+    expect(() => parseSettings(`${minimal}etcd: { metrics: all }\n`, 'c.yml')).toThrow(
+      'etcd.metrics must be basic or extensive',
+    );
   });
 
   it.each(['*', 'https://*.example.com', 'null', 'example.com', 'https://example.com/'])(

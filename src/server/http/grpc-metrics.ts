@@ -17,6 +17,9 @@ export function addGrpcCalls(page: MetricsPage, counts: CallCounts): void {
     codeNames.map((grpc_code, code) => [{ grpc_code, ...labelsOf(each) }, each.ended[code] ?? 0] as const),
   );
   page.counter('grpc_server_handled_total', 'Calls that have ended, by their code.', ended);
+  if (!counts.areTimed) return;
+  const times = methods.flatMap((each) => (each.times ? [[labelsOf(each), each.times] as const] : []));
+  page.histogram('grpc_server_handling_seconds', 'How long calls took, from the request to the status.', times);
 }
 
 function labelsOf({ method: { path, requestStream, responseStream } }: MethodCounts): Labels {

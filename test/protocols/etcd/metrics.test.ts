@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { kVService, watchService } from '../../../src/proto/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { get, HttpStream, post } from '../../server/http/http-client.js';
@@ -10,7 +10,10 @@ let api: Api;
 beforeEach(async () => {
   api = await startApi();
 });
-afterEach(() => api.stop());
+afterEach(() => {
+  vi.restoreAllMocks();
+  return api.stop();
+});
 
 const scrape = async () => (await get(api.server.port, '/metrics')).text;
 const readFile = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
@@ -40,6 +43,36 @@ test('what a caller gives up has ended, once', async () => {
   await until('all are over', () => api.server.calls.open.size === 0);
   expect(await callsOf('Watch')).toEqual({ started: 2, Canceled: 2 });
   expect(await callsOf('Range')).toEqual({ started: 1, Canceled: 1 });
+});
+
+test('calls are timed only on demand, each from its own start', async () => {
+  await fill(api, 'a=1');
+  expect(await scrape()).not.toContain('grpc_server_handling_seconds');
+  await api.stop();
+  api = await startApi(undefined, { etcd: { timesCalls: true } });
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(1_000);
+  api.replica.quorum = false;
+  const first = fill(api, 'a=1');
+  const watch = api.client.bidi(watchService.watch).on('error', () => {});
+  await until('they are open', () => api.server.calls.open.size === 2);
+  clock.mockReturnValue(1_200);
+  const second = post(api.server.port, '/v3/kv/put', { key: 'YQ' });
+  const jsonWatch = new HttpStream(api.server.port, '/v3/watch').end('{}');
+  await until('these too', () => api.server.calls.open.size === 4);
+  clock.mockReturnValue(1_250);
+  api.replica.quorum = true;
+  watch.cancel();
+  jsonWatch.cut();
+  await Promise.all([first, second, until('all are over', () => api.server.calls.open.size === 0)]);
+  const text = await scrape();
+  for (const labels of [
+    'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"',
+    'grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"',
+  ]) {
+    expect(text).toContain(`\ngrpc_server_handling_seconds_bucket{${labels},le="0.065536"} 1\n`);
+    expect(text).toContain(`\ngrpc_server_handling_seconds_sum{${labels}} 0.3\n`);
+  }
+  expect(await callsOf('Put')).toEqual({ started: 2, OK: 2 });
 });
 
 test("etcd's names follow the member", async () => {

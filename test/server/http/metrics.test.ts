@@ -70,7 +70,11 @@ test('docs/operations.md names every metric of our own and nothing else', async 
   await api.stop();
   const credentials = credentialsOf(await memberTexts(await authority(), 'n1'));
   const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'none', takesPlain: () => true } as const;
-  api = await startApi(undefined, { tls, snapshots: { saved: 0, failed: 0, lastAtMs: 0, lastBytes: 0 } });
+  api = await startApi(undefined, {
+    tls,
+    etcd: { timesCalls: true },
+    snapshots: { saved: 0, failed: 0, lastAtMs: 0, lastBytes: 0 },
+  });
   const { text } = await read();
   expect([...text.matchAll(/^# TYPE (?!etcd_)(\S+)/gm)].map(([, name]) => name).sort()).toEqual(named.sort());
 });

@@ -2,7 +2,7 @@ import type { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import { CANCELLED, OK } from '../../../grpc/status.js';
 import type { Message } from '../../../proto/schema.js';
-import type { MethodCounts } from '../../../server/call-counts.js';
+import type { CountedCall, MethodCounts } from '../../../server/call-counts.js';
 import type { Dialect } from '../../../server/dialect.js';
 import type { ClosableStream } from '../../../server/streaming-call.js';
 import type { Exchange } from './exchange.js';
@@ -10,6 +10,7 @@ import { writeMessage } from './json-write.js';
 
 /** The answering half of a stream, as JSON texts. */
 export class JsonStream implements ClosableStream {
+  private readonly counted: CountedCall;
   private full = false;
   private ended = false;
   private drained: () => void = () => {};
@@ -18,9 +19,9 @@ export class JsonStream implements ClosableStream {
     private readonly exchange: Exchange,
     private readonly dialect: Dialect,
     private readonly message: Message<never, object>,
-    private readonly counts: MethodCounts,
+    counts: MethodCounts,
   ) {
-    counts.onStart();
+    this.counted = counts.onStart();
     exchange.onDrain(() => {
       if (!this.full || this.ended) return;
       this.full = false;
@@ -43,12 +44,12 @@ export class JsonStream implements ClosableStream {
     if (this.ended) return;
     this.ended = true;
     const failure = error && this.dialect.statusOf(error);
-    this.counts.onEnd(failure?.code ?? OK);
+    this.counted.onEnd(failure?.code ?? OK);
     this.exchange.end(failure);
   }
 
   close(): void {
-    if (!this.ended) this.counts.onEnd(CANCELLED);
+    if (!this.ended) this.counted.onEnd(CANCELLED);
     this.ended = true;
   }
 }
