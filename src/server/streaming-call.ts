@@ -30,7 +30,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   constructor(
     calls: Calls,
-    dialect: Pick<Dialect, 'waitMs'>,
+    private readonly dialect: Pick<Dialect, 'waitMs' | 'refusalFor'>,
     caller: ServerCall,
     private readonly output: ClosableStream,
     private readonly input: Input,
@@ -126,7 +126,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   end(error?: QuorateError): void {
     if (error) this.noteFailure(error);
-    this.output.end(error);
+    this.output.end(error && (this.dialect.refusalFor?.(error, this) ?? error));
   }
 
   pause(): void {

@@ -67,7 +67,7 @@ export class UnaryCall<Res extends object> extends Call<Res> {
   }
 
   protected sendFailure(failure: Failure): void {
-    const status = this.dialect.statusOf(failure);
+    const status = this.dialect.statusOf(this.dialect.refusalFor?.(failure, this) ?? failure);
     this.counted?.onEnd(status.code);
     this.call.respond(status);
   }

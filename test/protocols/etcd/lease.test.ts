@@ -3,6 +3,7 @@ import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { kVService, type LeaseTimeToLiveRequestIn, leaseService } from '../../../src/proto/etcd.js';
 import { type Api, collect, startApi } from '../../server/api-client.js';
+import { post } from '../../server/http/http-client.js';
 import { until } from '../../support/until.js';
 import { b, stored } from './etcd-words.js';
 
@@ -140,6 +141,32 @@ describe('keep-alive', () => {
     expect(api.replica.machine.leaseIds()).toEqual(['2a']);
     stream.end();
     expect((await collected).messages).toHaveLength(3);
+  });
+});
+
+describe.each([
+  ['without a leader', 'etcdserver: no leader'],
+  ['with a leader that is silent', 'etcdserver: request timed out'],
+])('after waiting in vain %s', (state, text) => {
+  const soon = () => ({ deadline: Date.now() + 1_500 });
+
+  test(`TimeToLive and KeepAlive say "${text}", and other calls that they timed out (etcd 3.7.4)`, async () => {
+    api.replica.quorum = false;
+    if (state === 'without a leader') api.replica.loseLeader();
+    const stream = api.client.bidi(leaseService.leaseKeepAlive);
+    stream.write({ ID: 42 });
+    const [asked, renewed, renewedAsJson, revoked] = await Promise.all([
+      api.client.failure(leaseService.leaseTimeToLive, { ID: 42 }, soon()),
+      collect(stream),
+      post(api.server.port, '/v3/lease/keepalive', { ID: 42 }),
+      api.client.failure(leaseService.leaseRevoke, { ID: 42 }, soon()),
+    ]);
+    expect([asked, renewed.error]).toMatchObject([
+      { code: 14, text },
+      { code: 14, text },
+    ]);
+    expect(JSON.parse(renewedAsJson.text)).toMatchObject({ code: 14, message: text });
+    expect(revoked).toMatchObject({ code: 14, text: 'etcdserver: request timed out' });
   });
 });
 
