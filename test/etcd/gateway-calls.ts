@@ -66,6 +66,8 @@ const posts: readonly (readonly [path: string, ...bodies: string[]])[] = [
   ['/v3/auth/enable', '{}'],
   ['/v3/kv/put', '{"key":"YQ","value":"-_8"}', '{"key":"YQ="}', '{"key":"Y"}'],
   ['/v3/kv/range', '{"key":"YQ","sort_order":"descend"}', '{"key":"YQ","limit":1.5}', '{"key":"YQ","limit":1e19}'],
+  ['/v3/kv/range', '{"key":"YQ","sort_order":"SIDEWAYS"}', '{"key":"YQ","sort_target":"1"}'],
+  ['/v3/kv/txn', '{"compare":[{"key":"YQ","target":"WAT","result":"=","version":1}]}'],
   ['/v3/lease/grant', '{"TTL":60.0,"ID":1e1}', '{"TTL":"600e-1","ID":9.007199254740993e15}'],
   ['/v3/kv/rangestream', '{}'],
   ['/v3/nothing', '{}'],

@@ -5,7 +5,7 @@ import { JsonError, JsonNumber, type JsonObject, type JsonValue, parseJson } fro
 
 /**
  * The message that a JSON text stands for; an empty text and null stand for an empty one. Fields go by either of their names, those that are unknown
- * are passed over, null is the same as absent; integers come as numbers or as strings, enums by name, in any case, or by number.
+ * are passed over, like unknown names of enums; null is the same as absent; integers come as numbers or as strings, enums by name, in any case, or by number.
  * @throws JsonError
  */
 export function readMessage<In extends object, Out extends object>(message: Message<In, Out>, text: string): Out {
@@ -20,7 +20,7 @@ function readFields(shape: MessageShape, value: JsonValue): object {
   const message: Record<string, unknown> = {};
   for (const field of shape.fields) {
     const given = object.get(field.camelName) ?? object.get(field.name) ?? null;
-    if (given === null) continue;
+    if (given === null || (!field.repeated && isUnknownName(field, given))) continue;
     for (const other of field.oneof) delete message[other];
     message[field.name] = field.repeated ? readList(field, given) : readValue(field, given);
   }
@@ -29,7 +29,11 @@ function readFields(shape: MessageShape, value: JsonValue): object {
 
 function readList(field: FieldShape, given: JsonValue): unknown[] {
   if (!Array.isArray(given)) throw mismatch(given, '[]json.RawMessage');
-  return given.map((item: JsonValue) => readValue(field, item));
+  return given.flatMap((item: JsonValue) => (isUnknownName(field, item) ? [] : [readValue(field, item)]));
+}
+
+function isUnknownName({ value }: FieldShape, given: JsonValue): boolean {
+  return value.kind === 'enum' && typeof given === 'string' && !value.numbers.has(given.toUpperCase());
 }
 
 function readValue({ value }: FieldShape, given: JsonValue): unknown {
@@ -47,12 +51,8 @@ function readValue({ value }: FieldShape, given: JsonValue): unknown {
     case 'bool':
       if (typeof given !== 'boolean') throw mismatch(given, 'bool');
       return given;
-    case 'enum': {
-      if (typeof given !== 'string') return Number(readInteger('int32', given));
-      const number = value.numbers.get(given.toUpperCase());
-      if (number === undefined) throw new JsonError(`unknown value ${JSON.stringify(given)} for enum ${value.name}`);
-      return number;
-    }
+    case 'enum':
+      return typeof given === 'string' ? value.numbers.get(given.toUpperCase()) : Number(readInteger('int32', given));
   }
 }
 

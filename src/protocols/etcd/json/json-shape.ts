@@ -7,7 +7,6 @@ export type FieldKind =
   | { readonly kind: 'message'; readonly shape: MessageShape }
   | {
       readonly kind: 'enum';
-      readonly name: string;
       readonly numbers: ReadonlyMap<string, number>;
       readonly names: ReadonlyMap<number, string>;
     }
@@ -68,7 +67,6 @@ function kindOf(field: protobuf.Field): FieldKind {
     const entries = Object.entries(resolvedType.values);
     return {
       kind: 'enum',
-      name: enumName(resolvedType),
       numbers: new Map(entries),
       names: new Map(entries.map(([name, number]) => [number, name])),
     };
@@ -86,10 +84,4 @@ function kindOf(field: protobuf.Field): FieldKind {
     default:
       throw new AssertionFailure(`the JSON mapping has no type ${type}, which ${field.fullName} needs`);
   }
-}
-
-/** As etcd's errors name it: `etcdserverpb.RangeRequest_SortOrder`. */
-function enumName(type: protobuf.Enum): string {
-  const [pack, ...names] = type.fullName.slice(1).split('.');
-  return `${pack}.${names.join('_')}`;
 }

@@ -85,13 +85,6 @@ describe('a call', () => {
     ['/v3/election/leader', '{}', 500, 2, 'election: no leader'],
     ['/v3/kv/range', '{bad', 400, 3, "invalid character 'b' looking for beginning of object key string"],
     ['/v3/kv/range', '{"key":"***"}', 400, 3, 'illegal base64 data at input byte 0'],
-    [
-      '/v3/kv/range',
-      '{"sort_order":"WAT"}',
-      400,
-      3,
-      'unknown value "WAT" for enum etcdserverpb.RangeRequest_SortOrder',
-    ],
   ])('of %s with %j is refused with status %i and code %i', async (path, body, status, code, text) => {
     const answer = await call(path, body);
     expect(answer).toMatchObject({ status, type: 'application/json' });

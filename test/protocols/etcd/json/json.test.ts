@@ -69,6 +69,15 @@ describe('a request', () => {
     expect(range('{"sort_order":9}').sort_order).toBe(9);
   });
 
+  test('may give a name that its enum does not have, which is passed over', () => {
+    for (const name of ['WAT', '1', ''])
+      expect(range(`{"sort_order":"${name}","sort_target":"MOD"}`)).toMatchObject({ sort_order: 0, sort_target: 3 });
+    const filters = (json: string) =>
+      readMessage(WatchRequest, `{"create_request":{"filters":${json}}}`).create_request?.filters;
+    expect(filters('["WAT","NODELETE"]')).toEqual([1]);
+    expect(() => filters('"WAT"')).toThrow('cannot unmarshal string');
+  });
+
   test('may have bytes in both alphabets, with line breaks', () => {
     const bytes = Buffer.from([0xfb, 0xff, 0xbf]);
     for (const text of ['+/+/', '-_-_', '+/\\n+/'])
@@ -113,8 +122,6 @@ describe('a request', () => {
     ['{"limit":true}', 'json: cannot unmarshal bool into Go value of type int64'],
     ['{"keys_only":"true"}', 'json: cannot unmarshal string into Go value of type bool'],
     ['{"keys_only":1}', 'json: cannot unmarshal number into Go value of type bool'],
-    ['{"sort_order":"WAT"}', 'unknown value "WAT" for enum etcdserverpb.RangeRequest_SortOrder'],
-    ['{"sort_order":"1"}', 'unknown value "1" for enum etcdserverpb.RangeRequest_SortOrder'],
     ['[]', 'json: cannot unmarshal array into Go value of type map[string]json.RawMessage'],
     ['"x"', 'json: cannot unmarshal string into Go value of type map[string]json.RawMessage'],
     ['5', 'json: cannot unmarshal number into Go value of type map[string]json.RawMessage'],
