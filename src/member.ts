@@ -11,7 +11,6 @@ import type { MemberId } from './base/ids.js';
 import type { Log } from './base/log.js';
 import { packageVersion } from './base/package.js';
 import { notifyReady } from './base/service-manager.js';
-import { tuneCollector } from './collector.js';
 import { ProposalSchedule } from './config/proposal-schedule.js';
 import { ReleaseGuard } from './config/releases/guard.js';
 import { noteMove } from './config/releases/notice.js';
@@ -41,6 +40,7 @@ import { leftBehind, unrecoverable } from './storage/lost-data.js';
 import { lastRunOf, markOutdated, refuseOutdated } from './storage/outdated.js';
 import { openMemberTls, type PeerTls } from './tls/member-tls.js';
 import { GrpcTransport } from './transport/grpc.js';
+import { tuneV8 } from './v8-flags.js';
 
 /** How long a leader that stops waits for its successor. */
 const handOverLimitMs = 2_500;
@@ -101,7 +101,7 @@ export class Member {
     if (stored.loss) log.warn({}, `data directory ${self.dataDirectory}: ${stored.loss.what}`);
     const { connections, probes } = shareFiles(log);
     const { replica, transport } = await this.openReplica(start, holding, connections, tls?.peers);
-    tuneCollector();
+    tuneV8();
     const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
     const snapshots = await this.snapshotSchedule(replica);
     const instances = new InstanceMirror(replica);
