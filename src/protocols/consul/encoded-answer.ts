@@ -1,4 +1,3 @@
-import type { HttpAnswer } from '../../server/http/http-call.js';
 import { ReadyAnswer } from '../../server/http/ready-answer.js';
 import type { Found } from './blocking.js';
 import { indented } from './json-text.js';
@@ -12,7 +11,7 @@ export interface AnswerForm {
 
 interface Encoding extends AnswerForm {
   readonly knowsLeader: boolean;
-  readonly answer: HttpAnswer;
+  readonly answer: ReadyAnswer;
 }
 
 /** What was found, as it is sent: compared and encoded once, however many get it. */
@@ -31,17 +30,24 @@ export class EncodedAnswer {
     return differs;
   }
 
-  in(form: AnswerForm, knowsLeader: boolean): HttpAnswer {
-    for (const made of this.encodings)
-      if (made.isPretty === form.isPretty && made.consistency === form.consistency && made.knowsLeader === knowsLeader)
-        return made.answer;
+  in(form: AnswerForm, knowsLeader: boolean): ReadyAnswer {
+    const made = this.madeIn(form, knowsLeader);
+    if (made) return made;
     const answer = encoded(this.found, form, knowsLeader);
     this.encodings.push({ ...form, knowsLeader, answer });
     return answer;
   }
+
+  /** Undefined: nobody has had it in this form yet. */
+  madeIn(form: AnswerForm, knowsLeader: boolean): ReadyAnswer | undefined {
+    for (const made of this.encodings)
+      if (made.isPretty === form.isPretty && made.consistency === form.consistency && made.knowsLeader === knowsLeader)
+        return made.answer;
+    return undefined;
+  }
 }
 
-function encoded(found: Found, { isPretty, consistency }: AnswerForm, knowsLeader: boolean): HttpAnswer {
+function encoded(found: Found, { isPretty, consistency }: AnswerForm, knowsLeader: boolean): ReadyAnswer {
   const { index, body, status = 200 } = found;
   const isJson = typeof body === 'string' && status === 200;
   const headers = {

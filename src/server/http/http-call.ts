@@ -1,11 +1,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
+import type { Rights } from '../../model/rights.js';
 import { Call } from '../call.js';
 import type { Calls } from '../calls.js';
 import type { Failure } from '../status.js';
 import { HttpCaller } from './http-caller.js';
 import type { HttpSide } from './http-side.js';
-import { ReadyAnswer } from './ready-answer.js';
+import { type BegunAnswer, endAnswer, ReadyAnswer, socketFor } from './ready-answer.js';
 import type { Values } from './routes.js';
 import { queryOf } from './target.js';
 
@@ -21,6 +23,8 @@ export type FailureAnswer = (failure: Failure) => HttpAnswer;
 /** A call over HTTP/1.1 that is answered with a status, headers and a body. */
 export class HttpCall extends Call<HttpAnswer> {
   readonly query: URLSearchParams;
+  private socketAhead: Socket | undefined;
+  private begun: BegunAnswer | undefined;
 
   constructor(
     calls: Calls,
@@ -35,9 +39,31 @@ export class HttpCall extends Call<HttpAnswer> {
     this.query = queryOf(request);
   }
 
+  /** For sendAhead, while nobody is in a hurry. No header may be set afterwards. */
+  prepareAhead(): void {
+    this.socketAhead = socketFor(this.response);
+  }
+
+  /**
+   * Sends what a read of this member's state would find now, and does nothing else: reply() must follow in the same turn.
+   * @param rights by which it was found, and by which the call has read before
+   * @returns false: nothing was sent
+   */
+  sendAhead(answer: ReadyAnswer, rights: Rights): boolean {
+    if (!this.socketAhead || this.begun || !this.readsAtOnceBy(rights)) return false;
+    this.begun = answer.beginOn(this.socketAhead);
+    if (this.begun) this.calls.reads++;
+    return this.begun !== undefined;
+  }
+
   protected send(answer: HttpAnswer): void {
     this.finish();
     const { response } = this;
+    // Also in place of a failure: a request has one answer.
+    if (this.begun) {
+      endAnswer(response, this.begun);
+      return;
+    }
     if (response.headersSent || response.destroyed) return;
     if (answer instanceof ReadyAnswer && answer.writeTo(response)) return;
     const { status, headers, body = '' } = answer;

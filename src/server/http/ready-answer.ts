@@ -1,8 +1,17 @@
 import { type ServerResponse, STATUS_CODES } from 'node:http';
+import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
+import { beginWrite, endWrite } from '../straight-write.js';
 
 /** Beside the writing of a larger body the head counts for nothing, and a second copy of it would. */
 const mostBodyBytes = 64 * 1024;
+
+export interface BegunAnswer {
+  readonly socket: Socket;
+  readonly bytes: Uint8Array;
+  /** So many of them are written. */
+  readonly taken: number;
+}
 
 /**
  * An answer for many, whose bytes are made once and go straight to their sockets. A ServerResponse checks and joins the headers for each anew: for a thousand that
@@ -24,14 +33,21 @@ export class ReadyAnswer {
 
   /** False: nothing was written, and it has to go the usual way. */
   writeTo(response: ServerResponse): boolean {
-    // One that stands behind another on its connection has no socket yet.
-    const { socket } = response;
-    if (!socket?.writable || !isUsual(response) || this.body.length > mostBodyBytes) return false;
-    socket.write(this.whole(), (error) => {
-      // As after end(): on this node's server closes the response, and goes on to the next request or lets the connection rest.
-      if (!error) response.emit('finish');
-    });
+    const socket = socketFor(response);
+    if (!socket?.writable || this.body.length > mostBodyBytes) return false;
+    endAnswer(response, { socket, bytes: this.whole(), taken: 0 });
     return true;
+  }
+
+  /**
+   * Writes what the system takes at once, and leaves all else to endAnswer. Undefined: nothing was written.
+   * @param socket see socketFor
+   */
+  beginOn(socket: Socket): BegunAnswer | undefined {
+    if (this.body.length > mostBodyBytes) return undefined;
+    const bytes = this.whole();
+    const taken = beginWrite(socket, bytes);
+    return taken > 0 ? { socket, bytes, taken } : undefined;
   }
 
   private whole(): Buffer {
@@ -49,6 +65,18 @@ export class ReadyAnswer {
     this.bytes = Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), this.body]);
     return this.bytes;
   }
+}
+
+/** Undefined: a ready answer does not fit, or the response stands behind another on its connection. */
+export function socketFor(response: ServerResponse): Socket | undefined {
+  return response.socket && isUsual(response) ? response.socket : undefined;
+}
+
+export function endAnswer(response: ServerResponse, { socket, bytes, taken }: BegunAnswer): void {
+  endWrite(socket, bytes, taken, (error) => {
+    // As after end(): on this node's server closes the response, and goes on to the next request or lets the connection rest.
+    if (!error) response.emit('finish');
+  });
 }
 
 /** Its head would be that of all others. */

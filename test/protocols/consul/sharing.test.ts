@@ -86,6 +86,7 @@ describe('a shared watch', () => {
     call: consul.api.replica.hub,
     question: 'k',
     ranges: [{ key: keyNamed('k'), end: undefined }],
+    answerAhead: () => false,
     wake,
   });
 
