@@ -6,7 +6,9 @@ import { parseBenchArguments, usageText } from './arguments.js';
 import { ceilings } from './ceiling/ceilings.js';
 import { etcdWith } from './cluster/etcd.js';
 import { quorateWith } from './cluster/quorate.js';
+import { loads } from './compare/loads.js';
 import { comparedRows, compareWith } from './compare/main.js';
+import { measurePages } from './pages/main.js';
 import { Results } from './results.js';
 import { runAll, wantedCeilings, wantedRows } from './run.js';
 import { stages } from './stages.js';
@@ -18,13 +20,15 @@ async function main(): Promise<number> {
     console.log(usageText);
     return 0;
   }
-  const { against } = options;
+  const { against, pageCost } = options;
   if (options.list) {
-    const rows = against ? comparedRows : [...stages.flatMap(({ rows }) => rows), ...ceilings];
+    const ofStores = [...stages.flatMap(({ rows }) => rows), ...ceilings];
+    const rows = against ? comparedRows : pageCost ? loads : ofStores;
     for (const { name, about } of rows) console.log(`${name.padEnd(22)} ${about}`);
     return 0;
   }
   if (against) return compareWith(against, options);
+  if (pageCost) return measurePages(pageCost, options);
   if (
     !stages.some((stage) => wantedRows(stage, options).length > 0) &&
     wantedCeilings(ceilings, options).length === 0

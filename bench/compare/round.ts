@@ -79,7 +79,7 @@ class Player {
 }
 
 /** Every key that the rows read is there. */
-async function fill({ addresses }: Cluster): Promise<void> {
+export async function fill({ addresses }: Cluster): Promise<void> {
   const filled = await runOnce({ addresses, callers: 64 }, puts);
   if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.complaints().join('; ')}`);
 }
