@@ -11,10 +11,15 @@ import { registrySpan, SERVICE_ROOT } from '../model/registry-keys.js';
 import type { Watcher, WatchHub, WatchSink } from '../watch/types.js';
 import { KeyPages, type Span } from './key-pages.js';
 
+/** Follows an instance until it is gone: who puts off its work for a version sees by this that there is a later one. */
+export interface Newest {
+  readonly revision: number;
+}
+
 /** Hears of each change, and first of everything that there is. May hear of the same thing again. */
 export interface InstanceSubscriber {
   /** There is an instance, or it is another one now. */
-  onInstance(version: KeyVersion): void;
+  onInstance(version: KeyVersion, newest: Newest): void;
   /** It is no longer there. */
   onGone(key: Key): void;
   onSettings?(version: KeyVersion): void;
@@ -28,9 +33,9 @@ const settings = prefixRange(SERVICE_ROOT as Key);
 const currentRevision = 0 as Revision;
 
 interface Known {
-  readonly revision: number;
+  revision: number;
   /** When everything was read anew last before it was seen. */
-  readonly round: number;
+  round: number;
 }
 
 /** One way through a part of the key space, in turns. */
@@ -112,14 +117,18 @@ export class InstanceMirror implements WatchSink {
       for (const subscriber of subscribers) subscriber.onSettings?.(version);
       return;
     }
+    const before = this.known.get(key);
     // A watch that catches up tells what was read already.
-    if (revision < (this.known.get(key)?.revision ?? 0)) return;
+    if (revision < (before?.revision ?? 0)) return;
     if (deleted) {
       this.forget(key);
       return;
     }
-    this.known.set(key, { revision, round: this.round });
-    for (const subscriber of subscribers) subscriber.onInstance(version);
+    const known = before ?? { revision, round: this.round };
+    if (!before) this.known.set(key, known);
+    known.revision = revision;
+    known.round = this.round;
+    for (const subscriber of subscribers) subscriber.onInstance(version, known);
   }
 
   private forget(key: Key): void {

@@ -3,7 +3,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ServiceName } from '../../../api/services.js';
 import type { Key } from '../../../base/ids.js';
-import type { InstanceMirror, InstanceSubscriber } from '../../../instances/mirror.js';
+import type { InstanceMirror, InstanceSubscriber, Newest } from '../../../instances/mirror.js';
 import type { KeyVersion } from '../../../model/key-version.js';
 import { REGISTRY_ROOT, SERVICE_ROOT, serviceOf } from '../../../model/registry-keys.js';
 import type { Rights } from '../../../model/rights.js';
@@ -13,6 +13,7 @@ import type { UnaryCall } from '../../../server/unary-call.js';
 import { readOf } from './fields.js';
 import { listedOf } from './instance-state.js';
 import { ListedService } from './listed-service.js';
+import { Unparsed } from './unparsed.js';
 
 /** After the last use. */
 const keptMs = 60_000;
@@ -30,9 +31,9 @@ export function serviceNameOf(path: string): ServiceName {
 }
 
 export class Catalog implements InstanceSubscriber {
-  /** By `namespace/service`. */
-  readonly services = new Map<string, ListedService>();
   readonly close: () => void;
+  private readonly listed = new Map<string, ListedService>();
+  private readonly unparsed = new Unparsed((version) => this.list(version));
 
   constructor(
     private readonly replica: Pick<Replica, 'machine'>,
@@ -44,6 +45,12 @@ export class Catalog implements InstanceSubscriber {
   /** It has every change up to here. */
   get revision(): number {
     return this.mirror.revision;
+  }
+
+  /** By `namespace/service`. Do not keep it across turns. */
+  get services(): ReadonlyMap<string, ListedService> {
+    this.unparsed.flush();
+    return this.listed;
   }
 
   /** One that nobody knows has no instances. */
@@ -59,29 +66,35 @@ export class Catalog implements InstanceSubscriber {
       .filter((service) => service.isShownTo(rights));
   }
 
-  onInstance(version: KeyVersion): void {
-    const listed = listedOf(version);
-    this.change(version.key, version.modRevision, ({ instances }) => instances.set(listed.own.id, listed));
+  onInstance(version: KeyVersion, newest: Newest): void {
+    this.unparsed.add(version, newest);
   }
 
   onGone(key: Key): void {
+    this.unparsed.flush();
     const id = key.slice(key.lastIndexOf('/') + 1);
     this.change(key, this.replica.machine.revision, ({ instances }) => instances.delete(id));
   }
 
   onSettings({ key, modRevision, deleted }: KeyVersion): void {
+    this.unparsed.flush();
     this.change(key, modRevision, (service) => {
       service.hasSettings = !deleted;
     });
   }
 
+  private list(version: KeyVersion): void {
+    const listed = listedOf(version);
+    this.change(version.key, version.modRevision, ({ instances }) => instances.set(listed.own.id, listed));
+  }
+
   private change(key: Key, revision: number, edit: (service: ListedService) => void): void {
     const path = servicePathOf(key);
-    const service = this.services.get(path) ?? new ListedService(serviceNameOf(path));
+    const service = this.listed.get(path) ?? new ListedService(serviceNameOf(path));
     edit(service);
     service.onChanged(revision);
-    if (service.hasSettings || service.instances.size > 0) this.services.set(path, service);
-    else this.services.delete(path);
+    if (service.hasSettings || service.instances.size > 0) this.listed.set(path, service);
+    else this.listed.delete(path);
   }
 }
 

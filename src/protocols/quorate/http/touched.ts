@@ -19,8 +19,10 @@ class Names<Name> implements WatchSink {
   readonly watcher: Watcher;
   isLost = false;
   changes = 0;
-  /** With the revision of the last change. */
+  /** With the revision of a change: of a key's last deletion, or a later one. */
   private names = new Map<Name, number>();
+  /** The first revision that is in them. */
+  private since: number | undefined;
 
   constructor(
     watch: (sink: WatchSink) => Watcher,
@@ -34,12 +36,17 @@ class Names<Name> implements WatchSink {
   take(): ReadonlyMap<Name, number> {
     const { names } = this;
     this.names = new Map();
+    this.since = undefined;
     this.changes = 0;
     return names;
   }
 
   onChanges(revision: Revision, changes: readonly Change[]): boolean {
-    for (const { current } of changes) this.names.set(this.nameOf(current.key), revision);
+    this.since ??= revision;
+    for (const { current, previous } of changes) {
+      const isNoted = previous !== undefined && previous.revision >= this.since;
+      if (!isNoted || current.deleted) this.names.set(this.nameOf(current.key), revision);
+    }
     this.changes += changes.length;
     if (this.names.size > this.most) this.giveUp();
     this.onNews();

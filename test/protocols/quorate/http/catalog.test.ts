@@ -1,0 +1,72 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { InstanceMirror } from '../../../../src/instances/mirror.js';
+import { Catalog } from '../../../../src/protocols/quorate/http/catalog.js';
+import { ListedService } from '../../../../src/protocols/quorate/http/listed-service.js';
+import { Touched } from '../../../../src/protocols/quorate/http/touched.js';
+import { mostUnparsed } from '../../../../src/protocols/quorate/http/unparsed.js';
+import { deregister, register } from '../../../support/registered.js';
+import { until } from '../../../support/until.js';
+import { compute, replica, withMember } from './member.js';
+
+withMember();
+
+async function open() {
+  const catalog = new Catalog(replica, new InstanceMirror(replica));
+  const parsed = vi.spyOn(ListedService.prototype, 'onChanged');
+  onTestFinished(() => {
+    catalog.close();
+    parsed.mockRestore();
+  });
+  const heard = () => until('it has heard of all', () => catalog.revision === replica.machine.revision);
+  register(replica);
+  await heard();
+  const ports = () => [...catalog.service(compute).instances.values()].map(({ own }) => own.port);
+  return { catalog, parsed, heard, ports };
+}
+
+it('parses an instance once, however often it has changed since the last look', async () => {
+  const { catalog, parsed, heard, ports } = await open();
+  const last = 2 * mostUnparsed + 5;
+  for (let port = 1; port <= last; port++) register(replica, { port });
+  await heard();
+  expect(ports()).toEqual([last]);
+  expect(catalog.service(compute).revision).toBe(replica.machine.revision);
+  expect(parsed).toHaveBeenCalledOnce();
+});
+
+it('lets only so many instances wait, and loses none', async () => {
+  const { parsed, heard, ports } = await open();
+  for (let port = 2; port <= 2 * mostUnparsed; port++) register(replica, { id: `i${port}`, port });
+  await heard();
+  expect(parsed).toHaveBeenCalledTimes(mostUnparsed);
+  expect(new Set(ports()).size).toBe(2 * mostUnparsed);
+});
+
+it('does not bring back an instance that went before anybody looked', async () => {
+  const { catalog, heard, ports } = await open();
+  register(replica, { id: 'i2', port: 2 });
+  deregister(replica, 'i1');
+  await heard();
+  expect(ports()).toEqual([2]);
+  register(replica, { id: 'i2', port: 3 });
+  deregister(replica, 'i2');
+  await heard();
+  expect(catalog.services.size).toBe(0);
+});
+
+it('is told of a service again after each taking, and of the revision at which an instance went', async () => {
+  const touched = new Touched(replica.hub, replica.machine.revision, () => {});
+  onTestFinished(() => touched.close());
+  const taken = async () => {
+    await until('it has heard of all', () => touched.revision === replica.machine.revision);
+    return [...touched.take().services];
+  };
+  for (const port of [1, 3]) {
+    register(replica, { port });
+    register(replica, { port: port + 1 });
+    expect(await taken()).toEqual([['prod/compute', replica.machine.revision - 1]]);
+  }
+  register(replica, { port: 5 });
+  deregister(replica);
+  expect(await taken()).toEqual([['prod/compute', replica.machine.revision]]);
+});
