@@ -7,7 +7,7 @@ import { callsAtOnce, type Figures, instanceOf, type World, whenPainted } from '
 /** A page changes once a second at most. */
 const paceMs = 1000;
 /** After a flood a member tells the last changes later. */
-const settleMs = 7000;
+const settleMs = 10_000;
 
 /** From the call that makes a change to the frame that shows it. */
 export async function* changeDelay(world: World): Figures {

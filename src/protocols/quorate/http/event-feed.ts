@@ -8,14 +8,12 @@ import type { ClusterSurvey } from './cluster-survey.js';
 import { EventReader } from './event-reader.js';
 import { eventBytes } from './event-stream.js';
 import { News } from './news.js';
+import { restAfter } from './storm.js';
 import { Touched } from './touched.js';
 
 /** Changes gather for so long. */
 const gatherMs = 250;
 const heartbeatMs = 2_000;
-/** Each event makes pages read. From this many changes a second on nobody follows a single one, and the member has better things to do. */
-const stormPerSecond = 1_000;
-const stormGatherMs = 3_000;
 /** During a flood of changes, readers are told so seldom to read everything again. */
 const resetPauseMs = 5_000;
 
@@ -70,8 +68,7 @@ export class EventFeed {
     const waitMs = Math.max(gatherMs, this.restsUntil - performance.now());
     this.gathering = setTimeout(() => {
       this.gathering = undefined;
-      if ((this.touched?.changes ?? 0) >= (stormPerSecond * waitMs) / 1_000)
-        this.restsUntil = performance.now() + stormGatherMs;
+      this.restsUntil = performance.now() + restAfter(this.touched?.changes ?? 0, waitMs);
       this.telling.result().catch(this.fail);
     }, waitMs).unref();
   };

@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest';
+import { restAfter } from '../../../../src/protocols/quorate/http/storm.js';
+
+it.each([
+  [249, 250, 0],
+  [250, 250, 3_000],
+  [2_000, 250, 3_000],
+  [2_999, 3_000, 0],
+  [9_999, 3_000, 3_000],
+  [10_000, 3_000, 6_000],
+  [9_999, 6_000, 3_000],
+  [5_999, 6_000, 0],
+])('after %i changes in %i ms the next event waits for %i ms', (changes, gatheredMs, restMs) => {
+  expect(restAfter(changes, gatheredMs)).toBe(restMs);
+});
