@@ -1,13 +1,15 @@
 /** An image on its way out: the machine's records in key order, without anything that differs between members. */
-import { createHash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.js';
 import { limits } from '../base/limits.js';
 import { SIGNING_KEY_RECORD } from '../machine/auth/table.js';
 import type { SnapshotMeta } from '../raft/types.js';
 import { ChainHash } from './chain.js';
+import { CHECKSUM_BYTES } from './checksum.js';
 import { type Disk, type DiskRecord, type DiskSnapshot, forEachPage } from './disk.js';
 import { isSameKey } from './files/run.js';
-import { GENERATION_BYTES, generationKey, Kind, Prefix } from './schema.js';
+import { GENERATION_BYTES, generationKey, Kind, Prefix, stateKey } from './schema.js';
 import type { Image } from './store.js';
 
 /** Bytes before a record in the stream: lengths of key and value, four bytes each. */
@@ -18,7 +20,8 @@ export const FRAME_BYTES = 8;
  * It is cut into chunks of equal size wherever that falls.
  */
 export class ImageOut implements Image {
-  private sha256: string | undefined;
+  /** Over all chunks, once they were read. */
+  private sha256: Hash | undefined;
   private closed = false;
 
   /** @param check the verified value of a record @throws FatalError */
@@ -32,16 +35,15 @@ export class ImageOut implements Image {
 
   async *chunks(use: 'member' | 'file' = 'member'): AsyncGenerator<Uint8Array> {
     const hash = createHash('sha256');
-    const cutter = new Cutter();
+    const cutter = new Cutter(this.check);
     const from = generationKey(Prefix.machine, this.generation);
     const to = generationKey(Prefix.machine, this.generation + 1);
     const secret = Buffer.concat([from, Buffer.of(Kind.auth), Buffer.from(SIGNING_KEY_RECORD)]);
-    const scan = this.disk.scan(from, to, this.snapshot);
+    const scan = this.disk.scanMachine(stateKey(this.generation), to, this.snapshot);
     try {
       for (;;) {
         const page = await scan.next();
-        for (const record of page)
-          if (use === 'member' || !isSameKey(secret, record[0])) cutter.add(record[0], this.check(record));
+        for (const record of page) if (use === 'member' || !isSameKey(secret, record[0])) cutter.add(record);
         for (const chunk of page.length === 0 ? cutter.rest() : cutter.cut()) {
           hash.update(chunk);
           yield chunk;
@@ -51,13 +53,13 @@ export class ImageOut implements Image {
     } finally {
       await scan.close();
     }
-    this.sha256 = hash.digest('hex');
+    this.sha256 = hash;
   }
 
-  async hash(): Promise<string> {
+  async hash(following: Uint8Array = new Uint8Array(0)): Promise<string> {
     if (this.sha256 === undefined) for await (const _ of this.chunks());
     assert(this.sha256 !== undefined, 'an image that was read to its end has a hash');
-    return this.sha256;
+    return this.sha256.copy().update(following).digest('hex');
   }
 
   async hashSlice(
@@ -100,20 +102,28 @@ class Cutter {
   private full: Buffer[] = [];
   private readonly frame = Buffer.allocUnsafe(FRAME_BYTES);
 
-  add(key: Buffer, value: Buffer): void {
+  constructor(private readonly check: (record: DiskRecord) => Buffer) {}
+
+  add(record: DiskRecord): void {
+    if (!this.addIntact(record[0], record[1])) this.addAcross(record[0], this.check(record));
+  }
+
+  /** False: it does not fit into the chunk, or not its checksum. In the chunk lies side by side just what that covers, so one call checks it. */
+  private addIntact(key: Buffer, stored: Buffer): boolean {
     const { chunk, filled } = this;
     const keyBytes = key.length - GENERATION_BYTES;
-    const valueAt = filled + FRAME_BYTES + keyBytes;
-    if (valueAt + value.length >= limits.snapshotChunkBytes) {
-      this.addAcross(key, value);
-      return;
-    }
-    // The frame is written over the key's generation.
-    chunk.set(key, filled + FRAME_BYTES - GENERATION_BYTES);
+    const valueBytes = stored.length - CHECKSUM_BYTES;
+    const keyAt = filled + FRAME_BYTES;
+    const end = keyAt + keyBytes + valueBytes;
+    if (valueBytes < 0 || end + CHECKSUM_BYTES > limits.snapshotChunkBytes) return false;
+    // The frame is written over the key's generation, and the next one over the checksum.
+    chunk.set(key, keyAt - GENERATION_BYTES);
     chunk.writeUInt32BE(keyBytes, filled);
-    chunk.writeUInt32BE(value.length, filled + 4);
-    chunk.set(value, valueAt);
-    this.filled = valueAt + value.length;
+    chunk.writeUInt32BE(valueBytes, filled + 4);
+    chunk.set(stored, keyAt + keyBytes);
+    if (crc32(chunk.subarray(keyAt, end)) !== chunk.readUInt32BE(end)) return false;
+    this.filled = end;
+    return true;
   }
 
   private addAcross(key: Buffer, value: Buffer): void {

@@ -147,8 +147,8 @@ export interface Image {
     to: Uint8Array,
     maxBytes: number,
   ): Promise<{ readonly hash: string; readonly to: Uint8Array | undefined }>;
-  /** SHA-256 (hex) over all chunks; reads everything if chunks() was not consumed. */
-  hash(): Promise<string>;
+  /** SHA-256 (hex) over all chunks, and over bytes that follow them; reads everything if chunks() was not consumed. */
+  hash(following?: Uint8Array): Promise<string>;
   close(): Promise<void>;
 }
 

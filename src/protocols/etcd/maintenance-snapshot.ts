@@ -1,10 +1,10 @@
 /** Snapshots as etcd's clients save them: storage/snapshot-layout.ts has the layout, which passes their check. */
-import { createHash } from 'node:crypto';
 import { SnapshotResponse } from '../../proto/etcd.js';
 import { ImageSender } from '../../server/image-sender.js';
 import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
 import { footerOf, HASH_BYTES } from '../../storage/snapshot-layout.js';
+import type { Image } from '../../storage/store.js';
 import { etcdClusterVersion as version } from './version.js';
 
 /** Streams the member's image, chunk by chunk as the caller reads them. */
@@ -13,7 +13,6 @@ export function streamEtcdSnapshot(call: StreamingCall): Running {
 }
 
 class EtcdSnapshotSender extends ImageSender {
-  private readonly hash = createHash('sha256');
   private diskBytes = 0;
   private sent = 0;
 
@@ -22,16 +21,15 @@ class EtcdSnapshotSender extends ImageSender {
   }
 
   protected chunkMessage(chunk: Uint8Array): Buffer {
-    this.hash.update(chunk);
     this.sent += chunk.byteLength;
     // How long an image is shows at its end; what is on disk is near. Only the last message may say that nothing remains: some clients stop there.
     const remaining = Math.max(0, this.diskBytes - this.sent) + HASH_BYTES;
     return SnapshotResponse.encode({ remaining_bytes: remaining, blob: chunk, version });
   }
 
-  protected async lastMessages(): Promise<readonly Buffer[]> {
+  protected async lastMessages(image: Image): Promise<readonly Buffer[]> {
     const footer = footerOf(this.sent);
-    const sha256 = this.hash.update(footer).digest();
+    const sha256 = Buffer.from(await image.hash(footer), 'hex');
     return [
       SnapshotResponse.encode({ remaining_bytes: HASH_BYTES, blob: footer, version }),
       SnapshotResponse.encode({ blob: sha256, version }),

@@ -6,6 +6,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { limits } from '../../base/limits.js';
 import { openFilesLimit } from '../../base/open-files.js';
 import { LogRun } from './log-run.js';
+import type { TableEntry } from './manifest.js';
 import { compareKeys, isSameKey, type Run } from './run.js';
 import type { BlockHandle } from './table.js';
 import { TableRun } from './table-run.js';
@@ -24,6 +25,13 @@ export interface OpenTable {
   readonly blocks?: readonly BlockHandle[];
 }
 
+/** Those that may have records of the range, the one with the smallest key last. */
+export function tablesOf<Table extends TableEntry>(tables: readonly Table[], from: Buffer, to: Buffer): Table[] {
+  return tables
+    .filter(({ smallest, largest }) => compareKeys(largest, from) >= 0 && compareKeys(smallest, to) < 0)
+    .sort((a, b) => compareKeys(b.smallest, a.smallest));
+}
+
 /** Open files that hold a range of the database. */
 export class FoundFiles {
   private constructor(
@@ -34,9 +42,7 @@ export class FoundFiles {
 
   /** Of files that were verified. Undefined: only the database itself can read them. */
   static async open({ logs, tables, plain }: LiveFiles, from: Buffer, to: Buffer): Promise<FoundFiles | undefined> {
-    const wanted = tables
-      .filter(({ smallest, largest }) => compareKeys(largest, from) >= 0 && compareKeys(smallest, to) < 0)
-      .sort((a, b) => compareKeys(b.smallest, a.smallest));
+    const wanted = tablesOf(tables, from, to);
     if (wanted.length > mostTables() || !plain) return undefined;
     const log = await LogRun.read(logs, from, to);
     const opened: OpenTable[] = [];
@@ -61,19 +67,23 @@ export class FoundFiles {
 
 /** Merges the files. */
 export class FoundRecords {
-  /** Runs that have begun, each at a record that was not given yet. */
+  /** Runs that have begun, each at a record that was not given yet: the smallest key first, and of equal ones the newest record. */
   private readonly runs: Run[] = [];
   private last: Buffer | undefined;
   private pageBytes = 0;
   /** The table that comes next: it is read while the records before it are used. */
   private ahead: Promise<Buffer> | undefined;
 
-  /** @param tables the one with the smallest key last */
+  /**
+   * @param tables the one with the smallest key last
+   * @param isVisible is asked of the records of a key, the newest first, until one is
+   */
   constructor(
     private readonly tables: OpenTable[],
     log: Run,
     private readonly from: Buffer,
     private readonly to: Buffer,
+    private readonly isVisible: (record: Run) => boolean = () => true,
   ) {
     this.begin(log);
   }
@@ -107,7 +117,8 @@ export class FoundRecords {
   private begin(run: Run): void {
     while (run.next()) {
       if (compareKeys(run.key, this.from) < 0) continue;
-      this.runs.push(run);
+      this.runs.unshift(run);
+      this.placeFirst();
       return;
     }
   }
@@ -115,30 +126,32 @@ export class FoundRecords {
   /** Takes what is below `bound` from the runs that have begun. */
   private take(page: [Buffer, Buffer][], bound: Buffer): void {
     while (!this.isFull(page)) {
-      const run = this.first();
+      const run = this.runs[0];
       if (run === undefined || compareKeys(run.key, bound) >= 0) return;
       const { key } = run;
       // The newest record of a key comes first and hides the others.
-      if (this.last === undefined || !isSameKey(key, this.last)) {
+      if ((this.last === undefined || !isSameKey(key, this.last)) && this.isVisible(run)) {
         this.last = key;
         if (!run.deleted) {
           page.push([key, run.value]);
           this.pageBytes += run.value.length;
         }
       }
-      if (!run.next()) this.runs.splice(this.runs.indexOf(run), 1);
+      if (run.next()) this.placeFirst();
+      else this.runs.shift();
     }
   }
 
-  /** The run with the smallest key, of several the one with the newest record. */
-  private first(): Run | undefined {
-    let first = this.runs[0];
-    for (let i = 1; i < this.runs.length; i++) {
-      const run = this.runs[i] as Run;
-      const order = first === undefined ? -1 : compareKeys(run.key, first.key);
-      if (order < 0 || (order === 0 && first !== undefined && run.sequence > first.sequence)) first = run;
+  /** Moves the first run to its place. Mostly it stays: files of versions hardly overlap. */
+  private placeFirst(): void {
+    const { runs } = this;
+    const run = runs[0] as Run;
+    for (let at = 1; at < runs.length; at++) {
+      const other = runs[at] as Run;
+      if ((compareKeys(run.key, other.key) || other.sequence - run.sequence) <= 0) return;
+      runs[at - 1] = other;
+      runs[at] = run;
     }
-    return first;
   }
 }
 

@@ -1,7 +1,7 @@
 /** Reads the records of a table that was verified and is not compressed. */
 import { KEY_TRAILER_BYTES } from './manifest.js';
 import type { Run } from './run.js';
-import { type BlockHandle, recordBlocks, recordsEnd } from './table.js';
+import { type BlockHandle, recordBlocks, recordsEnd, UNCOMPRESSED } from './table.js';
 import { UnreadableFile } from './unreadable.js';
 
 const DELETED = 0;
@@ -30,6 +30,7 @@ export class TableRun implements Run {
     while (this.at >= this.end) {
       const block = this.blocks[this.nextBlock++];
       if (block === undefined) return false;
+      if (this.table[block.offset + block.size] !== UNCOMPRESSED) throw new UnreadableFile('a block is compressed');
       this.at = block.offset;
       this.end = recordsEnd(this.table, block);
     }

@@ -64,7 +64,7 @@ async function verifyBlocks(handle: FileHandle, table: Pick<TableEntry, 'bytes' 
 }
 
 /** Of a block that is not compressed: after the lengths of what it shares with the key before it (nothing), of the rest, and of the value. */
-function firstKey(block: Buffer): Buffer {
+export function firstKey(block: Buffer): Buffer {
   const record = new Bytes(block);
   record.varint();
   const length = record.varint();

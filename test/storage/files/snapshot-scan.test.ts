@@ -1,0 +1,144 @@
+/** Large images are read from LevelDB's files. They must be those of the store in memory, which has had the same batches. */
+import { readdir, readFile, truncate, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { FoundRecords } from '../../../src/storage/files/found-records.js';
+import { LevelStore } from '../../../src/storage/leveldb.js';
+import { MemoryDisk, MemoryStore } from '../../../src/storage/memory.js';
+import type { Image, Store } from '../../../src/storage/store.js';
+import { until } from '../../support/until.js';
+import { Directories, levelStore } from '../directories.js';
+import { applied, drop, hardState, identity, put, write } from '../samples.js';
+
+const directories = new Directories();
+const batches = 40;
+const versionsOfBatch = 50;
+const valueBytes = 20_000;
+
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await directories.remove();
+});
+
+async function opened(store: Store): Promise<Store> {
+  onTestFinished(() => store.close());
+  await store.open(identity);
+  return store;
+}
+
+/** Each writes versions, and drops one of every earlier batch. */
+function batchAt(at: number, bytes = valueBytes) {
+  const puts = Array.from({ length: versionsOfBatch }, (_, sub) =>
+    put(at + 1, sub, { value: Buffer.alloc(bytes, `<${at}.${sub}>`) }),
+  );
+  const drops = Array.from({ length: at - 1 }, (_, earlier) => drop(earlier + 2, at));
+  return { applied: [applied(at, [...puts, ...drops])] };
+}
+
+/** A store on disk, and the hash that its image must have. */
+async function filled(store: (directory: string) => Store = levelStore) {
+  const directory = await directories.make();
+  const level = await opened(store(directory));
+  const memory = await opened(new MemoryStore(new MemoryDisk(), { onFatal: () => {} }));
+  for (let at = 1; at <= batches; at++) for (const each of [level, memory]) await write(each, batchAt(at));
+  return { directory, level, memory, expected: await hashOf(await memory.openImage()) };
+}
+
+async function hashOf(image: Image): Promise<string> {
+  try {
+    return await image.hash();
+  } finally {
+    await image.close();
+  }
+}
+
+/** The same, and no record came from the iterator. */
+async function hashFromFiles(directory: string, image: Image): Promise<string> {
+  await oneLogIn(directory);
+  const next = vi.spyOn(FoundRecords.prototype, 'next');
+  const hash = await hashOf(image);
+  expect(next.mock.settledResults.at(-1)).toEqual({ type: 'fulfilled', value: [] });
+  next.mockRestore();
+  return hash;
+}
+
+async function filesIn(directory: string, ending: string): Promise<string[]> {
+  return (await readdir(directory)).filter((name) => name.endsWith(ending)).map((name) => path.join(directory, name));
+}
+
+function oneLogIn(directory: string): Promise<unknown> {
+  return until('the older log is in a table', async () => (await filesIn(directory, '.log')).length === 1);
+}
+
+describe('an image from the files of a running database', () => {
+  it('has what is in tables and in the write-ahead log, and nothing that was written or dropped after it was opened', async () => {
+    const { directory, level, memory } = await filled();
+    for (const each of [level, memory]) await write(each, batchAt(batches + 1, 10));
+    const image = await level.openImage();
+    await write(level, batchAt(batches + 2, 10));
+    expect(await hashFromFiles(directory, image)).toBe(await hashOf(await memory.openImage()));
+  });
+
+  it('has all of a batch that was under way, or none of it', async () => {
+    const { directory, level, memory, expected } = await filled();
+    const hashes = new Map([[batches, expected]]);
+    for (let at = batches + 1; at <= batches + 4; at++) {
+      await write(memory, batchAt(at, 10));
+      hashes.set(at, await hashOf(await memory.openImage()));
+      const written = write(level, batchAt(at, 10));
+      // The database's thread gets the time to write it; this one has not heard of that yet.
+      if (at % 2 === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+      const image = await level.openImage();
+      await written;
+      expect(await hashFromFiles(directory, image)).toBe(hashes.get(image.start.index));
+    }
+  });
+
+  it('is whole right after an install, which writes the state first, and after a restart', async () => {
+    const { memory, expected } = await filled();
+    const directory = await directories.make();
+    const receiver = await opened(levelStore(directory));
+    const [sent, staged] = [await memory.openImage(), await receiver.stageImage()];
+    for await (const chunk of sent.chunks()) await staged.write(chunk);
+    await staged.commit(sent.start, await sent.hash(), hardState(1, undefined, batches));
+    expect(await hashFromFiles(directory, await receiver.openImage())).toBe(expected);
+    await receiver.close();
+    const again = await opened(levelStore(directory));
+    const image = await again.openImage();
+    await write(again, batchAt(batches + 1, 10));
+    expect(await hashFromFiles(directory, image)).toBe(expected);
+  });
+
+  it('goes on with the iterator when a file is gone', async () => {
+    const { directory, level, expected } = await filled();
+    await oneLogIn(directory);
+    const { next } = FoundRecords.prototype;
+    let pages = 0;
+    vi.spyOn(FoundRecords.prototype, 'next').mockImplementation(function (this: FoundRecords) {
+      return ++pages === 5 ? readFile(path.join(directory, 'gone.ldb')).then(() => []) : next.call(this);
+    });
+    expect(await hashOf(await level.openImage())).toBe(expected);
+    expect(pages).toBe(5);
+  });
+
+  it('lacks nothing that was cut from the write-ahead log', async () => {
+    const { directory, level, memory } = await filled();
+    for (const each of [level, memory]) await write(each, batchAt(batches + 1, 10));
+    for (const log of await filesIn(directory, '.log')) await truncate(log);
+    expect(await hashOf(await level.openImage())).toBe(await hashOf(await memory.openImage()));
+  });
+
+  it('names a record that is damaged', async () => {
+    const onFatal = vi.fn();
+    const { directory, level } = await filled((directory) => new LevelStore(directory, { onFatal }));
+    // Afterwards no table is being copied.
+    await Reflect.get(level, 'disk').db.compactRange(Buffer.of(0), Buffer.of(0xff));
+    for (const table of await filesIn(directory, '.ldb')) {
+      const bytes = await readFile(table);
+      const at = bytes.indexOf('<7.3>');
+      if (at >= 0) await writeFile(table, bytes.fill(0, at, at + 1), { flag: 'r+' });
+    }
+    await expect(hashOf(await level.openImage())).rejects.toThrow('the version of revision 8 (change 3) is damaged');
+    expect(onFatal).toHaveBeenCalledOnce();
+  });
+});
