@@ -5,11 +5,10 @@
  * be lost, too: so a member first listens for others, and leaves it to them to lead when it hears of any (missing-voters.ts).
  */
 import type { Index, Term } from '../base/ids.js';
-import type { Log } from './log.js';
 import { allVoters } from './membership.js';
 import { lacksVoters } from './missing-voters.js';
 import type { RaftState } from './state.js';
-import type { AppendRequest } from './types.js';
+import type { AppendRequest, Entry } from './types.js';
 
 /** More elections than there can have been since the last term that is known. */
 const SKIPPED_TERMS = 1_000_000;
@@ -49,13 +48,15 @@ export class OtherHistory extends Error {
  * The first leader after a loss may lack what is committed here, which is otherwise impossible.
  * @throws OtherHistory when it has something else there
  */
-export function checkHistory({ log, commit }: RaftState, { prevIndex, prevTerm, entries }: AppendRequest): void {
-  if (prevIndex <= commit && differs(log, prevIndex, prevTerm)) throw new OtherHistory(prevIndex);
-  for (const { index, term } of entries)
-    if (index <= commit && differs(log, index, term)) throw new OtherHistory(index);
+export function checkHistory(raft: RaftState, { prevIndex, prevTerm, entries }: AppendRequest): void {
+  checkEntry(raft, { index: prevIndex, term: prevTerm });
+  for (const entry of entries) checkEntry(raft, entry);
 }
 
-function differs(log: Log, index: Index, term: Term): boolean {
+/** The same for one entry of the leader, or the last one that its image stands for. */
+export function checkEntry({ log, commit }: RaftState, { index, term }: Pick<Entry, 'index' | 'term'>): void {
+  if (index > commit) return;
   const own = log.termAt(index);
-  return own !== undefined && own !== term;
+  // Of a trimmed entry it is still known that terms never fall along a log.
+  if (own === undefined ? index < log.startIndex && term > log.startTerm : own !== term) throw new OtherHistory(index);
 }

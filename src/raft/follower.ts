@@ -1,7 +1,7 @@
 /** What a follower does with the messages of its leader; the term has been compared already. */
 import { assert } from '../base/assert.js';
 import type { Index, MemberId, Term } from '../base/ids.js';
-import { checkHistory, followsLoss } from './accepted-loss.js';
+import { checkEntry, checkHistory, followsLoss } from './accepted-loss.js';
 import { startElection } from './candidate.js';
 import { becomeFollower } from './roles.js';
 import type { RaftState } from './state.js';
@@ -108,6 +108,7 @@ export function onTimeoutNow(raft: RaftState, message: TimeoutNow): void {
  */
 export function onSnapshot(raft: RaftState, meta: SnapshotMeta): boolean {
   const { log } = raft;
+  if (followsLoss(raft)) checkEntry(raft, meta);
   if (meta.index > raft.commit && log.termAt(meta.index) === meta.term) raft.commitTo(meta.index);
   if (meta.index <= raft.commit) {
     acknowledge(raft, raft.commit);

@@ -164,8 +164,10 @@ export class MemberReplica extends ServingReplica {
   private onSnapshot(snapshot: IncomingSnapshot): Promise<boolean> {
     if (this.stopped || this.firstContact.isStranger(snapshot.from)) return Promise.resolve(false);
     return this.applier.receive(snapshot, () => {
-      if (this.stopped) return false;
-      const wanted = this.raft.snapshotReceived(snapshot.from, snapshot.term, snapshot.meta);
+      let wanted = false;
+      this.loop.attempt(() => {
+        wanted = this.raft.snapshotReceived(snapshot.from, snapshot.term, snapshot.meta);
+      });
       this.schedule();
       return wanted;
     });

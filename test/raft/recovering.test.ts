@@ -277,4 +277,21 @@ describe('after a loss was accepted', () => {
     const differing = lone.append({ term, prevIndex: at(2), prevTerm: inTerm(1), entries: [other] });
     expect(() => lone.raft.step(differing)).toThrow(OtherHistory);
   });
+
+  describe('a member that comes late, and has trimmed what the others lost', () => {
+    const late = () => new Lone({ start: meta(50, 1), log: [entry(51, 1)], term: 1, commit: 51 });
+    const term = inTerm(termAfterLoss(inTerm(1)) + 1);
+
+    it('acknowledges what they share, and stops at the first entry of the new leader', () => {
+      const lone = late();
+      const shared = lone.append({ term, prevIndex: at(19), prevTerm: inTerm(1), entries: [entry(20, 1)] });
+      expect(one(lone.step(shared), 'appendReply').index).toBe(20);
+      const other = lone.append({ term, prevIndex: at(20), prevTerm: inTerm(1), entries: [entry(21, term)] });
+      expect(() => lone.raft.step(other)).toThrow(OtherHistory);
+    });
+
+    it('stops at an image of the new leader that ends before its own log', () => {
+      expect(() => late().raft.snapshotReceived(id(2), term, meta(30, term))).toThrow(OtherHistory);
+    });
+  });
 });
