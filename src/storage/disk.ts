@@ -13,6 +13,7 @@ export interface Disk {
   /** The member has all that it ever had: what an earlier start kept of damaged files may go. */
   forgetDamage(): Promise<void>;
   get(key: Buffer): Buffer | undefined;
+  /** It holds memory until it is written, or the disk closes. */
   batch(): DiskBatch;
   /** Writes all or nothing, in the order of calls. `synced`: with everything before it durable when done is called. */
   write(batch: DiskBatch, synced: boolean, done: (error: unknown) => void): void;

@@ -4,7 +4,7 @@ import { assert } from '../base/assert.js';
 import { limits } from '../base/limits.js';
 import { DecodeError } from '../proto/decode-error.js';
 import type { HardState, SnapshotMeta } from '../raft/types.js';
-import type { Disk } from './disk.js';
+import type { Disk, DiskBatch } from './disk.js';
 import { FRAME_BYTES } from './image-out.js';
 import { RecordBuffer } from './record-buffer.js';
 import { decodeImageRecord, decodeMachineState, type MachineState } from './records.js';
@@ -49,7 +49,7 @@ export class ImageIn implements StagedImage {
     this.assertOpen();
     this.hash.update(chunk);
     const bytes = this.rest.length === 0 ? Buffer.from(chunk) : Buffer.concat([this.rest, chunk]);
-    const batch = this.disk.batch();
+    let batch: DiskBatch | undefined;
     let at = 0;
     while (bytes.length - at >= FRAME_BYTES) {
       const keyLength = bytes.readUInt32BE(at);
@@ -60,11 +60,13 @@ export class ImageIn implements StagedImage {
       if (end > bytes.length) break;
       const valueStart = at + FRAME_BYTES + keyLength;
       this.take(bytes.subarray(at + FRAME_BYTES, valueStart), bytes.subarray(valueStart, end));
+      // Not earlier: a chunk may end no record, and a batch holds its memory until it is written.
+      batch ??= this.disk.batch();
       batch.put(this.out.key, this.out.value);
       at = end;
     }
     this.rest = bytes.subarray(at);
-    if (batch.length > 0) await this.writer.write(batch, false);
+    if (batch) await this.writer.write(batch, false);
   }
 
   async commit(start: SnapshotMeta, sha256: string, hardState: HardState): Promise<StoredState> {

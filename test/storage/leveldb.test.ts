@@ -1,8 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { Level } from 'level';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import type { FatalError } from '../../src/base/errors.js';
 import { LevelStore } from '../../src/storage/leveldb.js';
+import { Directories, levelStore } from './directories.js';
+import { applied, identity, put, write } from './samples.js';
 import { storeSuite } from './store-suite.js';
 
 const onFatal = (error: FatalError): void => {
@@ -15,4 +19,22 @@ storeSuite('store on LevelDB', async () => {
     store: (now) => new LevelStore(path.join(directory, 'db'), { onFatal, now }),
     dispose: () => rm(directory, { recursive: true, force: true }),
   };
+});
+
+it('leaves no batch of LevelDB open for a chunk of an image that ends no record', async () => {
+  const directories = new Directories();
+  const [sender, receiver] = [levelStore(await directories.make()), levelStore(await directories.make())];
+  onTestFinished(async () => {
+    vi.restoreAllMocks();
+    await Promise.all([sender.close(), receiver.close()]);
+    await directories.remove();
+  });
+  for (const store of [sender, receiver]) await store.open(identity);
+  const large = [0, 1, 2].map((sub) => put(2, sub, { value: Buffer.alloc(1024 * 1024) }));
+  await write(sender, { applied: [applied(1, large)] });
+  const [image, staged] = [await sender.openImage(), await receiver.stageImage()];
+  const made = vi.spyOn(Level.prototype, 'batch');
+  for await (const chunk of image.chunks()) await staged.write(chunk);
+  await image.close();
+  expect(made).not.toHaveBeenCalled();
 });
