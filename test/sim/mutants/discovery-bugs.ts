@@ -81,9 +81,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/storage/image-out.ts',
-        find: 'cutter.add(record[0], this.check(record));',
-        replace:
-          "{ const value = this.check(record); if (!value.includes('/quorate/guard/')) cutter.add(record[0], value); }",
+        find: 'cutter.add(record);',
+        replace: "if (!record[1].includes('/quorate/guard/')) cutter.add(record);",
       },
     ],
     seeds: 100,

@@ -89,8 +89,8 @@ export const diskBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/storage/image-out.ts',
-        find: 'cutter.add(record[0], this.check(record));',
-        replace: 'if (record[0][GENERATION_BYTES] !== 0x72) cutter.add(record[0], this.check(record));',
+        find: 'cutter.add(record);',
+        replace: 'if (record[0][GENERATION_BYTES] !== 0x72) cutter.add(record);',
       },
     ],
     seeds: 500,

@@ -223,8 +223,8 @@ const bugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/storage/image-out.ts',
-        find: 'cutter.add(record[0], this.check(record));',
-        replace: 'if (record[0][GENERATION_BYTES] !== Kind.auth) cutter.add(record[0], this.check(record));',
+        find: 'cutter.add(record);',
+        replace: 'if (record[0][GENERATION_BYTES] !== Kind.auth) cutter.add(record);',
       },
     ],
     seeds: 60,
