@@ -84,8 +84,10 @@ function visibleIn({ first: [key, value], sequence }: SnapshotView): (record: Ru
   let newest: number | undefined;
   return (record) => {
     if (newest !== undefined) return record.sequence <= newest;
-    if (!isSameKey(record.key, key)) throw new UnreadableFile('the files lack the newest batch of the snapshot');
-    if (!record.value.equals(value)) return false;
+    const isLater = record.sequence > sequence && !record.value.equals(value);
+    if (isSameKey(record.key, key) && isLater) return false;
+    if (!isSameKey(record.key, key) || !record.value.equals(value))
+      throw new UnreadableFile('the files do not have the first record of the snapshot');
     newest = Math.max(sequence, record.sequence);
     return true;
   };
