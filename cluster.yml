@@ -43,8 +43,8 @@ retention:
   # Old revisions are forgotten once they are older than this; a watch cannot resume from before. `off` keeps all until somebody compacts.
   # The last 100 versions of every config document are kept in any case. Default: 1h
   compaction: 1h
-  # Size of the log that a member keeps for others that lack it (KiB, MiB or GiB). A member that was away catches up from it; one that missed more gets an image of
-  # the whole state instead. Default: 64MiB
+  # Size of the log that a member keeps for others that lack it (KiB, MiB or GiB), in 10,000 entries at most. A member that was away catches up from it; one
+  # that missed more gets an image of the whole state instead. Default: 64MiB
   log: 64MiB
 
 # With `snapshots: { directory: /var/backups/quorate, every: 1h, keep: 24 }` each member saves snapshots in a directory of its name there, verifies them and

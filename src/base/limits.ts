@@ -107,7 +107,7 @@ export const limits = {
   appendBytes: 1 * MiB,
   /** Live log tail in memory. */
   logTailBytes: 32 * MiB,
-  /** Entries kept in the log behind the applied index for slow followers. */
+  /** Most entries that are kept in the log for members that lack them. */
   logKeepEntries: 10_000,
   logKeepBytes: 64 * MiB,
   /**

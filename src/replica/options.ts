@@ -37,7 +37,7 @@ export interface ReplicaOptions {
   readonly electionTicks: number;
   /** Undefined: history is compacted only by hand. */
   readonly retentionMs: number | undefined;
-  /** Log kept behind the applied index for members that were away. */
+  /** Most of the log that is kept for members that lack it. */
   readonly keepLogBytes: number;
   /** Bytes of data that this member can hold, as the machine reckons them (machine/footprint.ts). Undefined: however many. */
   readonly quotaBytes?: number | undefined;

@@ -62,7 +62,7 @@ export interface Settings {
   readonly retention: {
     /** Age after which old revisions are compacted; undefined: never by itself. */
     readonly compactionMs: number | undefined;
-    /** Bytes of log kept behind the state, for members that were away for a short while. */
+    /** Most bytes of log that are kept for members that lack it. */
     readonly logBytes: number;
   };
   readonly http: {

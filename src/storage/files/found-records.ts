@@ -1,5 +1,5 @@
 /**
- * Reads a range of the database from its files, as they were before the database opened them. A record that comes through the binding costs several
+ * Reads a range of the database from its files, for the start of a member and for images. A record that comes through the binding costs several
  * objects and calls into it; here a whole file is read at once, and a record is a view of it.
  */
 import { type FileHandle, open } from 'node:fs/promises';

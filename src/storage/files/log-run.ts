@@ -1,4 +1,4 @@
-/** The records of write-ahead logs that were verified, sorted. LevelDB lets them grow to a few MiB only. */
+/** The records of write-ahead logs, sorted; of each up to its first fault. LevelDB lets them grow to a few MiB only. */
 import { Bytes } from './bytes.js';
 import { readLogFile } from './log-file.js';
 import { compareKeys, type Run } from './run.js';

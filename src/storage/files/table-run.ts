@@ -1,4 +1,4 @@
-/** Reads the records of a table that was verified and is not compressed. */
+/** Reads the records of a table that is not compressed. It does not verify the blocks. */
 import { KEY_TRAILER_BYTES } from './manifest.js';
 import type { Run } from './run.js';
 import { type BlockHandle, recordBlocks, recordsEnd, UNCOMPRESSED } from './table.js';
