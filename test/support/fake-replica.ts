@@ -329,14 +329,13 @@ export class FakeReplica implements Replica {
     const appliedIndex: Index = this.machine.appliedIndex;
     const hash = createHash('sha256');
     for (const chunk of chunks) hash.update(chunk);
-    const sha256 = hash.digest('hex');
     return Promise.resolve({
       start: { index: appliedIndex, term: term(3), membership: { voters: [], outgoing: [], learners: [] } },
       async *chunks() {
         yield* chunks;
       },
       hashSlice: () => Promise.resolve({ hash: '', to: undefined }),
-      hash: () => Promise.resolve(sha256),
+      hash: (following = new Uint8Array(0)) => Promise.resolve(hash.copy().update(following).digest('hex')),
       close: () => {
         this.openImages--;
         return Promise.resolve();
