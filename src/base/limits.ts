@@ -110,6 +110,8 @@ export const limits = {
   /** Most entries that are kept in the log for members that lack them. */
   logKeepEntries: 10_000,
   logKeepBytes: 64 * MiB,
+  /** Up to this size a log keeps its first entry, also when no member needs it. */
+  wholeLogBytes: 8 * MiB,
   /**
    * Members compare what they hold: as of one of so many entries, so often while there is news, judged with those that have answered after the next time,
    * and given up after the last one; milliseconds.

@@ -7,6 +7,7 @@ export interface ReplicaBounds extends ProposalBounds {
   readonly inflightAppends: number;
   readonly inflightBytes: number;
   readonly logTailBytes: number;
+  readonly wholeLogBytes: number;
   readonly recentChangesBytes: number;
   readonly valueCacheBytes: number;
   readonly compareBytes: number;

@@ -2,8 +2,8 @@
  * Trims the log: behind what the machine has synced, behind images under way, and leaving enough for members that
  * are away for a short while. Remembers the term at some indexes, for the log must begin at a known (index, term).
  *
- * What all members have goes soon: LevelDB then drops an entry at its first merge of tables, instead of copying it from level to level. Only a log that still
- * has its first entry stays as long as it may, since `quorate data rescue` can make the whole state again from it.
+ * What all members have goes soon: LevelDB then drops an entry at its first merge of tables, instead of copying it from level to level. Only a small log that
+ * still has its first entry stays whole, since `quorate data rescue` can make the whole state again from it.
  */
 import type { Index, Term } from '../base/ids.js';
 import { limits } from '../base/limits.js';
@@ -70,7 +70,7 @@ export class Trimmer {
 
   /** Where the log should begin; nothing after `upTo` may go. */
   private next(applied: Index, upTo: Index, replicated: Index): SnapshotMeta | undefined {
-    const unneeded = this.hasFirstEntry ? 0 : replicated;
+    const unneeded = this.hasFirstEntry && this.bytes < this.bounds.wholeLogBytes ? 0 : replicated;
     let passed = 0;
     for (const { index, bytes } of this.points) {
       const isKept = index > unneeded && applied - index < limits.logKeepEntries && this.bytes - bytes < this.keepBytes;

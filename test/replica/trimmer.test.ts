@@ -5,7 +5,7 @@ import { TestCluster, type TestMember } from './harness.js';
 
 const value = Buffer.alloc(1_000);
 const keptEntries = 40;
-const bounds = { trimBytes: 2 * value.length, trimPoints: 4 };
+const bounds = { trimBytes: 2 * value.length, trimPoints: 4, wholeLogBytes: 20 * value.length };
 let cluster: TestCluster;
 
 afterEach(() => {
@@ -28,10 +28,12 @@ const firstOf = (member: TestMember) => member.running.status().firstIndex;
 const lengthOf = (member: TestMember) => member.running.status().lastIndex - firstOf(member) + 1;
 
 describe('the log', () => {
-  it('keeps its first entry until it is longer than the retention', async () => {
+  it('keeps its first entry while it is small', async () => {
     const leader = await start();
-    await write(leader, keptEntries - 5);
+    await write(leader, 15);
     expect(cluster.members.map(firstOf)).toEqual([1, 1, 1]);
+    await write(leader, 10);
+    for (const member of cluster.members) expect(firstOf(member)).toBeGreaterThan(15);
   });
 
   it('is short on every member from then on, while all of them keep up', async () => {
