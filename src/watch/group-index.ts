@@ -62,6 +62,8 @@ export class GroupIndex {
       const exact = this.exact.get(key);
       if (exact) for (const group of exact) give(group, change, touched);
       this.ranged.collect(key, this.found);
+      // To set the length is a call into V8's runtime.
+      if (this.found.length === 0) continue;
       for (const group of this.found) give(group, change, touched);
       this.found.length = 0;
     }
