@@ -101,7 +101,7 @@ export class Member {
     if (stored.loss) log.warn({}, `data directory ${self.dataDirectory}: ${stored.loss.what}`);
     const { connections, probes } = shareFiles(log);
     const { replica, transport } = await this.openReplica(start, holding, connections, tls?.peers);
-    tuneV8();
+    tuneV8(() => replica.machine.appliedIndex);
     const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
     const snapshots = await this.snapshotSchedule(replica);
     const instances = new InstanceMirror(replica);

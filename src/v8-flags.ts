@@ -5,21 +5,33 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 /** A heap of which less is alive may always grow fourfold, which is V8's own choice when much is allocated. With a larger one it has time enough. */
 const smallHeapBytes = 64 * 1024 * 1024;
 const growthPercent = 300;
-/** Bytes of bytecode that a function runs between two looks at whether it is hot: a fifth of V8's own. */
-const interruptBudget = 13_000;
+/** Bytes of bytecode that a function runs between two looks at whether it is hot; the usual one is V8's own. */
+const interruptBudget = { usual: 67_584, eager: 13_000 };
+/** Writes are steady while so many entries were applied in the last few seconds. */
+const steadyEntries = 250;
+const steadySeconds = 5;
 
 /** To be called once, when the member has loaded what it has. */
-export function tuneV8(): void {
-  tuneCompiler();
+export function tuneV8(appliedIndex: () => number): void {
+  // Later versions have a compiler between the baseline and the optimizing one, and not this flag.
+  if (process.versions.node.startsWith('20.')) tuneCompiler(appliedIndex, setFlagsFromString);
   tuneCollector();
 }
 
 /**
- * Node 20 has no compiler between the baseline and the optimizing one, and waits long for that: what runs once a turn of the loop would stay slow for the first tens
- * of thousands of turns. Later versions have one, and not this flag.
+ * Node 20 waits long before it optimizes: what runs once a turn of the loop would stay slow for tens of thousands of turns. So it is told to hurry while writes are
+ * steady. Not always: a burst, such as the answers to a thousand blocked queries, would make so much hot at once that the compiler held it up.
  */
-function tuneCompiler(): void {
-  if (process.versions.node.startsWith('20.')) setFlagsFromString(`--interrupt-budget=${interruptBudget}`);
+export function tuneCompiler(appliedIndex: () => number, setFlags: (flags: string) => void): void {
+  const seen = [appliedIndex()];
+  let budget = interruptBudget.usual;
+  setInterval(() => {
+    const now = appliedIndex();
+    const wanted = now - (seen[0] ?? now) >= steadyEntries ? interruptBudget.eager : interruptBudget.usual;
+    if (seen.push(now) > steadySeconds) seen.shift();
+    if (wanted !== budget) setFlags(`--interrupt-budget=${wanted}`);
+    budget = wanted;
+  }, 1_000).unref();
 }
 
 /**
