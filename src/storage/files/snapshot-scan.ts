@@ -84,10 +84,11 @@ function visibleIn({ first: [key, value], sequence }: SnapshotView): (record: Ru
   let newest: number | undefined;
   return (record) => {
     if (newest !== undefined) return record.sequence <= newest;
-    const isLater = record.sequence > sequence && !record.value.equals(value);
-    if (isSameKey(record.key, key) && isLater) return false;
-    if (!isSameKey(record.key, key) || !record.value.equals(value))
+    const hasKey = isSameKey(record.key, key);
+    if (!hasKey || !record.value.equals(value)) {
+      if (hasKey && record.sequence > sequence) return false;
       throw new UnreadableFile('the files do not have the first record of the snapshot');
+    }
     newest = Math.max(sequence, record.sequence);
     return true;
   };
