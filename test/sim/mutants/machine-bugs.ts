@@ -168,7 +168,7 @@ export const machineBugs: readonly Mutant[] = [
         replace: 'const names = [...lease.keys];',
       },
     ],
-    seeds: 70,
+    seeds: 300,
   },
   {
     name: 'ties-decided-by-heap',

@@ -63,11 +63,12 @@ async function checkClean(users: boolean): Promise<void> {
   if (seeds === 0) return;
   const copy = new Copy();
   const began = performance.now();
+  const simulator = copy.bundleSimulator();
   const share = Math.ceil(seeds / jobs);
   const firsts = Array.from({ length: Math.ceil(seeds / share) }, (_, i) => from + i * share);
   const run = async (first: number): Promise<{ first: number; verdict: Verdict }> => ({
     first,
-    verdict: await simulate(copy, first, Math.min(share, from + seeds - first), users, 4 * limitMs),
+    verdict: await simulate(await simulator, first, Math.min(share, from + seeds - first), users, 4 * limitMs),
   });
   let passed = true;
   try {

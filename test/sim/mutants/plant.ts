@@ -3,6 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
 import { present } from '../../../src/base/assert.js';
 import type { Edit, Mutant } from './mutant.js';
 
@@ -27,6 +28,25 @@ export class Copy {
 
   plant(mutant: Pick<Mutant, 'name' | 'edits'>): void {
     for (const [file, text] of planted(mutant)) writeFileSync(join(this.directory, file), text);
+  }
+
+  /** Makes one file of the simulator as it is here, and names it. To load its modules one by one would take longer than most bugs need to be found. */
+  async bundleSimulator(): Promise<string> {
+    // As deep as src/base/package.ts, which finds the project by its own place.
+    const outfile = join(this.directory, 'dist/sim/main.js');
+    await build({
+      absWorkingDir: this.directory,
+      entryPoints: ['test/sim/main.ts'],
+      outfile,
+      bundle: true,
+      format: 'esm',
+      platform: 'node',
+      target: 'node20',
+      packages: 'external',
+      external: ['./mutants/main.js'],
+      logLevel: 'silent',
+    });
+    return outfile;
   }
 
   write(file: string, text: string): void {

@@ -1,5 +1,6 @@
 /** Runs what is to find a planted bug, and says what came of it. */
 import { spawn } from 'node:child_process';
+import { dirname } from 'node:path';
 import type { Mutant } from './mutant.js';
 import { Copy } from './plant.js';
 
@@ -21,28 +22,16 @@ const violation = /^violation: ([^:]+): (.*) \(seed (\d+)\)$/m;
 /** What the language throws, as against what the product or a checker asserts. */
 const thrown = /\b(?:Type|Reference|Syntax|Range)Error\b|ERR_MODULE_NOT_FOUND/;
 
-/** Simulates seeds on the tree as it is in this copy. */
+/** @param simulator what `Copy.bundleSimulator` has made */
 export async function simulate(
-  copy: Copy,
+  simulator: string,
   from: number,
   seeds: number,
   users: boolean,
   limitMs: number,
 ): Promise<Verdict> {
-  const ended = await node(
-    copy,
-    [
-      '--import',
-      'tsx',
-      'test/sim/main.ts',
-      '--from',
-      `${from}`,
-      '--seeds',
-      `${seeds}`,
-      users ? '--users' : '--no-users',
-    ],
-    limitMs,
-  );
+  const args = [simulator, '--from', `${from}`, '--seeds', `${seeds}`, users ? '--users' : '--no-users'];
+  const ended = await node(dirname(simulator), args, limitMs);
   if (ended.code === 0) return { kind: 'survived' };
   const [, by, sentence, seed] = violation.exec(ended.output) ?? [];
   if (by === undefined || sentence === undefined) return { kind: 'broken', sentence: lastWords(ended, limitMs) };
@@ -53,7 +42,7 @@ export async function simulate(
 /** Runs the tests that are to fail. */
 export async function runTests(copy: Copy, test: string, limitMs: number): Promise<Verdict> {
   copy.write('vitest.config.ts', 'export default {};\n');
-  const ended = await node(copy, ['node_modules/vitest/vitest.mjs', 'run', test, '--reporter=json'], limitMs);
+  const ended = await node(copy.directory, ['node_modules/vitest/vitest.mjs', 'run', test, '--reporter=json'], limitMs);
   if (ended.code === 0) return { kind: 'survived' };
   const failed = /"numFailedTests":(\d+)/.exec(ended.output)?.[1];
   if (!failed || failed === '0' || thrown.test(ended.output))
@@ -67,7 +56,7 @@ export async function hunt(mutant: Mutant, from: number, limitMs: number): Promi
   try {
     copy.plant(mutant);
     if (mutant.unit) return await runTests(copy, mutant.unit.test, limitMs);
-    const verdict = await simulate(copy, from, mutant.seeds, mutant.users === true, limitMs);
+    const verdict = await simulate(await copy.bundleSimulator(), from, mutant.seeds, mutant.users === true, limitMs);
     if (verdict.kind !== 'found' || !mutant.expect || mutant.expect.includes(verdict.by)) return verdict;
     return { kind: 'broken', sentence: `found by ${verdict.by}, not by ${mutant.expect.join(' or ')}` };
   } finally {
@@ -82,9 +71,9 @@ function lastWords({ code, output, tookTooLong }: Ended, limitMs: number): strin
   return `exit code ${code}: ${telling.trim()}`;
 }
 
-function node(copy: Copy, args: readonly string[], limitMs: number): Promise<Ended> {
+function node(cwd: string, args: readonly string[], limitMs: number): Promise<Ended> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, args, { cwd: copy.directory, stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';
     let tookTooLong = false;
     const keep = (text: string): void => {
