@@ -3,7 +3,7 @@ import { type Estimate, estimate, fewestSamples } from './statistics.js';
 
 export interface Side {
   /** Microseconds of processor time that all members took for a call. */
-  readonly cost: number;
+  readonly cost?: number;
   readonly perSecond?: number;
   readonly latencyMs?: number;
   readonly memoryMiB?: number;

@@ -6,6 +6,7 @@ import { type Against, type BenchOptions, isNamed } from '../arguments.js';
 import type { StoreKind } from '../cluster/cluster.js';
 import { quorateWith } from '../cluster/quorate.js';
 import { Comparison } from './comparison.js';
+import { compareFailovers, failoverRow } from './failover.js';
 import { loads } from './loads.js';
 import { comparisonTable, verdictText } from './report.js';
 import { playRound, type Row } from './round.js';
@@ -14,11 +15,17 @@ import { fewestSamples } from './statistics.js';
 
 /** A round in which members cannot be started, or lose each other, says nothing; so many in a row end the comparison. */
 const mostLostRounds = 3;
-/** Pairs of starts, and the share of the time that they may take from the other rows. */
+/** Pairs of starts, and the share of the time that they and kills may take from the other rows. */
 const mostStarts = 12;
 const startShare = 1 / 3;
+/** Pairs of kills: single pauses differ by a half. */
+const mostKills = 40;
 
-export const comparedRows: readonly { readonly name: string; readonly about: string }[] = [...loads, ...startRows];
+export const comparedRows: readonly { readonly name: string; readonly about: string }[] = [
+  ...loads,
+  ...startRows,
+  failoverRow,
+];
 
 export async function compareWith(
   against: Against,
@@ -30,8 +37,10 @@ export async function compareWith(
   const rows = loads
     .filter(({ name }) => only.length === 0 || isNamed(name, only))
     .map((load): Row => ({ load, comparison: new Comparison(load.name, load.about) }));
-  const starts = startRows.filter(({ name, onRequest }) => (only.length === 0 ? !onRequest : isNamed(name, only)));
-  if (missing !== undefined || rows.length + starts.length === 0) {
+  const isWanted = ({ name, onRequest }: Pick<StartRow, 'name' | 'onRequest'>) =>
+    only.length === 0 ? !onRequest : isNamed(name, only);
+  const starts = startRows.filter(isWanted);
+  if (missing !== undefined || (rows.length + starts.length === 0 && !isWanted(failoverRow))) {
     console.error(missing ?? 'no row has such a name; --against DIR --list tells all');
     return 2;
   }
@@ -42,7 +51,9 @@ export async function compareWith(
     );
   const end = performance.now() + against.minutes * 60_000;
   const share = rows.length > 0 ? startShare : 1;
-  const started = await runStarts([old, own], starts, directory, end - (1 - share) * against.minutes * 60_000);
+  const startsEnd = end - (1 - share) * against.minutes * 60_000;
+  const started = await runStarts([old, own], starts, directory, startsEnd);
+  if (isWanted(failoverRow)) started.push(await runFailovers([old, own], directory, startsEnd));
   await runRounds([old, own], rows, directory, end, against.warmUps);
 
   const all = [...rows.map(({ comparison }) => comparison), ...started];
@@ -77,6 +88,23 @@ async function runStarts(
     for (const one of [start, memory]) tell(one);
   }
   return all;
+}
+
+async function runFailovers(
+  kinds: readonly [StoreKind, StoreKind],
+  directory: string,
+  end: number,
+): Promise<Comparison> {
+  const failover = new Comparison(failoverRow.name, failoverRow.about, 'latencyMs');
+  console.error(failover.about);
+  try {
+    const isOver = () => failover.samples.length >= mostKills || (failover.hasEnough && performance.now() > end);
+    await compareFailovers(kinds, failover, directory, isOver);
+  } catch (error) {
+    failover.failures.push(messageOf(error));
+  }
+  tell(failover);
+  return failover;
 }
 
 async function runRounds(

@@ -10,6 +10,7 @@ const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 /** Of the processor time of all members for a call: µs, or ms where it is much. */
 function shown(measure: Measure, value: number): string {
   if (measure === 'memoryMiB') return quantity(value, 'MiB');
+  if (measure === 'latencyMs') return quantity(value, 'ms');
   return value < 10_000 ? `${value.toFixed(1)} µs` : quantity(value / 1_000, 'ms');
 }
 

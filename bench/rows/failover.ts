@@ -57,16 +57,20 @@ async function pause(cluster: Cluster, leader: MemberPlan): Promise<number> {
   }
 }
 
+/** Kills the leader and starts it again. Returns the pause, ms. */
+export async function failOver(cluster: Cluster): Promise<number> {
+  const leader = await cluster.leader();
+  const pauseMs = await pause(cluster, leader);
+  cluster.boot(leader);
+  await cluster.leader();
+  await delay(calmMs);
+  return pauseMs;
+}
+
 async function measure({ cluster, quick, runs }: Setting): Promise<Measured> {
   const pauses: number[] = [];
   const count = quick ? quickKills : Math.ceil(kills / runs);
-  for (let kill = 0; kill < count; kill++) {
-    const leader = await cluster.leader();
-    pauses.push(await pause(cluster, leader));
-    cluster.boot(leader);
-    await cluster.leader();
-    await delay(calmMs);
-  }
+  for (let kill = 0; kill < count; kill++) pauses.push(await failOver(cluster));
   return {
     value: median(pauses),
     details: { worst: Math.max(...pauses), best: Math.min(...pauses), kills: count },

@@ -1,0 +1,34 @@
+/** How long writes pause when the leader is killed: a cluster of either side, whose leaders are killed in turns. */
+import { Cluster, type StoreKind } from '../cluster/cluster.js';
+import { failOver } from '../rows/failover.js';
+import type { Comparison } from './comparison.js';
+import { fill } from './round.js';
+
+export const failoverRow = {
+  name: 'failover',
+  about: 'from kill -9 of the leader to the first acknowledgement of a write that began after it: only if it is named',
+  onRequest: true,
+} as const;
+
+/** Each kill replaces a process, so each pair of kills counts as a sample. `isOver` is asked after each. */
+export async function compareFailovers(
+  [oldKind, newKind]: readonly [StoreKind, StoreKind],
+  { samples }: Comparison,
+  directory: string,
+  isOver: () => boolean,
+): Promise<void> {
+  const old = await Cluster.start(oldKind, directory);
+  let now: Cluster | undefined;
+  try {
+    now = await Cluster.start(newKind, directory);
+    for (const cluster of [old, now]) await fill(cluster);
+    for (let pair = 0; !isOver(); pair++) {
+      const early = pair % 2 === 0 ? await failOver(old) : undefined;
+      const latencyMs = await failOver(now);
+      samples.push({ old: { latencyMs: early ?? (await failOver(old)) }, new: { latencyMs } });
+    }
+  } finally {
+    await old.stop();
+    await now?.stop();
+  }
+}
