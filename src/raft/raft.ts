@@ -202,6 +202,10 @@ export class Raft {
     return onSnapshot(raft, meta);
   }
 
+  get firstIndex(): Index {
+    return (this.state.log.startIndex + 1) as Index;
+  }
+
   /** No member needs the entries up to here, as far as is known: one that loses its data, or joins, does. */
   get replicated(): Index {
     return this.state.replicated;
@@ -244,7 +248,7 @@ export class Raft {
       commit: raft.commit,
       applied: raft.applied,
       lastIndex: raft.log.last,
-      firstIndex: (raft.log.startIndex + 1) as Index,
+      firstIndex: this.firstIndex,
       membership: raft.membership,
       membershipIndex: raft.memberships.index,
       transferTarget: raft.transferTarget,

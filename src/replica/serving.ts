@@ -127,7 +127,7 @@ export abstract class ServingReplica implements Replica {
     this.transfers = new Transfers(this.electionMs);
     this.retention = options.retentionMs === undefined ? undefined : new Retention(options.retentionMs);
     this.sender = new SnapshotSender(store, options.transport, log);
-    this.trimmer = new Trimmer(store, this.sender, options.keepLogBytes, bounds, stored.start.index === 0);
+    this.trimmer = new Trimmer(store, this.sender, options.keepLogBytes, bounds);
     this.subscribers = new Subscribers(() => this.now());
     this.drains = new Drains(this, options.transport, () => this.now(), !stored.fresh);
     this.inquiries = new Inquiries({

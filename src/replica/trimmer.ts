@@ -34,7 +34,6 @@ export class Trimmer {
     private readonly sender: SnapshotSender,
     private readonly keepBytes: number,
     private readonly bounds: ReplicaBounds,
-    private hasFirstEntry: boolean,
   ) {}
 
   /** @param membership after the entry */
@@ -49,7 +48,6 @@ export class Trimmer {
   /** The machine was replaced: what was remembered lies before the log. */
   reset(): void {
     this.points = [];
-    this.hasFirstEntry = false;
   }
 
   /** Trims if there is something worth it and no trim is under way. */
@@ -57,10 +55,10 @@ export class Trimmer {
     if (this.trimming) return undefined;
     const { syncedApplied } = this.store;
     const sending = this.sender.oldestIndex ?? syncedApplied;
-    const start = this.next(applied, sending < syncedApplied ? sending : syncedApplied, raft.replicated);
+    const unneeded = raft.firstIndex === 1 && this.bytes < this.bounds.wholeLogBytes ? 0 : raft.replicated;
+    const start = this.next(applied, sending < syncedApplied ? sending : syncedApplied, unneeded);
     if (!start) return undefined;
     this.trimming = true;
-    this.hasFirstEntry = false;
     // First of all Raft: it must not ask for an entry that is being taken away.
     raft.trimmed(start);
     return this.store.trimLog(start).then(() => {
@@ -68,9 +66,8 @@ export class Trimmer {
     });
   }
 
-  /** Where the log should begin; nothing after `upTo` may go. */
-  private next(applied: Index, upTo: Index, replicated: Index): SnapshotMeta | undefined {
-    const unneeded = this.hasFirstEntry && this.bytes < this.bounds.wholeLogBytes ? 0 : replicated;
+  /** Where the log should begin; nothing after `upTo` may go, and nobody needs what is up to `unneeded`. */
+  private next(applied: Index, upTo: Index, unneeded: number): SnapshotMeta | undefined {
     let passed = 0;
     for (const { index, bytes } of this.points) {
       const isKept = index > unneeded && applied - index < limits.logKeepEntries && this.bytes - bytes < this.keepBytes;
