@@ -3,7 +3,6 @@
  * files that the manifest lists has its records; later ones are told by their sequence numbers. Whatever goes wrong, such as a file that the database has just
  * replaced, the iterator goes on from there: it is the one to say that something is damaged.
  */
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { DiskRecord, Scan } from '../disk.js';
@@ -13,7 +12,7 @@ import { LogRun } from './log-run.js';
 import { readManifest } from './manifest.js';
 import { nameOf } from './names.js';
 import { isSameKey, type Run } from './run.js';
-import { firstKey } from './table.js';
+import { readTable } from './table.js';
 import { UnreadableFile } from './unreadable.js';
 
 /** With less in tables it is not worth reading the write-ahead log. */
@@ -67,13 +66,9 @@ async function openRecords(directory: string, view: SnapshotView): Promise<Found
   const listed = [...manifest.tables].map(([number, table]) => ({ ...table, number }));
   const wanted = tablesOf(listed, from, view.to);
   if (wanted.reduce((sum, { bytes }) => sum + bytes, 0) < LEAST_BYTES) return undefined;
-  const tables = wanted.map(({ smallest, first, bytes, number }) => {
-    const read = async (): Promise<Buffer> => {
-      const table = await readFile(path.join(directory, nameOf('table', number)));
-      if (table.length !== bytes || !firstKey(table).equals(first)) throw new UnreadableFile('it is another table');
-      return table;
-    };
-    return { smallest, handle: { readFile: read, close: async () => {} } };
+  const tables = wanted.map((table) => {
+    const readFile = () => readTable(path.join(directory, nameOf('table', table.number)), table);
+    return { smallest: table.smallest, handle: { readFile, close: async () => {} } };
   });
   // Only the oldest: where the first record is found, nothing before it is missing then, even if somebody has cut a log.
   const log = await LogRun.read([path.join(directory, nameOf('log', manifest.firstLog))], from, view.to);
