@@ -11,6 +11,8 @@ export class Platter {
   scope: Scope;
   /** No sync takes much longer than others. */
   calm = false;
+  /** Scans take no time. */
+  readsAtOnce = false;
   /** Writes end no more until unstuck. */
   stuck = false;
   /** Every sync takes about so long; 0: as the swarm has it. */
@@ -84,7 +86,7 @@ export class Platter {
 
   /** Time for one page of a scan. */
   pageRead(): Promise<void> {
-    return this.world.sleep(this.random() * this.swarm.syncMs, this.scope);
+    return this.world.sleep(this.readsAtOnce ? 0 : this.random() * this.swarm.syncMs, this.scope);
   }
 
   private empty(): MemoryDisk {

@@ -14,6 +14,8 @@ export class Images {
 
   /** @param members have applied the same and written it */
   async check(members: readonly SimMember[]): Promise<void> {
+    // To read slow disks can take longer than any pause between two entries.
+    for (const { platter } of members) platter.readsAtOnce = true;
     // While there are leases, entries come by themselves, and what changed meanwhile is compared again.
     for (let tries = 0; tries < mostTries; tries++) {
       const stand = standOf(members);
