@@ -200,7 +200,7 @@ export const discoveryBugs: readonly Mutant[] = [
         replace: 'if (healthOf(instance) === health) return undefined;',
       },
     ],
-    seeds: 220,
+    seeds: 500,
     expect: ['healths'],
   },
   {
