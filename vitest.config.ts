@@ -1,8 +1,8 @@
 import { configDefaults, defineConfig } from 'vitest/config';
 
-/** Files that start real processes, and those that stop the clock, replace a module, measure memory or count open sockets, for which nothing of another file may still run. */
+/** Files that stop the clock, replace a module, measure memory or count open sockets, for which nothing of another file may still run. */
 const alone = [
-  'test/{cli,console,consul,demo,docs,e2e,etcd}/**/*.test.ts',
+  'test/docs/examples.test.ts',
   'test/protocols/quorate/watch-*.test.ts',
   'test/protocols/etcd/watch-leader.test.ts',
   'test/protocols/zookeeper/loading.test.ts',
@@ -10,6 +10,9 @@ const alone = [
   'test/client/client.test.ts',
   'test/transport/{grpc,commit-notices}.test.ts',
 ];
+
+/** Files that start real processes. Their workers stay small: to start a process takes the longer, the more memory its parent has. */
+const processes = ['test/{cli,console,consul,demo,docs,e2e,etcd}/**/*.test.ts'];
 
 /** `npm run test:slow`: with these CI would take more than 15 minutes. */
 const slow = [
@@ -21,21 +24,26 @@ const slow = [
 export default defineConfig({
   test: {
     globalSetup: 'test/support/build.ts',
-    maxWorkers: 2,
+    // On two processors: tests wait a third of their time.
+    maxWorkers: 3,
     // Only for what hangs: on a busy machine everything takes many times as long.
     testTimeout: 120_000,
     hookTimeout: 120_000,
+    // To load the program again for each file would take as long as most tests.
+    isolate: false,
     projects: [
-      { extends: true, test: { name: 'alone', include: alone, exclude: [...configDefaults.exclude, ...slow] } },
-      { extends: true, test: { name: 'slow', include: slow } },
+      { extends: true, test: { name: 'alone', include: alone, isolate: true } },
+      { extends: true, test: { name: 'slow', include: slow, isolate: true } },
       {
-        // To load the program again for each of these files would take as long as the tests in them.
+        extends: true,
+        test: { name: 'processes', include: processes, exclude: [...configDefaults.exclude, ...alone, ...slow] },
+      },
+      {
         extends: true,
         test: {
           name: 'together',
           include: ['test/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, ...alone, ...slow],
-          isolate: false,
+          exclude: [...configDefaults.exclude, ...alone, ...processes, ...slow],
         },
       },
     ],
