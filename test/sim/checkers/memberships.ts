@@ -35,6 +35,7 @@ export class Memberships {
   /** Entries of kind membership that were appended by leaders after the bootstrap. */
   changes = 0;
   private readonly seen = new Map<MemberId, Seen>();
+  /** Of each leader, since its election: with slow disks two rounds reach back more than twenty election timeouts. */
   private readonly samples = new Map<MemberId, Sample[]>();
 
   constructor(
@@ -141,7 +142,6 @@ export class Memberships {
     }
     if (samples.at(-1)?.tick === now) return;
     samples.push({ tick: now, last: log.last, round: options.electionTicks + ticksForDisks(raft.state) });
-    if (samples.length > 4 * options.electionTicks) samples.splice(0, options.electionTicks);
   }
 
   private wrong(sentence: string): void {
