@@ -98,10 +98,11 @@ export class Liveness {
       leaseSlackMs,
     );
     await this.within('all members are even', () => this.areEven());
-    await this.within('all members have compared what they hold', () => {
-      const { alarms, history } = this.simulation;
-      return alarms.haveCompared(this.alive, history.lastIndex);
-    });
+    // While there are leases, entries go on coming, and one may follow each comparison at once.
+    const { lastIndex } = this.simulation.history;
+    await this.within('all members have compared what they hold', () =>
+      this.simulation.alarms.haveCompared(this.alive, lastIndex),
+    );
     await this.within(
       'all watches have caught up',
       () => followers.every((follower) => follower.hasReached(this.simulation.history.revision)),

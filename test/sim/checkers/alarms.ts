@@ -12,9 +12,9 @@ export class Alarms {
     if (alarm) this.world.violated('alarms', `member ${id} raises an alarm without a cause: ${alarm.message}`);
   }
 
-  /** Whether the leader has compared all of them after the last entry. */
-  haveCompared(members: readonly SimMember[], last: Index): boolean {
+  /** Whether the leader has compared all of them after this entry, or a later one. */
+  haveCompared(members: readonly SimMember[], index: Index): boolean {
     const leader = members.find(({ replica }) => replica?.status().role === 'leader')?.replica;
-    return leader !== undefined && members.every(({ id }) => leader['contents']['agreed'].get(id) === last);
+    return leader !== undefined && members.every(({ id }) => (leader['contents']['agreed'].get(id) ?? 0) >= index);
   }
 }
