@@ -1,4 +1,5 @@
 /** Changes users, roles and tokens, and hands out what there is to show, also when it is good no longer. */
+import { readSession } from '../../../src/auth/sessions.js';
 import { tokenHash } from '../../../src/base/token-secret.js';
 import { authService, type ChangeAuthRequestIn } from '../../../src/proto/auth.js';
 import type { Caller } from './caller.js';
@@ -48,8 +49,13 @@ export class Administration {
     const known = this.password();
     if (!known) return;
     const { user, password } = known;
+    const { replica } = caller.port;
+    const from = replica.machine.appliedIndex;
     caller.write(authService.login, { user, password }, { needs: [] }, ({ session }) => {
-      const { key } = this.policies.at(caller.port.replica.machine.appliedIndex);
+      // Users may have been switched on between its signature and the answer, which ends it.
+      const to = replica.machine.appliedIndex;
+      const signer = this.policies.between(from, to).find(({ key }) => readSession(session, key));
+      const { key } = signer ?? this.policies.at(to);
       this.sessions.push({ kind: 'session', secret: session, password, key });
     });
   }
