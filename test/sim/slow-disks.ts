@@ -16,6 +16,7 @@ export class SlowDisks {
   readonly drawn: boolean;
   readonly electionMs: number;
   private readonly random: Random;
+  private times = 0;
 
   constructor(
     private readonly world: World,
@@ -31,11 +32,15 @@ export class SlowDisks {
     world.after(this.random() * swarm.faultyMs, world.always, () => {
       if (faults.over) return;
       this.begin();
-      world.after(lasts, world.always, () => this.end());
+      world.after(lasts, world.always, () => {
+        // The second time may have begun, and is not this one's to end.
+        if (this.times === 1) this.end();
+      });
     });
   }
 
   begin(): void {
+    this.times++;
     const syncMs = this.electionMs * (1.5 + this.random() * 1.5);
     this.world.trace.note('all disks are slow', '', Math.round(syncMs));
     for (const { platter } of this.fleet.all) platter.slowSyncMs = syncMs;
