@@ -7,6 +7,7 @@ import type { Raft } from '../../../src/raft/raft.js';
 import type { PeerMessage } from '../../../src/transport/transport.js';
 import type { SimMember } from '../members.js';
 import type { World } from '../world.js';
+import { persistedBy } from './persisted.js';
 
 interface Lost {
   /** All over the cluster. */
@@ -62,7 +63,7 @@ export class LostData {
   }
 
   onStep(member: SimMember, raft: Raft): void {
-    const { id, commit, log, term } = raft.state;
+    const { id, commit, term } = raft.state;
     const { replica } = member;
     if (commit > this.committed) this.committed = commit;
     if (!replica) return;
@@ -76,11 +77,12 @@ export class LostData {
         );
       this.shown.set(id, applied);
     }
-    if (lost === undefined || member.lacksData) return;
-    if (log.persisted < lost.committed)
+    const persisted = persistedBy(raft);
+    if (lost === undefined || member.lacksData || persisted === undefined) return;
+    if (persisted < lost.committed)
       this.world.violated(
         'losses',
-        `member ${id} is whole with entry ${log.persisted}, and ${lost.committed} were committed when it lost data`,
+        `member ${id} is whole with entry ${persisted}, and ${lost.committed} were committed when it lost data`,
       );
     if (term < (this.votedIn.get(id) ?? 0))
       this.world.violated(

@@ -9,6 +9,7 @@ import { allMembers } from '../../../src/raft/membership.js';
 import type { Raft } from '../../../src/raft/raft.js';
 import type { Membership } from '../../../src/raft/types.js';
 import type { World } from '../world.js';
+import { persistedBy } from './persisted.js';
 
 interface Seen {
   readonly raft: Raft;
@@ -121,9 +122,8 @@ export class Memberships {
   /** The last round of a learner took less than an election timeout, and ended less than one ago (dissertation §4.2.1); slow disks get more time. */
   private checkCaughtUp(raft: Raft, learner: MemberId): void {
     const { id, now, options } = raft.state;
-    const log = this.raftOf(learner)?.state.log;
-    // While an image is installed the core counts on nothing.
-    const held = log && log.persisted >= log.startIndex ? log.persisted : undefined;
+    const ofLearner = this.raftOf(learner);
+    const held = ofLearner && persistedBy(ofLearner);
     const samples = this.samples.get(id) ?? [];
     const since = now - 2 * Math.max(options.electionTicks, ...samples.map(({ round }) => round)) - 2;
     const wanted = (samples.findLast(({ tick }) => tick <= since) ?? samples[0])?.last ?? 0;

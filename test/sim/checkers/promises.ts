@@ -7,6 +7,7 @@ import type { Raft } from '../../../src/raft/raft.js';
 import type { AppendReply } from '../../../src/raft/types.js';
 import type { PeerMessage } from '../../../src/transport/transport.js';
 import type { World } from '../world.js';
+import { persistedBy } from './persisted.js';
 
 export class Promises {
   private readonly promised = new Map<MemberId, { readonly raft: Raft; readonly term: Term; readonly upTo: Index }>();
@@ -32,9 +33,8 @@ export class Promises {
   }
 
   private onAcknowledged(raft: Raft, { from, to, term, index }: AppendReply): void {
-    const { persisted, startIndex } = raft.state.log;
-    // While an image is installed the core counts on nothing, but what was written before is on disk all the same.
-    if (persisted < index && persisted >= startIndex)
+    const persisted = persistedBy(raft);
+    if (persisted !== undefined && persisted < index)
       this.world.violated('promises', `member ${from} acknowledges entry ${index}, which it has not written`);
     // What agrees with the leader's log, not how long its own is.
     const leader = this.raftOf(to)?.state;
