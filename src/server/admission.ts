@@ -145,13 +145,20 @@ export abstract class Admission {
   }
 
   protected check(needs = this.needs): void {
-    if (!this.auth.enabled) return;
-    const rights = this.lookUpRights();
-    if (needs === this.allowed && rights === this.allowedBy) return;
-    const denial = this.denialOf(needs);
+    const denial = this.denialNow(needs);
     if (denial) throw denial;
+  }
+
+  /** As denialOf, which is spared if the same needs have passed by the same rights. */
+  protected denialNow(needs: readonly Need[]): QuorateError | undefined {
+    if (!this.auth.enabled) return undefined;
+    const rights = this.lookUpRights();
+    if (needs === this.allowed && rights === this.allowedBy) return undefined;
+    const denial = this.denialOf(needs);
+    if (denial) return denial;
     this.allowed = needs;
     this.allowedBy = rights;
+    return undefined;
   }
 
   /** Before anything is answered: a handler that has said nothing of its needs is for administrators. */

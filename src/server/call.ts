@@ -107,13 +107,14 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     const { replica } = this.calls;
     const needsBarrier = minRevision === undefined || replica.isBehind;
     if (minRevision === asItIs && !needsBarrier) {
-      this.readNow(read);
+      this.readWithoutBarrier(read);
       return;
     }
     const done = (error: QuorateError | undefined): void => {
       if (this.finished) return;
       if (error) this.fail(error);
-      else this.readNow(read);
+      else if (needsBarrier) this.readNow(read);
+      else this.readWithoutBarrier(read);
     };
     const deadline = this.waitUntil;
     this.wait(
@@ -193,6 +194,12 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 
   private admitAgain(step: () => void): void {
     this.attempt(() => this.admit(step, true));
+  }
+
+  /** While the call waited, the member may have learned that users are on, and not yet what the caller was given. */
+  private readWithoutBarrier(read: (machine: Machine) => void): void {
+    if (this.denialNow(this.needs)) this.after(this.authenticator.catchUp(), () => this.readNow(read));
+    else this.readNow(read);
   }
 
   private readNow(read: (machine: Machine) => void): void {

@@ -1,8 +1,11 @@
 /** A member that learns of users only while a call waits at it, as one does that has just joined. */
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import { tokenHash } from '../../src/base/token-secret.js';
+import { Consistency } from '../../src/proto/gen/quorate/v1/Consistency.js';
 import { clusterService, configService, registryService } from '../../src/proto/quorate.js';
+import { putOf } from '../../src/protocols/etcd/lock-steps.js';
 import { type Api, collect, startApi } from '../server/api-client.js';
 import { Users } from '../support/users.js';
 
@@ -54,4 +57,27 @@ it.each([
   await vi.waitFor(() => expect(api.server.calls.open.size).toBe(1), 5_000);
   new Users(api.replica).enable();
   expect((await ended).error?.reason).toBe(reason);
+});
+
+it.each([
+  ['config read prod', 'ok'],
+  ['config read other', 'PERMISSION_DENIED'],
+])('catches up before it refuses a read that needs no barrier; with %s: %s', async (grant, expected) => {
+  const { replica, client } = api;
+  const metadata = Metadata.fromHttp2Headers({ authorization: 'Bearer good' });
+  const read = { consistency: Consistency.SERIALIZABLE, minRevision: replica.machine.revision + 1 };
+  const outcome = client.call(configService.list, { namespace: 'prod', read }, {}, metadata).then(
+    () => 'ok',
+    ({ reason }) => reason,
+  );
+  await vi.waitFor(() => expect(replica.waiting).toBe(1), 5_000);
+  const users = new Users(replica).enable();
+  // Only a barrier brings the token.
+  vi.spyOn(replica, 'readBarrier').mockImplementationOnce((_, done) => {
+    const token = { user: users.with(grant).name, name: 'ci', sha256: tokenHash('good'), grants: [] };
+    users.change({ action: 'addToken', ...token, expiresAtMs: Date.now() + 60_000 });
+    return replica.readBarrier(performance.now() + 5_000, done);
+  });
+  replica.apply(putOf('a' as Key, Buffer.from('1'), NO_LEASE));
+  expect(await outcome).toBe(expected);
 });
