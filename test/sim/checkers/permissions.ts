@@ -28,6 +28,8 @@ export class Permissions {
   private readonly writes = new Map<string, Write>();
   /** By user and id. False: it is not sure whom the caller was taken for. */
   private readonly remembered = new Map<string, boolean>();
+  /** What the newest entry has added to those. */
+  private rememberedLast: string[] = [];
   /** What is being applied for the first time; that all others make the same of it is for committed.ts. */
   private batch: Batch | undefined;
   private lastIndex = 0;
@@ -51,9 +53,17 @@ export class Permissions {
     machine.apply = (batch, own) => {
       this.batch = batch.index > this.lastIndex ? batch : undefined;
       if (machine.level < since.users) this.beforeTheLevel(batch);
-      const applied = apply(batch, own);
-      this.lastIndex = Math.max(this.lastIndex, batch.index);
-      return applied;
+      this.rememberedLast = [];
+      try {
+        const applied = apply(batch, own);
+        this.lastIndex = Math.max(this.lastIndex, batch.index);
+        return applied;
+      } catch (error) {
+        // Its member stops half way, as at a damaged record; the next one begins the entry anew.
+        for (const name of this.rememberedLast) this.remembered.delete(name);
+        this.policies.forgetAfter(this.lastIndex);
+        throw error;
+      }
     };
     machine['applyOnce'] = (request) => {
       this.requestId = request.requestId;
@@ -122,6 +132,7 @@ export class Permissions {
     } else if (!isRefusal(outcome.result)) {
       if (names.every((name) => remembered.get(name)))
         world.violated('deduplication', `${visit.words} is applied, and its user has had ${id} applied before`);
+      this.rememberedLast.push(...names.filter((name) => !remembered.has(name)));
       for (const name of names) remembered.set(name, names.length === 1);
     }
     return outcome;

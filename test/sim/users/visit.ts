@@ -1,4 +1,5 @@
 /** A call of a user as the checkers know it, and the policies that it is judged by. */
+import { present } from '../../../src/base/assert.js';
 import type { LeaseId } from '../../../src/base/ids.js';
 import type { Machine } from '../../../src/machine/machine.js';
 import { type Credential, type Identity, needOfKey, Policy, stranger } from './policy.js';
@@ -18,15 +19,27 @@ export function needsOf({ needs, lease }: Demand, machine: Machine): readonly st
 
 /** All that there were, in the order of the log. */
 export class Policies {
-  newest = new Policy();
+  private all = [{ index: 0, policy: new Policy() }];
+
+  get newest(): Policy {
+    return this.last.policy;
+  }
+
   /** Of the entry that made the newest. */
-  changedAt = 0;
-  private readonly all = [{ index: 0, policy: this.newest }];
+  get changedAt(): number {
+    return this.last.index;
+  }
+
+  private get last(): { readonly index: number; readonly policy: Policy } {
+    return present(this.all.at(-1), 'the first policy stays');
+  }
 
   add(index: number, policy: Policy): void {
-    this.newest = policy;
-    this.changedAt = index;
     this.all.push({ index, policy });
+  }
+
+  forgetAfter(index: number): void {
+    this.all = this.all.filter((each) => each.index <= index);
   }
 
   /** After that entry. */
