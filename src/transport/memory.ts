@@ -326,6 +326,8 @@ export class MemoryTransport implements Transport {
 
   /** @internal Our stream to a peer is accepted. */
   open(to: MemoryTransport): void {
+    // A real link has one stream at a time: it has told the end of the last one before the next is open.
+    if (this.streams.delete(to.self)) this.handlers?.onDisconnected(to.self, false);
     const standing = to.options.standing();
     this.streams.set(to.self, { to, standing });
     this.handlers?.onConnected(to.self, standing);

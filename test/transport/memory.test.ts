@@ -65,6 +65,17 @@ describe('the memory network under a scheduler', () => {
     expect(a.events).toEqual(['connected b', 'disconnected b refused', 'connected b founded']);
   });
 
+  it('tells the end of a stream before the next is open, also if that news is late', async () => {
+    const { network, pending, runAll, a, transportB } = await open();
+    runAll();
+    await transportB.stop();
+    const late = pending.splice(0);
+    await network.create({ self: B, peers: [A], standing: () => newcomer }).start(new Recorder());
+    runAll();
+    for (const delivery of late) delivery.run();
+    expect(a.events).toEqual(['connected b', 'disconnected b', 'connected b']);
+  });
+
   it('loses what is under way on a stream that is reset, and connects again', async () => {
     const { network, pending, runAll, a, b, transportA } = await open();
     runAll();
