@@ -111,8 +111,10 @@ export class SimMember {
   }
   /** Runs, has taken part in the cluster and does not have to get over the loss of its data. */
   get isWhole(): boolean {
+    if (!this.replica?.founded) return false;
     // A crash before its disk says so takes it back.
-    return this.replica?.founded === true && !this.replica['raft'].state.persistence.recovering;
+    const { term, recovering } = this.replica['raft'].state.persistence;
+    return term > 0 && !recovering;
   }
   /** It has lost its data and is not whole again. */
   get lacksData(): boolean {
