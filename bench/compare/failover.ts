@@ -1,14 +1,19 @@
 /** How long writes pause when the leader is killed: a cluster of either side, whose leaders are killed in turns. */
 import { Cluster, type StoreKind } from '../cluster/cluster.js';
 import { failOver } from '../rows/failover.js';
-import type { Comparison } from './comparison.js';
+import type { Comparison, Side } from './comparison.js';
 import { fill } from './round.js';
+import { inTurns } from './turns.js';
 
 export const failoverRow = {
   name: 'failover',
   about: 'from kill -9 of the leader to the first acknowledgement of a write that began after it: only if it is named',
   onRequest: true,
 } as const;
+
+async function pauseOf(cluster: Cluster): Promise<Side> {
+  return { latencyMs: await failOver(cluster) };
+}
 
 /** Each kill replaces a process, so each pair of kills counts as a sample. `isOver` is asked after each. */
 export async function compareFailovers(
@@ -22,11 +27,7 @@ export async function compareFailovers(
   try {
     now = await Cluster.start(newKind, directory);
     for (const cluster of [old, now]) await fill(cluster);
-    for (let pair = 0; !isOver(); pair++) {
-      const early = pair % 2 === 0 ? await failOver(old) : undefined;
-      const latencyMs = await failOver(now);
-      samples.push({ old: { latencyMs: early ?? (await failOver(old)) }, new: { latencyMs } });
-    }
+    for await (const sample of inTurns(old, now, pauseOf, isOver)) samples.push(sample);
   } finally {
     await old.stop();
     await now?.stop();

@@ -4,6 +4,7 @@ import { Cluster, type StoreKind } from '../cluster/cluster.js';
 import { fillWith, restartOf } from '../rows/million.js';
 import { secondsSinceStart, usage } from '../usage.js';
 import type { Comparison, Side } from './comparison.js';
+import { inTurns } from './turns.js';
 
 export interface StartRow {
   readonly name: string;
@@ -58,13 +59,8 @@ export async function compareStarts(
     second = await first.copy(now);
     // What a side makes of the data of the other one, and of the end of the log, belongs to the first start.
     for (const cluster of [first, second]) await startOf(cluster, keys);
-    for (let pair = 0; !isOver(); pair++) {
-      const sides: Side[] = [];
-      for (const cluster of pair % 2 === 0 ? [first, second] : [second, first])
-        sides.push(await startOf(cluster, keys));
-      const [a, b] = pair % 2 === 0 ? sides : sides.reverse();
-      if (a && b) for (const { samples } of comparisons) samples.push({ old: a, new: b });
-    }
+    for await (const sample of inTurns(first, second, (cluster) => startOf(cluster, keys), isOver))
+      for (const { samples } of comparisons) samples.push(sample);
   } finally {
     await first.stop();
     await second?.stop();

@@ -1,0 +1,16 @@
+/** For what cannot run on both sides at once. Who goes first changes with each pair, so that a machine that drifts favours neither. */
+import type { Sample, Side } from './comparison.js';
+
+/** `isOver` is asked before each pair. */
+export async function* inTurns<T>(
+  old: T,
+  now: T,
+  measure: (side: T) => Promise<Side>,
+  isOver: () => boolean,
+): AsyncGenerator<Sample> {
+  for (let oldFirst = true; !isOver(); oldFirst = !oldFirst) {
+    const first = await measure(oldFirst ? old : now);
+    const second = await measure(oldFirst ? now : old);
+    yield oldFirst ? { old: first, new: second } : { old: second, new: first };
+  }
+}
