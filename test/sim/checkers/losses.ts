@@ -77,17 +77,18 @@ export class LostData {
         );
       this.shown.set(id, applied);
     }
-    const persisted = persistedBy(raft);
-    if (lost === undefined || member.lacksData || persisted === undefined) return;
-    if (persisted < lost.committed)
-      this.world.violated(
-        'losses',
-        `member ${id} is whole with entry ${persisted}, and ${lost.committed} were committed when it lost data`,
-      );
+    if (lost === undefined || member.lacksData) return;
     if (term < (this.votedIn.get(id) ?? 0))
       this.world.violated(
         'losses',
         `member ${id} is whole in term ${term}, and had voted in term ${this.votedIn.get(id)}`,
+      );
+    const persisted = persistedBy(raft);
+    if (persisted === undefined) return;
+    if (persisted < lost.committed)
+      this.world.violated(
+        'losses',
+        `member ${id} is whole with entry ${persisted}, and ${lost.committed} were committed when it lost data`,
       );
     if (!replica.isBehind) this.lost.delete(id);
   }
