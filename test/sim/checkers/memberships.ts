@@ -121,11 +121,15 @@ export class Memberships {
 
   /** The last round of a learner took less than an election timeout, and ended less than one ago (dissertation §4.2.1); slow disks get more time. */
   private checkCaughtUp(raft: Raft, learner: MemberId): void {
-    const { id, now, options } = raft.state;
+    const { id, now } = raft.state;
     const ofLearner = this.raftOf(learner);
     const held = ofLearner && persistedBy(ofLearner);
     const samples = this.samples.get(id) ?? [];
-    const since = now - 2 * Math.max(options.electionTicks, ...samples.map(({ round }) => round)) - 2;
+    // Each round is held to the limit of the tick at which it ends.
+    const longestSince = (from: number): number =>
+      Math.max(0, ...samples.filter(({ tick }) => tick >= from - 1).map(({ round }) => round));
+    const ended = now - longestSince(now) - 1;
+    const since = ended - longestSince(ended) - 1;
     const wanted = (samples.findLast(({ tick }) => tick <= since) ?? samples[0])?.last ?? 0;
     if (held !== undefined && held < wanted)
       this.wrong(

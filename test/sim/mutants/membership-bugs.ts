@@ -182,6 +182,20 @@ export const membershipBugs: readonly Mutant[] = [
     expect: ['membership', 'liveness'],
   },
   {
+    name: 'slow-round-counts-as-caught-up',
+    plants: 'A learner has caught up with its first round, however long that took.',
+    why: 'Dissertation §4.2.1: only a round that is shorter than an election timeout shows that little is left to send.',
+    edits: [
+      {
+        file: 'src/raft/progress.ts',
+        find: 'const late = now - this.roundBegan >= limit;',
+        replace: 'const late = false;',
+      },
+    ],
+    seeds: 160,
+    expect: ['membership'],
+  },
+  {
     name: 'leader-outlives-its-removal',
     plants: 'A leader goes on after its removal was committed.',
     why: 'Dissertation §4.2.2: a leader that is not in the committed membership steps down.',
