@@ -8,6 +8,7 @@ const alone = [
   'test/protocols/zookeeper/loading.test.ts',
   'test/base/complaints.test.ts',
   'test/client/client.test.ts',
+  'test/storage/files/sync-note.test.ts',
   'test/transport/{grpc,commit-notices}.test.ts',
 ];
 

@@ -70,18 +70,12 @@ export class SyncNote {
       await this.links.give(name);
       // The database closes a full log without syncing it: after a loss of power what came before a synced batch could be missing.
       if (this.behind) await this.log.datasync();
-      this.behind = false;
       // The database begins a third log only when the first one is in a table.
       await this.links.forget(nameOf('log', this.previous.number));
-      this.previous = this.current;
-      await this.log.close();
-      this.log = log;
-      this.number = number;
-      this.size = (await log.stat()).size;
-      this.synced = 0;
+      const { size } = await log.stat();
+      await this.moveOn(log, { number, length: size }, synced).close();
     }
     if (newer.length === 0) return false;
-    this.behind = !synced;
     if (synced) this.noteSoon();
     return true;
   }
@@ -101,6 +95,18 @@ export class SyncNote {
     if (this.due) this.note();
     await this.log.close();
     await this.file.close();
+  }
+
+  /** In one step: the timer and those who look at the files must not find the length of one log under the number of another. Returns the old one. */
+  private moveOn(log: FileHandle, { number, length }: SyncedLog, synced: boolean): FileHandle {
+    const old = this.log;
+    this.previous = this.current;
+    this.log = log;
+    this.number = number;
+    this.size = length;
+    this.synced = 0;
+    this.behind = !synced;
+    return old;
   }
 
   private noteSoon(): void {
