@@ -205,8 +205,8 @@ export class GrpcTransport implements Transport {
   }
 
   private handshakeWith(to: MemberId): Handshake {
-    const { self, clusterId, incarnation, standing } = this.options;
+    const { self, clusterId, incarnation, standing, lastRun } = this.options;
     const address = self.peerAddress;
-    return { level: this.level, clusterId, from: self.id, to, incarnation, ...standing(), address };
+    return { level: this.level, clusterId, from: self.id, to, incarnation, ...standing(), address, lastRun };
   }
 }

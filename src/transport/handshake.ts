@@ -15,6 +15,8 @@ export interface Handshake extends Standing {
   readonly incarnation: number;
   /** Where the sender can be called, "host:port"; empty: it does not say. */
   readonly address: string;
+  /** Where the sender's previous run ended, by its data directory; undefined: it does not say. */
+  readonly lastRun?: Run | undefined;
 }
 
 /** The addressee, as far as it decides whom it listens to. */
@@ -69,7 +71,8 @@ export type SentMetadata = Readonly<Record<string, string>>;
 
 export function handshakeMetadata(handshake: Handshake): SentMetadata {
   const named = entriesOf(names).map(([field, name]) => [name, String(handshake[field])]);
-  return { ...standingMetadata(handshake), ...Object.fromEntries(named), [ADDRESS]: handshake.address };
+  const optional = { [ADDRESS]: handshake.address, ...lastRunMetadata(handshake.lastRun) };
+  return { ...standingMetadata(handshake), ...Object.fromEntries(named), ...optional };
 }
 
 /** Undefined: this is not another member that calls. */
@@ -87,6 +90,7 @@ export function parseHandshake(metadata: Metadata): Handshake | undefined {
     to: read.to as MemberId,
     ...parseStanding(metadata),
     address: String(metadata.get(ADDRESS)[0] ?? ''),
+    lastRun: parseLastRun(metadata),
   };
 }
 
@@ -127,7 +131,7 @@ export function saysDuplicate(metadata: Metadata): boolean {
   return metadata.get(DUPLICATE)[0] === '1';
 }
 
-/** Goes with the acceptance: what the addressee has seen of the caller before its present run. */
+/** The caller's run before its present one: with the call as its own disk has it, with the acceptance as the addressee has seen it. */
 export function lastRunMetadata(run: Run | undefined): SentMetadata {
   return run ? { [LAST_RUN]: `${run.incarnation},${run.term},${run.index}` } : {};
 }

@@ -17,11 +17,21 @@ export function isOutdated(stored: Run, seen: Run): boolean {
   return (stored.incarnation - seen.incarnation || stored.term - seen.term || stored.index - seen.index) < 0;
 }
 
-type Caller = Pick<Standing, 'founded' | 'recovering'> & Pick<Run, 'incarnation'>;
+interface Caller extends Pick<Standing, 'founded' | 'recovering'> {
+  readonly incarnation: number;
+  /** What it was started from. */
+  readonly lastRun?: Run | undefined;
+}
+
+interface Noted {
+  readonly incarnation: number;
+  /** A directory that is older than this lacks something of that run. */
+  least: Run;
+}
 
 export class PeerRuns {
-  private readonly latest = new Map<MemberId, Run>();
-  private readonly earlier = new Map<MemberId, Run>();
+  private readonly latest = new Map<MemberId, Noted>();
+  private readonly earlier = new Map<MemberId, Noted>();
 
   /** A new directory takes its incarnation from the clock. Where that was set back, all runs on it would seem older than the last one before. */
   onCall(peer: MemberId, { founded, recovering, incarnation }: Caller): void {
@@ -34,25 +44,40 @@ export class PeerRuns {
   /** Runs that were refused, or only waited to be made whole, have promised nothing: the directory from before them may be put back. */
   onMessage(message: PeerMessage, sender: Caller): void {
     if (message.kind === 'appendReply' && !message.rejected) {
-      const run = this.note(message.from, sender.incarnation);
-      run.term = message.term;
-      run.index = message.index;
-    } else if (message.kind === 'heartbeat' || (sender.founded && !sender.recovering))
-      this.note(message.from, sender.incarnation);
+      const { least } = this.notePromise(message.from, sender);
+      least.term = message.term;
+      least.index = message.index;
+    } else if (message.kind === 'heartbeat') this.notePromise(message.from, sender);
+    else if (!sender.founded || sender.recovering) return;
+    else if (message.kind === 'voteRequest' || (message.kind === 'voteReply' && message.granted))
+      this.notePromise(message.from, sender);
+    else this.note(message.from, sender);
   }
 
-  private note(peer: MemberId, incarnation: number): Run {
+  private notePromise(peer: MemberId, sender: Caller): Noted {
+    const noted = this.note(peer, sender);
+    const { incarnation } = sender;
+    if (noted.least.incarnation !== incarnation) noted.least = { incarnation, term: 0, index: 0 };
+    return noted;
+  }
+
+  /**
+   * A run that has promised nothing here may have done so elsewhere: what it was started from is outdated. No more than that, for it may itself be an old
+   * copy that another peer is about to stop.
+   */
+  private note(peer: MemberId, { incarnation, lastRun }: Caller): Noted {
     const latest = this.latest.get(peer);
     if (latest?.incarnation === incarnation) return latest;
     if (latest) this.earlier.set(peer, latest);
-    const run = { incarnation, term: 0, index: 0 };
-    this.latest.set(peer, run);
-    return run;
+    const least = lastRun ? { ...lastRun, index: lastRun.index + 1 } : { incarnation, term: 0, index: 0 };
+    const noted = { incarnation, least };
+    this.latest.set(peer, noted);
+    return noted;
   }
 
-  /** The last run that took part before this one. */
+  /** What a directory must have come to, by the last run that took part before this one. */
   before(peer: MemberId, incarnation: number): Run | undefined {
     const latest = this.latest.get(peer);
-    return latest?.incarnation === incarnation ? this.earlier.get(peer) : latest;
+    return (latest?.incarnation === incarnation ? this.earlier.get(peer) : latest)?.least;
   }
 }

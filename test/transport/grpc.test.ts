@@ -94,6 +94,29 @@ describe('GrpcTransport', () => {
     expect([...a.sending]).toEqual([B]);
   });
 
+  it('lets the current directory back in after an old copy has told it the time, but not that copy', async () => {
+    const { create } = await cluster();
+    const a = await start(create(A));
+    const standing = () => ({ ...newcomer, founded: true });
+
+    /** Whether A lets B go on from the directory of run `from`. */
+    async function accepts(incarnation: number, from: number): Promise<boolean> {
+      let outdated = false;
+      const lastRun = { incarnation: from, term: 1, index: 10 };
+      const b = create(B, { incarnation, standing, lastRun, onOutdated: () => (outdated = true) });
+      await start(b);
+      await until('A has answered', () => outdated || b.isConnected(A));
+      const heard = a.messages.length;
+      b.send({ kind: 'clock', from: B, to: A, token: 1, answer: true, data: new Uint8Array() });
+      await until('A has heard it', () => outdated || a.messages.length > heard);
+      await b.stop();
+      return !outdated;
+    }
+
+    // A has missed run 6.
+    expect([await accepts(7, 5), await accepts(8, 5), await accepts(9, 6)]).toEqual([true, false, true]);
+  });
+
   describe('counts for each peer', () => {
     async function pair() {
       const { create, addressOf } = await cluster();

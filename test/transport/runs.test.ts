@@ -1,7 +1,8 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { index, term } from '../../src/base/ids.js';
 import type { AppendReply } from '../../src/raft/types.js';
-import { isOutdated, PeerRuns } from '../../src/transport/runs.js';
+import { isOutdated, PeerRuns, type Run } from '../../src/transport/runs.js';
+import type { PeerMessage } from '../../src/transport/transport.js';
 import { A, B, heartbeat } from './fixture.js';
 
 it.each([
@@ -41,4 +42,38 @@ it('a clock that was set back makes no old copy of a new directory, and hides no
   expect(runs.before(B, 3)).toMatchObject({ incarnation: 9 });
   runs.onCall(B, { incarnation: 4, founded: false, recovering: false });
   expect(runs.before(B, 5)).toBeUndefined();
+});
+
+describe('a run from an old copy, at a peer that knows no better', () => {
+  const copy = { incarnation: 5, term: 3, index: 100 };
+  const current = [
+    { ...copy, index: 200 },
+    { incarnation: 6, term: 3, index: 100 },
+  ];
+  const addressed = { from: B, to: A, term: term(4) };
+  const log = { lastIndex: index(100), lastTerm: term(3) };
+
+  function refusesAfter(message: PeerMessage): (stored: Run) => boolean {
+    const runs = new PeerRuns();
+    runs.onMessage(message, { incarnation: 7, founded: true, recovering: false, lastRun: copy });
+    const seen = runs.before(B, 8);
+    return (stored) => seen !== undefined && isOutdated(stored, seen);
+  }
+
+  it.each<PeerMessage>([
+    { kind: 'clock', from: B, to: A, token: 1, answer: true, data: new Uint8Array() },
+    { kind: 'preVoteRequest', ...addressed, ...log },
+    { kind: 'voteReply', ...addressed, granted: false },
+  ])('does not keep the current directory out by a $kind that promises nothing', (message) => {
+    expect([copy, ...current].map(refusesAfter(message))).toEqual([true, false, false]);
+  });
+
+  it.each<PeerMessage>([
+    { kind: 'voteRequest', ...addressed, ...log, transfer: false },
+    { kind: 'voteReply', ...addressed, granted: true },
+    heartbeat(B, A, 0),
+  ])('outdates all directories but its own by a $kind', (message) => {
+    const own = { incarnation: 7, term: 4, index: 100 };
+    expect([copy, ...current, own].map(refusesAfter(message))).toEqual([true, true, true, false]);
+  });
 });
