@@ -176,6 +176,8 @@ export const limits = {
   memberAwayMs: 15_000,
   /** How long a new watch waits for the cluster to confirm that this member is up to date. */
   watchBarrierMs: 4_000,
+  /** The same for a snapshot; after that it is made of what this member has. */
+  snapshotBarrierMs: 4_000,
   /** Bulk writes: operations of one message, bytes of them, and messages of a stream whose answers the client may not have. */
   bulkOperations: 512,
   bulkBytes: 1.5 * MiB - 16 * KiB,

@@ -1,6 +1,6 @@
 /** The state of this member and the two ways in which it moves on: committed entries, and an image that takes its place. */
 import { ExitCode, FatalError } from '../base/errors.js';
-import type { MemberId, Revision } from '../base/ids.js';
+import type { Index, MemberId, Revision } from '../base/ids.js';
 import { KNOWN_LEVEL } from '../base/levels.js';
 import type { Machine } from '../machine/machine.js';
 import type { MachineMeta } from '../machine/types.js';
@@ -42,6 +42,8 @@ export class Applier {
   private meta: MachineMeta | undefined;
   private waiting: Entry[] = [];
   private replacing = false;
+  /** In the order of their indexes. */
+  private readonly awaitingStore: { readonly index: Index; readonly resolve: () => void }[] = [];
   private readonly installer: Installer;
 
   constructor(
@@ -132,6 +134,20 @@ export class Applier {
   onPersisted(meta: MachineMeta): void {
     this.meta = meta;
     this.machine.persisted(meta.appliedIndex);
+    this.release(meta.appliedIndex);
+  }
+
+  /** Resolves when the store holds all that is applied now: that reaches it a moment later (persister.ts). */
+  stored(): Promise<void> {
+    const index = this.machine.appliedIndex;
+    if (index <= (this.meta?.appliedIndex ?? 0)) return Promise.resolve();
+    return new Promise((resolve) => this.awaitingStore.push({ index, resolve }));
+  }
+
+  /** Lets those go on who wait for the store to hold no more than this. */
+  release(upTo: number): void {
+    const { awaitingStore } = this;
+    while (awaitingStore[0] !== undefined && awaitingStore[0].index <= upTo) awaitingStore.shift()?.resolve();
   }
 
   /** Receives an image. `offer` asks Raft whether it is wanted. */
@@ -157,6 +173,7 @@ export class Applier {
     for (const listener of this.znodeListeners) listener.onEventsLost();
     peers.setApplied(meta.membership);
     this.replacing = false;
+    this.release(machine.appliedIndex);
     this.settleOwn(machine);
     this.onRightsChanged();
     this.hub.reset(machine.revision, machine.compactedRevision);

@@ -62,6 +62,7 @@ export class MemberReplica extends ServingReplica {
     this.peers.failAll(error);
     this.drains.failAll(error);
     this.inquiries.expire(Number.POSITIVE_INFINITY);
+    this.applier.release(Number.POSITIVE_INFINITY);
     this.hub.close();
     await this.persister.idle();
     if (this.applier.installing) return;

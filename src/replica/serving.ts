@@ -313,10 +313,12 @@ export abstract class ServingReplica implements Replica {
     return raised;
   }
 
-  openImage(): Promise<Image> {
-    if (this.isBehind) return Promise.reject(behind());
+  async openImage(): Promise<Image> {
+    if (!this.stopped) await this.applier.stored();
+    if (this.stopped) throw stopping();
+    if (this.isBehind) throw behind();
     if (this.applier.hasPersisted) return this.options.store.openImage();
-    return Promise.reject(new QuorateError('MEMBER_STARTING', 'this member has not applied anything yet; try again'));
+    throw new QuorateError('MEMBER_STARTING', 'this member has not applied anything yet; try again');
   }
 
   diskBytes(): Promise<number> {

@@ -181,7 +181,7 @@ export interface Replica {
    * in the way, or with NO_QUORUM.
    */
   raiseLevel(deadlineMs: number): Promise<number>;
-  /** Rejects with MEMBER_STARTING while nothing is applied. */
+  /** Holds at least what is applied now. Rejects with MEMBER_STARTING while nothing is. */
   openImage(): Promise<Image>;
   diskBytes(): Promise<number>;
 }

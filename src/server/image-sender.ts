@@ -1,3 +1,4 @@
+import { limits } from '../base/limits.js';
 import { need } from '../model/grant.js';
 import type { Image } from '../storage/store.js';
 import type { Running } from './message-stream.js';
@@ -30,6 +31,8 @@ export abstract class ImageSender implements Running {
   }
 
   private async run(): Promise<void> {
+    await this.catchUp();
+    if (this.cancelled) return;
     const image = await this.call.openImage();
     try {
       await this.onOpen();
@@ -43,6 +46,17 @@ export abstract class ImageSender implements Running {
     } finally {
       await image.close();
     }
+  }
+
+  /** A backup must hold what was acknowledged before it. Without a majority it is made all the same: this member may be all that is left. */
+  private catchUp(): Promise<void> {
+    return new Promise((resolve) => {
+      const waiting = this.call.readBarrier(this.call.waitAtMost(limits.snapshotBarrierMs), () => resolve());
+      this.resume = () => {
+        waiting.cancel();
+        resolve();
+      };
+    });
   }
 
   private room(): Promise<void> {

@@ -99,10 +99,9 @@ export class SnapshotSchedule {
     const deadline = performance.now() + catchUpMs;
     while (performance.now() < deadline) {
       const behind = await new Promise((resolve) => replica.readBarrier(deadline, resolve));
-      // An image shows the disk, which what was applied reaches a moment later.
-      await pause(catchUpPauseMs, undefined, { signal: stopping.signal });
       const image = behind ? undefined : await replica.openImage().catch(unlessStarting);
       if (image) return image;
+      await pause(catchUpPauseMs, undefined, { signal: stopping.signal });
     }
     throw new Error('no leader confirms that it is up to date');
   }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Code, QuorateError } from '../../../src/base/errors.js';
 import type { MemberId } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
@@ -146,6 +146,16 @@ describe('snapshot', () => {
     expect(image.toString()).toBe('first second');
     expect(messages.map(({ sha256 }) => sha256)).toEqual(['', '', createHash('sha256').update(image).digest('hex')]);
     expect(api.replica.openImages).toBe(0);
+  });
+
+  test('is made when the member is up to date', async () => {
+    const openImage = vi.spyOn(api.replica, 'openImage');
+    api.replica.quorum = false;
+    const saved = collect(api.client.serverStream(snapshot, {}));
+    await until('it waits for the cluster', () => api.replica.waiting === 1);
+    expect(openImage).not.toHaveBeenCalled();
+    api.replica.quorum = true;
+    expect((await saved).messages).toHaveLength(3);
   });
 
   test('waits for a caller that reads slowly, and ends with it', async () => {

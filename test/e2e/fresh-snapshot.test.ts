@@ -1,0 +1,33 @@
+/** A backup that is taken right after a write holds it. */
+import path from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { writeSnapshot } from '../../src/snapshot/write.js';
+import { TestCluster } from '../support/cluster.js';
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start({ timers: 'patient' });
+});
+afterAll(() => cluster.stop());
+
+async function revisionSavedAt(name: string): Promise<number> {
+  const metadata = { clusterId: 1, savedAt: new Date().toISOString(), version: 'test' };
+  const file = path.join(cluster.directory, 'backup.snapshot');
+  return (await writeSnapshot(file, cluster.pinned(name).cluster.snapshot(), metadata)).state.revision;
+}
+
+it('at every member', async () => {
+  const writer = cluster.pinned(await cluster.leader());
+  for (let round = 0; round < 3; round++)
+    for (const { name } of cluster.members) {
+      const { revision } = await writer.config.put('last/word', `${round} ${name}`);
+      expect(await revisionSavedAt(name)).toBeGreaterThanOrEqual(revision);
+    }
+});
+
+it('and at the last one that is left', async () => {
+  const leader = await cluster.leader();
+  const { revision } = await cluster.pinned(leader).config.put('last/word', 'of all');
+  await Promise.all(cluster.others(leader).map((name) => cluster.kill(name)));
+  expect(await revisionSavedAt(leader)).toBeGreaterThanOrEqual(revision);
+});
