@@ -167,11 +167,13 @@ describe('the npm client etcd3', () => {
     const seen: (string | undefined)[] = [];
     observer.on('change', (value) => seen.push(value));
     const second = two.campaign('second');
+    // Now: wait() only listens, and the second may be elected before the first hears that it has resigned.
+    const elected = second.wait();
     await second.getCampaignKey();
     await first.proclaim('first again');
     await until('the proclamation is seen', () => observer.leader() === 'first again');
     await first.resign();
-    await second.wait();
+    await elected;
     expect(await one.leader()).toBe('second');
     await until('the new leader is seen', () => observer.leader() === 'second');
     expect(seen.filter((value) => value !== 'first')).toEqual(['first again', 'second']);
