@@ -33,7 +33,6 @@ import { TcpConversation } from './tcp.js';
 import { answerDatagrams } from './udp.js';
 
 export interface DnsServerOptions {
-  /** Port 0 lets the system choose. */
   readonly address: Address;
   /** Other members that answer DNS queries. */
   readonly nameServers: readonly NameServer[];

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { silentLog } from '../../src/base/log.js';
 import { DnsServer } from '../../src/dns/server.js';
 import { FakeReplica } from '../support/fake-replica.js';
+import { freePort } from '../support/ports.js';
 import { register } from '../support/registered.js';
 import { missingTool, runTool } from '../support/tool.js';
 import { until } from '../support/until.js';
@@ -9,9 +10,9 @@ import { until } from '../support/until.js';
 const missing = missingTool('dig', 'bind9-dnsutils');
 if (missing !== undefined) console.warn(missing);
 
-describe.skipIf(missing !== undefined)('dig', () => {
+describe.skipIf(missing !== undefined)('dig', async () => {
   const replica = new FakeReplica();
-  const address = { host: '127.0.0.1', port: 0 };
+  const address = { host: '127.0.0.1', port: await freePort() };
   const server = new DnsServer({
     address,
     nameServers: [],

@@ -6,6 +6,7 @@ import { silentLog } from '../../src/base/log.js';
 import { DnsServer } from '../../src/dns/server.js';
 import { ConsulApi } from '../protocols/consul/consul-api.js';
 import type { FakeReplica } from '../support/fake-replica.js';
+import { freePort } from '../support/ports.js';
 import { deregister, register } from '../support/registered.js';
 import { until } from '../support/until.js';
 import { Users } from '../support/users.js';
@@ -30,7 +31,7 @@ beforeEach(async () => {
   anonymous = new AnonymousCallers();
   noted = [];
   server = new DnsServer({
-    address: { host: '127.0.0.1', port: 0 },
+    address: { host: '127.0.0.1', port: await freePort() },
     nameServers: [],
     replica,
     namespace: 'default',

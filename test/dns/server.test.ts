@@ -6,6 +6,7 @@ import { ExitCode, FatalError } from '../../src/base/errors.js';
 import { silentLog } from '../../src/base/log.js';
 import { DnsServer } from '../../src/dns/server.js';
 import { FakeReplica } from '../support/fake-replica.js';
+import { freePort } from '../support/ports.js';
 import { deregister, register } from '../support/registered.js';
 import { until } from '../support/until.js';
 import { queryFor, read } from './knowledge.js';
@@ -31,7 +32,7 @@ function serverOn(port: number): DnsServer {
 
 beforeEach(async () => {
   replica = new FakeReplica();
-  server = serverOn(0);
+  server = serverOn(await freePort());
   await server.start();
   resolver = new Resolver({ timeout: 2_000, tries: 3 });
   resolver.setServers([`127.0.0.1:${server.port}`]);
@@ -76,7 +77,7 @@ test('an instance is gone with its lease', async () => {
 
 test('what was there before the start is told, all of it', async () => {
   for (let i = 0; i < 450; i++) register(replica, { id: `i${i}`, address: `10.0.${i >> 8}.${i & 255}` });
-  const late = serverOn(0);
+  const late = serverOn(await freePort());
   try {
     await late.start();
     resolver.setServers([`127.0.0.1:${late.port}`]);
@@ -93,7 +94,7 @@ test('what was there before the start is told, all of it', async () => {
 
 test('changes while all is read are not lost, even when they are compacted meanwhile', async () => {
   for (let i = 0; i < 450; i++) register(replica, { id: `i${i}`, address: `10.0.${i >> 8}.${i & 255}` });
-  const late = serverOn(0);
+  const late = serverOn(await freePort());
   try {
     await late.start();
     for (let i = 0; i < 449; i++) deregister(replica, `i${i}`);
@@ -110,7 +111,7 @@ test('changes while all is read are not lost, even when they are compacted meanw
 
 test('a member that cannot tell whether it is up to date sends resolvers to another', async () => {
   replica.quorum = false;
-  const late = serverOn(0);
+  const late = serverOn(await freePort());
   try {
     await late.start();
     resolver.setServers([`127.0.0.1:${late.port}`]);
@@ -200,7 +201,7 @@ test('nothing answers after the stop', async () => {
   await until('it is accepted', () => new Promise<boolean>((resolve) => setImmediate(() => resolve(true))));
   server.stop();
   await closed;
-  const again = serverOn(0);
+  const again = serverOn(await freePort());
   await again.start();
   again.stop();
 });

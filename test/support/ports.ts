@@ -21,6 +21,12 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
+/** One of them. It is free for datagrams, too, which one that the system chooses for TCP need not be. */
+export async function freePort(): Promise<number> {
+  const [port = 0] = await freePorts(1);
+  return port;
+}
+
 /** A free port could be drawn by two before the first one uses it. What is bound is known to all processes, and ends with its own. */
 function claim(port: number): Promise<boolean> {
   const socket = createSocket('udp4').unref();

@@ -4,8 +4,9 @@ import { existsSync, readdirSync } from 'node:fs';
 import { chmod, chown, mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { freePort } from '../../support/ports.js';
 import { until } from '../../support/until.js';
-import { freePort, isMissing, Stage, tool } from './stage.js';
+import { isMissing, Stage, tool } from './stage.js';
 
 /** Where Debian has PostgreSQL's programs, the newest last. */
 const releases = '/usr/lib/postgresql';

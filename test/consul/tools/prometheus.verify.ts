@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
+import { freePort } from '../../support/ports.js';
 import { until } from '../../support/until.js';
-import { freePort, isMissing, Stage, tool } from './stage.js';
+import { isMissing, Stage, tool } from './stage.js';
 
 interface Targets {
   readonly data: {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { TestCluster } from '../../support/cluster.js';
-import { freePorts } from '../../support/ports.js';
+import { freePort } from '../../support/ports.js';
 import { Programs } from '../../support/programs.js';
 import { until } from '../../support/until.js';
 import { folder } from './install.mjs';
@@ -108,9 +108,4 @@ export function isMissing(name: string): boolean {
   const missing = !existsSync(tool(name));
   if (missing) console.warn(`NOT TRIED WITH ${name}: node test/consul/tools/install.mjs ${name} brings it`);
   return missing;
-}
-
-export async function freePort(): Promise<number> {
-  const [port = 0] = await freePorts(1);
-  return port;
 }

@@ -1,8 +1,9 @@
 /** BIND, whose clients know nothing of the members: it is told of them in each of the ways that it has. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { freePort } from '../../support/ports.js';
 import { missingTool, runTool } from '../../support/tool.js';
 import { until } from '../../support/until.js';
-import { freePort, Stage } from './stage.js';
+import { Stage } from './stage.js';
 
 const missing = missingTool('named', 'bind9') ?? missingTool('dig', 'bind9-dnsutils');
 if (missing !== undefined) console.warn(missing);

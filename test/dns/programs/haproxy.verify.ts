@@ -1,8 +1,9 @@
 /** HAProxy, which finds its servers by DNS. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { freePort } from '../../support/ports.js';
 import { missingTool } from '../../support/tool.js';
 import { until } from '../../support/until.js';
-import { answers, freePort, Stage } from './stage.js';
+import { answers, Stage } from './stage.js';
 
 const missing = missingTool('haproxy', 'haproxy');
 if (missing !== undefined) console.warn(missing);

@@ -1,8 +1,9 @@
 /** nginx, which looks names up for as long as their answers hold when they are in a variable. */
 import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
+import { freePort } from '../../support/ports.js';
 import { missingTool } from '../../support/tool.js';
 import { until } from '../../support/until.js';
-import { answers, freePort, Stage } from './stage.js';
+import { answers, Stage } from './stage.js';
 
 const missing = missingTool('nginx', 'nginx');
 if (missing !== undefined) console.warn(missing);

@@ -5,7 +5,6 @@ import { createServer, type Server } from 'node:http';
 import path from 'node:path';
 import type { InstanceStatus, QuorateClient } from '../../../src/client/index.js';
 import { TestCluster } from '../../support/cluster.js';
-import { freePorts } from '../../support/ports.js';
 import { Programs } from '../../support/programs.js';
 
 export interface Place {
@@ -87,9 +86,4 @@ export async function answers(url: string, requests = 12): Promise<string | unde
     found.add(await response.text());
   }
   return [...found].sort().join(', ');
-}
-
-export async function freePort(): Promise<number> {
-  const [port = 0] = await freePorts(1);
-  return port;
 }
