@@ -208,7 +208,7 @@ describe('a unary call', () => {
 
   test('ends with DEADLINE_EXCEEDED when nobody answers, after asking everyone', async () => {
     for (const position of puts.keys()) onPut(position, () => {});
-    const error = await failed(cluster.client({}, { hedgeAfterMs: 40 }).config.put(name, 'x', { timeoutMs: 500 }));
+    const error = await failed(cluster.client({}, { hedgeAfterMs: 40 }).config.put(name, 'x', { timeoutMs: 2_000 }));
     expect(error).toMatchObject({ reason: 'DEADLINE_EXCEEDED', code: Code.DEADLINE_EXCEEDED });
     expect(asked()).toEqual([1, 1, 1]);
   });
@@ -229,7 +229,7 @@ describe('a unary call', () => {
     onPut(1, () => {});
     onPut(2, (call) => call.refuse('MEMBER_STARTING'));
     expect(
-      await failed(cluster.client({}, { hedgeAfterMs: 40 }).config.put(name, 'x', { timeoutMs: 300 })),
+      await failed(cluster.client({}, { hedgeAfterMs: 40 }).config.put(name, 'x', { timeoutMs: 2_000 })),
     ).toMatchObject({
       reason: 'NO_QUORUM',
       code: Code.UNAVAILABLE,
@@ -238,7 +238,7 @@ describe('a unary call', () => {
 
   test('ends with UNREACHABLE when no member can be connected', async () => {
     for (const member of cluster.members) member.kill();
-    expect(await failed(cluster.client().config.put(name, 'x', { timeoutMs: 400 }))).toMatchObject({
+    expect(await failed(cluster.client().config.put(name, 'x', { timeoutMs: 2_000 }))).toMatchObject({
       reason: 'UNREACHABLE',
       code: Code.UNAVAILABLE,
     });

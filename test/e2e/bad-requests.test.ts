@@ -201,8 +201,7 @@ describe('a revision', () => {
 
   it('in the future that a read waits for ends it at its deadline, with a sentence that names the revision', async () => {
     const read = { consistency: Consistency.SERIALIZABLE, minRevision: far };
-    const deadline = Date.now() + 1_000;
-    const errors = await Promise.all(protocols.map((door) => door.failure(get, { ...doc, read }, { deadline })));
+    const errors = await Promise.all(protocols.map((door) => door.failureWithin(1_000, get, { ...doc, read })));
     for (const error of errors) {
       expect(error).toMatchObject({ code: Code.UNAVAILABLE, reason: 'NO_QUORUM' });
       expect(error.text).toContain(`revision ${far}`);

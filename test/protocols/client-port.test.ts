@@ -22,7 +22,6 @@ beforeEach(async () => {
 afterEach(() => api.stop());
 
 const document = { namespace: 'prod', key: 'a' };
-const inASecond = () => ({ deadline: Date.now() + 1_000 });
 
 describe('the port', () => {
   test('that is taken is one sentence with the address, and exit code PORT', async () => {
@@ -212,16 +211,15 @@ describe('without a quorum', () => {
   });
 
   test.each([
-    ['a write', () => api.client.failure(configService.put, document, inASecond())],
-    ['a linearizable read', () => api.client.failure(configService.get, document, inASecond())],
+    ['a write', () => api.client.failureWithin(1_000, configService.put, document)],
+    ['a linearizable read', () => api.client.failureWithin(1_000, configService.get, document)],
     [
       'a read that waits for a revision',
       () =>
-        api.client.failure(
-          configService.get,
-          { ...document, read: { consistency: 1, minRevision: 1_000 } },
-          inASecond(),
-        ),
+        api.client.failureWithin(1_000, configService.get, {
+          ...document,
+          read: { consistency: 1, minRevision: 1_000 },
+        }),
     ],
   ])('%s waits until shortly before its deadline, then UNAVAILABLE NO_QUORUM', async (_what, call) => {
     const started = performance.now();

@@ -77,13 +77,25 @@ export class ApiClient {
     method: Method<Req, object, object, object>,
     request: Req,
     options: CallOptions = {},
+    metadata = new Metadata(),
   ): Promise<WireError> {
     try {
-      await this.call(method, request, options);
+      await this.call(method, request, options, metadata);
     } catch (error) {
       return error as WireError;
     }
     throw new Error('the call did not fail');
+  }
+
+  /** The same with a deadline of which only the member knows: it answers a moment before, which on a busy machine would be too late for the caller. */
+  failureWithin<Req extends object>(
+    ms: number,
+    method: Method<Req, object, object, object>,
+    request: Req,
+  ): Promise<WireError> {
+    const metadata = new Metadata();
+    metadata.set('grpc-timeout', `${ms}m`);
+    return this.failure(method, request, {}, metadata);
   }
 
   serverStream<Req extends object, Res extends object>(

@@ -77,8 +77,7 @@ test('a physical one that is not finished in time says so', async () => {
   const { machine } = api.replica;
   await fill(api, 'a=1', 'a=2');
   Object.defineProperty(machine, 'compacting', { get: () => true });
-  const options = { deadline: Date.now() + 1_500 };
-  expect(await api.client.failure(kVService.compact, { revision: 2, physical: true }, options)).toMatchObject({
+  expect(await api.client.failureWithin(1_500, kVService.compact, { revision: 2, physical: true })).toMatchObject({
     code: 14,
     text: 'etcdserver: request timed out',
   });

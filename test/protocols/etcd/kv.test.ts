@@ -76,8 +76,7 @@ describe('put', () => {
 
   test('without a quorum, etcd says that it timed out', async () => {
     api.replica.quorum = false;
-    const options = { deadline: Date.now() + 1_500 };
-    const { code, text } = await api.client.failure(kVService.put, { key: b('a') }, options);
+    const { code, text } = await api.client.failureWithin(1_500, kVService.put, { key: b('a') });
     expect(`${code} ${text}`).toBe('14 etcdserver: request timed out');
   });
 });

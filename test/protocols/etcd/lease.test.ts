@@ -148,18 +148,16 @@ describe.each([
   ['without a leader', 'etcdserver: no leader'],
   ['with a leader that is silent', 'etcdserver: request timed out'],
 ])('after waiting in vain %s', (state, text) => {
-  const soon = () => ({ deadline: Date.now() + 1_500 });
-
   test(`TimeToLive and KeepAlive say "${text}", and other calls that they timed out (etcd 3.7.4)`, async () => {
     api.replica.quorum = false;
     if (state === 'without a leader') api.replica.loseLeader();
     const stream = api.client.bidi(leaseService.leaseKeepAlive);
     stream.write({ ID: 42 });
     const [asked, renewed, renewedAsJson, revoked] = await Promise.all([
-      api.client.failure(leaseService.leaseTimeToLive, { ID: 42 }, soon()),
+      api.client.failureWithin(1_500, leaseService.leaseTimeToLive, { ID: 42 }),
       collect(stream),
       post(api.server.port, '/v3/lease/keepalive', { ID: 42 }),
-      api.client.failure(leaseService.leaseRevoke, { ID: 42 }, soon()),
+      api.client.failureWithin(1_500, leaseService.leaseRevoke, { ID: 42 }),
     ]);
     expect([asked, renewed.error]).toMatchObject([
       { code: 14, text },

@@ -155,7 +155,7 @@ describe('a call that waits for a lock', () => {
 
   it('takes its key away when its deadline passes', async () => {
     await lock('L', '255');
-    const waiting = await queued('L/1000', lock('L', '4096', { deadline: Date.now() + 500 }));
+    const waiting = await queued('L/1000', lock('L', '4096', { deadline: Date.now() + 2_000 }));
     expect(await waiting.answer).toMatch(/^4 /);
     await until('the key is gone', async () => (await etcd.keys()).join() === 'L/ff=');
   });

@@ -228,14 +228,14 @@ describe('reads', () => {
     const serializable = rangeOp('a', { serializable: true });
     expect((await txn(api, [serializable, nested([serializable])])).succeeded).toBe(true);
     const request = { success: [serializable, rangeOp('a')] };
-    const failure = await api.client.failure(kVService.txn, request, { deadline: Date.now() + 1_500 });
+    const failure = await api.client.failureWithin(1_500, kVService.txn, request);
     expect(failure).toMatchObject({ code: 14, text: 'etcdserver: request timed out' });
   });
 
   test('one with compares alone is never answered from an old state, though etcd may do so', async () => {
     api.replica.quorum = false;
     const request = { compare: [{ target: Target.VERSION, result: Result.EQUAL, key: b('a'), version: 0 }] };
-    const failure = await api.client.failure(kVService.txn, request, { deadline: Date.now() + 1_500 });
+    const failure = await api.client.failureWithin(1_500, kVService.txn, request);
     expect(failure).toMatchObject({ code: 14, text: 'etcdserver: request timed out' });
   });
 });
