@@ -1,3 +1,5 @@
+import { setLongTimeout } from '../base/timers.js';
+
 /** Time and chance, which tests make themselves. */
 export interface Clock {
   /** Milliseconds of a clock that never goes back. */
@@ -14,8 +16,8 @@ export const systemClock: Clock = {
   now: () => performance.now(),
   wallMs: () => Date.now(),
   after: (milliseconds, callback) => {
-    const timer = setTimeout(callback, milliseconds);
-    return () => clearTimeout(timer);
+    const timer = setLongTimeout(callback, milliseconds);
+    return () => timer.cancel();
   },
   random: Math.random,
 };

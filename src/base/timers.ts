@@ -1,0 +1,47 @@
+/** Node's timers fire after 1 ms if the delay is longer than this (about 24.8 days). */
+export const maxTimerMs = 2 ** 31 - 1;
+
+export interface Timer {
+  cancel(): void;
+  /** Lets the process exit while the timer is pending. */
+  unref(): Timer;
+}
+
+/**
+ * Like `setTimeout`, for any delay. Use it wherever the delay comes from a caller, a setting or a stored record.
+ * With `Infinity` the callback never runs; with a negative delay or NaN it runs at once.
+ */
+export function setLongTimeout(callback: () => void, ms: number): Timer {
+  return new LongTimeout(callback, ms);
+}
+
+class LongTimeout implements Timer {
+  private timeout: NodeJS.Timeout;
+
+  constructor(
+    private readonly callback: () => void,
+    ms: number,
+  ) {
+    this.timeout = this.schedule(ms);
+  }
+
+  cancel(): void {
+    clearTimeout(this.timeout);
+  }
+
+  unref(): Timer {
+    this.timeout.unref();
+    return this;
+  }
+
+  private schedule(ms: number): NodeJS.Timeout {
+    if (ms > maxTimerMs) return setTimeout(() => this.extend(ms - maxTimerMs), maxTimerMs);
+    return setTimeout(this.callback, ms > 0 ? ms : 0);
+  }
+
+  private extend(ms: number): void {
+    const hadRef = this.timeout.hasRef();
+    this.timeout = this.schedule(ms);
+    if (!hadRef) this.timeout.unref();
+  }
+}
