@@ -1,6 +1,7 @@
 /** Processes of a run, each ended by its own id, whatever happens. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import path from 'node:path';
 
 /** Time for a process to stop before it is killed. */
 const stopMs = 60_000;
@@ -68,6 +69,16 @@ export function run(command: readonly string[], { cwd, env, input = '' }: RunOpt
       resolve({ code, output: output(), errors: errors() });
     });
   });
+}
+
+/** Like run(), but returns standard output and throws unless the exit code is 0. */
+export async function runOrThrow(command: readonly string[], options: RunOptions = {}): Promise<string> {
+  const { code, output, errors } = await run(command, options);
+  if (code === 0) return output;
+  const end = code === null ? 'was killed or timed out' : `exited with code ${code}`;
+  throw new Error(
+    `${command.map((word) => path.basename(word)).join(' ')} ${end}: ${(errors || output).trim().slice(-600)}`,
+  );
 }
 
 /** All that a stream gives, as text. */

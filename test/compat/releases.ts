@@ -1,0 +1,19 @@
+/** The released versions. To add one, see "Adding a release" in README.md beside this file. */
+export interface Release {
+  readonly version: string;
+  readonly commit: string;
+  /** The highest feature level that it supports (src/base/levels.ts). */
+  readonly level: number;
+}
+
+/** Oldest first. */
+export const releases = [
+  { version: '0.1.0', commit: 'c747e0b0b7a98af7eec3ac536ce24d8e3034b408', level: 1 },
+  { version: '0.2.0', commit: '0d4a47452424a20324ea1f0db1f3ef98d6af1ba7', level: 9 },
+] as const satisfies readonly Release[];
+
+export function releaseOf(version: string): Release {
+  const release = releases.find((each) => each.version === version);
+  if (release) return release;
+  throw new Error(`${version} is not a release; the releases are ${releases.map((each) => each.version).join(', ')}`);
+}
