@@ -33,6 +33,19 @@ insecure: false
 # quota of all members counts. When it is reached nothing new is taken, until something is deleted. `auto` is what V8's heap has room for. Default: auto
 quota: auto
 
+# What callers can make a member hold (docs/guarantees.md#limits). Version 0.2.0 rejects this section, so leave it commented out while you may roll back.
+# limits:
+#   # Partly received requests, in all protocols together. Default: auto (a quarter of V8's heap, at most 256MiB)
+#   requestBuffers: auto
+#   # Fields and list items in one request. Default: 50000
+#   requestElements: 50000
+#   # Watches, streams and waiting requests, in all protocols together. Default: auto (a quarter of V8's heap)
+#   watchMemory: auto
+#   # Connections in use from one IP address. Default: auto (three quarters of those that the member has file descriptors for)
+#   connectionsPerAddress: auto
+#   # The largest Consul service or node record. Default: 128KiB
+#   consulRecord: 128KiB
+
 raft:
   # How often a leader tells the others that it is alive. Must be less than a third of `election`. Default: 200ms
   heartbeat: 200ms

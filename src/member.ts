@@ -114,6 +114,7 @@ export class Member {
       clusterName: settings.clusterId === replica.clusterId ? settings.clusterName : undefined,
       log,
       connections,
+      limits: settings.limits,
       hosts: settings.http.hosts,
       tls: tls?.clientPort,
       probes: self.probesAddress && boundAddress(self.probesAddress, settings),

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import type { Audit } from '../audit/audit.js';
 import { Authenticator } from '../auth/authenticator.js';
 import type { PasswordHasher } from '../auth/password-hasher.js';
+import { type ConfiguredLimits, callerLimits } from '../base/caller-limits.js';
 import type { FatalError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
@@ -65,6 +66,7 @@ export interface ClientPortOptions {
   readonly log: Log;
   /** Of the whole process; by default as many as come. */
   readonly connections?: Connections;
+  readonly limits?: ConfiguredLimits;
   /** Names under which the member is reached beside its address, and whose web pages may call it. */
   readonly hosts?: readonly string[];
   /** Undefined: nothing is encrypted. */
@@ -162,6 +164,7 @@ export class ClientPort {
       options.audit,
       new Keyring(replica, options.keyFile),
       new CallCounts(options.etcd?.timesCalls),
+      callerLimits(options.limits),
     );
     const table = new HandlerTable(this.server, this.calls);
     serveConfigRules(table);

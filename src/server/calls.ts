@@ -1,6 +1,7 @@
 import { Audit } from '../audit/audit.js';
 import { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { Authenticator } from '../auth/authenticator.js';
+import { callerLimits } from '../base/caller-limits.js';
 import { FatalError, QuorateError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
 import { DecodeError } from '../proto/decode-error.js';
@@ -39,6 +40,7 @@ export class Calls {
     readonly audit = new Audit(replica, log),
     readonly keyring = new Keyring(replica),
     readonly counts = new CallCounts(),
+    readonly limits = callerLimits(),
   ) {}
 
   /** From now on streams follow the rights of their callers. */

@@ -104,6 +104,10 @@ function sizeOrAuto(least: string, most: string) {
   });
 }
 
+function count(least: number) {
+  return z.int({ error: 'must be a whole number' }).min(least, `must be at least ${least}`);
+}
+
 function choice<const Options extends readonly [string, ...string[]]>(options: Options) {
   return z.enum(options, {
     error: (issue) => (issue.input === undefined ? undefined : `must be one of: ${options.join(', ')}`),
@@ -205,10 +209,7 @@ const consul = section({
     .regex(/^[a-z0-9_-]{1,63}$/, 'must have 1 to 63 characters a-z, 0-9, - and _')
     .default('dc1'),
   namespace: name.default('default'),
-  connections: z
-    .int({ error: 'must be a whole number' })
-    .min(1, 'must be at least 1')
-    .default(limits.consulConnections),
+  connections: count(1).default(limits.consulConnections),
 });
 
 /** The sentence does not repeat it: it may hold a password. */
@@ -232,17 +233,24 @@ const audit = section({
   reads: z.boolean({ error: 'must be true or false' }).default(false),
   directory: file('a directory').optional(),
   size: size('64KiB', '256MiB').prefault('64MiB'),
-  files: z
-    .int({ error: 'must be a whole number' })
-    .min(2, 'must be at least 2')
-    .max(limits.auditFiles, `must be at most ${limits.auditFiles}`)
-    .default(10),
+  files: count(2).max(limits.auditFiles, `must be at most ${limits.auditFiles}`).default(10),
 });
 
 const snapshots = section({
   directory: file('a directory'),
   every: duration('1s', '7d').default(3_600_000),
-  keep: z.int({ error: 'must be a whole number' }).min(1, 'must be at least 1').default(24),
+  keep: count(1).default(24),
+});
+
+/** The defaults are in base/caller-limits.ts and connections/connections.ts: they depend on the process. */
+const callerLimits = section({
+  requestBuffers: sizeOrAuto('8MiB', '64GiB').default('auto'),
+  requestElements: count(5_000).optional(),
+  watchMemory: sizeOrAuto('1MiB', '4096GiB').default('auto'),
+  connectionsPerAddress: z
+    .union([z.literal('auto'), count(1)], { error: 'must be auto, or a whole number of at least 1' })
+    .default('auto'),
+  consulRecord: size('4KiB', '512KiB').optional(),
 });
 
 export const defaultKeyFile = 'secrets.keys';
@@ -267,6 +275,7 @@ export const settingsSchema = section({
     .default(false),
   tls: tls.optional(),
   quota: sizeOrAuto('1MiB', '4096GiB').default('auto'),
+  limits: callerLimits.prefault({}),
   raft: raft.prefault({}),
   retention: retention.prefault({}),
   http: http.prefault({}),

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { type Document, LineCounter, parseDocument, visit } from 'yaml';
 import type { z } from 'zod';
 import { formatAddress } from '../base/address.js';
+import type { ConfiguredLimits } from '../base/caller-limits.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { ClusterId, MemberId } from '../base/ids.js';
 import { isInUse, type PeoplePath, readPeoplePath } from '../base/people-path.js';
@@ -54,6 +55,10 @@ export interface Settings {
   readonly tls: (TlsSettings & { readonly caFile?: string }) | undefined;
   /** Bytes of data that a member takes (machine/footprint.ts); undefined: as many as V8's heap has room for. */
   readonly quotaBytes: number | undefined;
+  readonly limits: ConfiguredLimits & {
+    /** Undefined: a share of the connections that the process has file descriptors for. */
+    readonly connectionsPerAddress: number | undefined;
+  };
   readonly raft: {
     readonly heartbeatMs: number;
     /** Election timeouts are drawn from [electionMs, 2 × electionMs). */
@@ -235,8 +240,12 @@ function resolvedTls(
   return { ...tls, insecure, credentialsOf, caFile: credentialFile(ca, directory, '') };
 }
 
+function unlessAuto(value: number | 'auto'): number | undefined {
+  return value === 'auto' ? undefined : value;
+}
+
 function resolved(settings: SettingsFile, file: string, { path: data, note }: PeoplePath): Settings {
-  const { consul, snapshots } = settings;
+  const { consul, limits, snapshots } = settings;
   const { size, directory, ...audit } = settings.audit;
   return {
     file,
@@ -255,7 +264,14 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
     })),
     insecure: settings.insecure,
     tls: settings.tls && resolvedTls(settings.tls, settings.insecure, path.dirname(file)),
-    quotaBytes: settings.quota === 'auto' ? undefined : settings.quota,
+    quotaBytes: unlessAuto(settings.quota),
+    limits: {
+      requestBufferBytes: unlessAuto(limits.requestBuffers),
+      requestElements: limits.requestElements,
+      watchMemoryBytes: unlessAuto(limits.watchMemory),
+      connectionsPerAddress: unlessAuto(limits.connectionsPerAddress),
+      consulRecordBytes: limits.consulRecord,
+    },
     raft: { heartbeatMs: settings.raft.heartbeat, electionMs: settings.raft.election },
     retention: {
       compactionMs: settings.retention.compaction === 'off' ? undefined : settings.retention.compaction,

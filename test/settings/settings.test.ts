@@ -72,6 +72,27 @@ describe('values', () => {
     expect(parseSettings(`${minimal}quota: 3MiB\n`, 'c.yml').quotaBytes).toBe(3 * 1024 ** 2);
   });
 
+  it('reads the limits', () => {
+    const text = 'requestBuffers: 16MiB, requestElements: 9000, watchMemory: 1GiB, connectionsPerAddress: 50';
+    expect(parseSettings(`${minimal}limits: { ${text}, consulRecord: 8KiB }\n`, 'c.yml').limits).toEqual({
+      requestBufferBytes: 16 * 1024 ** 2,
+      requestElements: 9_000,
+      watchMemoryBytes: 1024 ** 3,
+      connectionsPerAddress: 50,
+      consulRecordBytes: 8 * 1024,
+    });
+  });
+
+  it.each([
+    ['requestBuffers: 1MiB', 'limits.requestBuffers must be'],
+    ['requestElements: 10', 'limits.requestElements must be at least 5000'],
+    ['watchMemory: 12', 'limits.watchMemory must be auto, or between 1MiB and'],
+    ['connectionsPerAddress: 0', 'limits.connectionsPerAddress must be'],
+    ['consulRecord: 1MiB', 'limits.consulRecord must be between 4KiB and 512KiB'],
+  ])('rejects the limit %s', (field, message) => {
+    expect(refusal(`${minimal}limits: { ${field} }\n`)).toContain(message);
+  });
+
   it("reads what etcd's API needs", () => {
     const { etcd } = parseSettings(`${minimal}etcd: { progress: 5s, origins: ["http://localhost:3000"] }\n`, 'c.yml');
     expect(etcd).toEqual({ progressMs: 5_000, origins: ['http://localhost:3000'], timesCalls: false });
