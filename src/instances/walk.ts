@@ -3,6 +3,8 @@ import { type Key, revision } from '../base/ids.js';
 import { RangeSet } from '../base/range-set.js';
 import { prefixEnd, upperBound } from '../base/ranges.js';
 import type { Machine } from '../machine/machine.js';
+import { need } from '../model/grant.js';
+import type { Rights } from '../model/rights.js';
 
 export interface InTurns {
   inTurns(step: (machine: Machine) => boolean): void;
@@ -54,6 +56,21 @@ export function readEach<Item, Found>(
     if (left.length === 0) done(all);
     return left.length === 0;
   });
+}
+
+/** Like readEach, and leaves out keys that the caller has lost the permission to read since they were selected. */
+export function readEachKey<Found>(
+  call: InTurns & { readonly rights: Rights },
+  keys: readonly Key[],
+  read: (key: Key, machine: Machine) => Found | undefined,
+  done: (found: Found[]) => void,
+): void {
+  readEach(
+    call,
+    keys,
+    (key, machine) => (call.rights.allows(need.keys('read', key)) ? read(key, machine) : undefined),
+    done,
+  );
 }
 
 /** Goes back from the newest of something, one a step. */

@@ -124,7 +124,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 
   /**
    * Calls `step` until it returns true, giving way to other work when that takes long, and no longer than the caller waits. What a step throws is
-   * the answer.
+   * the answer. Permissions are checked again before each later step, which can see data written after they were revoked.
    * @param step gets the machine anew each time: installing an image replaces it
    */
   inTurns(step: (machine: Machine) => boolean): void {
@@ -134,7 +134,8 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
       let over = true;
       if (!this.finished)
         this.attempt(() => {
-          over = step(this.machine);
+          if (this.denialNow(this.needs)) this.readWithoutBarrier(() => this.inTurns(step));
+          else over = step(this.machine);
         });
       return over;
     });

@@ -3,7 +3,7 @@ import type { Input, Output } from '../../../api/routes.js';
 import { present } from '../../../base/assert.js';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import { keysBelow, readBack, readEach, walkKeys } from '../../../instances/walk.js';
+import { keysBelow, readBack, readEachKey, walkKeys } from '../../../instances/walk.js';
 import type { Machine } from '../../../machine/machine.js';
 import type { ConfigVersion } from '../../../model/config-keys.js';
 import { CONFIG_ROOT, parseConfigKey } from '../../../model/config-keys.js';
@@ -62,7 +62,7 @@ function onList(input: Input<'GET /documents'>, call: UnaryCall<Output<'GET /doc
   const keys: Key[] = [];
   const reply = (revision: number): void => {
     const [nextPageToken] = keys.splice(limit).map(tokenOf);
-    readEach(call, keys, newestSummary, (found) =>
+    readEachKey(call, keys, newestSummary, (found) =>
       call.reply({ revision, documents: found.filter(({ deleted }) => !deleted), nextPageToken }),
     );
   };

@@ -5,7 +5,7 @@ import { QuorateError } from '../../../base/errors.js';
 import { type Key, keyBytes, keyOf, NO_LEASE } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { current, previous } from '../../../instances/range-query.js';
-import { keysBelow, readBack, readEach, walkKeys } from '../../../instances/walk.js';
+import { keysBelow, readBack, readEachKey, walkKeys } from '../../../instances/walk.js';
 import type { Machine } from '../../../machine/machine.js';
 import { need } from '../../../model/grant.js';
 import type { KeyVersion } from '../../../model/key-version.js';
@@ -45,7 +45,7 @@ function onList(input: Input<'GET /keys'>, call: UnaryCall<Output<'GET /keys'>>)
   call.read(readOf(input), ({ revision }) =>
     walkKeys(call, call.rights.readableKeys.intersection(wanted), page.visit, (isComplete) => {
       const count = isComplete && !input.pageToken ? page.count : undefined;
-      readEach(call, page.keys, read, (keys) => call.reply({ revision, keys, count, nextPageToken: page.next }));
+      readEachKey(call, page.keys, read, (keys) => call.reply({ revision, keys, count, nextPageToken: page.next }));
     }),
   );
 }

@@ -1,5 +1,5 @@
 import type { Change } from '../../../api/overview.js';
-import { readEach } from '../../../instances/walk.js';
+import { readEachKey } from '../../../instances/walk.js';
 import { need } from '../../../model/grant.js';
 import { configService } from '../../../proto/quorate.js';
 import type { Calls } from '../../../server/calls.js';
@@ -43,7 +43,7 @@ export function overviewRoutes(calls: Calls, catalogs: SharedCatalog) {
         );
         const changes = newest(services).map(changeOf);
         call.after(newestDocuments.shownTo(rights), (keys) =>
-          readEach(call, keys, newestSummary, (documents) => {
+          readEachKey(call, keys, newestSummary, (documents) => {
             for (const document of documents) changes.push({ kind: 'document', ...document });
             call.reply({ revision, changes: newest(changes) });
           }),
