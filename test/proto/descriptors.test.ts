@@ -7,9 +7,11 @@ import descriptor from 'protobufjs/ext/descriptor/index.js';
 import { describe, expect, test } from 'vitest';
 import { DescriptorSet } from '../../src/proto/descriptor-set.js';
 import { pathOf, publicFiles } from '../../src/server/reflection.js';
+import { protoFiles } from '../compat/raw.js';
 import { missingTool, runTool } from '../support/tool.js';
 
 const files = path.join(import.meta.dirname, 'files');
+const protoDirectory = path.join(import.meta.dirname, '../../proto');
 const missing = missingTool('protoc', 'protobuf-compiler');
 if (missing !== undefined) console.warn(missing);
 
@@ -51,12 +53,19 @@ describe('everything that a .proto file may have', () => {
   });
 });
 
-describe.skipIf(missing !== undefined)('the public files', () => {
-  test('are as protoc understands them', async () => {
+describe('the public files', () => {
+  const set = new DescriptorSet(publicFiles, pathOf);
+  /** Every file of the package but the internal ones, and the listed ones that come from other packages. */
+  const onDisk = protoFiles(protoDirectory).filter((name) => !name.startsWith('quorate/internal/'));
+  const names = [...new Set([...onDisk, ...publicFiles])].sort();
+
+  test('are all served by reflection', () => {
+    expect(names.filter((name) => set.withImports(name) === undefined)).toEqual([]);
+  });
+
+  test.skipIf(missing !== undefined)('are as protoc understands them', async () => {
     const directory = await mkdtemp(path.join(tmpdir(), 'quorate-protoc-'));
     try {
-      const set = new DescriptorSet(publicFiles, pathOf);
-      const names = new Set([...publicFiles, 'quorate/v1/common.proto', 'etcd/mvcc.proto', 'etcd/auth.proto']);
       for (const name of names) {
         await mkdir(path.join(directory, path.dirname(name)), { recursive: true });
         await cp(pathOf(name), path.join(directory, name));
@@ -65,7 +74,7 @@ describe.skipIf(missing !== undefined)('the public files', () => {
       const args = [`-I${directory}`, '--include_imports', `--descriptor_set_out=${out}`, ...names];
       expect(await runTool('protoc', args)).toMatchObject({ code: 0 });
       const expected = byName(await readFile(out));
-      expect([...expected.keys()].sort()).toEqual([...names].sort());
+      expect([...expected.keys()].sort()).toEqual(names);
       for (const [name, file] of expected) expect(descriptorOf(set, name)).toEqual(file);
     } finally {
       await rm(directory, { recursive: true, force: true });

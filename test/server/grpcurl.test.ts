@@ -1,5 +1,7 @@
 /** grpcurl, which knows nothing of the API but what reflection tells it. */
+import { loadSync } from '@grpc/proto-loader';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { pathOf, publicFiles } from '../../src/server/reflection.js';
 import { missingTool, runTool } from '../support/tool.js';
 import { type Api, startApi } from './api-client.js';
 
@@ -27,14 +29,16 @@ describe.skipIf(missing !== undefined)('grpcurl', () => {
 
   test('lists and describes every service, and what it takes', async () => {
     const services = (await grpcurl([], 'list')).trim().split('\n');
-    expect(services).toHaveLength(15);
+    const files = loadSync(publicFiles.map(pathOf), { includeDirs: [pathOf('.')] });
+    const declared = Object.entries(files).flatMap(([name, definition]) => ('format' in definition ? [] : name));
+    expect(services.sort()).toEqual(declared.sort());
     const described = await grpcurl([], 'describe');
     for (const service of services) expect(described).toContain(`${service} is a service:`);
     const requests = Array.from(
       described.matchAll(/is a service:[^(]*\( (?:stream )?\.([\w.]+) \)/g),
       ([, name]) => name ?? '',
     );
-    expect(requests).toHaveLength(15);
+    expect(requests).toHaveLength(services.length);
     for (const request of requests)
       expect(await grpcurl([], 'describe', request)).toContain(`${request} is a message:`);
   });
