@@ -82,7 +82,7 @@ export class Member {
     });
     // Whoever waits for the member hears of it; nobody may be waiting yet.
     this.failure.catch(() => {});
-    // Whatever no handler expected is a bug: stop rather than go on in a state that nobody thought of.
+    // An exception that no error boundary (base/faults.ts) has caught may have left any state inconsistent, so the member stops.
     process.on('uncaughtException', (error) => this.fail(error));
     process.on('unhandledRejection', (reason) => this.fail(reason));
   }
@@ -149,8 +149,8 @@ export class Member {
     const ticker = new Ticker(tickMs, heartbeatTicks, performance.now());
     const ticks = setInterval(() => {
       for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
-      if (releaseGuard.isDue && !api.calls.stopping) releaseGuard.round().catch(this.fail);
-      if (schedule.isDue && !api.calls.stopping) schedule.round().catch(this.fail);
+      if (releaseGuard.isDue && !api.calls.stopping) void releaseGuard.round();
+      if (schedule.isDue && !api.calls.stopping) void schedule.round();
       const latest = replica.machine.originState(identity.memberId)?.incarnation ?? 0;
       if (latest > stored.incarnation) this.fail(superseded(self, latest));
     }, tickMs);

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { QuorateError } from '../base/errors.js';
+import type { Boundary } from '../base/faults.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { Serial } from '../base/serial.js';
@@ -33,6 +34,7 @@ export class Audit {
   private readonly writer: AuditWriter;
   private readonly heads: Heads;
   private readonly readers = new Serial();
+  private readonly boundary: Boundary;
   private timer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -40,6 +42,7 @@ export class Audit {
     private readonly log: Log,
     readonly settings = off,
   ) {
+    this.boundary = replica.faults.boundary('audit', log);
     this.directory = new AuditDirectory(settings);
     this.writer = new AuditWriter(this.directory, () => void this.commit());
     this.lines = new LineBuffer(this.writer, this.actor({ via: 'member' }), log);
@@ -88,7 +91,7 @@ export class Audit {
     // Without a leader yet, the first minute does it.
     this.heads.commit().catch(() => {});
     this.timer = setInterval(() => {
-      this.refusals.endMinute();
+      this.boundary.retry('summarizing denied requests', () => this.refusals.endMinute());
       void this.commit();
     }, minuteMs).unref();
   }
@@ -112,14 +115,19 @@ export class Audit {
 
   private async commit(): Promise<void> {
     if (this.settings.mode === 'off') return;
-    await this.heads.commit().catch((error: unknown) => {
-      if (error instanceof QuorateError && error.reason === 'MEMBER_STOPPING') return;
-      this.log.warn(
-        { why: String(error) },
-        'the head of the audit is not committed; its newest lines are not protected yet',
-      );
-    });
+    await this.boundary.round('committing the head', () => this.heads.commit().catch(this.onCommitFailed));
   }
+
+  /** A lost quorum or a failing disk is worth a warning. Anything else is a bug, and is thrown on. */
+  private readonly onCommitFailed = (error: unknown): void => {
+    const isExpected = error instanceof QuorateError || (error instanceof Error && 'syscall' in error);
+    if (!isExpected) throw error;
+    if (error instanceof QuorateError && error.reason === 'MEMBER_STOPPING') return;
+    this.log.warn(
+      { why: String(error) },
+      'the head of the audit is not committed; its newest lines are not protected yet',
+    );
+  };
 
   private async read<T>(step: () => Promise<T>): Promise<T> {
     if (this.readers.size >= limits.auditReaders)

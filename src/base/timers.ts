@@ -15,6 +15,12 @@ export function setLongTimeout(callback: () => void, ms: number): Timer {
   return new LongTimeout(callback, ms);
 }
 
+/** Runs the callback after a delay, without keeping the process alive. Returns a function that cancels it. */
+export function afterUnref(ms: number, callback: () => void): () => void {
+  const timer = setLongTimeout(callback, ms).unref();
+  return () => timer.cancel();
+}
+
 class LongTimeout implements Timer {
   private timeout: NodeJS.Timeout;
 

@@ -2,8 +2,10 @@
  * The leader says when the time of a proposal has come, by the wall clocks of most voters. Not by its own: one wrong clock would publish. Nor by the cluster
  * clock, which stands still without writes or a quorum.
  */
+
 import { actionsOf } from '../audit/actions.js';
 import type { Audit } from '../audit/audit.js';
+import type { Boundary } from '../base/faults.js';
 import { MEMBER } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
@@ -14,7 +16,7 @@ import type { Proposal } from '../model/proposal.js';
 import type { Replica } from '../replica/types.js';
 
 export interface ProposalScheduleOptions {
-  readonly replica: Pick<Replica, 'machine' | 'members' | 'submit' | 'leadsSinceMs'>;
+  readonly replica: Pick<Replica, 'machine' | 'members' | 'submit' | 'leadsSinceMs' | 'faults'>;
   readonly audit: Pick<Audit, 'note'>;
   readonly log: Log;
   /** What each member that answers has on its wall clock, by name. */
@@ -29,22 +31,22 @@ const duePerRound = 100;
 export class ProposalSchedule {
   private reading = { wallMs: 0, takenAt: Number.NEGATIVE_INFINITY };
   private dueAt = 0;
+  private readonly boundary: Boundary;
 
-  constructor(private readonly options: ProposalScheduleOptions) {}
+  constructor(private readonly options: ProposalScheduleOptions) {
+    this.boundary = options.replica.faults.boundary('scheduled-proposals');
+  }
 
   get isDue(): boolean {
     const { machine, leadsSinceMs } = this.options.replica;
     return machine.proposals.hasTimed && leadsSinceMs !== undefined && performance.now() >= this.dueAt;
   }
 
-  /** What fails is tried again in the next one. */
+  /** Never rejects. Whatever fails is retried in a later round. */
   async round(): Promise<void> {
     this.dueAt = Number.POSITIVE_INFINITY;
-    try {
-      if (this.needsClocks()) await this.announceAll();
-    } finally {
-      this.dueAt = performance.now() + pauseMs;
-    }
+    await this.boundary.round('finding due proposals', () => this.needsClocks() && this.announceAll());
+    this.dueAt = performance.now() + pauseMs;
   }
 
   private needsClocks(): boolean {
@@ -60,8 +62,13 @@ export class ProposalSchedule {
     const { proposals } = this.options.replica.machine;
     const due = proposals.dueAt(wallMs).slice(0, duePerRound);
     // One by one: each may write as much as a publication.
-    for (const proposal of due.flatMap(({ id }) => proposals.get(id) ?? []))
-      if (!(await this.announce(proposal, wallMs))) return;
+    for (const proposal of due.flatMap(({ id }) => proposals.get(id) ?? [])) {
+      let isApplied = true;
+      await this.boundary.round(`proposal ${proposal.id}`, async () => {
+        isApplied = await this.announce(proposal, wallMs);
+      });
+      if (!isApplied) return;
+    }
   }
 
   /** The latest time that the clocks of more than half of the voters have reached; undefined: too few answer. */

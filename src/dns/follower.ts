@@ -14,6 +14,7 @@ const confirmMs = 5_000;
 const pauseMs = 500;
 
 export class RegistryFollower implements InstanceSubscriber {
+  readonly task = 'dns';
   private readonly all: Directory;
   readonly consul: ConsulDirectory;
   private complete = false;

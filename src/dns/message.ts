@@ -26,6 +26,12 @@ export function answerTo(message: Buffer, way: Way, knowledge: Knowledge): Buffe
   return written(query, replyOf(query, knowledge, most), most);
 }
 
+/** SERVFAIL, for a query that could not be answered. Resolvers then try another member. */
+export function failureAnswer(message: Buffer): Buffer | undefined {
+  const query = readQuery(message);
+  return query && written(query, failed(Rcode.SERVFAIL), plainUdpBytes);
+}
+
 /** The answer says that there is no such name. */
 export function isNameError(answer: Buffer): boolean {
   return (answer.readUInt16BE(2) & 0xf) === Rcode.NXDOMAIN;

@@ -13,6 +13,7 @@ import { plainAddress } from '../auth/origin.js';
 import type { Address } from '../base/address.js';
 import { formatAddress, parseAddress } from '../base/address.js';
 import { decodeJson } from '../base/bytes.js';
+import type { Boundary } from '../base/faults.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { portError } from '../base/port-error.js';
@@ -27,7 +28,7 @@ import { ReadFilter } from '../model/read-filter.js';
 import type { Replica } from '../replica/types.js';
 import type { Host } from './endpoints.js';
 import { RegistryFollower } from './follower.js';
-import { answerTo, isNameError, type Way } from './message.js';
+import { answerTo, failureAnswer, isNameError, type Way } from './message.js';
 import { type NameServer, nameServerHosts } from './name-servers.js';
 import { TcpConversation } from './tcp.js';
 import { answerDatagrams } from './udp.js';
@@ -57,6 +58,7 @@ export interface DnsServerOptions {
 
 export class DnsServer {
   private readonly follower: RegistryFollower;
+  private readonly boundary: Boundary;
   private readonly tcp: Server;
   private udp: Socket | undefined;
   /** Name servers while the members are these. */
@@ -66,6 +68,7 @@ export class DnsServer {
   constructor(private readonly options: DnsServerOptions) {
     const { replica, instances = new InstanceMirror(replica), connections = Connections.unbounded() } = options;
     this.follower = new RegistryFollower(replica, instances, options.namespace, options.consul.namespace);
+    this.boundary = replica.faults.boundary('dns', options.log);
     this.tcp = createServer((socket) => {
       const connection = new SerialConnection(connections.enter(socket), () => void socket.destroy());
       const conversation = new TcpConversation(socket, (query) => {
@@ -116,6 +119,16 @@ export class DnsServer {
   }
 
   private answer(query: Buffer, way: Way, from: string | undefined): Buffer | undefined {
+    let answer: Buffer | undefined;
+    const attempt = (respond: () => Buffer | undefined): boolean =>
+      this.boundary.guard('a query', () => {
+        answer = respond();
+      });
+    if (!attempt(() => this.resolve(query, way, from))) attempt(() => failureAnswer(query));
+    return answer;
+  }
+
+  private resolve(query: Buffer, way: Way, from: string | undefined): Buffer | undefined {
     const { ttlSeconds, random, replica, anonymous, audit } = this.options;
     const filter = new ReadFilter(replica.machine.auth.dnsRights);
     const answer = answerTo(query, way, {

@@ -18,6 +18,7 @@ export interface CatalogueListener {
 const checksField = Buffer.from('"checks":');
 
 export class Catalogue implements InstanceSubscriber {
+  readonly task = 'health-checks';
   private readonly checked = new Set<Key>();
   /** Checks of services for all their instances, by prefix of the instances' keys. */
   private readonly ofServices = new Map<Key, readonly HealthCheck[]>();

@@ -1,20 +1,25 @@
 /** Runs one check of one instance over and over. */
+import type { Boundary } from '../base/faults.js';
 import type { Check } from './check.js';
 import type { Clock } from './clock.js';
 import type { Gate } from './gate.js';
-import { failed, type Probe, type ProbeResult } from './probe.js';
+import { failed, type Guard, type Probe, type ProbeResult } from './probe.js';
 
 /** So much of an interval is left out by chance, so that checks that began together do not stay together. */
 const jitter = 0.1;
 /** A timer that is so late has met a member that stood still: what the instance answered meanwhile may lie unread. */
 const lateMs = 100;
 const graceMs = 200;
+const crashed = failed('the probe ended with an internal error; see the log of the member');
 
 export interface CheckLoopOptions {
   readonly check: Check;
   readonly probe: Probe;
   readonly clock: Clock;
   readonly gate: Gate;
+  /** An exception fails one probe, and is reported under the subject's name. */
+  readonly boundary: Boundary;
+  readonly subject: string;
   readonly onResult: (result: ProbeResult) => void;
 }
 
@@ -40,7 +45,9 @@ export class CheckLoop {
   stop(): void {
     if (this.stopped) return;
     this.stopped = true;
-    this.cancel();
+    const { boundary, subject } = this.options;
+    boundary.clear(subject);
+    boundary.guard(subject, this.cancel);
     if (this.probing) this.options.gate.leave();
     this.options.probe.close();
   }
@@ -55,34 +62,54 @@ export class CheckLoop {
   };
 
   private attempt(): void {
-    const { check, clock, probe } = this.options;
+    const { check, clock, probe, boundary, subject } = this.options;
     const begin = clock.now();
-    this.probing = true;
-    const abort = probe.run((result) => {
+    let isOver = false;
+    let abort = (): void => {};
+    let stopTimer = (): void => {};
+    const finish = (result: ProbeResult): void => {
+      if (isOver) return;
+      isOver = true;
       stopTimer();
+      if (result !== crashed) boundary.clear(subject);
       this.onDone(begin, result);
-    });
-    const giveUp = () => {
-      abort();
-      this.onDone(begin, failed(`no answer within ${check.timeoutMs} ms`));
     };
-    let stopTimer = clock.after(check.timeoutMs, () => {
-      if (clock.now() - begin < check.timeoutMs + lateMs) giveUp();
-      else stopTimer = clock.after(graceMs, giveUp);
-    });
+    const giveUp = (result: ProbeResult): void => {
+      boundary.guard(subject, abort);
+      finish(result);
+    };
+    const guard: Guard =
+      (listener) =>
+      (...args) => {
+        if (boundary.guard(subject, () => listener(...args)) || isOver) return;
+        giveUp(crashed);
+      };
+    const timeOut = (): void => giveUp(failed(`no answer within ${check.timeoutMs} ms`));
+    this.probing = true;
     this.cancel = () => {
+      isOver = true;
       stopTimer();
       abort();
     };
+    const started = boundary.guard(subject, () => {
+      abort = probe.run(finish, guard);
+    });
+    // A probe that cannot start fails in a later turn, or the gate would start all waiting probes in one recursion.
+    stopTimer = started
+      ? clock.after(check.timeoutMs, () => {
+          if (clock.now() - begin < check.timeoutMs + lateMs) timeOut();
+          else stopTimer = clock.after(graceMs, timeOut);
+        })
+      : clock.after(0, () => finish(crashed));
   }
 
   private onDone(begin: number, result: ProbeResult): void {
-    const { check, clock, gate, onResult } = this.options;
+    const { check, clock, gate, onResult, boundary, subject } = this.options;
     this.probing = false;
     this.cancel = () => {};
     const pause = check.intervalMs * (1 - jitter * clock.random()) - (clock.now() - begin);
     this.cancel = clock.after(Math.max(0, pause), this.wait);
     gate.leave();
-    onResult(result);
+    boundary.guard(subject, () => onResult(result));
   }
 }

@@ -1,4 +1,5 @@
 /** One instance that this member checks: its checks, what they have found, and what of it the cluster knows. */
+import type { Boundary } from '../base/faults.js';
 import { type Check, describeCheck } from './check.js';
 import { CheckLoop } from './check-loop.js';
 import type { Clock } from './clock.js';
@@ -12,6 +13,9 @@ export interface CheckedInstanceOptions {
   readonly known: Verdict;
   readonly clock: Clock;
   readonly gate: Gate;
+  readonly boundary: Boundary;
+  /** Names the instance in the log. */
+  readonly key: string;
   readonly openProbe: (check: Check) => Probe;
   /**
    * Tells the cluster, which is to be followed by onKnown() if it takes effect, and in any case by a call of `done`.
@@ -90,9 +94,10 @@ export class CheckedInstance {
   }
 
   private examination(check: Check): Examination {
-    const { clock, gate, openProbe } = this.options;
+    const { clock, gate, openProbe, boundary, key } = this.options;
+    const subject = `${key}, ${describeCheck(check)}`;
     const onResult = (result: ProbeResult) => this.onResult(examination, result);
-    const loop = new CheckLoop({ check, probe: openProbe(check), clock, gate, onResult });
+    const loop = new CheckLoop({ check, probe: openProbe(check), clock, gate, boundary, subject, onResult });
     const examination: Examination = { check, loop, tally: new Tally(check, this.known), failure: '' };
     return examination;
   }

@@ -2,6 +2,7 @@
  * The health checks that this member runs. Every member knows of all checks; each is run by one of the members that are alive, found by hashing, and
  * only while it hears from a leader. Nothing but changes of health goes through the log.
  */
+import type { Boundary } from '../base/faults.js';
 import type { Key, LeaseId, MemberId } from '../base/ids.js';
 import { MEMBER } from '../base/ids.js';
 import { limits } from '../base/limits.js';
@@ -24,7 +25,7 @@ import type { Verdict } from './tally.js';
 const complainMs = 60_000;
 
 export interface HealthChecksOptions {
-  readonly replica: Pick<Replica, 'memberId' | 'members' | 'machine' | 'hub' | 'status' | 'submit'>;
+  readonly replica: Pick<Replica, 'memberId' | 'members' | 'machine' | 'hub' | 'status' | 'submit' | 'faults'>;
   /** That of the member; by default one of its own. */
   readonly instances?: InstanceMirror;
   /** Whether this member can reach another one. */
@@ -54,6 +55,7 @@ export class HealthChecks implements CatalogueListener {
   private readonly subjects = new Map<Key, Subject>();
   private readonly clock: Clock;
   private readonly gate: Gate;
+  private readonly boundary: Boundary;
   /** What checks find out must not wait for clients. */
   private readonly queue = new CommandQueue(true);
   private readonly catalogue: Catalogue;
@@ -64,7 +66,8 @@ export class HealthChecks implements CatalogueListener {
     this.clock = options.clock ?? systemClock;
     this.gate = new Gate(options.probes ?? limits.healthProbesAtOnce);
     const { replica, isConnected } = options;
-    this.shares = new Shares({ replica, isConnected, clock: this.clock });
+    this.boundary = replica.faults.boundary('health-checks');
+    this.shares = new Shares({ replica, isConnected, clock: this.clock, boundary: this.boundary });
     const { instances = new InstanceMirror(replica, (callback) => this.clock.after(0, callback)) } = options;
     this.catalogue = new Catalogue(instances, this);
   }
@@ -120,12 +123,14 @@ export class HealthChecks implements CatalogueListener {
   }
 
   private begin(subject: Subject): void {
-    const { clock, gate, options } = this;
+    const { clock, gate, boundary, options } = this;
     subject.checked = new CheckedInstance({
       checks: subject.checks,
       known: verdictOf(subject.instance),
       clock,
       gate,
+      boundary,
+      key: subject.key,
       openProbe: options.openProbe ?? openProbe,
       report: (verdict, reason, done) => this.report(subject.instance, verdict, reason, done),
       onUnable: (check, why) => this.complain(check, why),

@@ -7,12 +7,18 @@ export type ProbeResult =
   /** This member could not look: that says nothing about the instance. */
   | { readonly kind: 'unable'; readonly why: string };
 
+/** Wraps an event listener so that an exception in it fails the probe, not the process. */
+export type Guard = <Args extends unknown[]>(listener: (...args: Args) => void) => (...args: Args) => void;
+
+export const unguarded: Guard = (listener) => listener;
+
 export interface Probe {
   /**
    * Looks once whether the instance works; the time limit is the caller's. Calls `done` exactly once, in a later turn, unless it was aborted.
+   * @param guard must wrap every listener that the probe adds to a socket or request
    * @returns what aborts it
    */
-  run(done: (result: ProbeResult) => void): () => void;
+  run(done: (result: ProbeResult) => void, guard?: Guard): () => void;
   /** Closes what is kept between two probes. */
   close(): void;
 }

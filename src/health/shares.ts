@@ -2,6 +2,7 @@
  * Shares work out among the members. Each piece is done by one of those that are alive, found by hashing, and only while that one hears from a leader; when it
  * goes, another takes over.
  */
+import type { Boundary } from '../base/faults.js';
 import { fnv1a } from '../base/hash.js';
 import type { MemberId } from '../base/ids.js';
 import type { Replica } from '../replica/types.js';
@@ -22,6 +23,7 @@ export interface Work {
 }
 
 interface Piece {
+  readonly name: string;
   readonly hash: number;
   readonly work: Work;
   isOwn: boolean;
@@ -32,6 +34,8 @@ export interface SharesOptions {
   /** Whether this member can reach another one. */
   readonly isConnected: (member: MemberId) => boolean;
   readonly clock: Clock;
+  /** Work that fails to begin is begun again with backoff. */
+  readonly boundary: Boundary;
 }
 
 export class Shares {
@@ -58,7 +62,7 @@ export class Shares {
 
   /** @param name the same on all members */
   add(name: string, work: Work): void {
-    const piece = { hash: fnv1a(name), work, isOwn: false };
+    const piece = { name, hash: fnv1a(name), work, isOwn: false };
     this.pieces.set(name, piece);
     if (!this.stopTimer) this.lookAround();
     this.settle(piece);
@@ -68,7 +72,7 @@ export class Shares {
   delete(name: string): void {
     const piece = this.pieces.get(name);
     this.pieces.delete(name);
-    if (piece?.isOwn) piece.work.end();
+    if (piece?.isOwn) this.end(piece);
   }
 
   /** Ends all work: the others take over when they see that this member is gone. */
@@ -76,6 +80,7 @@ export class Shares {
     this.stopped = true;
     this.stopTimer?.();
     for (const name of [...this.pieces.keys()]) this.delete(name);
+    this.options.boundary.clearAll();
   }
 
   /** Finds out who shares the work; ends by itself when there is none. */
@@ -83,13 +88,17 @@ export class Shares {
     this.stopTimer = undefined;
     if (this.pieces.size === 0 || this.stopped) return;
     this.stopTimer = this.options.clock.after(lookAroundMs, this.lookAround);
+    void this.options.boundary.round('assigning checks to members', () => this.updateOwners());
+  };
+
+  private updateOwners(): void {
     const owners = this.alive();
     if (owners.length === this.owners.length && owners.every((id, i) => id === this.owners[i])) return;
     this.owners = owners;
     const sweeping = this.sweep !== undefined;
     this.sweep = this.pieces.values();
     if (!sweeping) this.sweepOn();
-  };
+  }
 
   /** Voters that this member believes alive, itself among them; none while it cannot tell the cluster anything. */
   private alive(): readonly MemberId[] {
@@ -121,7 +130,23 @@ export class Shares {
     const isOwn = ownerOf(piece.hash, this.owners) === this.options.replica.memberId;
     if (isOwn === piece.isOwn) return;
     piece.isOwn = isOwn;
-    if (isOwn) piece.work.begin();
-    else piece.work.end();
+    if (isOwn) this.begin(piece);
+    else this.end(piece);
+  }
+
+  private begin({ name, work }: Piece): void {
+    this.options.boundary.retry(name, () => {
+      try {
+        work.begin();
+      } catch (error) {
+        work.end();
+        throw error;
+      }
+    });
+  }
+
+  private end({ name, work }: Piece): void {
+    this.options.boundary.clear(name);
+    this.options.boundary.guard(name, () => work.end());
   }
 }

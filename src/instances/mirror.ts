@@ -2,6 +2,7 @@
  * The instances of all services, and their settings, as this member's applied state goes on: one watch and one reader for everybody who follows them. It keeps
  * which instances there are; what they are is kept by those who need it, as far as they need it.
  */
+import type { Boundary, Faults, TaskName } from '../base/faults.js';
 import type { Key, Revision } from '../base/ids.js';
 import { prefixRange } from '../base/ranges.js';
 import type { Machine } from '../machine/machine.js';
@@ -16,8 +17,13 @@ export interface Newest {
   readonly revision: number;
 }
 
-/** Hears of each change, and first of everything that there is. May hear of the same thing again. */
+/**
+ * Hears of each change, and first of everything that there is. May hear of the same thing again.
+ * If it throws on a record, that record is withdrawn from this subscriber alone and offered again with backoff.
+ */
 export interface InstanceSubscriber {
+  /** Its exceptions are reported under this name. */
+  readonly task: TaskName;
   /** There is an instance, or it is another one now. */
   onInstance(version: KeyVersion, newest: Newest): void;
   /** It is no longer there. */
@@ -42,14 +48,14 @@ interface Known {
 interface Reading {
   readonly pages: KeyPages;
   readonly subscribers: readonly InstanceSubscriber[];
-  readonly tell: (version: KeyVersion) => void;
   readonly done: () => void;
 }
 
 export class InstanceMirror implements WatchSink {
   readonly isOwn = true;
   private watcher: Watcher | undefined;
-  private readonly subscribers = new Set<InstanceSubscriber>();
+  private readonly subscribers = new Map<InstanceSubscriber, Boundary>();
+  private readonly boundary: Boundary;
   private readonly known = new Map<Key, Known>();
   private readings: Reading[] = [];
   private reads = false;
@@ -57,9 +63,11 @@ export class InstanceMirror implements WatchSink {
 
   /** @param defer runs the callback in a later turn of the event loop */
   constructor(
-    private readonly replica: { readonly machine: Machine; readonly hub: WatchHub },
+    private readonly replica: { readonly machine: Machine; readonly hub: WatchHub; readonly faults: Faults },
     private readonly defer: (callback: () => void) => void = setImmediate,
-  ) {}
+  ) {
+    this.boundary = replica.faults.boundary('instance-mirror');
+  }
 
   /** All subscribers have heard of everything up to here. */
   get revision(): number {
@@ -68,10 +76,12 @@ export class InstanceMirror implements WatchSink {
 
   /** It hears of everything over the next turns. Returns what ends that. */
   subscribe(subscriber: InstanceSubscriber): () => void {
-    this.subscribers.add(subscriber);
+    const boundary = this.replica.faults.boundary(subscriber.task);
+    this.subscribers.set(subscriber, boundary);
     if (!this.watcher) this.watch();
     this.read([settings, registrySpan], subscriber);
     return () => {
+      boundary.clearAll();
       if (!this.subscribers.delete(subscriber) || this.subscribers.size > 0) return;
       this.watcher?.cancel();
       this.watcher = undefined;
@@ -90,7 +100,7 @@ export class InstanceMirror implements WatchSink {
   }
 
   onChanges(_revision: number, changes: readonly Change[]): boolean {
-    for (const { current } of changes) this.onVersion(current, this.subscribers);
+    for (const { current } of changes) this.onVersion(current, this.subscribers.keys());
     return true;
   }
 
@@ -99,10 +109,10 @@ export class InstanceMirror implements WatchSink {
     this.watch();
     this.readings = [];
     this.round++;
-    const all = [...this.subscribers];
+    const all = [...this.subscribers.keys()];
     this.begin([settings, registrySpan], all, () => {
       for (const [key, { round }] of this.known) if (round !== this.round) this.forget(key);
-      for (const subscriber of all) subscriber.onComplete?.();
+      for (const subscriber of all) this.complete(subscriber);
     });
   }
 
@@ -114,7 +124,8 @@ export class InstanceMirror implements WatchSink {
   private onVersion(version: KeyVersion, subscribers: Iterable<InstanceSubscriber>): void {
     const { key, modRevision: revision, deleted } = version;
     if (key.startsWith(SERVICE_ROOT)) {
-      for (const subscriber of subscribers) subscriber.onSettings?.(version);
+      for (const subscriber of subscribers)
+        this.subscribers.get(subscriber)?.retry(key, () => subscriber.onSettings?.(version));
       return;
     }
     const before = this.known.get(key);
@@ -128,32 +139,46 @@ export class InstanceMirror implements WatchSink {
     if (!before) this.known.set(key, known);
     known.revision = revision;
     known.round = this.round;
-    for (const subscriber of subscribers) subscriber.onInstance(version, known);
+    for (const subscriber of subscribers) this.deliver(subscriber, version, known);
+  }
+
+  private deliver(subscriber: InstanceSubscriber, version: KeyVersion, known: Known): void {
+    const { key } = version;
+    this.subscribers.get(subscriber)?.retry(key, () => {
+      try {
+        subscriber.onInstance(version, known);
+      } catch (error) {
+        // Otherwise it would go on serving the previous version.
+        subscriber.onGone(key);
+        throw error;
+      }
+    });
   }
 
   private forget(key: Key): void {
-    if (this.known.delete(key)) for (const subscriber of this.subscribers) subscriber.onGone(key);
+    if (!this.known.delete(key)) return;
+    for (const [subscriber, boundary] of this.subscribers) boundary.retry(key, () => subscriber.onGone(key));
+  }
+
+  private complete(subscriber: InstanceSubscriber): void {
+    this.subscribers.get(subscriber)?.retry('initial load', () => subscriber.onComplete?.());
   }
 
   private read(spans: readonly Span[], subscriber: InstanceSubscriber): void {
-    this.begin(spans, [subscriber], () => subscriber.onComplete?.());
+    this.begin(spans, [subscriber], () => this.complete(subscriber));
   }
 
   private begin(spans: readonly Span[], subscribers: readonly InstanceSubscriber[], done: () => void): void {
     const pages = new KeyPages(spans, currentRevision, page);
-    // One that is told may end another's subscription.
-    const tell = (version: KeyVersion): void =>
-      this.onVersion(
-        version,
-        subscribers.filter((subscriber) => this.subscribers.has(subscriber)),
-      );
-    this.readings.push({ pages, subscribers, tell, done });
+    this.readings.push({ pages, subscribers, done });
     if (this.reads) return;
     this.reads = true;
     this.defer(this.readOn);
   }
 
-  private readonly readOn = (): void => {
+  private readonly readOn = (): void => this.boundary.retry('reading instances', () => this.readPage());
+
+  private readPage(): void {
     const [reading] = this.readings;
     if (!reading || !this.watcher) {
       this.reads = false;
@@ -161,11 +186,11 @@ export class InstanceMirror implements WatchSink {
       return;
     }
     // Asked for anew each time: installing an image replaces the machine.
-    for (const version of reading.pages.next(this.replica.machine)) reading.tell(version);
+    for (const version of reading.pages.next(this.replica.machine)) this.onVersion(version, reading.subscribers);
     if (reading.pages.done) {
       this.readings.splice(this.readings.indexOf(reading), 1);
       reading.done();
     }
     this.defer(this.readOn);
-  };
+  }
 }

@@ -203,7 +203,7 @@ export class ClientPort {
       const probes = { address: options.probes, hosts, connections, serveMetrics: metrics };
       this.probes = new ProbePort(probes, this.calls, () => this.isServing());
     }
-    this.health = new HealthService(services, () => this.look());
+    this.health = new HealthService(services, () => this.look(), replica.faults.boundary('grpc-health'));
     this.health.addTo(this.server);
     addReflection(this.server);
     const security = new PortSecurity({ port: 'client', tls, log });

@@ -1,9 +1,12 @@
 /** The state of this member and the two ways in which it moves on: committed entries, and an image that takes its place. */
+
 import { ExitCode, FatalError } from '../base/errors.js';
+import type { Boundary, Faults } from '../base/faults.js';
 import type { Index, MemberId, Revision } from '../base/ids.js';
 import { KNOWN_LEVEL } from '../base/levels.js';
 import type { Machine } from '../machine/machine.js';
 import type { MachineMeta } from '../machine/types.js';
+import type { ZnodeEvent } from '../model/znode.js';
 import type { Entry, HardState, SnapshotMeta } from '../raft/types.js';
 import { tooOld } from '../transport/handshake.js';
 import type { IncomingSnapshot } from '../transport/transport.js';
@@ -30,6 +33,7 @@ export interface ApplierParts {
   readonly proposals: Proposals;
   readonly trimmer: Trimmer;
   readonly stages: Stages;
+  readonly faults: Faults;
 }
 
 export class Applier {
@@ -45,6 +49,7 @@ export class Applier {
   /** In the order of their indexes. */
   private readonly awaitingStore: { readonly index: Index; readonly resolve: () => void }[] = [];
   private readonly installer: Installer;
+  private readonly watches: Boundary;
 
   constructor(
     private readonly options: ReplicaOptions,
@@ -55,10 +60,12 @@ export class Applier {
     this.machine = machine;
     this.meta = stored.machine;
     this.installer = new Installer(store, bounds.valueCacheBytes, log, boundsAt, options.mostBytes);
+    this.watches = parts.faults.boundary('watches');
     this.hub = createHub(
       options,
       () => this.machine,
       () => this.meta?.revision ?? (1 as Revision),
+      this.watches,
     );
   }
 
@@ -111,10 +118,18 @@ export class Applier {
     if (machine.auth.revision !== rights) this.onRightsChanged();
     if (applied.changes.length > 0) this.hub.publish(applied.changes, machine.revision);
     if (machine.compactedRevision !== compacted) this.hub.compacted(machine.compactedRevision);
-    for (const listener of this.znodeListeners) listener.onEvents(applied.znodeEvents);
+    for (const listener of this.znodeListeners) this.publishZnodeEvents(listener, applied.znodeEvents);
     const appliedAt = scheduler.now();
     for (const { sequence, outcome } of applied.outcomes) proposals.settle(sequence, outcome);
     stages.onApplied(begunAt, appliedAt, applied.outcomes.length > 0);
+  }
+
+  private publishZnodeEvents(listener: ZnodeListener, events: readonly ZnodeEvent[]): void {
+    if (!this.watches.guard('znode events', () => listener.onEvents(events))) this.dropZnodeEvents(listener);
+  }
+
+  private dropZnodeEvents(listener: ZnodeListener): void {
+    this.watches.guard('znode events', () => listener.onEventsLost());
   }
 
   private onRightsChanged(): void {
@@ -170,7 +185,7 @@ export class Applier {
     this.machine = machine;
     this.meta = stored.machine;
     trimmer.reset();
-    for (const listener of this.znodeListeners) listener.onEventsLost();
+    for (const listener of this.znodeListeners) this.dropZnodeEvents(listener);
     peers.setApplied(meta.membership);
     this.replacing = false;
     this.release(machine.appliedIndex);

@@ -1,4 +1,5 @@
 /** The watch hub of a replica: what it needs to know of the machine and the store. */
+import type { Boundary } from '../base/faults.js';
 import type { Revision } from '../base/ids.js';
 import type { Machine } from '../machine/machine.js';
 import { StoredHistory } from '../watch/history.js';
@@ -11,6 +12,7 @@ export function createHub(
   { store, bounds = replicaBounds, scheduler, log }: ReplicaOptions,
   machine: () => Machine,
   persistedRevision: () => Revision,
+  boundary: Boundary,
 ): Hub {
   const { revision, compactedRevision } = machine();
   return new Hub({
@@ -24,6 +26,7 @@ export function createHub(
     recentBytes: bounds.recentChangesBytes,
     persistedRevision,
     log,
+    onSinkError: (error) => boundary.report('a watch', error),
     now: () => scheduler.now(),
     defer: (callback) => scheduler.defer(callback),
     after: scheduler.after,

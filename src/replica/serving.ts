@@ -4,6 +4,7 @@
  */
 
 import { QuorateError } from '../base/errors.js';
+import type { Boundary, Faults } from '../base/faults.js';
 import { ANONYMOUS, type ClusterId, type MemberId, type Revision, type Term } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import type { Command } from '../machine/commands/all.js';
@@ -22,6 +23,7 @@ import { CommandQueue } from './command-queue.js';
 import { Contents } from './contents.js';
 import { corruptAlarms } from './corrupt-alarm.js';
 import { Drains } from './drains.js';
+import { createFaults } from './faults-setup.js';
 import { FirstContact } from './first-contact.js';
 import { Inquiries } from './inquiries.js';
 import { Leadership } from './leadership.js';
@@ -79,6 +81,9 @@ export abstract class ServingReplica implements Replica {
   protected readonly transfers: Transfers;
   protected readonly peers: Peers;
   readonly warnings: Alarms;
+  readonly faults: Faults;
+  /** Callers' callbacks run inside the loop, where an exception would stop the member. */
+  private readonly callbacks: Boundary;
   protected readonly quota: Quota;
   protected readonly contents: Contents;
   protected readonly retention: Retention | undefined;
@@ -106,6 +111,8 @@ export abstract class ServingReplica implements Replica {
     this.peers = new Peers(options, this.raftStatus.membership);
     const nameOf = (id: MemberId): string => this.peers.nameOf(id) || `member ${id.toString(16)}`;
     this.warnings = new Alarms(log, nameOf);
+    this.faults = createFaults(options, this.warnings);
+    this.callbacks = this.faults.boundary('requests');
     const wall = (): number => options.scheduler.wall();
     this.quota = new Quota(identity.memberId, { log, wall }, options.quotaBytes, this.warnings, nameOf);
     this.electionMs = options.electionTicks * options.tickMs;
@@ -145,7 +152,7 @@ export abstract class ServingReplica implements Replica {
       },
       onSynced: (startedAt) => this.stages.onSynced(startedAt),
     });
-    const { persister, peers, proposals, trimmer, stages } = this;
+    const { persister, peers, proposals, trimmer, stages, faults } = this;
     this.contents = new Contents(
       options,
       peers,
@@ -153,7 +160,7 @@ export abstract class ServingReplica implements Replica {
       persister,
       (differences) => this.warnings.set('corrupt', corruptAlarms(differences, nameOf)),
     );
-    this.applier = new Applier(options, machine, { persister, peers, proposals, trimmer, stages });
+    this.applier = new Applier(options, machine, { persister, peers, proposals, trimmer, stages, faults });
     this.hub = this.applier.hub;
   }
 
@@ -238,7 +245,7 @@ export abstract class ServingReplica implements Replica {
   }
 
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting {
-    const waiting = this.proposals.add(command, deadlineMs, done, queue);
+    const waiting = this.proposals.add(command, deadlineMs, this.callbacks.wrap('a write', done), queue);
     if (this.stopped) this.proposals.failAll(stopping());
     else this.schedule();
     return waiting;
@@ -248,7 +255,8 @@ export abstract class ServingReplica implements Replica {
     return this.recovery.isBehind(this.raftStatus, this.machine.appliedIndex);
   }
 
-  readBarrier(deadlineMs: number, done: ReadCallback): Waiting {
+  readBarrier(deadlineMs: number, callback: ReadCallback): Waiting {
+    const done = this.callbacks.wrap('a read', callback);
     const waiting = this.isBehind ? this.readSoon(deadlineMs, done) : this.reads.add(deadlineMs, done);
     if (this.stopped) this.reads.failAll(stopping());
     else this.schedule();
@@ -262,14 +270,14 @@ export abstract class ServingReplica implements Replica {
   }
 
   waitForRevision(revision: Revision, deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {
-    const waiting = this.reads.addForRevision(revision, deadlineMs, done);
+    const waiting = this.reads.addForRevision(revision, deadlineMs, this.callbacks.wrap('a read', done));
     if (this.stopped) this.reads.failAll(stopping());
     else this.reads.onApplied(this.machine.appliedIndex, this.machine.revision);
     return waiting;
   }
 
   awaitSubscribers(...[query, deadlineMs, done]: Parameters<Replica['awaitSubscribers']>): Waiting {
-    return this.drains.add(query, deadlineMs, done);
+    return this.drains.add(query, deadlineMs, this.callbacks.wrap('a drain', done));
   }
 
   status(): ReplicaStatus {

@@ -1,6 +1,7 @@
 /** What protocols see of a member. */
 
 import type { QuorateError } from '../base/errors.js';
+import type { Faults } from '../base/faults.js';
 import type { ClusterId, ClusterTime, Index, MemberId, Principal, Revision, Term } from '../base/ids.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
@@ -164,6 +165,8 @@ export interface Replica {
   status(): ReplicaStatus;
   /** Of all members, as far as this one has heard. */
   readonly alarms: readonly Alarm[];
+  /** Error boundaries for the code that runs around the replica. */
+  readonly faults: Faults;
   /** How much the data take, and may take. */
   readonly space: Space;
   /** A majority holds something else than this member: what it would answer is not what the cluster holds. */

@@ -3,6 +3,7 @@ import { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { Authenticator } from '../auth/authenticator.js';
 import { callerLimits } from '../base/caller-limits.js';
 import { FatalError, QuorateError } from '../base/errors.js';
+import type { Boundary } from '../base/faults.js';
 import type { Log } from '../base/log.js';
 import { DecodeError } from '../proto/decode-error.js';
 import type { Replica } from '../replica/types.js';
@@ -27,6 +28,9 @@ export class Calls {
   readonly queues = new CommandQueues();
   readonly longWork = new LongWork();
   readonly anonymous = new AnonymousCallers();
+  /** For code that handles a request outside any call. */
+  readonly requests: Boundary;
+  private readonly authorization: Boundary;
   private timer: NodeJS.Timeout | undefined;
   /** The time, near enough for the end of sessions. */
   tickedAtMs = Date.now();
@@ -34,14 +38,17 @@ export class Calls {
   constructor(
     readonly replica: Replica,
     readonly version: string,
-    private readonly log: Log,
+    log: Log,
     private readonly onFatal: (error: FatalError) => void,
     readonly authenticator = new Authenticator(replica),
     readonly audit = new Audit(replica, log),
     readonly keyring = new Keyring(replica),
     readonly counts = new CallCounts(),
     readonly limits = callerLimits(),
-  ) {}
+  ) {
+    this.requests = replica.faults.boundary('requests', log);
+    this.authorization = replica.faults.boundary('authorization', log);
+  }
 
   /** From now on streams follow the rights of their callers. */
   start(): void {
@@ -55,15 +62,26 @@ export class Calls {
     clearInterval(this.timer);
   }
 
+  /** Fails closed: a call whose permissions cannot be checked ends. */
   private readonly checkRights = (): void => {
-    for (const call of this.open.all()) call.checkRights();
+    for (const call of this.open.all())
+      if (!this.authorization.guard(call.path, () => call.checkRights()))
+        this.authorization.guard(call.path, () => call.stop(internalError()));
   };
 
   private tick(): void {
     const [before, now] = [this.tickedAtMs, Date.now()];
     this.tickedAtMs = now;
+    if (!this.authorization.guard('token expiry', () => this.expireTokens(before, now))) this.checkRights();
+    this.authorization.guard('anonymous callers', () => this.countAnonymous(before, now));
+  }
+
+  private expireTokens(before: number, now: number): void {
     const ended = this.replica.machine.auth.tokens.all(({ expiresAtMs }) => expiresAtMs > before && expiresAtMs <= now);
     if (ended.length > 0) this.checkRights();
+  }
+
+  private countAnonymous(before: number, now: number): void {
     this.anonymous.tick(now);
     if (Math.floor(now / recountMs) === Math.floor(before / recountMs)) return;
     for (const { isAnonymous, endsAtStop, origin, path } of this.open.all())
@@ -95,8 +113,8 @@ export class Calls {
       this.onFatal(thrown);
       return stoppingError();
     }
-    this.log.error({ err: thrown, path }, 'a handler failed; this is a bug');
-    return new QuorateError('BUG', 'the member failed to handle this call; its log says why');
+    this.requests.report(path, thrown);
+    return internalError();
   }
 }
 
@@ -113,6 +131,10 @@ export function differsError(): QuorateError {
     'MEMBER_DIFFERS',
     'this member holds something else than the majority (quorate status says what to do); another member of the cluster will answer',
   );
+}
+
+export function internalError(): QuorateError {
+  return new QuorateError('BUG', 'the member failed to handle this call; its log says why');
 }
 
 export function stoppingError(): QuorateError {

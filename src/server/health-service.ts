@@ -1,4 +1,5 @@
 import type { HealthImplementation } from 'grpc-health-check';
+import type { Boundary } from '../base/faults.js';
 import { load } from '../base/load.js';
 import type { GrpcServer } from '../grpc/server.js';
 import { addLater } from './later-services.js';
@@ -23,6 +24,7 @@ export class HealthService {
   constructor(
     private readonly services: readonly string[],
     private readonly look: () => Serving,
+    private readonly boundary: Boundary,
   ) {}
 
   addTo(server: GrpcServer): void {
@@ -41,7 +43,7 @@ export class HealthService {
 
   start(): void {
     this.check();
-    this.timer = setInterval(() => this.check(), checkEveryMs);
+    this.timer = setInterval(() => void this.boundary.round('serving status', () => this.check()), checkEveryMs);
     this.timer.unref();
   }
 

@@ -1,7 +1,9 @@
 /** The watch hub of a member: hands every applied change to the watchers that it concerns, and to no other. */
+
 import { assert } from '../base/assert.js';
 import type { Revision } from '../base/ids.js';
 import type { Log } from '../base/log.js';
+import { afterUnref } from '../base/timers.js';
 import type { Change, RevisionChanges } from '../machine/types.js';
 import { CatchUp, type CatchUpHost } from './catch-up.js';
 import { GroupIndex } from './group-index.js';
@@ -20,6 +22,8 @@ export interface HubOptions {
   /** Changes up to here can be read through `history`; later ones stay in memory whatever recentBytes says. */
   readonly persistedRevision: () => Revision;
   readonly log: Log;
+  /** Reports an exception that a sink has thrown. */
+  readonly onSinkError: (error: unknown) => void;
   /** Longest that handing out changes may hold the event loop, milliseconds. */
   readonly sliceMs?: number;
   /** Milliseconds of a clock that never goes back. */
@@ -53,6 +57,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
   private readonly catchUp: CatchUp;
   private readonly recentBytes: number;
   private readonly persistedRevision: () => Revision;
+  private readonly onSinkError: (error: unknown) => void;
   private busy = false;
   /** Watchers whose streams are full. */
   private fullWatchers = 0;
@@ -65,12 +70,13 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     this.compactedRevision = options.compactedRevision;
     this.history = options.history;
     this.log = options.log;
+    this.onSinkError = options.onSinkError;
     this.recentBytes = options.recentBytes;
     this.persistedRevision = options.persistedRevision;
     this.sliceMs = options.sliceMs ?? defaultSliceMs;
     this.now = options.now ?? (() => performance.now());
     this.defer = options.defer ?? ((callback) => void setImmediate(callback));
-    this.after = options.after ?? afterTimeout;
+    this.after = options.after ?? afterUnref;
     this.recent = new RecentChanges(options.revision);
     this.catchUp = new CatchUp(this, this.recent);
   }
@@ -187,7 +193,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     try {
       watcher.sink.onCompacted(this.compactedRevision);
     } catch (error) {
-      this.sinkFailed(watcher, error);
+      this.onSinkError(error);
     }
   }
 
@@ -244,13 +250,9 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
   }
 
   private sinkFailed(watcher: HubWatcher, error: unknown): void {
-    this.log.error({ err: error }, 'a watch failed and was ended');
-    watcher.cancel();
+    this.onSinkError(error);
+    // The member's own watches start over from the current state, as they do after a compaction.
+    if (watcher.sink.isOwn) this.compactedAway(watcher);
+    else watcher.cancel();
   }
-}
-
-function afterTimeout(milliseconds: number, callback: () => void): () => void {
-  const timer = setTimeout(callback, milliseconds);
-  timer.unref();
-  return () => clearTimeout(timer);
 }

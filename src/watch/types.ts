@@ -20,7 +20,7 @@ export interface WatchSink {
   onCompacted(compactedRevision: Revision): void;
   /** A watcher that was catching up has become live. Never called from inside watch() or resume(): look at `live` after those. */
   onLive?(): void;
-  /** Of the member itself: not counted among the watches of callers. */
+  /** Of the member itself: not counted among the watches of callers. If it throws, it gets onCompacted() and starts over. */
   readonly isOwn?: true;
 }
 

@@ -3,6 +3,7 @@ import type { Check } from '../../src/health/check.js';
 import { CheckedInstance } from '../../src/health/checked-instance.js';
 import { Gate } from '../../src/health/gate.js';
 import type { Verdict } from '../../src/health/tally.js';
+import { FakeReplica } from '../support/fake-replica.js';
 import { FakeClock } from './fake-clock.js';
 import { FakeProbe } from './fake-probe.js';
 
@@ -22,12 +23,14 @@ let probes: FakeProbe[];
 /** What was told to the cluster. */
 let told: string[];
 /** The cluster answers nothing when this is set. */
+let replica: FakeReplica;
 let deaf: boolean;
 let unable: number;
 
 beforeEach(() => {
   clock = new FakeClock();
   gate = new Gate(10);
+  replica = new FakeReplica();
   probes = [];
   told = [];
   deaf = false;
@@ -47,6 +50,8 @@ function begin(known: Verdict, checks: readonly Check[] = [check]): CheckedInsta
     known,
     clock,
     gate,
+    boundary: replica.faults.boundary('health-checks'),
+    key: 'web/a',
     openProbe: () => {
       const made = new FakeProbe(clock);
       probes.push(made);

@@ -35,6 +35,7 @@ class Member {
         memberId: id,
         members: replica.members,
         machine: replica.machine,
+        faults: replica.faults,
         hub: replica.hub,
         status: () => ({ ...replica.status(), leader: this.leader }),
         submit: (command, requestId, deadlineMs, done) => replica.submit(command, requestId, deadlineMs, done),

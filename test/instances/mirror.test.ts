@@ -8,6 +8,7 @@ import { deregister, register } from '../support/registered.js';
 
 /** What a subscriber knows by what it was told. */
 class Follower implements InstanceSubscriber {
+  readonly task = 'dns';
   readonly zones = new Map<Key, string>();
   told = 0;
   complete = 0;

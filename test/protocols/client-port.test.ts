@@ -173,7 +173,11 @@ describe('a call', () => {
       text: expect.not.stringContaining('a slip') as string,
     });
     expect(errors).toHaveLength(1);
-    expect(errors[0]?.fields).toMatchObject({ err: { message: 'a slip' }, path: configService.get.path });
+    expect(errors[0]?.fields).toMatchObject({
+      err: { message: 'a slip' },
+      task: 'requests',
+      subject: configService.get.path,
+    });
     await api.client.call(configService.put, document);
   });
 

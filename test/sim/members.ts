@@ -89,7 +89,13 @@ export class SimMember {
     this.clock = this.newClock();
     const say = (fields: Record<string, unknown>, message: string): void =>
       world.trace.note('says', id, `${message} ${JSON.stringify(fields, plain)}`);
-    this.log = { debug: () => {}, info: say, warn: say, error: say };
+    // An exception that an error boundary has caught is still a bug.
+    const error = (fields: Record<string, unknown>, message: string): void => {
+      say(fields, message);
+      if ('task' in fields && this.scope.alive)
+        world.violated('assertion', `member ${id}, ${fields.subject}: ${fields.err}`);
+    };
+    this.log = { debug: () => {}, info: say, warn: say, error };
   }
 
   get up(): boolean {

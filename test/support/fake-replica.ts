@@ -23,10 +23,11 @@ import type { Command } from '../../src/machine/commands/all.js';
 import { Machine } from '../../src/machine/machine.js';
 import type { Outcome, Request, Run, VersionRef, Write } from '../../src/machine/types.js';
 import type { KeyVersion } from '../../src/model/key-version.js';
-import type { Alarm } from '../../src/replica/alarms.js';
+import type { Alarm, AlarmKind } from '../../src/replica/alarms.js';
 import { decodeCommand } from '../../src/replica/command-codec.js';
 import type { CommandQueue } from '../../src/replica/command-queue.js';
 import { Drains } from '../../src/replica/drains.js';
+import { createFaults } from '../../src/replica/faults-setup.js';
 import { Inquiries } from '../../src/replica/inquiries.js';
 import { Quota, type Space } from '../../src/replica/quota.js';
 import { refuseUnlessKnown } from '../../src/replica/refusal.js';
@@ -141,8 +142,21 @@ export class FakeReplica implements Replica {
     this.memberId,
     { log: silentLog, wall: Date.now },
     undefined,
-    { set: (_kind, alarms) => this.raise(alarms) },
+    { set: (kind, alarms) => this.raise(kind, alarms) },
     (member) => `n${member}`,
+  );
+  /** Exceptions that error boundaries have caught and logged. */
+  readonly caught: Record<string, unknown>[] = [];
+  readonly faults = createFaults(
+    {
+      identity: this,
+      log: { ...silentLog, error: (fields) => void this.caught.push(fields) },
+      scheduler: { now: () => performance.now(), wall: Date.now },
+      onFatal: (error) => {
+        throw error;
+      },
+    },
+    { set: (kind, alarms) => this.raise(kind, alarms) },
   );
   private hasQuorum = true;
   private scheduled = false;
@@ -156,6 +170,7 @@ export class FakeReplica implements Replica {
   constructor({ recentBytes = 1 << 20 } = {}) {
     this.machine = new Machine({ reader: { read: (ref) => this.version(ref) }, cacheBytes: 1 << 20 });
     this.machine.finishLoad(undefined);
+    const watches = this.faults.boundary('watches');
     this.hub = new Hub({
       history: new StoredHistory({
         scan: (after, upTo, maxBytes) => Promise.resolve(this.scan(after, upTo, maxBytes)),
@@ -167,6 +182,7 @@ export class FakeReplica implements Replica {
       recentBytes,
       persistedRevision: () => this.machine.revision,
       log: silentLog,
+      onSinkError: (error) => watches.report('a watch', error),
     });
   }
 
@@ -187,8 +203,8 @@ export class FakeReplica implements Replica {
     this.schedule();
   }
 
-  private raise(alarms: readonly Alarm[]): void {
-    this.alarms = alarms;
+  raise(kind: AlarmKind, alarms: readonly Alarm[]): void {
+    this.alarms = [...this.alarms.filter((alarm) => alarm.kind !== kind), ...alarms];
   }
 
   /** What the data may take of this member's memory. */

@@ -84,6 +84,7 @@ export class Harness {
       recentBytes,
       persistedRevision: () => this.history.persisted,
       log,
+      onSinkError: (error) => void this.errors.push(String(error)),
       sliceMs,
       now: () => {
         this.clock += this.msPerLook;

@@ -156,14 +156,17 @@ export function statusTable(members: readonly MemberView[], hash: boolean): stri
   return table(header, rows);
 }
 
-/** What the leader says, who hears of everything first; without it, what anybody says. Of its snapshots only each member itself knows. */
+/** Only the affected member knows of these. */
+const localAlarms = new Set(['snapshot', 'fault', 'record']);
+
+/** The leader's alarms, since it hears of everything first, or every member's if there is no leader. */
 export function alarmsOf(members: readonly MemberView[]): AlarmView[] {
   const statuses = members.flatMap(({ status }) => status ?? []);
   const leader = statuses.find(({ role }) => role === 'LEADER');
   const alarms = new Map<string, AlarmView>();
   for (const status of statuses)
     for (const { kind, member, sinceMs, message } of status.alarms)
-      if (!leader || status === leader || kind === 'snapshot')
+      if (!leader || status === leader || localAlarms.has(kind))
         alarms.set(`${kind} ${member}`, { kind, member, since: new Date(sinceMs).toISOString(), message });
   return [...alarms.values()];
 }

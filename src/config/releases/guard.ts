@@ -1,5 +1,7 @@
 /** The leader's part in running releases: it counts their consumers and proposes the numbers. What follows from them is the machine's to decide. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Boundary } from '../../base/faults.js';
 import { MEMBER } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { JUDGED_GAP_MS } from '../../machine/bounds.js';
@@ -14,7 +16,7 @@ import { Tally } from './evidence.js';
 import { limitOfStep } from './plan.js';
 
 export interface ReleaseGuardOptions {
-  readonly replica: Pick<Replica, 'machine' | 'submit' | 'leadsSinceMs'>;
+  readonly replica: Pick<Replica, 'machine' | 'submit' | 'leadsSinceMs' | 'faults'>;
   readonly census: Census;
   /** Milliseconds of a clock that never goes back, and since 1970. */
   readonly clock: { now(): number; wall(): number };
@@ -32,10 +34,12 @@ export class ReleaseGuard {
   /** A bad release may be what overloads the cluster. */
   private readonly queue = new CommandQueue(true);
   private readonly times: NonNullable<ReleaseGuardOptions['times']>;
+  private readonly boundary: Boundary;
   private dueAt = 0;
 
   constructor(private readonly options: ReleaseGuardOptions) {
     this.times = options.times ?? limits;
+    this.boundary = options.replica.faults.boundary('canary-analysis');
   }
 
   get isDue(): boolean {
@@ -43,19 +47,21 @@ export class ReleaseGuard {
     return replica.machine.releases.openCount > 0 && replica.leadsSinceMs !== undefined && clock.now() >= this.dueAt;
   }
 
-  /** Looks at every running release once. */
+  /** Analyses every running release once. Never rejects, and fails closed: a release that cannot be analysed does not advance. */
   async round(): Promise<void> {
-    const { replica, clock } = this.options;
     this.dueAt = Number.POSITIVE_INFINITY;
-    const waiting = replica.machine.releases.open().filter(({ state }) => state === 'RUNNING');
+    await this.boundary.round('listing releases', () => this.lookAtAll());
+    this.dueAt = this.options.clock.now() + this.times.judgeEveryMs;
+  }
+
+  private async lookAtAll(): Promise<void> {
+    const running = this.options.replica.machine.releases.open().filter(({ state }) => state === 'RUNNING');
+    const waiting = running.values();
     const work = async (): Promise<void> => {
-      for (let release = waiting.shift(); release; release = waiting.shift()) await this.look(release);
+      for (const release of waiting)
+        await this.boundary.round(`release ${release.id} of ${release.namespace}`, () => this.look(release));
     };
-    try {
-      await Promise.all(Array.from({ length: releasesAtOnce }, work));
-    } finally {
-      this.dueAt = clock.now() + this.times.judgeEveryMs;
-    }
+    await Promise.all(Array.from({ length: releasesAtOnce }, work));
   }
 
   private async look(release: Release): Promise<void> {

@@ -16,6 +16,7 @@ export interface Listing extends Entry {
 }
 
 export class Directory implements InstanceSubscriber {
+  readonly task = 'eureka-registry';
   /** Another one whenever a list or the delta may be another. */
   generation = 0;
   readonly listeners = new Set<(now: Listing, before: Listing | undefined) => void>();

@@ -1,7 +1,9 @@
 /** ZooKeeper's client protocol. Loaded with the first connection that speaks it. */
+
 import type { Socket } from 'node:net';
 import { Complaints } from '../../base/complaints.js';
 import { QuorateError } from '../../base/errors.js';
+import type { Boundary } from '../../base/faults.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import type { Slot } from '../../connections/connections.js';
@@ -22,6 +24,7 @@ export class ZooKeeper implements ZnodeListener {
   private readonly shared: Shared;
   private readonly connections = new Set<Connection>();
   private readonly words: Words;
+  private readonly boundary: Boundary;
   private timer: NodeJS.Timeout | undefined;
 
   constructor(calls: Calls, log: Log, isServing: () => boolean) {
@@ -32,12 +35,17 @@ export class ZooKeeper implements ZnodeListener {
       traffic: new Traffic(),
       complaints: new Complaints(log),
     };
+    this.boundary = calls.replica.faults.boundary('zookeeper-sessions', log);
     this.words = new Words(this.shared, this.connections, isServing);
     calls.replica.znodeListeners.add(this);
   }
 
   /** @param socket has a whole word to be read, or the beginning of a handshake */
   accept(socket: Socket, slot: Slot, isClientPort: boolean): void {
+    if (!this.boundary.guard('a connection', () => this.serve(socket, slot, isClientPort))) socket.destroy();
+  }
+
+  private serve(socket: Socket, slot: Slot, isClientPort: boolean): void {
     const first = socket.read() as Buffer | null;
     if (!first || socket.destroyed) return;
     if (first[0] !== 0) {
@@ -49,7 +57,7 @@ export class ZooKeeper implements ZnodeListener {
     const connection = new Connection(this.shared, socket, slot, isClientPort);
     this.connections.add(connection);
     socket.on('close', () => this.connections.delete(connection));
-    this.timer ??= setInterval(() => this.check(), checkMs).unref();
+    this.timer ??= setInterval(() => void this.boundary.round('all connections', () => this.check()), checkMs).unref();
     connection.onData(first);
   }
 
@@ -77,7 +85,8 @@ export class ZooKeeper implements ZnodeListener {
 
   private check(): void {
     const now = performance.now();
-    for (const connection of this.connections) connection.check(now);
+    for (const connection of this.connections)
+      if (!this.boundary.guard('a connection', () => connection.check(now))) connection.leave();
     this.makeRoom();
     if (this.connections.size > 0) return;
     clearInterval(this.timer);

@@ -90,6 +90,8 @@ function addMember(page: MetricsPage, calls: Calls, diskBytes: number): void {
   const nameOf = (id: MemberId): string => replica.members.find((member) => member.id === id)?.name ?? String(id);
   const alarms = replica.alarms.map(({ kind, member }) => [{ kind, member: nameOf(member) }, 1] as const);
   page.gauges('quorate_alarm', 'Always 1: an alarm about a member; quorate status says what to do.', alarms);
+  const faults = [...replica.faults.counts].map(([task, count]) => [{ task }, count] as const);
+  page.counter('quorate_faults_total', 'Unexpected exceptions that an error boundary caught, by task.', faults);
   page.gauge('quorate_disk_bytes', 'Bytes of the data directory.', diskBytes);
 }
 

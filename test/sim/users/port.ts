@@ -49,7 +49,8 @@ export class Port {
     readonly replica: MemberReplica,
   ) {
     this.scope = member.scope;
-    const error = ({ err, path }: Record<string, unknown>): void => world.violated('assertion', `${path}: ${err}`);
+    const error = ({ err, subject }: Record<string, unknown>): void =>
+      world.violated('assertion', `${subject}: ${err}`);
     const onFatal = (thrown: unknown): void => world.after(0, this.scope, () => member.fail(thrown));
     const authenticator = new Authenticator(replica, new PlainHasher());
     const calls = new Calls(replica, '9.9.9', { ...silentLog, error }, onFatal, authenticator);

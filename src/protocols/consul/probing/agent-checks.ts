@@ -2,6 +2,7 @@
  * Looks after the checks that agents have registered, each on one of the members: makes those that are made from here, tells when one was not told in time, and
  * removes services that were critical for too long. What it finds is written as if the agent had said so.
  */
+import type { Boundary } from '../../../base/faults.js';
 import type { Key, MemberId } from '../../../base/ids.js';
 import type { Log } from '../../../base/log.js';
 import { type Clock, systemClock } from '../../../health/clock.js';
@@ -31,9 +32,11 @@ export interface AgentChecksOptions {
 }
 
 export class AgentChecks implements InstanceSubscriber {
+  readonly task = 'consul-checks';
   private readonly shares: Shares;
   private readonly gate: Gate;
   private readonly clock: Clock;
+  private readonly boundary: Boundary;
   private readonly writer: CheckWriter;
   /** By where they are: an instance, or a node. */
   private readonly works = new Map<Key, Map<string, CheckWork>>();
@@ -45,15 +48,16 @@ export class AgentChecks implements InstanceSubscriber {
   constructor(private readonly options: AgentChecksOptions) {
     const { replica, isConnected, probes, clock = systemClock, log } = options;
     this.clock = clock;
-    this.shares = new Shares({ replica, isConnected, clock });
+    this.boundary = replica.faults.boundary(this.task);
+    this.shares = new Shares({ replica, isConnected, clock, boundary: this.boundary });
     this.gate = new Gate(probes);
-    this.writer = new CheckWriter(replica, new CommandQueue(true), clock, log);
+    this.writer = new CheckWriter(replica, new CommandQueue(true), clock, log, this.boundary);
   }
 
   /** Begins when the replica has started. */
   start(): void {
     this.unsubscribe = this.options.instances.subscribe(this);
-    this.watch();
+    this.startWatch();
   }
 
   stop(): void {
@@ -73,6 +77,10 @@ export class AgentChecks implements InstanceSubscriber {
     this.settle(key, '', []);
   }
 
+  private startWatch(): void {
+    this.boundary.retry('reading nodes', () => this.watch());
+  }
+
   /** Nodes have checks of their own; and the time of one that is told by its service may be over. */
   private watch(): void {
     const { machine, hub } = this.options.replica;
@@ -80,16 +88,21 @@ export class AgentChecks implements InstanceSubscriber {
     const sink: WatchSink = {
       isOwn: true,
       onChanges: (_revision, changes) => {
-        for (const change of changes) this.onRecord(change.current);
+        for (const change of changes) this.take(change.current);
         return true;
       },
-      onCompacted: () => this.watch(),
+      onCompacted: () => this.startWatch(),
     };
+    this.watcher?.cancel();
     this.watcher = hub.watch([allNodes, ttlSpan], machine.revision, sink);
     for (const key of machine.keysAt({ ...allNodes, ...everything }).keys) {
       const version = current(machine, key);
-      if (version) this.onRecord(version);
+      if (version) this.take(version);
     }
+  }
+
+  private take(version: KeyVersion): void {
+    this.boundary.retry(version.key, () => this.onRecord(version));
   }
 
   private onRecord(version: KeyVersion): void {
@@ -117,7 +130,7 @@ export class AgentChecks implements InstanceSubscriber {
     }
     for (const [id, check] of wanted) {
       if (works.has(id)) continue;
-      const work = new CheckWork(node, check, this.writer, this.clock, this.gate, this.options.replica);
+      const work = new CheckWork(node, check, this.writer, this.clock, this.gate, this.options.replica, this.boundary);
       works.set(id, work);
       if (check.definition?.ttlMs !== undefined) this.told.set(ttlKey(node, id), work);
       this.shares.add(`${key}\0${id}`, work);

@@ -1,3 +1,4 @@
+import type { Boundary } from '../../../base/faults.js';
 import { CheckLoop } from '../../../health/check-loop.js';
 import type { Clock } from '../../../health/clock.js';
 import type { Gate } from '../../../health/gate.js';
@@ -30,6 +31,7 @@ export class CheckWork implements Work {
     private readonly clock: Clock,
     private readonly gate: Gate,
     private readonly replica: Replica,
+    private readonly boundary: Boundary,
   ) {}
 
   /** It was written again. False: this is another check now. */
@@ -71,6 +73,8 @@ export class CheckWork implements Work {
       probe,
       clock: this.clock,
       gate: this.gate,
+      boundary: this.boundary,
+      subject: `check ${id} of node ${this.node}`,
       onResult,
     });
     // One that nothing is known of is looked at once.

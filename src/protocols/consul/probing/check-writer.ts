@@ -1,3 +1,5 @@
+import { QuorateError } from '../../../base/errors.js';
+import type { Boundary } from '../../../base/faults.js';
 import type { LeaseId } from '../../../base/ids.js';
 import { MEMBER } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -19,6 +21,7 @@ export class CheckWriter {
     private readonly queue: CommandQueue,
     private readonly clock: Clock,
     private readonly log: Log,
+    private readonly boundary: Boundary,
   ) {}
 
   report(node: string, id: string, status: CheckStatus, output: string, done: () => void): void {
@@ -74,7 +77,9 @@ export class CheckWriter {
       },
       (error) => {
         // It is found again with the next look.
-        if (error) this.log.debug({ node, check: id, err: error }, 'the state of a check was not written');
+        if (error instanceof QuorateError)
+          this.log.debug({ node, check: id, err: error }, 'the state of a check was not written');
+        else if (error) this.boundary.report(`writing check ${id} of node ${node}`, error);
         done();
       },
     );

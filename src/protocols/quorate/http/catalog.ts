@@ -2,6 +2,7 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ServiceName } from '../../../api/services.js';
+import type { Boundary } from '../../../base/faults.js';
 import type { Key } from '../../../base/ids.js';
 import type { InstanceMirror, InstanceSubscriber, Newest } from '../../../instances/mirror.js';
 import type { KeyVersion } from '../../../model/key-version.js';
@@ -31,15 +32,24 @@ export function serviceNameOf(path: string): ServiceName {
 }
 
 export class Catalog implements InstanceSubscriber {
-  readonly close: () => void;
+  readonly task = 'service-catalog';
   private readonly listed = new Map<string, ListedService>();
-  private readonly unparsed = new Unparsed((version) => this.list(version));
+  private readonly unparsed = new Unparsed((version) => this.boundary.retry(version.key, () => this.list(version)));
+  /** Instances are parsed when somebody reads them, which is outside the mirror's boundary. */
+  private readonly boundary: Boundary;
+  private readonly unsubscribe: () => void;
 
   constructor(
-    private readonly replica: Pick<Replica, 'machine'>,
+    private readonly replica: Pick<Replica, 'machine' | 'faults'>,
     private readonly mirror: InstanceMirror,
   ) {
-    this.close = mirror.subscribe(this);
+    this.boundary = replica.faults.boundary(this.task);
+    this.unsubscribe = mirror.subscribe(this);
+  }
+
+  close(): void {
+    this.unsubscribe();
+    this.boundary.clearAll();
   }
 
   /** It has every change up to here. */
@@ -72,8 +82,8 @@ export class Catalog implements InstanceSubscriber {
 
   onGone(key: Key): void {
     this.unparsed.flush();
-    const id = key.slice(key.lastIndexOf('/') + 1);
-    this.change(key, this.replica.machine.revision, ({ instances }) => instances.delete(id));
+    this.boundary.clear(key);
+    this.unlist(key);
   }
 
   onSettings({ key, modRevision, deleted }: KeyVersion): void {
@@ -84,8 +94,18 @@ export class Catalog implements InstanceSubscriber {
   }
 
   private list(version: KeyVersion): void {
-    const listed = listedOf(version);
-    this.change(version.key, version.modRevision, ({ instances }) => instances.set(listed.own.id, listed));
+    try {
+      const listed = listedOf(version);
+      this.change(version.key, version.modRevision, ({ instances }) => instances.set(listed.own.id, listed));
+    } catch (error) {
+      this.unlist(version.key);
+      throw error;
+    }
+  }
+
+  private unlist(key: Key): void {
+    const id = key.slice(key.lastIndexOf('/') + 1);
+    this.change(key, this.replica.machine.revision, ({ instances }) => instances.delete(id));
   }
 
   private change(key: Key, revision: number, edit: (service: ListedService) => void): void {
@@ -102,7 +122,7 @@ export class SharedCatalog {
   private open: { readonly catalog: Catalog; readonly expiry: NodeJS.Timeout } | undefined;
 
   constructor(
-    private readonly replica: Pick<Replica, 'machine'>,
+    private readonly replica: Pick<Replica, 'machine' | 'faults'>,
     private readonly mirror: InstanceMirror,
   ) {}
 

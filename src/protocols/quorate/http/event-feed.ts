@@ -1,6 +1,8 @@
+import { QuorateError } from '../../../base/errors.js';
+import type { Boundary } from '../../../base/faults.js';
 import type { Revision } from '../../../base/ids.js';
 import { SharedWork } from '../../../base/shared-work.js';
-import type { Calls } from '../../../server/calls.js';
+import { type Calls, internalError } from '../../../server/calls.js';
 import type { Running } from '../../../server/message-stream.js';
 import type { StreamingCall } from '../../../server/streaming-call.js';
 import type { SharedCatalog } from './catalog.js';
@@ -28,16 +30,19 @@ export class EventFeed {
   private resetAt = Number.NEGATIVE_INFINITY;
   private subscribersTags = { services: '', documents: '' };
   private restsUntil = 0;
+  private readonly boundary: Boundary;
 
   constructor(
     private readonly calls: Calls,
     private readonly catalogs: SharedCatalog,
     private readonly survey: ClusterSurvey,
-  ) {}
+  ) {
+    this.boundary = calls.replica.faults.boundary('event-feed');
+  }
 
   add(call: StreamingCall, after: number | undefined): Running {
     this.touched ??= this.follow(call.revision);
-    this.heartbeats ??= setInterval(() => this.beat().catch(this.fail), heartbeatMs).unref();
+    this.heartbeats ??= setInterval(() => void this.run('heartbeat', () => this.beat()), heartbeatMs).unref();
     const reader = new EventReader(call, this.follow);
     this.readers.add(reader);
     reader.resume(after);
@@ -69,7 +74,7 @@ export class EventFeed {
     this.gathering = setTimeout(() => {
       this.gathering = undefined;
       this.restsUntil = performance.now() + restAfter(this.touched?.changes ?? 0, waitMs);
-      this.telling.result().catch(this.fail);
+      void this.run('changes', () => this.telling.result());
     }, waitMs).unref();
   };
 
@@ -122,8 +127,15 @@ export class EventFeed {
     for (const reader of this.readers) reader.beat(...events);
   }
 
-  private readonly fail = (thrown: unknown): void => {
-    const error = this.calls.errorOf(thrown, 'the stream of events');
-    for (const { call } of this.readers) call.stop(error);
-  };
+  /** A failure may have lost events, so it ends all streams. Their readers reconnect, which restarts the feed. */
+  private async run(subject: string, step: () => Promise<void>): Promise<void> {
+    try {
+      await step();
+      this.boundary.clear(subject);
+    } catch (thrown) {
+      const isExpected = thrown instanceof QuorateError;
+      if (!isExpected) this.boundary.report(subject, thrown);
+      for (const { call } of this.readers) call.stop(isExpected ? thrown : internalError());
+    }
+  }
 }

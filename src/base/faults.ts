@@ -1,0 +1,188 @@
+/**
+ * Error boundaries for everything outside Raft, storage and applying the log.
+ *
+ * Raft replicates software faults: a stored record that makes one member throw makes all of them throw. So an unexpected
+ * exception at the edge fails only the request, probe or record at hand. It is logged, counted and reported as an alarm.
+ */
+import { FatalError } from './errors.js';
+import type { Log } from './log.js';
+
+/** The values of the metric's `task` label. The runbook in docs/operations.md explains each. */
+export const taskNames = [
+  'requests',
+  'watches',
+  'authorization',
+  'instance-mirror',
+  'dns',
+  'health-checks',
+  'consul-checks',
+  'eureka-registry',
+  'eureka-peers',
+  'service-catalog',
+  'event-feed',
+  'zookeeper-sessions',
+  'canary-analysis',
+  'scheduled-proposals',
+  'audit',
+  'grpc-health',
+  'record-scan',
+] as const;
+export type TaskName = (typeof taskNames)[number];
+
+const firstBackoffMs = 500;
+const maxBackoffMs = 30_000;
+/** A fault that has not recurred for this long no longer keeps the alarm raised. */
+export const faultExpiryMs = 300_000;
+/** A recurring fault is logged this often at most. */
+const repeatLogMs = 60_000;
+
+export interface FaultsOptions {
+  readonly log: Log;
+  /** Monotonic milliseconds. */
+  now(): number;
+  /** Runs the callback after a delay, without keeping the process alive. Returns a function that cancels it. */
+  after(milliseconds: number, callback: () => void): () => void;
+  /** A FatalError, such as a failed disk read, passes through every boundary. */
+  onFatal(error: FatalError): void;
+  /** The set of failing tasks may have changed. */
+  onChange(failing: readonly TaskName[]): void;
+}
+
+/** The faults of one member. */
+export class Faults {
+  /** Exceptions caught since the start, by task. */
+  readonly counts = new Map<TaskName, number>(taskNames.map((task) => [task, 0]));
+  private readonly failing = new Set<Boundary>();
+
+  constructor(private readonly options: FaultsOptions) {}
+
+  get failingTasks(): TaskName[] {
+    const failing = new Set([...this.failing].map(({ task }) => task));
+    return taskNames.filter((task) => failing.has(task));
+  }
+
+  boundary(task: TaskName, log: Log = this.options.log): Boundary {
+    const { now, after, onFatal } = this.options;
+    const boundary: Boundary = new Boundary(task, {
+      log,
+      now,
+      after,
+      onFatal,
+      onCaught: () => this.counts.set(task, (this.counts.get(task) ?? 0) + 1),
+      onFailing: (isFailing) => {
+        if (isFailing) this.failing.add(boundary);
+        else this.failing.delete(boundary);
+        this.options.onChange(this.failingTasks);
+      },
+    });
+    return boundary;
+  }
+}
+
+interface BoundaryOptions extends Omit<FaultsOptions, 'onChange'> {
+  onCaught(): void;
+  onFailing(isFailing: boolean): void;
+}
+
+interface Fault {
+  readonly backoffMs: number;
+  readonly retryAt: number;
+  /** Cancels the pending retry or expiry. */
+  readonly cancel: () => void;
+}
+
+/**
+ * The error boundary of one task. Every method takes a `subject`, which names what was being worked on: a record's key,
+ * a route, a peer. Subjects appear in the log, and fail and recover independently of each other.
+ */
+export class Boundary {
+  private readonly faults = new Map<string, Fault>();
+  private loggedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    readonly task: TaskName,
+    private readonly options: BoundaryOptions,
+  ) {}
+
+  /** Reports an exception that the caller has caught. */
+  report(subject: string, error: unknown): void {
+    this.record(subject, error);
+  }
+
+  /** Runs work that is not repeated. Returns false if it threw. */
+  guard(subject: string, work: () => void): boolean {
+    try {
+      work();
+      return true;
+    } catch (error) {
+      this.record(subject, error);
+      return false;
+    }
+  }
+
+  /** Returns a callback that reports its exceptions instead of throwing them. */
+  wrap<Args extends unknown[]>(subject: string, callback: (...args: Args) => void): (...args: Args) => void {
+    return (...args) => {
+      try {
+        callback(...args);
+      } catch (error) {
+        this.record(subject, error);
+      }
+    };
+  }
+
+  /** Runs work now, and again with backoff until it succeeds, is replaced by newer work on the subject, or is cleared. */
+  retry(subject: string, work: () => void): void {
+    try {
+      work();
+      this.clear(subject);
+    } catch (error) {
+      this.record(subject, error, () => this.retry(subject, work));
+    }
+  }
+
+  /** Runs one round of periodic work, unless the subject is backing off after a failure. Never rejects. */
+  async round(subject: string, work: () => unknown): Promise<void> {
+    const fault = this.faults.get(subject);
+    if (fault && this.options.now() < fault.retryAt) return;
+    try {
+      await work();
+      this.clear(subject);
+    } catch (error) {
+      this.record(subject, error);
+    }
+  }
+
+  /** The subject has recovered or is gone. */
+  clear(subject: string): void {
+    const fault = this.faults.size > 0 ? this.faults.get(subject) : undefined;
+    if (!fault) return;
+    fault.cancel();
+    this.faults.delete(subject);
+    if (this.faults.size === 0) this.options.onFailing(false);
+  }
+
+  /** Cancels all retries, when the task stops. */
+  clearAll(): void {
+    for (const subject of this.faults.keys()) this.clear(subject);
+  }
+
+  private record(subject: string, error: unknown, retry?: () => void): void {
+    const { log, now, after, onFatal, onCaught, onFailing } = this.options;
+    if (error instanceof FatalError) {
+      onFatal(error);
+      return;
+    }
+    onCaught();
+    const previous = this.faults.get(subject);
+    previous?.cancel();
+    if (!previous || now() - this.loggedAt >= repeatLogMs) {
+      this.loggedAt = now();
+      log.error({ task: this.task, subject, err: error }, 'internal error; the member keeps serving');
+    }
+    const backoffMs = previous ? Math.min(2 * previous.backoffMs, maxBackoffMs) : firstBackoffMs;
+    const cancel = retry ? after(backoffMs, retry) : after(faultExpiryMs, () => this.clear(subject));
+    this.faults.set(subject, { backoffMs, retryAt: now() + backoffMs, cancel });
+    if (!previous && this.faults.size === 1) onFailing(true);
+  }
+}
