@@ -7,7 +7,7 @@ const alone = [
   'test/protocols/etcd/watch-leader.test.ts',
   'test/protocols/zookeeper/loading.test.ts',
   'test/base/{complaints,timers}.test.ts',
-  'test/client/client.test.ts',
+  'test/client/{client,long-timeouts}.test.ts',
   'test/storage/files/sync-note.test.ts',
   'test/transport/{grpc,commit-notices}.test.ts',
 ];

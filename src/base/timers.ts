@@ -21,6 +21,13 @@ export function afterUnref(ms: number, callback: () => void): () => void {
   return () => timer.cancel();
 }
 
+/** Like `AbortSignal.timeout`, for any delay. It does not keep the process alive. */
+export function timeoutSignal(ms: number): AbortSignal {
+  const controller = new AbortController();
+  setLongTimeout(() => controller.abort(), ms).unref();
+  return controller.signal;
+}
+
 class LongTimeout implements Timer {
   private timeout: NodeJS.Timeout;
 

@@ -2,6 +2,7 @@
 
 import { isDenial, QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
+import { maxTimerMs, setLongTimeout, type Timer } from '../base/timers.js';
 import type { SentMetadata } from '../grpc/call-headers.js';
 import type { Method } from '../proto/schema.js';
 import type { Backoff } from './backoff.js';
@@ -51,7 +52,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
   private doubtful = 0;
   private hedgeAt = 0;
   private backoff: Backoff | undefined;
-  private pause: NodeJS.Timeout | undefined;
+  private pause: Timer | undefined;
   /** The failure that tells the caller most, should time run out. */
   private telling: QuorateError | undefined;
   private done = false;
@@ -100,10 +101,11 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
   }
 
   sweep(now: number): void {
-    if (this.awaitsLogin) {
-      if (now >= this.deadline) this.timeOut();
+    if (now >= this.deadline && (this.awaitsLogin || this.timeoutMs > maxTimerMs)) {
+      this.timeOut();
       return;
     }
+    if (this.awaitsLogin) return;
     const newest = this.attempts[this.attempts.length - 1];
     if (!newest || this.only || now < this.hedgeAt) return;
     this.ring.leave(newest.endpoint, 'no answer in time');
@@ -141,7 +143,9 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     // A large request may still be on a slow line, which a copy would share with it.
     const travelMs = Math.min(this.timeoutMs / 3, (1_000 * this.request.length) / limits.slowestLineBytes);
     this.hedgeAt = now + travelMs + (this.procedure.hedgeAfterMs ?? this.ring.tuning.hedgeAfterMs);
-    const deadline = Date.now() + Math.max(1, this.deadline - now);
+    // grpc-js cannot time a distant deadline, and throws an uncatchable error for a very distant one. sweep() enforces those.
+    const deadline =
+      this.timeoutMs > maxTimerMs ? Number.POSITIVE_INFINITY : Date.now() + Math.max(1, this.deadline - now);
     attempt.call = endpoint.transport.unary(this.procedure.method, this.request, shown, deadline, (error, response) => {
       if (this.done) return;
       if (error) this.onFailure(attempt, failureOf(error, endpoint.address));
@@ -229,7 +233,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
       if (this.attempts.length === 0) this.timeOut();
       return;
     }
-    this.pause = setTimeout(() => {
+    this.pause = setLongTimeout(() => {
       this.pause = undefined;
       this.triedInRound = 0;
       const { preferred } = this.ring;
@@ -276,7 +280,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     this.done = true;
     this.waiting.delete(this);
     this.signal?.removeEventListener('abort', this.onAbort);
-    clearTimeout(this.pause);
+    this.pause?.cancel();
     for (const attempt of this.attempts) attempt.call?.cancel();
     this.attempts.length = 0;
   }

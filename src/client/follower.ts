@@ -4,6 +4,7 @@
  */
 
 import { QuorateError } from '../base/errors.js';
+import { setLongTimeout, type Timer } from '../base/timers.js';
 import type { Progress, ResponseHeader } from '../proto/quorate.js';
 import type { Method } from '../proto/schema.js';
 import type { Backoff } from './backoff.js';
@@ -116,7 +117,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   private readonly backoff: Backoff;
   private readonly login: StreamLogin;
   private readonly ofClient: Closable = { close: () => this.end(undefined) };
-  private reopening: NodeJS.Timeout | undefined;
+  private reopening: Timer | undefined;
   private watchdog: NodeJS.Timeout | undefined;
 
   /** @throws TypeError when something in the selection has a type that it cannot have */
@@ -175,7 +176,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   close(): void {
     this.sink = undefined;
     clearInterval(this.watchdog);
-    clearTimeout(this.reopening);
+    this.reopening?.cancel();
     this.login.reset();
     this.protocol.feedback?.leave();
     this.drop();
@@ -208,7 +209,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     if (!failure) this.open();
     else if (isDenied(failure)) this.waitOrEnd(failure.error);
     else if (failure.retry === 'never') this.end(failure.error);
-    else this.reopening = setTimeout(() => this.open(), this.backoff.next(failure.retryAfterMs));
+    else this.reopening = setLongTimeout(() => this.open(), this.backoff.next(failure.retryAfterMs));
   }
 
   private drop(): void {
@@ -347,7 +348,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.login.reset();
     // This member may be cut off, and never hear of it.
     this.endpoint = ring.after(this.endpoint);
-    this.reopening = setTimeout(() => this.open(), this.backoff.next(ring.tuning.deniedMs));
+    this.reopening = setLongTimeout(() => this.open(), this.backoff.next(ring.tuning.deniedMs));
   }
 
   private onFailure(failure: Failure): void {
@@ -393,7 +394,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.failures++;
     if (this.failures < ring.size && !later) this.open();
     // Referenced: somebody waits for events, though there is no stream just now.
-    else this.reopening = setTimeout(() => this.open(), this.backoff.next());
+    else this.reopening = setLongTimeout(() => this.open(), this.backoff.next());
   }
 
   private end(error: QuorateError | undefined): void {

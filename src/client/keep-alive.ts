@@ -1,5 +1,6 @@
 /** Renews all leases of a client over one stream, on whichever member answers. */
 
+import { setLongTimeout, type Timer } from '../base/timers.js';
 import { type KeepAliveRequestIn, type KeepAliveResponse, registryService } from '../proto/quorate.js';
 import type { Backoff } from './backoff.js';
 import type { Closable, Connection } from './connection.js';
@@ -27,7 +28,7 @@ export class KeepAlives implements Closable {
   private readonly leases = new Map<string, KeptLease>();
   private endpoint: Endpoint;
   private stream: Stream | undefined;
-  private timer: NodeJS.Timeout | undefined;
+  private timer: Timer | undefined;
   /** Streams that broke since the last answer. */
   private failures = 0;
   private readonly backoff: Backoff;
@@ -59,20 +60,20 @@ export class KeepAlives implements Closable {
   close(): void {
     this.leases.clear();
     this.login.reset();
-    clearTimeout(this.timer);
+    this.timer?.cancel();
     this.drop();
     this.connection.release(this);
   }
 
   private schedule(): void {
-    clearTimeout(this.timer);
+    this.timer?.cancel();
     if (this.login.isWaiting) return;
     let next = Number.POSITIVE_INFINITY;
     for (const lease of this.leases.values())
       next = Math.min(next, lease.sentAt === 0 ? lease.dueAt : lease.sentAt + this.answerLimit(lease));
     if (!this.stream) next = Math.max(next, this.reopenAt);
     if (next === Number.POSITIVE_INFINITY) return;
-    this.timer = setTimeout(() => this.onTimer(), Math.max(0, next - performance.now()));
+    this.timer = setLongTimeout(() => this.onTimer(), next - performance.now());
   }
 
   private onTimer(): void {

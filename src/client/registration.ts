@@ -1,6 +1,9 @@
 /** An instance that stays registered until its handle is closed. */
+
 import { Code, QuorateError, type Reason } from '../base/errors.js';
+import { setLongTimeout } from '../base/timers.js';
 import { Backoff } from './backoff.js';
+import { milliseconds } from './checks.js';
 import type { Connection } from './connection.js';
 import type { Drained, DrainOptions } from './drain.js';
 import { cancelled, messageOf, reasonOf } from './errors.js';
@@ -267,7 +270,7 @@ export class Registration {
   }
 
   private async restored(options: CallOptions | undefined): Promise<void> {
-    const timeoutMs = options?.timeoutMs ?? this.connection.timeoutMs;
+    const timeoutMs = milliseconds(options?.timeoutMs ?? this.connection.timeoutMs, 'timeoutMs');
     const settled = this.restoring === undefined || (await within(this.restoring, timeoutMs));
     if (this.ending) throw cancelled('the registration was closed');
     if (!settled) throw new QuorateError('DEADLINE_EXCEEDED', `not registered anew within ${timeoutMs} ms`);
@@ -301,9 +304,9 @@ function isWrong(error: unknown): boolean {
 /** Whether the promise, which never fails, settles in time. */
 function within(promise: Promise<void>, ms: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(false), ms);
+    const timer = setLongTimeout(() => resolve(false), ms);
     void promise.then(() => {
-      clearTimeout(timer);
+      timer.cancel();
       resolve(true);
     });
   });

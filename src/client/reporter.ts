@@ -1,4 +1,5 @@
 /** Tells the member that serves a watch of documents what its program acts by, what it refuses, and how its calls fare. */
+import { setLongTimeout, type Timer } from '../base/timers.js';
 import type { HeldBack, ReportPace, ReportRequestIn, ReportResponse } from '../proto/consumer.js';
 import { configService } from '../proto/quorate.js';
 import type { Connection } from './connection.js';
@@ -26,8 +27,8 @@ export class Reporter implements Feedback {
   private heldBack: HeldBack[] = [];
   private calls = 0;
   private errors = 0;
-  private soon: NodeJS.Timeout | undefined;
-  private counting: NodeJS.Timeout | undefined;
+  private soon: Timer | undefined;
+  private counting: Timer | undefined;
 
   constructor(
     private readonly connection: Connection,
@@ -72,7 +73,7 @@ export class Reporter implements Feedback {
     if (this.pace.everyMs === 0 || !this.endpoint) return;
     this.calls = Math.min(this.calls + calls, mostCounted);
     this.errors = Math.min(this.errors + errors, mostCounted);
-    this.counting ??= setTimeout(() => this.send(), this.pace.everyMs).unref();
+    this.counting ??= setLongTimeout(() => this.send(), this.pace.everyMs).unref();
   }
 
   /** Best effort. Without it, the guard of a release takes the end of the watch for a crash. */
@@ -87,7 +88,7 @@ export class Reporter implements Feedback {
   private sendSoon(): void {
     if (this.soon || !this.endpoint) return;
     const { tuning, random } = this.connection.ring;
-    this.soon = setTimeout(() => this.send(), tuning.acknowledgeMs + random() * this.pace.spreadMs).unref();
+    this.soon = setLongTimeout(() => this.send(), tuning.acknowledgeMs + random() * this.pace.spreadMs).unref();
   }
 
   private send(): void {
@@ -116,8 +117,8 @@ export class Reporter implements Feedback {
   }
 
   private stopTimers(): void {
-    clearTimeout(this.soon);
-    clearTimeout(this.counting);
+    this.soon?.cancel();
+    this.counting?.cancel();
     this.soon = undefined;
     this.counting = undefined;
   }

@@ -2,6 +2,7 @@
 
 import { formatDuration } from '../../base/duration.js';
 import { QuorateError } from '../../base/errors.js';
+import { timeoutSignal } from '../../base/timers.js';
 import type { InstanceData, QuorateClient } from '../../client/index.js';
 import type { Registration, RegistrationState } from '../../client/registration.js';
 import type { Check } from '../../health/check.js';
@@ -77,7 +78,7 @@ export async function runRegistered(
 /** @returns false when the program or a signal came first. @throws CommandError when the time is up; the program has been stopped. */
 async function works(program: Pick<Program, 'stop'>, stop: AbortSignal, options: RunOptions): Promise<boolean> {
   const { startWithinMs } = options;
-  const late = startWithinMs === undefined ? undefined : AbortSignal.timeout(startWithinMs);
+  const late = startWithinMs === undefined ? undefined : timeoutSignal(startWithinMs);
   const why = await started({
     checks: options.startChecks,
     signal: late ? AbortSignal.any([stop, late]) : stop,

@@ -1,4 +1,5 @@
 /** Waits until a program that was just started works: the same checks that members make, from here. */
+import { setLongTimeout } from '../../base/timers.js';
 import type { HealthCheck } from '../../client/health-check.js';
 import type { InstanceData } from '../../client/instance.js';
 import { type Check, describeCheck } from '../../health/check.js';
@@ -63,13 +64,13 @@ function probe(check: Check, signal: AbortSignal): Promise<string | undefined> {
   return new Promise((resolve) => {
     const probe = openProbe(check);
     const end = (result: string | undefined) => {
-      clearTimeout(late);
+      late.cancel();
       signal.removeEventListener('abort', onAbort);
       probe.close();
       resolve(result);
     };
     const abort = probe.run((result) => end(result.kind === 'passed' ? undefined : result.why));
-    const late = setTimeout(() => {
+    const late = setLongTimeout(() => {
       abort();
       end(`no answer within ${check.timeoutMs} ms`);
     }, check.timeoutMs);

@@ -1,5 +1,7 @@
 /** Picks instances for callers that send their calls by themselves, such as over HTTP. */
+
 import { QuorateError } from '../../base/errors.js';
+import { setLongTimeout, type Timer } from '../../base/timers.js';
 import { milliseconds, numberFrom, text, wrong } from '../checks.js';
 import type { Instance } from '../instance.js';
 import { Balancer, type BalancerOptions } from './balancer.js';
@@ -133,15 +135,15 @@ class ServiceTargets {
   }
 
   async ready(timeoutMs: number): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
+    let timer: Timer | undefined;
     const late = new Promise<never>((_, reject) => {
       const text = `no member told of service ${this.options.namespace}/${this.name} within ${timeoutMs} ms`;
-      timer = setTimeout(() => reject(new QuorateError('DEADLINE_EXCEEDED', text)), timeoutMs);
+      timer = setLongTimeout(() => reject(new QuorateError('DEADLINE_EXCEEDED', text)), timeoutMs);
     });
     try {
       await Promise.race([this.followed.ready(), late]);
     } finally {
-      clearTimeout(timer);
+      timer?.cancel();
     }
     if (!this.known) this.onChange();
   }

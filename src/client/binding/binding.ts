@@ -2,6 +2,7 @@
 
 import { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
+import { setLongTimeout, type Timer } from '../../base/timers.js';
 import { milliseconds, text, wholeNumber, wrong } from '../checks.js';
 import type { ConfigSource } from '../config-watch.js';
 import { cancelled, messageOf } from '../errors.js';
@@ -87,7 +88,7 @@ export class ConfigBinding<Value> {
   private reached = 0;
   private inForce: { readonly value: Value; readonly source: 'store' | 'file' } | undefined;
   private fallback: { readonly value: Value } | undefined;
-  private fallbackTimer: NodeJS.Timeout | undefined;
+  private fallbackTimer: Timer | undefined;
   private readonly file: LocalFile | undefined;
   private readonly fileAfterMs: number;
   private readonly changeListeners = new Set<(change: BindingChange<Value>) => void>();
@@ -161,21 +162,20 @@ export class ConfigBinding<Value> {
     if (this.closed) return Promise.reject(this.failure ?? cancelled('the binding is closed'));
     if (this.trouble) return Promise.reject(this.trouble.error);
     return new Promise((resolve, reject) => {
+      const timeoutMs = options?.timeoutMs == null ? undefined : milliseconds(options.timeoutMs, 'timeoutMs');
       const waiter = { resolve, reject };
       this.waiters.add(waiter);
-      if (options?.timeoutMs === undefined) return;
-      const late = setTimeout(() => {
+      if (timeoutMs === undefined) return;
+      const late = setLongTimeout(() => {
         this.waiters.delete(waiter);
-        reject(
-          new QuorateError('DEADLINE_EXCEEDED', `no state of ${placeName(this.place)} within ${options.timeoutMs} ms`),
-        );
-      }, options.timeoutMs);
+        reject(new QuorateError('DEADLINE_EXCEEDED', `no state of ${placeName(this.place)} within ${timeoutMs} ms`));
+      }, timeoutMs);
       waiter.resolve = (value) => {
-        clearTimeout(late);
+        late.cancel();
         resolve(value);
       };
       waiter.reject = (error) => {
-        clearTimeout(late);
+        late.cancel();
         reject(error);
       };
     });
@@ -220,7 +220,7 @@ export class ConfigBinding<Value> {
       await this.prepareFallback(stored.documents);
     }
     if (this.closed) return;
-    if (this.fallback) this.fallbackTimer = setTimeout(() => this.fallBack(), this.fileAfterMs);
+    if (this.fallback) this.fallbackTimer = setLongTimeout(() => this.fallBack(), this.fileAfterMs);
     this.source.start(
       {
         onEvent: (event) => this.onEvent(event),
@@ -243,7 +243,7 @@ export class ConfigBinding<Value> {
   }
 
   private fallBack(): void {
-    clearTimeout(this.fallbackTimer);
+    this.fallbackTimer?.cancel();
     if (!this.fallback || this.inForce) return;
     this.log.warn({ of: placeName(this.place), file: this.options.file }, 'configuration is taken from the local file');
     this.enforce(this.fallback.value, 'file');
@@ -355,7 +355,7 @@ export class ConfigBinding<Value> {
   }
 
   private enforce(value: Value, source: 'store' | 'file'): void {
-    clearTimeout(this.fallbackTimer);
+    this.fallbackTimer?.cancel();
     const before = this.inForce;
     const found = before ? differences(before.value, value) : [];
     if (before && found.length === 0) {
@@ -403,7 +403,7 @@ export class ConfigBinding<Value> {
     if (this.closed) return;
     this.closed = true;
     this.failure = error;
-    clearTimeout(this.fallbackTimer);
+    this.fallbackTimer?.cancel();
     this.options.signal?.removeEventListener('abort', this.onAbort);
     this.source.close();
     this.secrets?.close();

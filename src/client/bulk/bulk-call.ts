@@ -1,6 +1,7 @@
 /** The call of a bulk writer: sends packets, in order, to whichever member takes them, and again after it broke, until their answers have come. */
 
 import { isDenial, QuorateError } from '../../base/errors.js';
+import { setLongTimeout, type Timer } from '../../base/timers.js';
 import { type BulkRefusal, BulkWriteRequest, type BulkWriteResponse, bulkService } from '../../proto/bulk.js';
 import { bulkActions } from '../../proto/bulk-fields.js';
 import type { Message } from '../../proto/schema.js';
@@ -43,7 +44,7 @@ export class BulkCall {
   private stream: Stream | undefined;
   private readonly backoff: Backoff;
   private readonly login: StreamLogin;
-  private reopening: NodeJS.Timeout | undefined;
+  private reopening: Timer | undefined;
   private watchdog: NodeJS.Timeout | undefined;
   /** Calls that broke since the last answer. */
   private failures = 0;
@@ -115,7 +116,7 @@ export class BulkCall {
   close(): void {
     this.over = true;
     this.login.reset();
-    clearTimeout(this.reopening);
+    this.reopening?.cancel();
     clearInterval(this.watchdog);
     this.packets.clear();
     this.drop();
@@ -220,7 +221,7 @@ export class BulkCall {
     if (this.packets.isEmpty) return;
     const delay = this.failures < ring.size && !later ? 0 : this.backoff.next(retryAfterMs);
     // Referenced: somebody waits for an answer, though there is no stream just now.
-    this.reopening = setTimeout(() => {
+    this.reopening = setLongTimeout(() => {
       this.reopening = undefined;
       this.send();
     }, delay);
