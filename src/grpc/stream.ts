@@ -101,8 +101,8 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   /** The headers are read; a stream of requests begins. */
   open(): void {
     if (this.method.kind === 'unary') return;
-    if (this.head.timeoutMs !== Number.POSITIVE_INFINITY)
-      this.timer = setTimeout(() => this.onDeadline(), Math.min(this.head.timeoutMs, longestTimerMs));
+    // A more distant deadline is left to the caller to enforce.
+    if (this.head.timeoutMs <= longestTimerMs) this.timer = setTimeout(() => this.onDeadline(), this.head.timeoutMs);
     try {
       if (this.method.kind === 'bidi') this.requests = this.method.onCall(this);
     } catch (thrown) {
