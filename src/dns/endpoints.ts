@@ -1,10 +1,13 @@
 /** The instances of one service as DNS tells of them. */
 
 import { isIP } from 'node:net';
+import { domainToASCII } from 'node:url';
 import type { Key } from '../base/ids.js';
 import { type Need, need } from '../model/grant.js';
 import { isUsable } from '../model/instance.js';
 import type { Instance } from '../proto/quorate.js';
+import { isHostName } from './host-name.js';
+import { srvWeight } from './srv.js';
 
 /** Where an instance can be reached. */
 export interface Host {
@@ -24,18 +27,17 @@ export interface Endpoint {
 
 export function endpointOf(instance: Instance): Endpoint {
   const { address, port, ports, weight } = instance;
-  return { host: hostOf(address), port, ports, weight, usable: isUsable(instance) };
+  return { host: hostOf(address), port, ports, weight: srvWeight(weight), usable: isUsable(instance) };
 }
 
-const hostName = /^(?=.{1,253}$)(?:[A-Za-z0-9_-]{1,63}\.)*[A-Za-z0-9_-]{1,63}$/;
-
-/** Undefined: DNS has no words for it. */
+/** Returns undefined if DNS cannot represent the address. An internationalized name becomes Punycode. */
 export function hostOf(address: string): Host | undefined {
   const text = address.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
   if (isIP(text) === 4) return { kind: 'ipv4', text };
   // An address with a zone, such as fe80::1%eth0, means something on one machine only.
   if (isIP(text) === 6) return text.includes('%') ? undefined : { kind: 'ipv6', text };
-  return hostName.test(text) ? { kind: 'name', text } : undefined;
+  const name = /^\p{ASCII}*$/u.test(text) ? text : domainToASCII(text);
+  return isHostName(name) ? { kind: 'name', text: name } : undefined;
 }
 
 /** 0: it has none. */

@@ -10,6 +10,7 @@ import { type Endpoints, type Host, type PortOf, portNamed } from './endpoints.j
 import { type Meaning, meaningOf, nameOfAddress, zone } from './names.js';
 import { Class, type Question, Type } from './query.js';
 import { Rcode } from './rcode.js';
+import { isSrvPort } from './srv.js';
 import type { AddressRecord, Resource, SoaRecord, SrvRecord } from './writer.js';
 import { ZoneReply } from './zone-reply.js';
 
@@ -138,7 +139,9 @@ class Answering {
 
   private srv(endpoints: Endpoints, portOf: PortOf | undefined): Reply {
     if (!portOf) return this.empty();
-    const reachable = endpoints.usable().filter((endpoint) => endpoint.host && portOf(endpoint) > 0);
+    const reachable = endpoints
+      .usable()
+      .filter((endpoint) => endpoint.host && portOf(endpoint) > 0 && isSrvPort(portOf(endpoint)));
     // Instances may share an address and a port, and records must differ (RFC 2181 §5).
     const answers = new Map<string, SrvRecord>();
     const additionals = new Map<string, AddressRecord>();

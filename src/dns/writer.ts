@@ -1,5 +1,7 @@
 /** Writes answers: records one after the other, for as long as there is room. */
+import { assert } from '../base/assert.js';
 import { hexOf } from './addresses.js';
+import { isHostName } from './host-name.js';
 import { Class, type Edns, headerBytes, type Question, Type } from './query.js';
 
 interface Owned {
@@ -151,6 +153,8 @@ export class MessageWriter {
 
   /** A name, or its beginning and where the rest of it is already (RFC 1035 §4.1.4). */
   private name(name: string): void {
+    // The question may hold any bytes, and is only ever pointed to.
+    if (!this.names.has(name)) assertHostName(name);
     let rest = name;
     while (rest !== '') {
       const known = this.names.get(rest);
@@ -175,6 +179,7 @@ export class MessageWriter {
   }
 
   private labels(name: string): void {
+    assertHostName(name);
     for (let rest = name; rest !== ''; rest = this.label(rest));
     bytes[this.at++] = 0;
   }
@@ -195,4 +200,9 @@ export class MessageWriter {
   private uint32(value: number): void {
     this.at = bytes.writeUInt32BE(value, this.at);
   }
+}
+
+/** Failing the query is better than sending a malformed packet. */
+function assertHostName(name: string): void {
+  assert(isHostName(name), 'a name in a DNS record is a valid host name');
 }

@@ -35,6 +35,10 @@ describe.skipIf(missing !== undefined)('dig', async () => {
       register(replica, { id: `i${i}`, address: `10.0.0.${i}`, ports: { metrics: 9_000 + i } });
     register(replica, { id: 'six', address: '2001:db8::6', port: 5_006 });
     register(replica, { id: 'd1', service: 'db', address: '127.0.0.1', port: 5_432 });
+    for (const [i, node] of ['db.example.com.', 'a'.repeat(70)].entries()) {
+      const instance = { namespace: 'default', service: 'web', id: `w${i}`, address: `10.0.1.${i}` };
+      register(replica, instance, { agent: { node, id: 'web', name: 'web' } });
+    }
     await server.start();
     await until('the member is up to date', async () => (await dig('db.prod.service.quorate')).includes('NOERROR'));
   });
@@ -47,6 +51,13 @@ describe.skipIf(missing !== undefined)('dig', async () => {
     expect(await dig('+short', 'db.service.quorate')).toBe('127.0.0.1\n');
     expect(await dig('+short', 'compute.prod.service.quorate', 'AAAA')).toBe('2001:db8::6\n');
     expect(await dig('+short', 'db.prod.service.quorate', 'SRV')).toBe('0 100 5432 7f000001.addr.quorate.\n');
+  });
+
+  test('parses SRV records of nodes whose names DNS cannot represent', async () => {
+    expect(lines(await dig('+short', 'web.service.consul', 'SRV'))).toEqual([
+      '1 1 5000 0a000100.addr.dc1.consul.',
+      '1 1 5000 0a000101.addr.dc1.consul.',
+    ]);
   });
 
   test('takes a long answer over TCP, by itself or when told', async () => {

@@ -8,7 +8,11 @@ import type { FakeReplica } from './fake-replica.js';
 const named = { namespace: 'prod', service: 'compute', id: 'i1', address: '10.0.0.1', port: 5_000 };
 
 /** Registers an instance, prod/compute/i1 unless told, for a minute. */
-export function register(replica: FakeReplica, change: InstanceIn = {}): void {
+export function register(
+  replica: FakeReplica,
+  change: InstanceIn = {},
+  extra?: Parameters<typeof instanceJson>[2],
+): void {
   const instance = Instance.decode(Instance.encode({ ...named, ...change }));
   const { namespace, service, id } = instance;
   replica.apply({
@@ -16,7 +20,7 @@ export function register(replica: FakeReplica, change: InstanceIn = {}): void {
     namespace,
     service,
     instance: id,
-    json: instanceJson(instance, 1_700_000_000_000),
+    json: instanceJson(instance, 1_700_000_000_000, extra),
     lease: NO_LEASE,
     ttlMs: 60_000,
   });

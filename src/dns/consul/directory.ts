@@ -29,6 +29,8 @@ export class ConsulDirectory {
   /** Of each node, what it takes to read its instances, usable or not. */
   private readonly byNode = new Map<string, Map<Key, Need>>();
   private readonly nodes = new Map<Key, string>();
+  /** Names of the nodes in `byNode`, by their lower-case form. */
+  private readonly spellings = new Map<string, Set<string>>();
 
   /** @param namespace whose services these are */
   constructor(private readonly namespace: string) {}
@@ -41,6 +43,8 @@ export class ConsulDirectory {
     const toRead = need.service('read', this.namespace, instance.service);
     if (agent) {
       this.nodes.set(version.key, agent.node);
+      const lowerCase = agent.node.toLowerCase();
+      this.spellings.set(lowerCase, (this.spellings.get(lowerCase) ?? new Set()).add(agent.node));
       this.byNode.set(agent.node, (this.byNode.get(agent.node) ?? new Map<Key, Need>()).set(version.key, toRead));
     }
     // Warning ones are answers.
@@ -96,6 +100,11 @@ export class ConsulDirectory {
     return [...found];
   }
 
+  /** The registered name of a node that has instances. DNS ignores case, while nodes are stored by their exact name. */
+  nodeNamed(lowerCase: string): string | undefined {
+    return this.spellings.get(lowerCase)?.values().next().value;
+  }
+
   /** A node is seen with any of its services, and with the whole namespace. */
   showsNode(node: string, filter: ReadFilter): boolean {
     for (const each of this.byNode.get(node)?.values() ?? []) if (filter.rights.allows(each)) return true;
@@ -108,6 +117,10 @@ export class ConsulDirectory {
     this.nodes.delete(key);
     const instances = this.byNode.get(node);
     instances?.delete(key);
-    if (instances?.size === 0) this.byNode.delete(node);
+    if (instances?.size !== 0) return;
+    this.byNode.delete(node);
+    const spellings = this.spellings.get(node.toLowerCase());
+    spellings?.delete(node);
+    if (spellings?.size === 0) this.spellings.delete(node.toLowerCase());
   }
 }

@@ -2,8 +2,10 @@ import type { NodeRecord } from '../../model/agent-record.js';
 import { hexOf } from '../addresses.js';
 import { draw } from '../draw.js';
 import { type Host, hostOf } from '../endpoints.js';
+import { isHostName } from '../host-name.js';
 import { Type } from '../query.js';
 import type { Knowledge, Reply } from '../reply.js';
+import { isSrvPort, srvWeight } from '../srv.js';
 import type { AddressRecord, Resource, SoaRecord, SrvRecord } from '../writer.js';
 import { ZoneReply } from '../zone-reply.js';
 import type { ConsulDirectory, ConsulEndpoint } from './directory.js';
@@ -61,7 +63,8 @@ class Answering {
   }
 
   private ofNode(asked: string): Reply {
-    const node = this.consul.nodeOf(asked);
+    const { nodeOf, directory } = this.consul;
+    const node = nodeOf(asked) ?? nodeOf(directory.nodeNamed(asked) ?? asked);
     const host = node && hostOf(node.address);
     if (!node || !host) return this.reply.nothing();
     const meta = Object.entries(node.meta ?? {});
@@ -76,11 +79,8 @@ class Answering {
     if (names.length === 0) return this.reply.nothing();
     const { datacenter } = this.consul;
     const nameOf = (service: string) => `${service}.service.${datacenter}.${consulZone}`;
-    return this.reply.answer(
-      this.isAsked(Type.PTR)
-        ? names.map((service) => ({ type: 'PTR', name: this.name, ttl, data: nameOf(service) }))
-        : [],
-    );
+    const targets = this.isAsked(Type.PTR) ? names.map(nameOf).filter(isHostName) : [];
+    return this.reply.answer(targets.map((data) => ({ type: 'PTR', name: this.name, ttl, data })));
   }
 
   private ofService(endpoints: readonly ConsulEndpoint[]): Reply {
@@ -113,8 +113,9 @@ class Answering {
     const answers = new Map<string, SrvRecord>();
     const additionals = new Map<string, AddressRecord>();
     for (const endpoint of draw(endpoints, this.most, this.knowledge.random)) {
-      const { host, port, weight } = endpoint;
-      if (!host) continue;
+      const { host, port } = endpoint;
+      if (!host || !isSrvPort(port)) continue;
+      const weight = srvWeight(endpoint.weight);
       const target = this.targetOf(endpoint, host);
       const data = { priority, weight, port, target };
       answers.set(`${port} ${weight} ${target}`, { type: 'SRV', name: this.name, ttl, data });
@@ -125,7 +126,9 @@ class Answering {
 
   private targetOf({ hasOwnAddress, node }: ConsulEndpoint, host: Host): string {
     const { datacenter } = this.consul;
-    if (!hasOwnAddress && node !== undefined) return `${node}.node.${datacenter}.${consulZone}`;
+    const nodeName = `${node}.node.${datacenter}.${consulZone}`;
+    // A node may have any name. If DNS cannot represent it, the instance is still reachable by its address.
+    if (!hasOwnAddress && node !== undefined && isHostName(nodeName)) return nodeName;
     return host.kind === 'name' ? host.text : `${hexOf({ ...host, kind: host.kind })}.addr.${datacenter}.${consulZone}`;
   }
 
