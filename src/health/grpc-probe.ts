@@ -2,6 +2,7 @@
  * The health protocol of gRPC over HTTP/2 itself. grpc-js would do, were it not that it never gives up a connection on which the other side accepts and says
  * nothing: every probe of a stopped process would cost this member a socket.
  */
+
 import {
   type ClientHttp2Session,
   connect,
@@ -12,6 +13,7 @@ import {
 import { connect as connectSocket } from 'node:net';
 import { connect as encrypted } from 'node:tls';
 import { present } from '../base/assert.js';
+import { sharedLookup } from '../base/host-lookup.js';
 import { limits } from '../base/limits.js';
 import { load } from '../base/load.js';
 import { percentDecoded } from '../grpc/answer.js';
@@ -84,7 +86,7 @@ export class GrpcProbe implements Probe {
     // Not every address fits into a URL, for which "host.1" is a wrong IPv4 address: the library gets one that says nothing.
     const session = connect('http://instance', {
       createConnection: () => {
-        const socket = connectSocket({ host, port });
+        const socket = connectSocket({ host, port, lookup: sharedLookup });
         // Whether it works is asked, not whose it is.
         return tls ? encrypted({ socket, ALPNProtocols: ['h2'], rejectUnauthorized: false }) : socket;
       },

@@ -1,5 +1,6 @@
 import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { Agent as SecureAgent, request as secureRequest } from 'node:https';
+import { sharedLookup } from '../base/host-lookup.js';
 import { limits } from '../base/limits.js';
 import type { Check } from './check.js';
 import { failed, type Probe, type ProbeResult, passed, resultOf } from './probe.js';
@@ -42,7 +43,7 @@ export class HttpProbe implements Probe {
     const { host, port, path, tls } = this.check;
     const headers = { 'user-agent': 'quorate-health', connection: 'close' };
     try {
-      const options = { host, port, path, headers, maxHeaderSize: limits.healthHeadBytes };
+      const options = { host, port, path, headers, lookup: sharedLookup, maxHeaderSize: limits.healthHeadBytes };
       return tls ? secureRequest({ agent: secureAgent, ...options }) : request({ agent, ...options });
     } catch (error) {
       setImmediate(() => finish(resultOf(error)));

@@ -1,4 +1,5 @@
 /** The contract of the probers, one for each kind of check. */
+import { lookupBusy } from '../base/host-lookup.js';
 
 export type ProbeResult =
   | { readonly kind: 'passed' }
@@ -37,7 +38,7 @@ export function resultOf(error: unknown): ProbeResult {
 }
 
 /** What this member has run out of. */
-const ownFaults = new Set(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL']);
+const ownFaults = new Set(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL', lookupBusy]);
 
 const words = new Map([
   ['ECONNREFUSED', 'connection refused'],

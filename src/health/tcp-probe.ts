@@ -1,4 +1,5 @@
 import { connect } from 'node:net';
+import { sharedLookup } from '../base/host-lookup.js';
 import type { Check } from './check.js';
 import { type Probe, type ProbeResult, passed, resultOf } from './probe.js';
 
@@ -15,7 +16,7 @@ export class TcpProbe implements Probe {
       socket.destroy();
       done(result);
     };
-    const socket = connect({ host, port });
+    const socket = connect({ host, port, lookup: sharedLookup });
     socket.on('connect', () => finish(passed));
     socket.on('error', (error) => finish(resultOf(error)));
     return () => {

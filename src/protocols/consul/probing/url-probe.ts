@@ -1,5 +1,6 @@
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { request as secureRequest } from 'node:https';
+import { sharedLookup } from '../../../base/host-lookup.js';
 import { limits } from '../../../base/limits.js';
 import { resultOf } from '../../../health/probe.js';
 import type { CheckDefinition } from '../../../model/agent-record.js';
@@ -50,7 +51,13 @@ export class UrlProbe implements AgentProbe {
       accept: 'text/plain, text/*, */*',
     };
     for (const [name, values] of Object.entries(header)) headers[name.toLowerCase()] = [...values];
-    const options = { method, headers, agent: false, maxHeaderSize: limits.healthHeadBytes } as const;
+    const options = {
+      method,
+      headers,
+      agent: false,
+      lookup: sharedLookup,
+      maxHeaderSize: limits.healthHeadBytes,
+    } as const;
     const secure = {
       ...options,
       rejectUnauthorized: !tlsSkipVerify,

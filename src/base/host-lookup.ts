@@ -1,0 +1,142 @@
+/**
+ * Host name lookups for health checks and Eureka peers.
+ *
+ * `getaddrinfo` cannot be cancelled, and libuv runs it on at most half of its thread pool: two lookups at a time by
+ * default, with an unbounded queue behind them. Members need those threads to reconnect to each other, so all other
+ * lookups share half of them and queue here instead.
+ */
+import dns, { type LookupAddress, type LookupOptions } from 'node:dns';
+import type { LookupFunction } from 'node:net';
+import { RecentMap } from './recent-map.js';
+
+/** Error code of a lookup that found no free slot in time. It says nothing about the host. */
+export const lookupBusy = 'ELOOKUPBUSY';
+
+/** A name whose lookup took this long queues behind the others next time. */
+const slowMs = 1_000;
+/** A slow name gets a turn at least this often, so that its recovery is noticed. */
+const slowTurnMs = 30_000;
+/** How long a caller waits for a slot: briefly if there is a recent result to fall back on. */
+const waitMs = { withRecentResult: 100, without: 750 };
+/** Results count as recent for this long, and a queued name that nobody has asked for since is dropped. */
+const recentMs = 60_000;
+const maxNames = 10_000;
+
+type Outcome = readonly LookupAddress[] | Error;
+type Resolve = (host: string, options: LookupOptions) => Promise<readonly LookupAddress[]>;
+
+interface Lookup {
+  readonly host: string;
+  readonly options: LookupOptions;
+  /** Callers, each with the timer that ends its wait for a slot. */
+  readonly waiters: Map<(outcome: Outcome) => void, NodeJS.Timeout | undefined>;
+  askedAtMs: number;
+}
+
+export class HostLookup {
+  private readonly running = new Map<string, Lookup>();
+  private readonly queue = new Map<string, Lookup>();
+  private readonly slowQueue = new Map<string, Lookup>();
+  private slowTurnAtMs = 0;
+  private readonly results = new RecentMap<string, { outcome: Outcome; atMs: number; wasSlow: boolean }>(maxNames);
+  /** Whether the last lookup in a domain was slow. Names tend to hang together, when their name server is down. */
+  private readonly slowDomains = new RecentMap<string, boolean>(maxNames);
+
+  constructor(
+    private readonly slots: number,
+    private readonly resolve: Resolve,
+  ) {}
+
+  /** For the `lookup` option of a connection that does not specify an address family. */
+  readonly lookup: LookupFunction = (host, options, callback) => {
+    this.request(host, options, (outcome) => {
+      if (outcome instanceof Error) callback(outcome, []);
+      else if (options.all) callback(null, [...outcome]);
+      else callback(null, outcome[0]?.address ?? '', outcome[0]?.family);
+    });
+  };
+
+  private request(host: string, options: LookupOptions, done: (outcome: Outcome) => void): void {
+    const running = this.running.get(host);
+    if (running) {
+      running.waiters.set(done, undefined);
+      return;
+    }
+    let lookup = this.queue.get(host) ?? this.slowQueue.get(host);
+    if (!lookup) {
+      lookup = { host, options, waiters: new Map(), askedAtMs: 0 };
+      if (this.queue.size + this.slowQueue.size < maxNames) this.queue.set(host, lookup);
+    }
+    lookup.askedAtMs = performance.now();
+    lookup.waiters.set(done, this.fallBackLater(lookup, done));
+    this.startNext();
+  }
+
+  /** The name stays queued, so that the next check finds a result even if the slots are never free while it waits. */
+  private fallBackLater({ host, waiters }: Lookup, done: (outcome: Outcome) => void): NodeJS.Timeout {
+    const last = this.results.get(host);
+    const isRecent = last !== undefined && performance.now() - last.atMs < recentMs;
+    const fallBack = () => {
+      waiters.delete(done);
+      done(last?.outcome ?? busyError(host));
+    };
+    return setTimeout(fallBack, isRecent ? waitMs.withRecentResult : waitMs.without);
+  }
+
+  private startNext(): void {
+    while (this.running.size < this.slots) {
+      const isSlowTurn = this.slowQueue.size > 0 && (this.queue.size === 0 || performance.now() >= this.slowTurnAtMs);
+      const queue = isSlowTurn ? this.slowQueue : this.queue;
+      const [lookup] = queue.values();
+      if (!lookup) return;
+      queue.delete(lookup.host);
+      if (lookup.waiters.size === 0 && performance.now() - lookup.askedAtMs > recentMs) continue;
+      if (!isSlowTurn && this.isSlow(lookup.host)) this.slowQueue.set(lookup.host, lookup);
+      else void this.run(lookup);
+    }
+  }
+
+  private isSlow(host: string): boolean {
+    return this.results.get(host)?.wasSlow ?? this.slowDomains.get(domainOf(host)) ?? false;
+  }
+
+  /** Holds its slot until the resolver returns, even if every caller has given up. */
+  private async run(lookup: Lookup): Promise<void> {
+    const { host, options, waiters } = lookup;
+    this.running.set(host, lookup);
+    for (const timer of waiters.values()) clearTimeout(timer);
+    const startMs = performance.now();
+    const outcome = await this.resolve(host, options).catch((error: Error) => error);
+    const atMs = performance.now();
+    const wasSlow = atMs - startMs >= slowMs;
+    if (wasSlow || this.isSlow(host)) this.slowTurnAtMs = atMs + slowTurnMs;
+    this.results.set(host, { outcome, atMs, wasSlow });
+    this.slowDomains.set(domainOf(host), wasSlow);
+    this.running.delete(host);
+    for (const done of waiters.keys()) process.nextTick(done, outcome);
+    this.startNext();
+  }
+}
+
+function domainOf(host: string): string {
+  return host.slice(host.indexOf('.') + 1);
+}
+
+function busyError(host: string): Error {
+  return Object.assign(new Error(`cannot look up ${host} yet: other lookups are slow`), { code: lookupBusy });
+}
+
+/** Half of the threads on which libuv runs lookups, given the value of UV_THREADPOOL_SIZE. */
+export function lookupSlots(poolSize = '4'): number {
+  const threads = Math.min(1_024, Number.parseInt(poolSize, 10) || 1);
+  return Math.max(1, Math.floor((threads + 1) / 4));
+}
+
+/** The system's resolver, so that /etc/hosts and search domains apply. */
+const systemResolve: Resolve = (host, options) =>
+  new Promise((resolve, reject) => {
+    dns.lookup(host, { ...options, all: true }, (error, addresses) => (error ? reject(error) : resolve(addresses)));
+  });
+
+/** Pass it as `lookup` to every connection that a member opens, except those to other members. */
+export const { lookup: sharedLookup } = new HostLookup(lookupSlots(process.env.UV_THREADPOOL_SIZE), systemResolve);
