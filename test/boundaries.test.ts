@@ -328,6 +328,12 @@ describe('src', () => {
     expect(wrong).toEqual([]);
   });
 
+  // Some responses make Node's fetch throw an assertion that nothing can catch.
+  it('uses fetch only in the browser', () => {
+    const wrong = files.filter(({ path, code }) => folderOf(path) !== 'console' && /\bfetch\b/.test(code));
+    expect(wrong.map((file) => file.path)).toEqual([]);
+  });
+
   it('does not escape from its types', () => {
     const wrong = files.flatMap(({ path, code, text }) =>
       [...(code.match(escapes) ?? []), ...(text.match(suppressions) ?? [])].map((found) => `${path}: ${found}`),

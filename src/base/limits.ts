@@ -277,6 +277,8 @@ export const limits = {
   /** How long a peer may take for an answer, and how large that may be. */
   eurekaPeerWaitMs: 15_000,
   eurekaPeerAnswerBytes: 64 * MiB,
+  /** JSON values in it; an object or array counts as several. An instance has about 75. */
+  eurekaPeerAnswerValues: 5_000_000,
   /** The path of a znode: bytes, and names in it. The machine goes by both, so other numbers need a level. */
   znodePathBytes: 16_000,
   znodeDepth: 128,

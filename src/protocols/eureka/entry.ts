@@ -1,4 +1,5 @@
 /** An instance of the registry as Eureka's clients know it, whatever protocol it came by. */
+import * as z from 'zod';
 import type { Key, LeaseId } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
 import { takenName } from '../../instances/taken-name.js';
@@ -9,7 +10,7 @@ import type { KeyVersion } from '../../model/key-version.js';
 import { instanceKey } from '../../model/registry-keys.js';
 import { Health } from '../../proto/gen/quorate/v1/Health.js';
 import type { Instance } from '../../proto/quorate.js';
-import { defaultCountry, defaultLease, defaultSecurePort, type Registration } from './registration.js';
+import { defaultCountry, defaultLease, defaultSecurePort, type Registration, storedDetails } from './registration.js';
 import { fromNative, type Status } from './status.js';
 
 export type Details = Registration['details'];
@@ -51,8 +52,12 @@ export function keyOfName(namespace: string, { app, id }: Name): Key {
   return instanceKey(namespace, serviceOfApp(app), takenName(id));
 }
 
+const storedRecord: z.ZodType<EurekaRecord> = z.object({ details: storedDetails, source: z.enum(['client', 'peer']) });
+
+/** Returns undefined if the instance came by another protocol. One with an invalid record is treated the same way. */
 export function recordOf(version: KeyVersion): EurekaRecord | undefined {
-  return parseObject(version.value)?.eureka as EurekaRecord | undefined;
+  const stored = parseObject(version.value)?.eureka;
+  return stored === undefined ? undefined : storedRecord.safeParse(stored).data;
 }
 
 export function entryOf(version: KeyVersion): Entry {

@@ -14,6 +14,7 @@ export const defaultPort = { number: 7001, enabled: true };
 export const defaultSecurePort = { number: 7002, enabled: false };
 export const defaultCountry = 1;
 const mostJavaInt = 2 ** 31 - 1;
+const maxMapEntries = 10_000;
 
 /** Clients write null for what they leave out, and XML an empty element. */
 export function optional<Schema extends z.ZodType>(schema: Schema) {
@@ -37,7 +38,10 @@ const seconds = optional(whole(mostJavaInt));
 
 const texts = optional(
   z
-    .record(z.string(), scalar.nullable())
+    .unknown()
+    // Counted first, as each wrong entry costs an issue. checkMetadata() applies the exact limit.
+    .refine((map) => !isObject(map) || Object.keys(map).length <= maxMapEntries, 'has too many entries')
+    .pipe(z.record(z.string(), scalar.nullable()))
     .transform((map) =>
       Object.fromEntries(
         Object.entries(map).flatMap(([key, value]) =>
@@ -54,6 +58,8 @@ const port = optional(
   ),
 );
 
+const dataCenterName = z.enum(['MyOwn', 'Amazon', 'Netflix']);
+
 const instance = z.object({
   instanceId: optional(label),
   hostName: label,
@@ -66,7 +72,7 @@ const instance = z.object({
   securePort: port,
   countryId: optional(whole(mostJavaInt)),
   dataCenterInfo: z.object({
-    name: label.pipe(z.enum(['MyOwn', 'Amazon', 'Netflix']).catch('MyOwn')),
+    name: label.pipe(dataCenterName.catch('MyOwn')),
     metadata: texts,
   }),
   leaseInfo: optional(z.object({ renewalIntervalInSecs: seconds, durationInSecs: seconds })),
@@ -85,6 +91,25 @@ const verbatim = z.object({
   secureHealthCheckUrl: longText,
   vipAddress: longText,
   secureVipAddress: longText,
+});
+
+const storedPort = z.object({ number: z.int().min(0).max(65_535), enabled: z.boolean() });
+const storedInt = z.int().min(0).max(mostJavaInt);
+
+/** The `details` of a registration as they are stored. */
+export const storedDetails = z.object({
+  app: z.string(),
+  id: z.string(),
+  hostName: z.string(),
+  status: z.enum(statuses),
+  port: storedPort,
+  securePort: storedPort,
+  countryId: storedInt,
+  dataCenterInfo: z.object({ name: dataCenterName, metadata: z.record(z.string(), z.string()).optional() }),
+  renewalIntervalInSecs: storedInt,
+  durationInSecs: storedInt,
+  lastDirtyTimestamp: z.int().min(0),
+  verbatim: z.partialRecord(verbatim.keyof(), z.string()),
 });
 
 export type Registration = Readonly<ReturnType<typeof readRegistration>>;

@@ -1,34 +1,42 @@
 /** Calls to one Eureka server. */
+import { Agent, request } from 'node:http';
+import { Agent as SecureAgent } from 'node:https';
 import { unescape as decoded } from 'node:querystring';
 import * as z from 'zod';
+import { sharedLookup } from '../../../base/host-lookup.js';
 import { limits } from '../../../base/limits.js';
-import { parseObject } from '../../../machine/json-object.js';
+import type { JsonObject } from '../../../machine/json-object.js';
 import { replicationHeader } from '../eureka-call.js';
 import { json } from '../formats.js';
 import { read } from '../registration.js';
 import type { Task } from './batch.js';
+import { readPeerResponse } from './peer-response.js';
 
-/** Old servers send a single element bare. */
-const many = <Schema extends z.ZodType>(schema: Schema) =>
-  z.preprocess((value) => [value].flat(), z.array(schema)).default([]);
-const registry = z.object({ applications: z.object({ application: many(z.object({ instance: many(z.unknown()) })) }) });
-const responses = z.object({
-  responseList: many(z.object({ statusCode: z.number(), responseEntity: z.unknown().optional() })),
-});
+/** Lists are checked element by element: zod would collect an issue for each of a million wrong ones. */
+const list = z.unknown().optional().transform(listOf);
+const registry = z.object({ applications: z.object({ application: list }) });
+const application = z.object({ instance: list });
+const taskResponse = z.object({ statusCode: z.number(), responseEntity: z.unknown().optional() });
+
+/** An idle connection is closed before the peer is likely to close it, which would fail the next request. */
+const agentOptions = { keepAlive: true, timeout: 4_000, lookup: sharedLookup };
 
 export class PeerClient {
   /** Without name and password. */
   readonly url: string;
   private readonly headers: Record<string, string> = {
     accept: json.contentType,
+    'accept-encoding': 'gzip',
+    'user-agent': 'quorate',
     'content-type': json.contentType,
     [replicationHeader]: 'true',
   };
-  private running: AbortController | undefined;
+  private readonly agent: Agent;
 
   constructor(serviceUrl: string) {
-    const { origin, pathname, username, password } = new URL(serviceUrl);
+    const { protocol, origin, pathname, username, password } = new URL(serviceUrl);
     this.url = origin + pathname.replace(/\/?$/, '/');
+    this.agent = protocol === 'https:' ? new SecureAgent(agentOptions) : new Agent(agentOptions);
     if (username !== '')
       this.headers.authorization = `Basic ${Buffer.from(decoded(`${username}:${password}`)).toString('base64')}`;
   }
@@ -36,53 +44,49 @@ export class PeerClient {
   /** Not checked yet. */
   async instances(): Promise<readonly unknown[]> {
     const { applications } = read(registry, await this.ask('apps/'), 'answer');
-    return applications.application.flatMap(({ instance }) => instance);
+    return applications.application.flatMap(
+      (each) => read(application, each, 'answer.applications.application').instance,
+    );
   }
 
   /** @returns a response for each task */
-  async send(replicationList: readonly Task[]): Promise<z.output<typeof responses>['responseList']> {
+  async send(replicationList: readonly Task[]): Promise<z.output<typeof taskResponse>[]> {
     const answer = await this.ask('peerreplication/batch/', JSON.stringify({ replicationList }));
-    const { responseList } = read(responses, answer, 'answer');
-    if (responseList.length === replicationList.length) return responseList;
+    const responseList = listOf(answer.responseList);
+    if (responseList.length === replicationList.length)
+      return responseList.map((each) => read(taskResponse, each, 'answer.responseList'));
     throw new Error(`it answers ${responseList.length} of ${replicationList.length} tasks`);
   }
 
+  /** Ends the request in flight and closes the connection. */
   abort(): void {
-    this.running?.abort();
+    this.agent.destroy();
   }
 
-  private async ask(path: string, body?: string): Promise<unknown> {
-    const running = new AbortController();
-    this.running = running;
-    const timer = setTimeout(() => running.abort(new Error('it does not answer in time')), limits.eurekaPeerWaitMs);
-    try {
-      const method = body === undefined ? 'GET' : 'POST';
-      const response = await fetch(this.url + path, {
-        method,
-        headers: this.headers,
-        body,
-        redirect: 'manual',
-        signal: running.signal,
+  /** Uses node:http, because some responses make the global `fetch` throw where nothing can catch it. Follows no redirect. */
+  private ask(path: string, body?: string): Promise<JsonObject> {
+    const method = body === undefined ? 'GET' : 'POST';
+    // The agent decides between http and https.
+    const outgoing = request(this.url + path, { method, headers: this.headers, agent: this.agent });
+    let timer: NodeJS.Timeout;
+    return new Promise<JsonObject>((resolve, reject) => {
+      timer = setTimeout(() => reject(new Error('it does not answer in time')), limits.eurekaPeerWaitMs);
+      outgoing.on('error', reject).on('response', (response) => {
+        if (response.statusCode === 200) readPeerResponse(response).then(resolve, reject);
+        else reject(new Error(`it answers ${method} ${path} with ${response.statusCode}`));
       });
-      const bytes = await bytesOf(response);
-      if (response.status !== 200) throw new Error(`it answers ${method} ${path} with ${response.status}`);
-      const answer = parseObject(bytes);
-      if (!answer) throw new Error(`its answer to ${method} ${path} is not JSON`);
-      return answer;
-    } finally {
-      clearTimeout(timer);
-    }
+      outgoing.end(body);
+    })
+      .catch((error: unknown) => {
+        outgoing.destroy();
+        throw error;
+      })
+      .finally(() => clearTimeout(timer));
   }
 }
 
-async function bytesOf({ body }: Response): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of body ?? []) {
-    bytes += chunk.length;
-    if (bytes > limits.eurekaPeerAnswerBytes)
-      throw new Error(`its answer has more than ${limits.eurekaPeerAnswerBytes} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+/** Old servers send a single element bare. */
+function listOf(value: unknown): readonly unknown[] {
+  if (value === undefined) return [];
+  return Array.isArray(value) ? value : [value];
 }

@@ -1,4 +1,5 @@
 /** Keeps one Eureka server up to date while this member leads. The others note the recent changes, too, so a new leader sends what the old one may not have. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { actionsOf } from '../../../audit/actions.js';
 import type { Key, Term } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -109,8 +110,11 @@ export class PeerLink {
   private async compare(): Promise<void> {
     const instances = await this.peer.instances();
     await this.catchUp();
-    for (let at = 0; at < instances.length && this.leads; at += instancesAtOnce)
+    for (let at = 0; at < instances.length && this.leads; at += instancesAtOnce) {
       await Promise.all(instances.slice(at, at + instancesAtOnce).map((each) => this.take(each)));
+      // Known and invalid instances cause no I/O, so a long list of them would block the event loop.
+      await nextTurn();
+    }
   }
 
   /** Registers an instance that the peer lists if it is news, and has the peer drop a copy of one that is gone. */
@@ -182,9 +186,8 @@ export class PeerLink {
   };
 }
 
-/** fetch() itself says no more than that it has failed. */
+/** A failure to connect to a host with several addresses has no message of its own. */
 function causeOf(error: unknown): string {
   if (error instanceof AggregateError) return causeOf(error.errors[0]);
-  if (!(error instanceof Error)) return String(error);
-  return error.cause === undefined ? error.message : causeOf(error.cause);
+  return error instanceof Error ? error.message : String(error);
 }
