@@ -12,7 +12,7 @@ import type { HttpAnswer, HttpCall } from '../../server/http/http-call.js';
 import type { ReadyAnswer } from '../../server/http/ready-answer.js';
 import type { KeyRange } from '../../watch/types.js';
 import { parseGoDuration } from './duration.js';
-import type { AnswerForm, EncodedAnswer } from './encoded-answer.js';
+import type { AnswerForm, EncodedAnswer, Fingerprint } from './encoded-answer.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
 import type { Asker } from './shared-answers.js';
@@ -57,7 +57,7 @@ class BlockingRead implements Asker, Sleeper, Waiting {
   private readonly end: number;
   private readonly form: AnswerForm;
   /** What the caller has. */
-  private seen: Found | undefined;
+  private seen: Fingerprint | undefined;
   private timer: NodeJS.Timeout | undefined;
   private sentAhead: ReadyAnswer | undefined;
 
@@ -115,7 +115,7 @@ class BlockingRead implements Asker, Sleeper, Waiting {
       call.reply(answer.in(this.form, this.request.answers.knowsLeader(call.replica)));
       return;
     }
-    this.seen = found;
+    this.seen = answer.fingerprint;
     call.endsAtStop = true;
     call.prepareAhead();
     this.request.answers.watches.add(this, revision);

@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+import { asBuffer } from '../../base/bytes.js';
 import { ReadyAnswer } from '../../server/http/ready-answer.js';
 import type { Found } from './blocking.js';
 import { indented } from './json-text.js';
@@ -9,6 +11,14 @@ export interface AnswerForm {
   readonly consistency: string | undefined;
 }
 
+/** Stands in for a response while a blocking query waits, so that waiting does not keep the response in memory. */
+export interface Fingerprint {
+  readonly text: string;
+}
+
+/** Shorter bodies are compared directly, which is faster than hashing them. */
+const minHashedLength = 1024;
+
 interface Encoding extends AnswerForm {
   readonly knowsLeader: boolean;
   readonly answer: ReadyAnswer;
@@ -17,17 +27,17 @@ interface Encoding extends AnswerForm {
 /** What was found, as it is sent: compared and encoded once, however many get it. */
 export class EncodedAnswer {
   private readonly encodings: Encoding[] = [];
-  private readonly compared = new WeakMap<Found, boolean>();
+  private known: Fingerprint | undefined;
 
   constructor(readonly found: Found) {}
 
-  differsFrom(earlier: Found): boolean {
-    let differs = this.compared.get(earlier);
-    if (differs === undefined) {
-      differs = !isSame(earlier, this.found);
-      this.compared.set(earlier, differs);
-    }
-    return differs;
+  get fingerprint(): Fingerprint {
+    this.known ??= fingerprintOf(this.found);
+    return this.known;
+  }
+
+  differsFrom(earlier: Fingerprint): boolean {
+    return earlier.text !== this.fingerprint.text;
   }
 
   in(form: AnswerForm, knowsLeader: boolean): ReadyAnswer {
@@ -62,8 +72,8 @@ function encoded(found: Found, { isPretty, consistency }: AnswerForm, knowsLeade
   return new ReadyAnswer(status, headers, typeof shown === 'string' ? Buffer.from(shown) : shown);
 }
 
-function isSame(a: Found, b: Found): boolean {
-  if (a.status !== b.status) return false;
-  if (typeof a.body === 'string' || typeof b.body === 'string') return a.body === b.body;
-  return Buffer.compare(a.body, b.body) === 0;
+function fingerprintOf({ status = 200, body }: Found): Fingerprint {
+  if (body.length >= minHashedLength)
+    return { text: `${status}#${createHash('sha256').update(body).digest('base64')}` };
+  return { text: `${status}=${typeof body === 'string' ? body : asBuffer(body).toString('latin1')}` };
 }

@@ -28,11 +28,16 @@ interface Search {
 /** By question. */
 type Answers = Map<string, EncodedAnswer | Search>;
 
+/** Any query string is a new question, so the cache is emptied when it reaches this size. */
+export const maxCachedBytes = 16 * 1024 * 1024;
+const entryOverheadBytes = 1024;
+
 /** Many wait for the same, and are woken by the same change: the answer to a question is made once for a revision and the same rights. */
 export class SharedAnswers {
   readonly watches = new SharedWatches();
   private revision = 0 as Revision;
   private byRights = new WeakMap<Rights, Answers>();
+  private cachedBytes = 0;
   private hasLeader: boolean | undefined;
 
   /** Asked once for all that are answered in one go: the status is a report on the whole cluster. */
@@ -56,6 +61,7 @@ export class SharedAnswers {
     const { revision } = machine;
     if (revision !== this.revision) {
       this.byRights = new WeakMap();
+      this.cachedBytes = 0;
       this.revision = revision;
     }
     let answers = this.byRights.get(asker.rights);
@@ -73,16 +79,27 @@ export class SharedAnswers {
 
   private search(looker: Asker, machine: Machine, answers: Answers): void {
     const { revision } = machine;
+    const { rights, question } = looker;
     const search: Search = { looker, others: new Set(), isDone: false };
     looker.look(machine, (found) => {
       search.isDone = true;
       const answer = new EncodedAnswer(found);
-      answers.set(looker.question, answer);
+      answers.set(question, answer);
+      if (revision === this.revision) this.account(rights, question, answer);
       for (const asker of [looker, ...search.others]) tell(asker, answer, revision);
     });
     if (search.isDone) return;
-    answers.set(looker.question, search);
+    answers.set(question, search);
     this.attend(search, answers);
+  }
+
+  /** The newest answer always stays, however large: its other askers are about to wake. */
+  private account(rights: Rights, question: string, answer: EncodedAnswer): void {
+    const bytes = question.length + answer.found.body.length + entryOverheadBytes;
+    this.cachedBytes += bytes;
+    if (this.cachedBytes <= maxCachedBytes) return;
+    this.byRights = new WeakMap([[rights, new Map([[question, answer]])]]);
+    this.cachedBytes = bytes;
   }
 
   /** A look ends without a word when its call fails or its caller leaves. While it lasts the loop is busy anyway, so to ask in each turn costs nothing. */
