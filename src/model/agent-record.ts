@@ -4,7 +4,9 @@
  */
 import { asBuffer } from '../base/bytes.js';
 import type { Key } from '../base/ids.js';
+import { readAgentInstance, readNode } from './agent-record-reader.js';
 import type { KeyVersion } from './key-version.js';
+import { StoredFields } from './stored-fields.js';
 
 export type CheckStatus = 'passing' | 'warning' | 'critical';
 
@@ -50,6 +52,8 @@ export interface CheckRecord {
   readonly changedAtMs: number;
   /** When the output was last written. */
   readonly reportedAtMs?: number;
+  /** Why the stored check cannot be run. It is critical until it is registered again. */
+  readonly problem?: string;
 }
 
 export interface TaggedAddress {
@@ -72,6 +76,8 @@ export interface AgentRecord {
   readonly checks?: readonly CheckRecord[];
   /** Why its whole node is out of service. */
   readonly nodeFault?: string;
+  /** Why the stored service cannot be used. It is critical until it is registered again. */
+  readonly problem?: string;
 }
 
 export interface NodeRecord {
@@ -84,6 +90,8 @@ export interface NodeRecord {
   /** Registered by somebody else: no agent there says that it is alive. */
   readonly external?: boolean;
   readonly checks?: readonly CheckRecord[];
+  /** Why the stored node has no address. */
+  readonly problem?: string;
 }
 
 /** What programs look for that want to know Consul's servers: the members, each on a node of its own. Nobody registers it. */
@@ -101,12 +109,28 @@ export function keyPart(text: string): string {
   return encodeURIComponent(Buffer.from(text).toString());
 }
 
+/** The inverse of keyPart. Returns a part with invalid percent-encoding unchanged. */
+export function textOfKeyPart(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
+/** @param problems receives a message for each invalid field */
+export function nodeRecordOf({ key, value }: KeyVersion, problems: string[] = []): NodeRecord {
+  return readNode(StoredFields.parse(value, problems), textOfKeyPart(key.slice(nodeRoot.length)));
+}
+
 const agentField = Buffer.from('"agent":{');
 
-/** Undefined: no agent has registered it. */
-export function agentOfVersion({ value }: KeyVersion): AgentRecord | undefined {
-  const bytes = asBuffer(value);
-  // Most instances have none: these are not even parsed.
-  if (!bytes.includes(agentField)) return undefined;
-  return (JSON.parse(bytes.toString()) as { readonly agent?: AgentRecord }).agent;
+/** A test that needs no parsing. False means that the instance was not registered through Consul's API. */
+export function mayHaveAgent({ value }: KeyVersion): boolean {
+  return asBuffer(value).includes(agentField);
+}
+
+/** Returns undefined if the instance was not registered through Consul's API. */
+export function agentOfVersion(version: KeyVersion): AgentRecord | undefined {
+  return mayHaveAgent(version) ? readAgentInstance(StoredFields.parse(version.value))?.agent : undefined;
 }

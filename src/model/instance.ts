@@ -5,6 +5,7 @@ import { Health } from '../proto/gen/quorate/v1/Health.js';
 import { InstanceStatus } from '../proto/gen/quorate/v1/InstanceStatus.js';
 import type { StatusMark__Output as StatusMark } from '../proto/gen/quorate/v1/StatusMark.js';
 import type { Instance } from '../proto/quorate.js';
+import { readAgentInstance } from './agent-record-reader.js';
 import { checkChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import {
   checkStatus,
@@ -15,6 +16,7 @@ import {
   statusOfName,
 } from './instance-status.js';
 import type { KeyVersion } from './key-version.js';
+import { StoredFields } from './stored-fields.js';
 import {
   checkAddress,
   checkInstanceId,
@@ -62,6 +64,8 @@ interface InstanceJson {
   readonly ownStatusReason?: string;
   /** Leases of older registrations that still live. For the machine alone. */
   readonly formerLeases?: readonly string[];
+  /** Present if the instance was registered through Consul's API. */
+  readonly agent?: unknown;
 }
 
 /** What the owner of an instance says of it. */
@@ -135,6 +139,8 @@ function byKey([a]: readonly [string, unknown], [b]: readonly [string, unknown])
 /** The message for a live version of a registry key. */
 export function instanceFromVersion(version: KeyVersion): Instance {
   const json = parse(version);
+  // Release 0.2.0 stored the fields of Consul registrations without validating them.
+  if (json.agent !== undefined) Object.assign(json, readAgentInstance(new StoredFields(json)));
   return {
     namespace: json.namespace,
     service: json.service,

@@ -1,7 +1,6 @@
 /** What Consul's agent on "this machine" answers: services and checks that were registered from there. */
 
-import { asBuffer } from '../../base/bytes.js';
-import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
+import { type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
 import { nodeKey } from '../../model/agent-record.js';
 import { instanceNeed } from '../../model/instance-need.js';
@@ -9,22 +8,16 @@ import { ReadFilter } from '../../model/read-filter.js';
 import { parseInstanceKey } from '../../model/registry-keys.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { placeOf, type ReportedChecks, removeCheck } from './checks.js';
-import {
-  type CheckBody,
-  checkFields,
-  checkRecord,
-  checksOfService,
-  type ServiceBody,
-  serviceDefinition,
-  serviceFields,
-  statusOf,
-} from './definitions.js';
+import { checkBody, checkRecord, checksOfService, serviceBody, serviceDefinition, statusOf } from './definitions.js';
 import { filterIn } from './filter.js';
 import { filteredHeader } from './filtered.js';
-import { allServices, checkKey, nodeAndId, servicesOf, ttlKey } from './names.js';
+import { indexedInstance, nodesWithId, recordsIn } from './index-records.js';
+import { struct, text } from './json-body.js';
+import { allServices, checkKey, servicesOf, ttlKey } from './names.js';
 import { refusal } from './refusal.js';
 import {
   ensureNode,
+  findRegistration,
   putChecks,
   putNode,
   type Registration,
@@ -58,17 +51,16 @@ export function agentEndpoints(reported: ReportedChecks): Endpoints {
   };
 }
 
+const updateBody = struct({ Status: text, Output: text });
+
 function onUpdate(request: ConsulRequest, reported: ReportedChecks): void {
-  const { Status = '', Output = '' } = request.json({ Status: true, Output: true }) as {
-    readonly Status?: string;
-    readonly Output?: string;
-  };
+  const { Status = '', Output = '' } = request.json(updateBody);
   reported.report(request, request.name, { status: statusOf(Status, 'check status'), output: Output });
 }
 
 function onRegister(request: ConsulRequest): void {
   const { call, machine } = request;
-  const body = request.json(serviceFields) as ServiceBody;
+  const body = request.json(serviceBody);
   const now = Date.now();
   const definition = serviceDefinition(machine.node, body);
   const checks = checksOfService(definition.agent, body, now);
@@ -83,6 +75,7 @@ function onRegister(request: ConsulRequest): void {
       registerService(txn, request.namespace, rights.ownAddress(), definition, checks, {
         replacesChecks,
         now,
+        maxBytes: call.maxRecordBytes,
         ttlLease({ id, definition: check }) {
           const lease = leases.get(id) ?? newLease(call, check?.ttlMs ?? 0);
           leases.set(id, lease);
@@ -97,16 +90,12 @@ function onRegister(request: ConsulRequest): void {
 /** That of the calling machine, else the only one of this id. */
 function serviceIn(txn: RecordTxn, request: ConsulRequest): Registration {
   const { name: id, machine } = request;
-  const own = registrationOf(txn, machine.node, id);
+  const own = findRegistration(txn, machine.node, id);
   if (own) return own;
-  const everything = { revision: txn.machine.revision, limit: Number.MAX_SAFE_INTEGER };
-  const others = txn.machine
-    .keysAt({ ...allServices, ...everything })
-    .keys.map(nodeAndId)
-    .filter(([, other]) => other === id);
-  const [only] = others;
-  const found = others.length === 1 && only ? registrationOf(txn, only[0], id) : undefined;
-  if (found) return found;
+  const [only, ...more] = nodesWithId(txn.machine, allServices, id).flatMap(
+    (node) => registrationOf(txn, node, id) ?? [],
+  );
+  if (only && more.length === 0) return only;
   throw refusal(404, `Unknown service ID "${id}". Ensure that the service ID is passed, not the service name.`);
 }
 
@@ -158,9 +147,9 @@ function onServiceMaintenance(request: ConsulRequest): void {
 
 function enableIn(request: ConsulRequest): boolean {
   if (!request.has('enable')) throw refusal(400, 'Missing value for enable');
-  const text = request.text('enable');
-  if (!/^(?:1|t|true|0|f|false)$/i.test(text)) throw refusal(400, 'Invalid value for enable: not a boolean');
-  return /^(?:1|t)/i.test(text);
+  const value = request.text('enable');
+  if (!/^(?:1|t|true|0|f|false)$/i.test(value)) throw refusal(400, 'Invalid value for enable: not a boolean');
+  return /^(?:1|t)/i.test(value);
 }
 
 function onNodeMaintenance(request: ConsulRequest): void {
@@ -183,15 +172,8 @@ function onNodeMaintenance(request: ConsulRequest): void {
 
 /** Services that the agent of the calling machine has registered. */
 export function ownServices({ call, machine }: ConsulRequest): readonly ServiceView[] {
-  const state = call.machine;
-  const { keys } = state.keysAt({
-    ...servicesOf(machine.node),
-    revision: state.revision,
-    limit: Number.MAX_SAFE_INTEGER,
-  });
-  return keys.flatMap((pointer) => {
-    const target = current(state, pointer);
-    const version = target && current(state, asBuffer(target.value).toString() as Key);
+  return recordsIn(call.machine, servicesOf(machine.node)).flatMap((index) => {
+    const version = indexedInstance(call.machine, index);
     return version ? [serviceOf(version)] : [];
   });
 }
@@ -250,7 +232,7 @@ function onChecks(request: ConsulRequest): void {
 
 function onCheckRegister(request: ConsulRequest): void {
   const { call, machine } = request;
-  const body = request.json(checkFields) as CheckBody;
+  const body = request.json(checkBody);
   const { Name: name = '', ServiceID: serviceId = '' } = body;
   if (name === '') throw refusal(400, 'Missing check name');
   const now = Date.now();
@@ -266,11 +248,11 @@ function onCheckRegister(request: ConsulRequest): void {
       new ServiceRights(request, txn).addChecks(node, registration, [given]);
       const record = registration ? undefined : ensureNode(txn, { name: node, address: machine.address });
       const before = registration?.json.agent.checks ?? record?.checks ?? [];
-      const known = before.find(({ id }) => id === given.id);
+      const known = before.find(({ id, problem }) => id === given.id && problem === undefined);
       const check = known ? { ...given, status: known.status, changedAtMs: known.changedAtMs } : given;
       const checks = [...before.filter(({ id }) => id !== given.id), check];
-      if (registration) putChecks(txn, registration, checks, now);
-      else if (record) putNode(txn, { ...record, checks }, now);
+      if (registration) putChecks(txn, registration, checks, now, call.maxRecordBytes);
+      else if (record) putNode(txn, { ...record, checks }, now, call.maxRecordBytes);
       txn.put(checkKey(node, check.id), registration?.key ?? '');
       const ttlMs = check.definition?.ttlMs;
       if (ttlMs === undefined || check.status === 'critical') return;

@@ -1,26 +1,23 @@
 /** The catalogue as somebody writes it who is no agent: it is taken as it is said, and nobody looks after it. */
 
-import { type CheckRecord, type NodeRecord, nodeKey } from '../../model/agent-record.js';
+import type * as z from 'zod';
+import type { CheckRecord, NodeRecord } from '../../model/agent-record.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { placeOn, removeCheck } from './checks.js';
-import {
-  type CheckBody,
-  checkFields,
-  type ServiceBody,
-  serviceDefinition,
-  serviceFields,
-  statusOf,
-} from './definitions.js';
+import { checkFields, lastOfEachId, serviceDefinition, serviceFields, statusOf } from './definitions.js';
+import { flag, listOf, struct, text, textMap } from './json-body.js';
 import { checkKey } from './names.js';
+import { checkCheckCount } from './record-limits.js';
 import { refusal } from './refusal.js';
 import {
-  forgetCheck,
+  findRegistration,
   nodeIn,
   putChecks,
   putNode,
   registerService,
   registrationOf,
   registrationsOf,
+  removeNodeRecord,
   removeService,
 } from './registrations.js';
 import type { ConsulRequest } from './request.js';
@@ -35,37 +32,28 @@ export const catalogWriteEndpoints: Endpoints = {
 };
 
 const uuid = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
-const catalogCheckFields = { ...checkFields, Node: true, Output: true } as const;
-const fields = {
-  Datacenter: true,
-  ID: true,
-  Node: true,
-  Address: true,
-  NodeMeta: true,
-  TaggedAddresses: true,
-  SkipNodeUpdate: true,
-  Service: { ...serviceFields, Service: true },
-  Check: catalogCheckFields,
-  Checks: catalogCheckFields,
-} as const;
+const catalogCheck = struct({ ...checkFields, Node: text, Output: text });
+const registerBody = struct({
+  Datacenter: text,
+  ID: text,
+  Node: text,
+  Address: text,
+  NodeMeta: textMap,
+  TaggedAddresses: textMap,
+  SkipNodeUpdate: flag,
+  Service: struct({ ...serviceFields, Service: text }),
+  Check: catalogCheck,
+  Checks: listOf(catalogCheck, checkCheckCount),
+});
+const deregisterBody = struct({ Datacenter: text, Node: text, ServiceID: text, CheckID: text });
 
-type CatalogCheck = CheckBody & { readonly Output?: string };
-interface Registration {
-  readonly Datacenter?: string;
-  readonly ID?: string;
-  readonly Node?: string;
-  readonly Address?: string;
-  readonly NodeMeta?: Readonly<Record<string, string>>;
-  readonly TaggedAddresses?: Readonly<Record<string, string>>;
-  readonly SkipNodeUpdate?: boolean;
-  readonly Service?: ServiceBody & { readonly Service?: string };
-  readonly Check?: CatalogCheck;
-  readonly Checks?: readonly CatalogCheck[];
-}
+type CatalogCheck = z.output<typeof catalogCheck>;
+type RegisterBody = z.output<typeof registerBody>;
 
 function onRegister(request: ConsulRequest): void {
   request.call.requireAtLeast(someService('register'));
-  const body = request.json(fields) as Registration;
+  const body = request.json(registerBody);
+  const maxBytes = request.call.maxRecordBytes;
   const { Node: name = '', Address: address = '', Service: service, Check: one, Checks: more = [] } = body;
   request.mustBeHere(body.Datacenter);
   if (body.ID && !uuid.test(body.ID)) throw refusal(500, `Bad node ID: ${body.ID} is no UUID`);
@@ -85,13 +73,18 @@ function onRegister(request: ConsulRequest): void {
           undefined,
           ofNode.map((check) => recordOf(check, now)),
         );
-        putNode(txn, { ...node, checks: merged(node.checks, ofNode, now) }, now);
+        putNode(txn, { ...node, checks: merged(node.checks, ofNode, now) }, now, maxBytes);
       }
       for (const check of ofNode) txn.put(checkKey(name, idOf(check)), '');
       if (service) {
-        const definition = serviceDefinition(name, { ...service, Name: service.Service ?? service.Name ?? '' });
-        const own = ofService.map((check) => recordOf(check, now));
-        const options = { replacesChecks: false, takesStatus: true, now, ttlLease: noLease } as const;
+        const definition = serviceDefinition(name, {
+          ...service,
+          Name: service.Service ?? service.Name ?? '',
+          // The Go client sends zeros for weights that are not set.
+          Weights: service.Weights?.Passing === 0 && !service.Weights.Warning ? undefined : service.Weights,
+        });
+        const own = merged([], ofService, now);
+        const options = { replacesChecks: false, takesStatus: true, now, maxBytes, ttlLease: noLease } as const;
         rights.register(definition, own);
         registerService(txn, request.namespace, node.address, definition, own, options);
         return;
@@ -100,7 +93,7 @@ function onRegister(request: ConsulRequest): void {
         const registration = registrationOf(txn, name, check.ServiceID ?? '');
         if (!registration) throw refusal(500, `Unknown service ID '${check.ServiceID}' for check ID '${idOf(check)}'`);
         rights.addChecks(name, registration, [recordOf(check, now)]);
-        putChecks(txn, registration, merged(registration.json.agent.checks, [check], now), now);
+        putChecks(txn, registration, merged(registration.json.agent.checks, [check], now), now, maxBytes);
         txn.put(checkKey(name, idOf(check)), registration.key);
       }
     },
@@ -116,7 +109,7 @@ function noLease(): never {
 function writeNode(
   { call }: ConsulRequest,
   txn: RecordTxn,
-  body: Registration,
+  body: RegisterBody,
   name: string,
   address: string,
   now: number,
@@ -136,7 +129,7 @@ function writeNode(
   };
   if (JSON.stringify(node) === JSON.stringify(known)) return node;
   call.require(toChangeNodes);
-  putNode(txn, node, now);
+  putNode(txn, node, now, call.maxRecordBytes);
   return node;
 }
 
@@ -158,17 +151,12 @@ function recordOf(check: CatalogCheck, now: number): CheckRecord {
 }
 
 function merged(known: readonly CheckRecord[] = [], given: readonly CatalogCheck[], now: number): CheckRecord[] {
-  const records = given.map((check) => recordOf(check, now));
+  const records = lastOfEachId(given.map((check) => recordOf(check, now)));
   return [...known.filter(({ id }) => !records.some((record) => record.id === id)), ...records];
 }
 
 function onDeregister(request: ConsulRequest): void {
-  const body = request.json({ Datacenter: true, Node: true, ServiceID: true, CheckID: true }) as {
-    readonly Datacenter?: string;
-    readonly Node?: string;
-    readonly ServiceID?: string;
-    readonly CheckID?: string;
-  };
+  const body = request.json(deregisterBody);
   const { Node: node = '', ServiceID: serviceId = '', CheckID: checkId = '' } = body;
   request.mustBeHere(body.Datacenter);
   if (node === '') throw refusal(500, 'Must provide node');
@@ -186,7 +174,7 @@ function onDeregister(request: ConsulRequest): void {
         gone.push(...(registration.json.agent.checks ?? []).map(({ id }) => id));
         removeService(txn, registration);
       };
-      if (serviceId !== '') remove(registrationOf(txn, node, serviceId));
+      if (serviceId !== '') remove(findRegistration(txn, node, serviceId));
       else if (checkId !== '') {
         const place = placeOn(txn, node, checkId);
         if (!place) return;
@@ -197,9 +185,7 @@ function onDeregister(request: ConsulRequest): void {
         call.require(toChangeNodes);
         for (const session of sessionsOn(txn.machine, node)) requireEnd(call, session);
         for (const registration of registrationsOf(txn, node)) remove(registration);
-        const record = nodeIn(txn, node);
-        for (const check of record?.checks ?? []) forgetCheck(txn, node, check);
-        txn.delete(nodeKey(node));
+        removeNodeRecord(txn, node, now);
         endSessionsOn(txn, node, 'all', (ms) => newLease(call, ms));
         return;
       }

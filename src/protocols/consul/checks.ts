@@ -1,6 +1,5 @@
 /** What services say of their checks. */
 
-import { asBuffer } from '../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
 import type { Machine as State } from '../../machine/machine.js';
@@ -8,9 +7,19 @@ import type { CheckRecord, CheckStatus, NodeRecord } from '../../model/agent-rec
 import { instanceNeed } from '../../model/instance-need.js';
 import type { KeepAliveBatcher } from '../../server/keep-alive.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
-import { allChecks, checkKey, nodeAndId, ttlKey } from './names.js';
+import { indexedInstance, indexTarget, nodesWithId } from './index-records.js';
+import { allChecks, checkKey, ttlKey } from './names.js';
+import { truncateOutput } from './record-limits.js';
 import { refusal } from './refusal.js';
-import { forgetCheck, nodeIn, putChecks, putNode, type Registration, registrationAt } from './registrations.js';
+import {
+  forgetCheck,
+  nodeIn,
+  ownerOfInvalidCheck,
+  putChecks,
+  putNode,
+  type Registration,
+  registrationAt,
+} from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import { ServiceRights, someService } from './service-rights.js';
 import { endSessionsOn, newLease } from './sessions.js';
@@ -34,18 +43,18 @@ export type Place = { readonly node: string; readonly check: CheckRecord } & (
 export function placeOf(txn: RecordTxn, node: string, id: string): Place | undefined {
   const found = placeOn(txn, node, id);
   if (found) return found;
-  const [only, ...more] = nodesWith(txn.machine, id);
-  return only !== undefined && more.length === 0 ? placeOn(txn, only, id) : undefined;
+  const [only, ...more] = nodesWithId(txn.machine, allChecks, id).flatMap((other) => placeOn(txn, other, id) ?? []);
+  return more.length === 0 ? only : undefined;
 }
 
 /** The same of this node alone. */
 export function placeOn(txn: RecordTxn, node: string, id: string): Place | undefined {
-  const found = txn.get(checkKey(node, id));
-  if (!found) return undefined;
-  const pointer = asBuffer(found.value).toString();
+  const index = txn.get(checkKey(node, id));
+  const owner = index ? indexTarget(index) : ownerOfInvalidCheck(txn.machine, node, id);
+  if (owner === undefined) return undefined;
   const isIt = (check: CheckRecord) => check.id === id;
-  if (pointer !== '') {
-    const registration = registrationAt(txn, pointer as Key);
+  if (owner !== '') {
+    const registration = registrationAt(txn, owner);
     const check = registration?.json.agent.checks?.find(isIt);
     return registration && check && { node, check, registration };
   }
@@ -54,43 +63,41 @@ export function placeOn(txn: RecordTxn, node: string, id: string): Place | undef
   return nodeRecord && check && { node, check, nodeRecord };
 }
 
-/** All nodes with a check of this id. */
-function nodesWith(machine: State, id: string): readonly string[] {
-  const { keys } = machine.keysAt({
-    ...allChecks,
-    end: allChecks.end,
-    revision: machine.revision,
-    limit: Number.MAX_SAFE_INTEGER,
-  });
-  return keys.map(nodeAndId).flatMap(([node, other]) => (other === id ? [node] : []));
+/** All checks of the service or node that the check belongs to. */
+function checksAt(place: Place): readonly CheckRecord[] {
+  return ('registration' in place ? place.registration.json.agent : place.nodeRecord).checks ?? [];
 }
 
-/** Another check in the place of one. */
-export function replaceCheck(txn: RecordTxn, place: Place, check: CheckRecord, now: number): void {
-  changeChecks(txn, place, (all) => all.map((each) => (each.id === check.id ? check : each)), now);
+/** @param maxBytes undefined for a result, which is never rejected */
+export function replaceCheck(txn: RecordTxn, place: Place, check: CheckRecord, now: number, maxBytes?: number): void {
+  const checks = checksAt(place).map((each) => (each.id === check.id ? check : each));
+  putChecksAt(txn, place, checks, now, maxBytes);
 }
 
 export function removeCheck(txn: RecordTxn, place: Place, now: number): void {
-  changeChecks(txn, place, (all) => all.filter(({ id }) => id !== place.check.id), now);
-  forgetCheck(txn, place.node, place.check);
+  const others = checksAt(place).filter(({ id }) => id !== place.check.id);
+  putChecksAt(txn, place, others, now);
+  forgetCheck(txn, place.node, place.check, 'registration' in place ? place.registration.key : '');
 }
 
-function changeChecks(
+function putChecksAt(
   txn: RecordTxn,
   place: Place,
-  change: (all: readonly CheckRecord[]) => CheckRecord[],
+  checks: readonly CheckRecord[],
   now: number,
+  maxBytes?: number,
 ): void {
-  if ('registration' in place)
-    putChecks(txn, place.registration, change(place.registration.json.agent.checks ?? []), now);
-  else putNode(txn, { ...place.nodeRecord, checks: change(place.nodeRecord.checks ?? []) }, now);
+  if ('registration' in place) putChecks(txn, place.registration, checks, now, maxBytes);
+  else putNode(txn, { ...place.nodeRecord, checks }, now, maxBytes);
 }
 
-export function reported(check: CheckRecord, { status, output }: Report, now: number): CheckRecord {
+/** The check after a result. */
+export function reported(place: Place, { status, output }: Report, now: number): CheckRecord {
+  const { check } = place;
   return {
     ...check,
     status,
-    output,
+    output: truncateOutput(output, checksAt(place).length),
     reportedAtMs: now,
     changedAtMs: check.status === status ? check.changedAtMs : now,
   };
@@ -125,9 +132,8 @@ export class ReportedChecks {
     id: string,
     { status, output }: Report,
   ): { readonly lease: LeaseId; readonly instance: Key } | undefined {
-    const pointer = current(machine, checkKey(node, id));
-    const version =
-      pointer && pointer.value.length > 0 ? current(machine, asBuffer(pointer.value).toString() as Key) : undefined;
+    const index = current(machine, checkKey(node, id));
+    const version = index && indexedInstance(machine, index);
     const check = version && serviceOf(version).checks.find((each) => each.id === id);
     if (check?.status !== status || check.definition?.ttlMs === undefined) return undefined;
     const isKnown = check.output === output || Date.now() - (check.reportedAtMs ?? 0) < outputEveryMs;
@@ -147,10 +153,9 @@ export class ReportedChecks {
         if (!place)
           throw refusal(404, `Unknown check ID "${id}". Ensure that the check ID is passed, not the check name.`);
         new ServiceRights(request, txn).changeCheck(place.node, id);
-        const { check } = place;
-        const ttlMs = check.definition?.ttlMs;
+        const ttlMs = place.check.definition?.ttlMs;
         if (ttlMs === undefined) throw refusal(500, `CheckID "${id}" does not have associated TTL`);
-        replaceCheck(txn, place, reported(check, report, now), now);
+        replaceCheck(txn, place, reported(place, report, now), now);
         if (report.status === 'critical') endSessionsOn(txn, place.node, [id], (ms) => newLease(call, ms));
         if (lease === NO_LEASE) lease = newLease(call, ttlMs);
         txn.put(ttlKey(place.node, id), '', lease);

@@ -1,115 +1,63 @@
 /** Services and checks as clients define them, checked by Consul's rules. */
+import type * as z from 'zod';
 import type { AgentRecord, CheckDefinition, CheckRecord, CheckStatus } from '../../model/agent-record.js';
-import { goDuration, parseGoDuration } from './duration.js';
-import type { FieldNames } from './json-body.js';
+import { defaultTimeoutMs, minIntervalMs } from '../../model/agent-record-reader.js';
+import { goDuration } from './duration.js';
+import { duration, flag, integer, listOf, mapOf, struct, text, textMap, texts } from './json-body.js';
+import { checkCheckCount } from './record-limits.js';
 import { refusal } from './refusal.js';
 
-export const checkFields = {
-  ID: true,
-  CheckID: true,
-  Name: true,
-  Notes: true,
-  Status: true,
-  ServiceID: true,
-  TTL: true,
-  HTTP: true,
-  Method: true,
-  Header: true,
-  Body: true,
-  TCP: true,
-  UDP: true,
-  GRPC: true,
-  GRPCUseTLS: true,
-  H2PING: true,
-  H2PingUseTLS: true,
-  TCPUseTLS: true,
-  TLSServerName: true,
-  TLSSkipVerify: true,
-  DisableRedirects: true,
-  AliasNode: true,
-  AliasService: true,
-  Args: true,
-  ScriptArgs: true,
-  DockerContainerID: true,
-  Interval: true,
-  Timeout: true,
-  SuccessBeforePassing: true,
-  FailuresBeforeCritical: true,
-  FailuresBeforeWarning: true,
-  DeregisterCriticalServiceAfter: true,
-} as const satisfies FieldNames;
+/** The fields that checks have in the agent, catalog and transaction APIs alike. */
+export const checkFields = { ID: text, CheckID: text, Name: text, Notes: text, Status: text, ServiceID: text };
 
+export const checkBody = struct({
+  ...checkFields,
+  TTL: duration,
+  HTTP: text,
+  Method: text,
+  Header: mapOf(texts),
+  Body: text,
+  TCP: text,
+  UDP: text,
+  GRPC: text,
+  GRPCUseTLS: flag,
+  H2PING: text,
+  H2PingUseTLS: flag,
+  TCPUseTLS: flag,
+  TLSServerName: text,
+  TLSSkipVerify: flag,
+  DisableRedirects: flag,
+  AliasNode: text,
+  AliasService: text,
+  Args: texts,
+  ScriptArgs: texts,
+  DockerContainerID: text,
+  Interval: duration,
+  Timeout: duration,
+  SuccessBeforePassing: integer,
+  FailuresBeforeCritical: integer,
+  FailuresBeforeWarning: integer,
+  DeregisterCriticalServiceAfter: duration,
+});
+
+/** The fields that services have in the agent and catalog APIs alike. */
 export const serviceFields = {
-  ID: true,
-  Name: true,
-  Tags: true,
-  Address: true,
-  Port: true,
-  Meta: true,
-  TaggedAddresses: true,
-  Weights: { Passing: true, Warning: true },
-  EnableTagOverride: true,
-  Kind: true,
-  Check: checkFields,
-  Checks: checkFields,
-} as const satisfies FieldNames;
+  ID: text,
+  Name: text,
+  Tags: texts,
+  Address: text,
+  Port: integer,
+  Meta: textMap,
+  TaggedAddresses: mapOf(struct({ Address: text, Port: integer })),
+  Weights: struct({ Passing: integer, Warning: integer }),
+  EnableTagOverride: flag,
+  Kind: text,
+};
 
-export interface CheckBody {
-  readonly ID?: string;
-  readonly CheckID?: string;
-  readonly Name?: string;
-  readonly Notes?: string;
-  readonly Status?: string;
-  readonly ServiceID?: string;
-  readonly TTL?: string | number;
-  readonly HTTP?: string;
-  readonly Method?: string;
-  readonly Header?: Readonly<Record<string, readonly string[]>>;
-  readonly Body?: string;
-  readonly TCP?: string;
-  readonly UDP?: string;
-  readonly GRPC?: string;
-  readonly GRPCUseTLS?: boolean;
-  readonly H2PING?: string;
-  readonly H2PingUseTLS?: boolean;
-  readonly TCPUseTLS?: boolean;
-  readonly TLSServerName?: string;
-  readonly TLSSkipVerify?: boolean;
-  readonly DisableRedirects?: boolean;
-  readonly AliasNode?: string;
-  readonly AliasService?: string;
-  readonly Args?: unknown;
-  readonly ScriptArgs?: unknown;
-  readonly DockerContainerID?: unknown;
-  readonly Interval?: string | number;
-  readonly Timeout?: string | number;
-  readonly SuccessBeforePassing?: number;
-  readonly FailuresBeforeCritical?: number;
-  readonly FailuresBeforeWarning?: number;
-  readonly DeregisterCriticalServiceAfter?: string | number;
-}
+export const serviceBody = struct({ ...serviceFields, Check: checkBody, Checks: listOf(checkBody, checkCheckCount) });
 
-interface AddressBody {
-  readonly Address?: string;
-  readonly address?: string;
-  readonly Port?: number;
-  readonly port?: number;
-}
-
-export interface ServiceBody {
-  readonly ID?: string;
-  readonly Name?: string;
-  readonly Tags?: readonly string[];
-  readonly Address?: string;
-  readonly Port?: number;
-  readonly Meta?: Readonly<Record<string, string>>;
-  readonly TaggedAddresses?: Readonly<Record<string, AddressBody>>;
-  readonly Weights?: { readonly Passing?: number; readonly Warning?: number };
-  readonly EnableTagOverride?: boolean;
-  readonly Kind?: string;
-  readonly Check?: CheckBody;
-  readonly Checks?: readonly CheckBody[];
-}
+type CheckBody = z.output<typeof checkBody>;
+type ServiceBody = z.output<typeof serviceBody>;
 
 export interface ServiceDefinition {
   readonly agent: Omit<AgentRecord, 'checks'>;
@@ -118,16 +66,14 @@ export interface ServiceDefinition {
 }
 
 const mostDnsWeight = 65_535;
-const leastIntervalMs = 1_000;
-const defaultTimeoutMs = 10_000;
 const leastDeregisterMs = 60_000;
 
 /** @throws QuorateError 400 */
 export function serviceDefinition(node: string, body: ServiceBody): ServiceDefinition {
   const { Name: name = '', Address: address = '', Port: port = 0, Meta: meta = {}, Weights: weights } = body;
-  if (typeof name !== 'string' || name === '') throw refusal(400, 'Missing service name');
+  if (name === '') throw refusal(400, 'Missing service name');
   if (address === '0.0.0.0' || address === '::' || address === '[::]') throw refusal(400, 'Invalid service address');
-  if (!Number.isInteger(port) || port < 0 || port > 65_535) throw refusal(400, `Invalid port ${port}`);
+  checkPort(port);
   const { Passing = 1, Warning = 1 } = weights ?? {};
   if (Passing < 1 || Warning < 0)
     throw refusal(400, 'Invalid Weights: Passing must be greater than 0 and Warning greater or equal than 0');
@@ -135,7 +81,8 @@ export function serviceDefinition(node: string, body: ServiceBody): ServiceDefin
     throw refusal(400, `Invalid Weights: DNS Weight must be between 0 and ${mostDnsWeight}`);
   checkMeta(meta);
   const tagged = Object.entries(body.TaggedAddresses ?? {}).map(([tag, one]) => {
-    const found = { address: one.Address ?? one.address ?? '', port: one.Port ?? one.port ?? 0 };
+    const found = { address: one.Address ?? '', port: one.Port ?? 0 };
+    checkPort(found.port);
     return [tag, found] as const;
   });
   return {
@@ -146,13 +93,17 @@ export function serviceDefinition(node: string, body: ServiceBody): ServiceDefin
       id: body.ID || name,
       name,
       ...(address !== '' && { address }),
-      ...(body.Tags && body.Tags.length > 0 && { tags: body.Tags.map(String) }),
+      ...(body.Tags && body.Tags.length > 0 && { tags: body.Tags }),
       ...(tagged.length > 0 && { taggedAddresses: Object.fromEntries(tagged) }),
       ...(weights && { weights: { passing: weights.Passing ?? 1, warning: weights.Warning ?? 1 } }),
       ...(body.EnableTagOverride && { enableTagOverride: true }),
       ...(body.Kind && { kind: body.Kind }),
     },
   };
+}
+
+function checkPort(port: number): void {
+  if (port < 0 || port > 65_535) throw refusal(400, `Invalid port ${port}`);
 }
 
 function checkMeta(meta: Readonly<Record<string, string>>): void {
@@ -164,7 +115,7 @@ function checkMeta(meta: Readonly<Record<string, string>>): void {
       throw refuse(
         `Couldn't load metadata pair (${JSON.stringify(key)}, ${JSON.stringify(value)}): Key contains invalid characters or is too long`,
       );
-    if (typeof value !== 'string' || value.length > 512)
+    if (value.length > 512)
       throw refuse(`Couldn't load metadata pair (${JSON.stringify(key)}): Value is too long (limit: 512 characters)`);
   }
 }
@@ -178,10 +129,16 @@ export function checksOfService(
   const given = [...(body.Check ? [body.Check] : []), ...(body.Checks ?? [])].filter(
     (check) => Object.keys(check).length > 0,
   );
-  return given.map((check, at) => {
+  const records = given.map((check, at) => {
     const id = check.CheckID || check.ID || `service:${service.id}${given.length > 1 ? `:${at + 1}` : ''}`;
     return checkRecord(id, check.Name || `Service '${service.name}' check`, check, now);
   });
+  return lastOfEachId(records);
+}
+
+/** Of two checks with the same ID, the later one replaces the earlier. */
+export function lastOfEachId(checks: readonly CheckRecord[]): CheckRecord[] {
+  return [...new Map(checks.map((check) => [check.id, check])).values()];
 }
 
 /** @throws QuorateError 400, 500 */
@@ -205,14 +162,16 @@ export function statusOf(text: string, what: string): CheckStatus {
 
 function definitionOf(body: CheckBody): CheckDefinition {
   const refuse = (why: string) => refusal(400, `Invalid check: ${why}`);
-  if (body.Args || body.ScriptArgs || body.DockerContainerID)
+  if (body.Args?.length || body.ScriptArgs?.length || body.DockerContainerID)
     throw refusal(
       500,
       'Scripts are disabled on this agent from remote calls; to enable, configure an agent of your own',
     );
-  const ttlMs = durationIn(body.TTL, 'TTL');
-  const intervalMs = durationIn(body.Interval, 'Interval');
   const {
+    TTL: ttlMs = 0,
+    Interval: intervalMs = 0,
+    Timeout: timeoutMs = 0,
+    DeregisterCriticalServiceAfter: deregisterMs = 0,
     HTTP: http,
     TCP: tcp,
     UDP: udp,
@@ -227,8 +186,6 @@ function definitionOf(body: CheckBody): CheckDefinition {
   if (probes > 0 && intervalMs <= 0)
     throw refuse('Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or GRPC checks');
   if (probes + Number(ttlMs > 0) + Number(isAlias) === 0) throw refuse('TTL must be > 0 for TTL checks');
-  const timeoutMs = durationIn(body.Timeout, 'Timeout');
-  const deregisterMs = durationIn(body.DeregisterCriticalServiceAfter, 'DeregisterCriticalServiceAfter');
   return {
     ...(ttlMs > 0 && { ttlMs }),
     ...(http && { http }),
@@ -245,21 +202,15 @@ function definitionOf(body: CheckBody): CheckDefinition {
     ...(body.DisableRedirects && { disableRedirects: true }),
     ...(aliasNode && { aliasNode }),
     ...(aliasService && { aliasService }),
-    ...(probes > 0 && { intervalMs: Math.max(leastIntervalMs, intervalMs), timeoutMs: timeoutMs || defaultTimeoutMs }),
+    ...(probes > 0 && {
+      intervalMs: Math.max(minIntervalMs, intervalMs),
+      timeoutMs: timeoutMs > 0 ? timeoutMs : defaultTimeoutMs,
+    }),
     ...(body.SuccessBeforePassing && { successBeforePassing: body.SuccessBeforePassing }),
     ...(body.FailuresBeforeWarning && { failuresBeforeWarning: body.FailuresBeforeWarning }),
     ...(body.FailuresBeforeCritical && { failuresBeforeCritical: body.FailuresBeforeCritical }),
     ...(deregisterMs > 0 && { deregisterAfterMs: Math.max(leastDeregisterMs, deregisterMs) }),
   };
-}
-
-/** A text, or a number of nanoseconds; 0: not said. */
-function durationIn(value: string | number | undefined, field: string): number {
-  if (value === undefined || value === '') return 0;
-  const ms = typeof value === 'number' ? value / 1e6 : parseGoDuration(value);
-  if (ms === undefined)
-    throw refusal(400, `Request decode failed: ${field}: time: invalid duration ${JSON.stringify(value)}`);
-  return ms;
 }
 
 /** Which kind of check it is, as clients are told. */

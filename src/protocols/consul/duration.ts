@@ -1,4 +1,6 @@
 /** Durations as Go writes and reads them (https://pkg.go.dev/time#ParseDuration), in milliseconds. */
+import { maxDurationMs } from '../../model/agent-record-reader.js';
+
 const units: Readonly<Record<string, number>> = {
   ns: 1e-6,
   us: 1e-3,
@@ -9,7 +11,7 @@ const units: Readonly<Record<string, number>> = {
   m: 60_000,
   h: 3_600_000,
 };
-const one = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/y;
+const one = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/y;
 
 /** "1h5m", "15.0s", "120000ms"; undefined: it is none. */
 export function parseGoDuration(text: string): number | undefined {
@@ -23,6 +25,7 @@ export function parseGoDuration(text: string): number | undefined {
     if (!found) return undefined;
     ms += Number(found[1]) * (units[found[2] ?? ''] ?? 0);
   }
+  if (!(ms <= maxDurationMs)) return undefined;
   return sign === '-' ? -ms : ms;
 }
 

@@ -1,17 +1,17 @@
 /** Events that clients send each other; the last ones are kept. */
 
 import { createHash, randomUUID } from 'node:crypto';
-import { decodeJson } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
-import { rangeQuery } from '../../instances/range-query.js';
-import type { Machine } from '../../machine/machine.js';
 import { instanceNeed } from '../../model/instance-need.js';
+import type { KeyVersion } from '../../model/key-version.js';
 import { transact } from '../../server/record-txn.js';
 import { ownServices } from './agent.js';
 import { answerWhenChanged, type Look } from './blocking.js';
-import { patternOf } from './filter.js';
+import { compileFilters, type EventPatterns, eventNumber, parseEvent } from './event-record.js';
+import { recordsIn } from './index-records.js';
 import { eventRoot } from './names.js';
+import { checkRecordSize } from './record-limits.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
@@ -23,25 +23,18 @@ const kept = 256;
 const all = prefixRange(eventRoot as Key);
 const digits = 16;
 
-interface Event extends Readonly<Record<'ID' | 'Name' | 'NodeFilter' | 'ServiceFilter' | 'TagFilter', string>> {
-  readonly Payload: string | null;
-  readonly Version: number;
-  readonly LTime: number;
-}
+/** Compiling the filters is the expensive part of reading an event. */
+const parsed = new WeakMap<KeyVersion, ReturnType<typeof parseEvent>>();
 
-function eventsIn(machine: Machine): readonly { readonly key: Key; readonly event: Event }[] {
-  const { items } = machine.range(
-    rangeQuery(all.key, all.end, { revision: machine.revision, limit: 0, keysOnly: false }),
-  );
-  return items.map(({ key, value }) => ({ key, event: decodeJson<Event>(value) }));
+function cachedEvent(version: KeyVersion): ReturnType<typeof parseEvent> {
+  if (!parsed.has(version)) parsed.set(version, parseEvent(version));
+  return parsed.get(version);
 }
 
 function onFire(request: ConsulRequest): void {
   request.call.require(wholeCatalog(request, 'manage'));
   const { name, body } = request;
   if (name === '') throw refusal(400, 'Missing name');
-  for (const filter of ['node', 'service', 'tag'])
-    patternOf(request.text(filter), (why) => refusal(400, `Invalid ${filter} filter: ${why}`));
   const sent = {
     ID: randomUUID(),
     Name: name,
@@ -51,12 +44,14 @@ function onFire(request: ConsulRequest): void {
     TagFilter: request.text('tag'),
     Version: 1,
   };
+  checkRecordSize('event', Buffer.byteLength(JSON.stringify(sent)), request.call.maxRecordBytes);
+  compileFilters(sent);
   transact(
     request.call,
     (txn) => {
       txn.unchanged(all);
-      const events = eventsIn(txn.machine);
-      const number = (events.at(-1)?.event.LTime ?? 0) + 1;
+      const events = recordsIn(txn.machine, all);
+      const number = Math.max(0, ...events.map(eventNumber)) + 1;
       for (const { key } of events.slice(0, Math.max(0, events.length + 1 - kept))) txn.delete(key);
       txn.put(`${eventRoot}${String(number).padStart(digits, '0')}` as Key, JSON.stringify({ ...sent, LTime: number }));
     },
@@ -69,9 +64,10 @@ function onList(request: ConsulRequest): void {
   request.call.require(wholeCatalog(request, 'read'));
   const wanted = request.text('name');
   const look: Look = (machine, found) => {
-    const events = eventsIn(machine)
-      .map(({ event }) => event)
-      .filter((event) => (wanted === '' || event.Name === wanted) && isFor(event, request));
+    const events = recordsIn(machine, all)
+      .flatMap((version) => cachedEvent(version) ?? [])
+      .filter(({ event, patterns }) => (wanted === '' || event.Name === wanted) && isFor(patterns, request))
+      .map(({ event }) => event);
     const last = events.at(-1);
     found({ index: last ? hashOf(last.ID) : 1, isHash: true, body: JSON.stringify(events) });
   };
@@ -79,15 +75,14 @@ function onList(request: ConsulRequest): void {
 }
 
 /** Whether the machine that asks is among those that the event is for. */
-function isFor({ NodeFilter, ServiceFilter, TagFilter }: Event, request: ConsulRequest): boolean {
-  if (NodeFilter !== '' && !patternOf(NodeFilter).matcher(request.machine.node).find()) return false;
-  if (ServiceFilter === '') return true;
-  const [service, tag] = [patternOf(ServiceFilter), patternOf(TagFilter)];
+function isFor({ node, service, tag }: EventPatterns, request: ConsulRequest): boolean {
+  if (node && !node.matcher(request.machine.node).find()) return false;
+  if (!service) return true;
   return ownServices(request).some(
     ({ key, agent: { name, tags = [] } }) =>
       request.call.rights.allows(instanceNeed('read', key)) &&
       service.matcher(name).find() &&
-      (TagFilter === '' || tags.some((each) => tag.matcher(each).find())),
+      (!tag || tags.some((each) => tag.matcher(each).find())),
   );
 }
 

@@ -2,7 +2,8 @@
  * `?filter=`: expressions over the fields of an answer, in the language of go-bexpr (https://developer.hashicorp.com/consul/api-docs/features/filtering):
  * `ServiceMeta.env == "prod" and "v2" in ServiceTags`.
  */
-import { RE2JS } from 're2js';
+import type { RE2JS } from 're2js';
+import { compilePattern, expandedLength } from './pattern.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest, Json } from './request.js';
 
@@ -11,6 +12,8 @@ export type Filter = (item: () => Json) => boolean;
 type Test = (item: Json) => boolean;
 
 const mostDepth = 100;
+/** For all regular expressions of one filter together, with their counted repetitions written out. */
+const maxPatternLength = 2_048;
 
 /** @throws QuorateError 500 for an expression that does not parse */
 export function filterIn(request: ConsulRequest): Filter {
@@ -61,6 +64,7 @@ class Parser {
   private readonly tokens: readonly Token[];
   private at = 0;
   private depth = 0;
+  private patternLength = 0;
 
   constructor(text: string) {
     this.tokens = tokensOf(text);
@@ -136,13 +140,20 @@ class Parser {
       return this.compare(path, negates, (value) => contains(value, text));
     }
     this.mustTake('matches');
-    const pattern = patternOf(this.next().text);
+    const pattern = this.pattern(this.next().text);
     return this.compare(path, negates, (value) => typeof value === 'string' && pattern.matcher(value).find());
+  }
+
+  private pattern(text: string): RE2JS {
+    this.patternLength += expandedLength(text);
+    if (this.patternLength > maxPatternLength)
+      throw refused(`its regular expressions may expand to ${maxPatternLength} characters in total`);
+    return compilePattern(text, refused);
   }
 
   private equals(path: readonly string[], negates: boolean): Test {
     const { text } = this.next();
-    return this.compare(path, negates, (value) => value !== undefined && String(value) === text);
+    return this.compare(path, negates, (value) => isEqual(value, text));
   }
 
   /** On lists it holds if one element does. */
@@ -182,15 +193,6 @@ class Parser {
   }
 }
 
-/** In Go's own kind of expressions, which take no longer than the text is long: JavaScript's could hold up the member. */
-export function patternOf(text: string, refuse = refused): RE2JS {
-  try {
-    return RE2JS.compile(text);
-  } catch {
-    throw refuse(`${text} is no regular expression`);
-  }
-}
-
 /** Fields that an answer may leave out while they are empty. */
 function valuesAt(item: Json, path: readonly string[]): readonly Json[] {
   let found: readonly Json[] = [item];
@@ -211,9 +213,15 @@ function fieldOf(value: Json, name: string, depth: number): Json {
   return undefined;
 }
 
+/** Never converts an object to a string: that throws for metadata with the key `toString`. */
+function isEqual(value: Json, text: string): boolean {
+  if (Array.isArray(value)) return value.every((each) => typeof each !== 'object') && value.join() === text;
+  return value !== undefined && (value === null || typeof value !== 'object') && String(value) === text;
+}
+
 function contains(value: Json, text: string): boolean {
   if (typeof value === 'string') return value.includes(text);
-  if (Array.isArray(value)) return value.some((each) => String(each) === text);
+  if (Array.isArray(value)) return value.some((each) => isEqual(each, text));
   return typeof value === 'object' && value !== null && Object.hasOwn(value, text);
 }
 

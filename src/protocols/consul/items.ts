@@ -10,6 +10,7 @@ import { current, rangeQuery } from '../../instances/range-query.js';
 import type { Machine } from '../../machine/machine.js';
 import { delayRoot, lockRoot } from '../../model/consul-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
+import { StoredFields } from '../../model/stored-fields.js';
 import type { RecordTxn } from '../../server/record-txn.js';
 import type { KeyRange } from '../../watch/types.js';
 import { beside, itemRoot, keyNamed, keysBelow } from './names.js';
@@ -35,6 +36,20 @@ interface ItemRecord {
 
 const plain: ItemRecord = { flags: '0', lockIndex: 0 };
 
+/** Whether the text is an unsigned 64-bit integer in JSON's notation. */
+export function isUint64(text: string): boolean {
+  return /^(?:0|[1-9]\d{0,19})$/.test(text) && BigInt(text) < 2n ** 64n;
+}
+
+/** @param problems receives a message for each invalid field */
+export function parseItemRecord({ value }: KeyVersion, problems: string[] = []): ItemRecord {
+  const fields = StoredFields.parse(value, problems);
+  const flags = fields.text('flags') ?? '0';
+  const isValid = isUint64(flags);
+  if (!isValid) fields.report('flags', 'an unsigned 64-bit integer');
+  return { flags: isValid ? flags : '0', lockIndex: fields.integer('lockIndex', Number.MAX_SAFE_INTEGER) ?? 0 };
+}
+
 type Get = (key: Key) => KeyVersion | undefined;
 
 export function itemOf(machine: Machine, version: KeyVersion): Item {
@@ -48,7 +63,7 @@ function assembled(machine: Machine, version: KeyVersion, get: Get): Item {
     found && found.modRevision >= createRevision ? found : undefined;
   const record = valid(get(beside(itemRoot, key)));
   const lock = valid(get(beside(lockRoot, key)));
-  const { flags, lockIndex } = record ? (JSON.parse(textOf(record)) as ItemRecord) : plain;
+  const { flags, lockIndex } = record ? parseItemRecord(record) : plain;
   return {
     key,
     value,

@@ -1,54 +1,113 @@
 /**
- * Bodies as Consul takes them: fields in whatever case, some also with underscores, and those that it does not know passed over, as newer clients send fields that
- * older servers have never heard of.
+ * Decodes request bodies into typed values the way Consul's Go decoder does: field names match in any case and with
+ * or without underscores, and null means absent. Unknown fields are ignored, because newer clients send fields that
+ * older servers do not know.
  */
+import * as z from 'zod';
+import { wellFormed } from '../../base/well-formed.js';
+import { isObject, type JsonObject } from '../../machine/json-object.js';
+import { maxDurationMs } from '../../model/agent-record-reader.js';
+import { parseGoDuration } from './duration.js';
 import { refusal } from './refusal.js';
 
-/** Names of fields as they are to be read, each with those of the object in it; true: whatever stands there, a map among others, is kept as it is. */
-export interface FieldNames {
-  readonly [name: string]: FieldNames | true;
+/** @throws QuorateError 400 that names the first invalid field */
+export function decodeBody<T>(json: string, schema: z.ZodType<T>): T {
+  const result = schema.safeParse(parseJson(json));
+  if (result.success) return result.data;
+  const { path = [], message = '' } = result.error.issues[0] ?? {};
+  throw decodeError(path.length === 0 ? message : `${z.core.toDotPath(path)}: ${message}`);
 }
 
-/** Larger than JavaScript's numbers, so they are kept as text. */
-const largeNumbers = /"(flags)"\s*:\s*(\d{16,20})(?=\s*[,}])/gi;
+export function decodeError(why: string): Error {
+  return refusal(400, `Request decode failed: ${why}`);
+}
 
-/** @throws QuorateError 400 for what is no JSON, or a list where an object belongs, or the other way round */
-export function readJson(body: Buffer, names: FieldNames, isList = false): unknown {
-  const text = body.toString();
+function parseJson(json: string): unknown {
   try {
-    const value: unknown = JSON.parse(text.replace(largeNumbers, '"$1":"$2"'));
-    if (typeof value !== 'object' || Array.isArray(value) !== isList)
-      throw new TypeError(`an ${isList ? 'array' : 'object'} is expected`);
-    return renamed(value ?? (isList ? [] : {}), names);
+    return JSON.parse(json);
   } catch (error) {
-    const why = text.trim() === '' ? 'EOF' : error instanceof Error ? error.message : String(error);
-    throw refusal(400, `Request decode failed: ${why}`);
+    throw decodeError(json.trim() === '' ? 'EOF' : error instanceof Error ? error.message : String(error));
   }
 }
 
-function renamed(value: unknown, names: FieldNames): unknown {
-  if (Array.isArray(value)) return value.map((each) => renamed(each, names));
-  if (typeof value !== 'object' || value === null) return value;
-  const known = knownIn(names);
-  const found: Record<string, unknown> = {};
-  for (const [key, inner] of Object.entries(value)) {
-    const name = known.get(folded(key));
-    // Go's clients say null for what they leave out.
-    if (name === undefined || inner === null) continue;
-    const within = names[name];
-    found[name] = within === true || within === undefined ? inner : renamed(inner, within);
-  }
-  return found;
-}
+export const text = z.string('expected a string').transform(wellFormed);
+export const flag = z.boolean('expected true or false');
+export const integer = z.int('expected an integer');
 
-const memo = new WeakMap<FieldNames, ReadonlyMap<string, string>>();
+/** A Go duration string or a number of nanoseconds. Returns milliseconds; an empty string is 0. */
+export const duration = z
+  .union([z.string(), z.number()], 'expected a duration such as "10s"')
+  .transform((value, context) => {
+    const ms = typeof value === 'number' ? value / 1e6 : parseGoDuration(value || '0');
+    if (ms !== undefined && Math.abs(ms) <= maxDurationMs) return ms;
+    context.addIssue(`time: invalid duration ${JSON.stringify(value)}`);
+    return z.NEVER;
+  });
 
-function knownIn(names: FieldNames): ReadonlyMap<string, string> {
-  const known = memo.get(names) ?? new Map(Object.keys(names).map((name) => [folded(name), name]));
-  memo.set(names, known);
-  return known;
+/** An object whose fields are all optional. */
+export function struct<Shape extends z.ZodRawShape>(shape: Shape) {
+  const names = new Map(Object.keys(shape).map((name) => [folded(name), name]));
+  const renamed = (value: unknown): unknown => {
+    if (!isObject(value)) return value ?? {};
+    const fields: Record<string, unknown> = {};
+    for (const key of Object.keys(value)) {
+      const name = names.get(folded(key));
+      if (name !== undefined && value[key] !== null) fields[name] = value[key];
+    }
+    return fields;
+  };
+  return z.preprocess(renamed, z.object(shape, 'expected an object').partial());
 }
 
 function folded(name: string): string {
   return name.toLowerCase().replaceAll('_', '');
 }
+
+/**
+ * Unlike z.array, this stops at the first invalid element, so a large invalid body is cheap to reject.
+ * @param checkLength throws to reject a list before its elements are decoded
+ */
+export function listOf<T>(element: z.ZodType<T>, checkLength?: (length: number) => void) {
+  return z
+    .custom<readonly unknown[] | null>((value) => value === null || Array.isArray(value), 'expected an array')
+    .transform((list, context): readonly T[] => {
+      checkLength?.(list?.length ?? 0);
+      return decodeEach(list?.entries() ?? [], element, context).map(([, value]) => value);
+    });
+}
+
+/** Unlike z.record, this stops at the first invalid value and keeps the key `__proto__`. */
+export function mapOf<T>(element: z.ZodType<T>) {
+  return z
+    .custom<JsonObject>(isObject, 'expected an object')
+    .transform(
+      (map, context): Readonly<Record<string, T>> =>
+        Object.fromEntries(
+          decodeEach(Object.entries(map), element, context).map(([key, value]) => [wellFormed(key), value]),
+        ),
+    );
+}
+
+function decodeEach<Name extends string | number, T>(
+  entries: Iterable<readonly [Name, unknown]>,
+  element: z.ZodType<T>,
+  context: z.RefinementCtx,
+): readonly (readonly [Name, T])[] {
+  const decoded: (readonly [Name, T])[] = [];
+  for (const [name, value] of entries) {
+    const result = element.safeParse(value);
+    if (!result.success) {
+      for (const { path, message } of result.error.issues)
+        context.addIssue({ code: 'custom', path: [name, ...path], message });
+      break;
+    }
+    decoded.push([name, result.data]);
+  }
+  return decoded;
+}
+
+/** Go decodes null in a list or map as the empty string. */
+const textElement = z.preprocess((value) => value ?? '', text);
+
+export const texts = listOf(textElement);
+export const textMap = mapOf(textElement);

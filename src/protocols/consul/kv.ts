@@ -10,7 +10,7 @@ import { type RecordTxn, transact } from '../../server/record-txn.js';
 import type { KeyRange } from '../../watch/types.js';
 import { answerWhenChanged, type Found } from './blocking.js';
 import { filteredLook } from './filtered.js';
-import { type Item, Items, itemJson, itemOf, rangesBelow, rangesOf } from './items.js';
+import { type Item, Items, isUint64, itemJson, itemOf, rangesBelow, rangesOf } from './items.js';
 import { keyNamed, keysBelow } from './names.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
@@ -19,8 +19,6 @@ import { requireUse } from './session-rights.js';
 import { checkSessionId, sessionIn } from './sessions.js';
 
 export const kvEndpoints: Endpoints = { 'kv/': { GET: onGet, PUT: onPut, DELETE: onDelete } };
-
-const largestFlags = 2n ** 64n - 1n;
 
 function onGet(request: ConsulRequest): void {
   if (request.has('keys')) onKeys(request);
@@ -220,6 +218,7 @@ function casIn(request: ConsulRequest): number {
 /** A uint64, which JavaScript's numbers do not hold. */
 export function flagsIn(text: string): string {
   if (text === '') return '0';
-  if (!/^\d+$/.test(text) || BigInt(text) > largestFlags) throw refusal(400, `Invalid flags: ${JSON.stringify(text)}`);
-  return BigInt(text).toString();
+  const digits = text.replace(/^0+(?=\d)/, '');
+  if (!isUint64(digits)) throw refusal(400, `Invalid flags: ${JSON.stringify(text)}`);
+  return digits;
 }

@@ -5,7 +5,7 @@ import { isIP } from 'node:net';
 import { type Key, keyOfText } from '../../base/ids.js';
 import { prefixRange, TO_THE_END } from '../../base/ranges.js';
 import { takenName } from '../../instances/taken-name.js';
-import { nodeRoot, keyPart as part } from '../../model/agent-record.js';
+import { nodeRoot, keyPart as part, textOfKeyPart } from '../../model/agent-record.js';
 import { checkRoot, claimRoot, consulRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
 import type { KeyRange } from '../../watch/types.js';
 import { refusal } from './refusal.js';
@@ -13,7 +13,7 @@ import { refusal } from './refusal.js';
 /** Flags and lock index of a key, where one is not 0. */
 export const itemRoot = `${consulRoot}item/`;
 /** Where the instance is that an agent knows by an id. */
-const serviceRoot = `${consulRoot}service/`;
+export const serviceRoot = `${consulRoot}service/`;
 export const eventRoot = `${consulRoot}event/`;
 
 export const sessionKey = (id: string): Key => `${sessionRoot}${id}` as Key;
@@ -32,7 +32,7 @@ export const allNodes = prefixRange(nodeRoot);
 /** The node and the id that a key of services or checks speaks of. */
 export function nodeAndId(key: Key): readonly [node: string, id: string] {
   const [node = '', id = ''] = key.split('/').slice(-2);
-  return [decodeURIComponent(node), decodeURIComponent(id)];
+  return [textOfKeyPart(node), textOfKeyPart(id)];
 }
 
 /** The record that stands beside a key of the store. */

@@ -119,7 +119,7 @@ function readServices(
       return true;
     },
     (revision) => {
-      const ofNodes = Math.max(0, ...[...nodes.values()].map(({ modifyIndex }) => modifyIndex));
+      const ofNodes = [...nodes.values()].reduce((last, { modifyIndex }) => Math.max(last, modifyIndex), 0);
       // A service of which nothing is known gets the present: whatever comes will be later.
       const index = changed === 0 && located.length === 0 ? revision : Math.max(changed, ofNodes, floor);
       const ofMembers = prefix === rangeOfAll(request) || prefix === rangeOfService(request, membersService);

@@ -2,17 +2,30 @@
  * Services and checks that agents register. Each service is an instance of Quorate: everybody sees it, and its health follows from its checks. A node and an id
  * lead to it by records of their own. A registration has no end, so it hangs on no lease.
  */
+
 import { asBuffer } from '../../base/bytes.js';
-import type { Key, LeaseId, Revision } from '../../base/ids.js';
-import { rangeQuery } from '../../instances/range-query.js';
+import type { Key, LeaseId } from '../../base/ids.js';
+import { wellFormed } from '../../base/well-formed.js';
+import { current } from '../../instances/range-query.js';
 import { takenName } from '../../instances/taken-name.js';
 import { parseMark, registeredStatus } from '../../machine/instance-status-json.js';
 import { type JsonObject, parseObject } from '../../machine/json-object.js';
-import { type AgentRecord, type CheckRecord, type NodeRecord, nodeKey } from '../../model/agent-record.js';
+import type { Machine } from '../../machine/machine.js';
+import {
+  type AgentRecord,
+  type CheckRecord,
+  type NodeRecord,
+  nodeKey,
+  nodeRecordOf,
+} from '../../model/agent-record.js';
+import { problemOutput, readAgentInstance } from '../../model/agent-record-reader.js';
 import { instanceKey, markKey } from '../../model/registry-keys.js';
+import { StoredFields } from '../../model/stored-fields.js';
 import type { RecordTxn } from '../../server/record-txn.js';
 import type { ServiceDefinition } from './definitions.js';
-import { checkKey, instanceId, serviceKey, servicesOf, ttlKey } from './names.js';
+import { deleteIndex, indexedAgents, indexKeysOf, indexTarget, recordsIn } from './index-records.js';
+import { checkKey, checksOf, instanceId, serviceKey, servicesOf, ttlKey } from './names.js';
+import { checkGrowth, type Sized } from './record-limits.js';
 
 /** The JSON of an instance with what its agent says of it. */
 type InstanceJson = JsonObject & { readonly agent: AgentRecord };
@@ -20,44 +33,62 @@ type InstanceJson = JsonObject & { readonly agent: AgentRecord };
 /** An instance that an agent has registered. */
 export interface Registration {
   readonly key: Key;
+  /** Validated: invalid fields are converted or dropped. */
   readonly json: InstanceJson;
+  /** False if validation found a problem. */
+  readonly isValid: boolean;
 }
 
 /** Weight of an instance of which nobody says any, by this protocol's measure. */
 const weightUnit = 100;
 const mostWeight = 10_000;
 const reasonLength = 256;
-const everything = { revision: 0 as Revision, limit: 0, keysOnly: false };
 
 /** What was registered as this id of this node; undefined: nothing. */
 export function registrationOf(txn: RecordTxn, node: string, id: string): Registration | undefined {
-  const pointer = txn.get(serviceKey(node, id));
-  return pointer && registrationAt(txn, textOf(pointer.value) as Key);
+  const index = txn.get(serviceKey(node, id));
+  return index && registrationAt(txn, indexTarget(index));
 }
 
-/** Undefined: there is none, or another agent's. */
-export function registrationAt(txn: RecordTxn, key: Key): Registration | undefined {
-  const version = txn.get(key);
-  const json = version && parseObject(version.value);
-  return json?.agent === undefined ? undefined : { key, json: json as InstanceJson };
+/** Like registrationOf, but also finds a service that is indexed under another ID because its stored ID is invalid. */
+export function findRegistration(txn: RecordTxn, node: string, id: string): Registration | undefined {
+  const indexed = registrationOf(txn, node, id);
+  if (indexed) return indexed;
+  const found = indexedAgents(txn.machine, servicesOf(node)).find(([, agent]) => agent.id === id);
+  return found && registrationAt(txn, found[0]);
 }
 
-function textOf(value: Uint8Array): string {
-  return asBuffer(value).toString();
+/** Returns undefined if there is no such instance, or another protocol registered it. */
+export function registrationAt(txn: RecordTxn, key: Key | ''): Registration | undefined {
+  const version = key === '' ? undefined : txn.get(key);
+  const stored = version && parseObject(version.value);
+  if (!version || !stored) return undefined;
+  const fields = new StoredFields(stored);
+  const validated = readAgentInstance(fields);
+  return validated && { key: version.key, json: { ...stored, ...validated }, isValid: fields.problems.length === 0 };
+}
+
+/** The owner of an invalid check, which may have no index record: the key of an instance, or '' for the node. */
+export function ownerOfInvalidCheck(machine: Machine, node: string, id: string): Key | '' | undefined {
+  const hasIt = ({ checks = [] }: Pick<NodeRecord, 'checks'>) =>
+    checks.some((check) => check.id === id && check.problem !== undefined);
+  const version = current(machine, nodeKey(node));
+  if (version && hasIt(nodeRecordOf(version))) return '';
+  return indexedAgents(machine, servicesOf(node)).find(([, agent]) => hasIt(agent))?.[0];
 }
 
 /** The node of who registers something, as far as it is not known yet. */
 export function ensureNode(txn: RecordTxn, { name, address }: Pick<NodeRecord, 'name' | 'address'>): NodeRecord {
   const known = nodeIn(txn, name);
   if (known && (known.external || known.address === address)) return known;
-  const node = { ...known, name, address };
+  const node = { ...known, name, address, problem: undefined };
   txn.put(nodeKey(name), JSON.stringify(node));
   return node;
 }
 
 export function nodeIn(txn: RecordTxn, name: string): NodeRecord | undefined {
   const version = txn.get(nodeKey(name));
-  return version && (JSON.parse(textOf(version.value)) as NodeRecord);
+  return version && nodeRecordOf(version);
 }
 
 /**
@@ -76,29 +107,37 @@ export function registerService(
     /** What the checks say counts, and not what is known of them. */
     readonly takesStatus?: true;
     readonly now: number;
+    readonly maxBytes: number;
     readonly ttlLease: (check: CheckRecord) => LeaseId;
   },
 ): void {
   const { agent, port, meta } = definition;
   const { node, id } = agent;
-  const known = registrationOf(txn, node, id);
   const service = takenName(agent.name);
   const key = instanceKey(namespace, service, instanceId(node, id));
-  const before = known?.json.agent.checks ?? [];
+  const indexed = registrationOf(txn, node, id);
+  const known = indexed ?? registrationAt(txn, key);
+  // Registering again drops the checks that cannot be run.
+  const before = (known?.json.agent.checks ?? []).filter(({ problem }) => problem === undefined);
+  const previous = new Map(before.map((check) => [check.id, check]));
   const merged = checks.map((check) => {
-    const same = before.find((other) => other.id === check.id);
+    const same = previous.get(check.id);
     if (!same || options.takesStatus) return check;
     const { status, output, changedAtMs } = same;
     return { ...check, status, ...(output !== undefined && { output }), changedAtMs };
   });
-  const kept = options.replacesChecks ? [] : before.filter((check) => !checks.some((other) => other.id === check.id));
-  for (const check of before)
-    if (![...kept, ...merged].some((other) => other.id === check.id)) forgetCheck(txn, node, check);
+  const unnamed = before.filter((check) => !checks.some((other) => other.id === check.id));
+  const all = [...(options.replacesChecks ? [] : unnamed), ...merged];
+  checkGrowth('service', known && sized(known.json), { ...agent, checks: all, meta }, options.maxBytes);
+  if (known && options.replacesChecks) for (const check of unnamed) forgetCheck(txn, node, check, known.key);
+  if (known && !indexed?.isValid) deleteStrayIndexes(txn, known, all);
   if (known && known.key !== key) txn.delete(known.key);
-  const all = [...kept, ...merged];
   for (const check of all) {
     point(txn, checkKey(node, check.id), key);
-    if (check.definition?.ttlMs !== undefined && check.status !== 'critical' && !txn.get(ttlKey(node, check.id)))
+    const ttlMs = check.definition?.ttlMs;
+    if (ttlMs === undefined || check.status === 'critical') continue;
+    // A TTL record left by an earlier check with this ID is attached to a lease of that check's length.
+    if (ttlMs !== previous.get(check.id)?.definition?.ttlMs || !txn.get(ttlKey(node, check.id)))
       txn.put(ttlKey(node, check.id), '', options.ttlLease(check));
   }
   point(txn, serviceKey(node, id), key);
@@ -123,6 +162,17 @@ export function registerService(
   putInstance(txn, key, { ...json, registeredAtMs, ...status, agent: registered }, known?.json, options.now);
 }
 
+function sized({ agent, metadata }: InstanceJson): Sized {
+  return { ...agent, meta: metadata ?? {} };
+}
+
+/** Deletes the index records of a service, whatever IDs they are under, except those of the checks that it keeps. */
+function deleteStrayIndexes(txn: RecordTxn, { key, json }: Registration, kept: readonly CheckRecord[]): void {
+  const needed = new Set(kept.map(({ id }) => checkKey(json.agent.node, id)));
+  for (const index of indexKeysOf(txn.machine, key))
+    if (!needed.has(index) && pointsTo(txn, index, key)) deleteIndex(txn, index);
+}
+
 /** Writes an instance with the health that its checks say. */
 function putInstance(
   txn: RecordTxn,
@@ -132,7 +182,7 @@ function putInstance(
   now: number,
 ): void {
   const { agent, health: _, healthReason: _reason, healthChangedAtMs: _at, ...rest } = json;
-  const fault = faultIn(agent.checks) ?? agent.nodeFault;
+  const fault = (agent.problem && problemOutput(agent.problem)) || (faultIn(agent.checks) ?? agent.nodeFault);
   const health = fault === undefined ? 'PASSING' : 'FAILING';
   const told = {
     health,
@@ -141,19 +191,23 @@ function putInstance(
   };
   const text = JSON.stringify({ ...rest, ...told, agent });
   const before = txn.get(key);
-  if (!before || textOf(before.value) !== text) txn.put(key, text);
+  if (!before || asBuffer(before.value).toString() !== text) txn.put(key, text);
 }
 
 /** What the first critical check says; undefined: there is none. */
 function faultIn(checks: readonly CheckRecord[] = []): string | undefined {
   const critical = checks.find(({ status }) => status === 'critical');
-  return critical && `${critical.name}: ${critical.output || critical.notes || 'critical'}`;
+  return critical && oneLine(`${critical.name}: ${critical.output || critical.notes || 'critical'}`);
 }
 
 /** Lets a record lead to an instance, unless it does. */
 function point(txn: RecordTxn, from: Key, to: Key): void {
-  const known = txn.get(from);
-  if (!known || textOf(known.value) !== to) txn.put(from, to);
+  if (!pointsTo(txn, from, to)) txn.put(from, to);
+}
+
+function pointsTo(txn: RecordTxn, index: Key, owner: Key | ''): boolean {
+  const version = txn.get(index);
+  return version !== undefined && indexTarget(version) === owner;
 }
 
 function isSameRegistration(known: JsonObject, now: JsonObject): boolean {
@@ -163,26 +217,44 @@ function isSameRegistration(known: JsonObject, now: JsonObject): boolean {
 }
 
 function oneLine(text: string): string {
-  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').slice(0, reasonLength);
+  // The cut may split a surrogate pair.
+  return wellFormed(text.replace(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').slice(0, reasonLength));
 }
 
-/** Another set of checks of a service. */
+/**
+ * Replaces the checks of a service.
+ * @param maxBytes undefined for results and removals, which are never rejected
+ */
 export function putChecks(
   txn: RecordTxn,
-  { key, json }: Registration,
+  registration: Registration,
   checks: readonly CheckRecord[],
   now: number,
+  maxBytes?: number,
 ): void {
-  putInstance(txn, key, { ...json, agent: { ...json.agent, checks } }, json, now);
+  const { key, json } = registration;
+  const changed = { ...json, agent: { ...json.agent, checks } };
+  if (maxBytes !== undefined) checkGrowth('service', sized(json), sized(changed), maxBytes);
+  putInstance(txn, key, changed, json, now);
 }
 
-export function forgetCheck(txn: RecordTxn, node: string, { id }: CheckRecord): void {
-  txn.delete(checkKey(node, id));
-  txn.delete(ttlKey(node, id));
+/** Deletes the index and TTL records of a check, unless another service has taken its ID since. */
+export function forgetCheck(txn: RecordTxn, node: string, { id, problem }: CheckRecord, owner: Key | ''): void {
+  if (pointsTo(txn, checkKey(node, id), owner)) deleteIndex(txn, checkKey(node, id));
+  if (problem === undefined) return;
+  // A check with an invalid ID is indexed under another one.
+  const checks = owner === '' ? nodeIn(txn, node)?.checks : registrationAt(txn, owner)?.json.agent.checks;
+  const needed = new Set(checks?.map((check) => checkKey(node, check.id)));
+  for (const { key } of recordsIn(txn.machine, checksOf(node)))
+    if (!needed.has(key) && pointsTo(txn, key, owner)) deleteIndex(txn, key);
 }
 
-/** Writes what is known of a node. Its checks count for all its services. */
-export function putNode(txn: RecordTxn, record: NodeRecord, now: number): void {
+/**
+ * Writes a node. Its checks count for all its services.
+ * @param maxBytes undefined for results and removals, which are never rejected
+ */
+export function putNode(txn: RecordTxn, record: NodeRecord, now: number, maxBytes?: number): void {
+  if (maxBytes !== undefined) checkGrowth('node', nodeIn(txn, record.name), record, maxBytes);
   txn.put(nodeKey(record.name), JSON.stringify(record));
   const nodeFault = faultIn(record.checks);
   for (const { key, json } of registrationsOf(txn, record.name)) {
@@ -196,14 +268,28 @@ export function putNode(txn: RecordTxn, record: NodeRecord, now: number): void {
 export function registrationsOf(txn: RecordTxn, node: string): readonly Registration[] {
   const range = servicesOf(node);
   txn.unchanged(range);
-  const { items } = txn.machine.range(rangeQuery(range.key, range.end, everything));
-  return items.flatMap(({ value }) => registrationAt(txn, textOf(value) as Key) ?? []);
+  return recordsIn(txn.machine, range).flatMap((index) => registrationAt(txn, indexTarget(index)) ?? []);
 }
 
-/** A service goes, and takes its checks along. */
-export function removeService(txn: RecordTxn, { key, json }: Registration): void {
+/** Deletes a service with its checks and index records. */
+export function removeService(txn: RecordTxn, registration: Registration): void {
+  const { key, json, isValid } = registration;
   const { node, id, checks = [] } = json.agent;
   txn.delete(key);
-  txn.delete(serviceKey(node, id));
-  for (const check of checks) forgetCheck(txn, node, check);
+  if (!isValid) {
+    deleteStrayIndexes(txn, registration, []);
+    return;
+  }
+  // A service whose invalid ID was repaired by a later write is still indexed under the old one.
+  if (pointsTo(txn, serviceKey(node, id), key)) txn.delete(serviceKey(node, id));
+  else deleteStrayIndexes(txn, registration, []);
+  for (const check of checks) forgetCheck(txn, node, check, key);
+}
+
+/** Deletes a node's own record and checks. Its services stay. */
+export function removeNodeRecord(txn: RecordTxn, name: string, now: number): void {
+  putNode(txn, { name, address: '' }, now);
+  txn.delete(nodeKey(name));
+  for (const index of recordsIn(txn.machine, checksOf(name)))
+    if (indexTarget(index) === '' && pointsTo(txn, index.key, '')) deleteIndex(txn, index.key);
 }

@@ -1,11 +1,12 @@
 /** A request of Consul's API: what all of them may say, and how they are answered. */
 
 import { isIP } from 'node:net';
+import type * as z from 'zod';
 import { isLoopback, parseAddress } from '../../base/address.js';
 import { takenName } from '../../instances/taken-name.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { ConsulCall } from './consul-call.js';
-import { type FieldNames, readJson } from './json-body.js';
+import { decodeBody } from './json-body.js';
 import { indented } from './json-text.js';
 import { nodeOfAddress } from './names.js';
 import { refusal } from './refusal.js';
@@ -89,9 +90,9 @@ export class ConsulRequest {
     return takenName(this.text('ns') || header || this.settings.namespace);
   }
 
-  /** What the body says, its fields named as in `names`. */
-  json(names: FieldNames, isList = false): unknown {
-    return readJson(this.body, names, isList);
+  /** @throws QuorateError 400 if the body does not match the schema */
+  json<T>(schema: z.ZodType<T>): T {
+    return decodeBody(this.body.toString(), schema);
   }
 
   /** The machine that calls. Who calls from a loopback address is on that of the member. */

@@ -1,5 +1,4 @@
 /** What services, checks and nodes need. Ids belong to a node and grants name services, so it depends on whose an id is now. */
-import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { takenName } from '../../instances/taken-name.js';
 import type { CheckRecord } from '../../model/agent-record.js';
@@ -7,8 +6,9 @@ import { type Need, need, type VerbOf } from '../../model/grant.js';
 import { instanceNeed } from '../../model/instance-need.js';
 import type { RecordTxn } from '../../server/record-txn.js';
 import type { ServiceDefinition } from './definitions.js';
+import { indexTarget } from './index-records.js';
 import { checkKey } from './names.js';
-import { nodeIn, type Registration, registrationOf, registrationsOf } from './registrations.js';
+import { nodeIn, ownerOfInvalidCheck, type Registration, registrationOf, registrationsOf } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import { nodeMaintenance } from './views.js';
 
@@ -55,11 +55,11 @@ export class ServiceRights {
   }
 
   changeCheck(node: string, id: string): void {
-    this.request.call.require(...this.toChangeCheck(node, id));
+    this.request.call.require(...this.toChangeCheck(node, id, this.findOwner(node, id)));
   }
 
   readCheck(node: string, id: string): void {
-    const owner = this.ownerOf(node, id);
+    const owner = this.findOwner(node, id);
     if (owner !== undefined) this.request.call.require(owner ? instanceNeed('read', owner) : this.toReadNode(node));
   }
 
@@ -80,10 +80,9 @@ export class ServiceRights {
   }
 
   /** Nothing if the id is free. */
-  private toChangeCheck(node: string, id: string): readonly Need[] {
+  private toChangeCheck(node: string, id: string, owner = this.ownerOf(node, id)): readonly Need[] {
     // Sessions rest on it unless they say otherwise: who lets it fail ends everybody's.
     if (id === 'serfHealth') return [need.admin];
-    const owner = this.ownerOf(node, id);
     if (owner === '' || id === nodeMaintenance) return [toChangeNodes];
     return owner === undefined ? [] : [instanceNeed('register', owner)];
   }
@@ -108,7 +107,12 @@ export class ServiceRights {
   /** The instance that has a check; '': the node. It goes by the record that would be overwritten, as ids that differ may have one key. */
   private ownerOf(node: string, id: string): Key | '' | undefined {
     const pointer = this.txn.get(checkKey(node, id));
-    const key = pointer && (asBuffer(pointer.value).toString() as Key);
+    const key = pointer && indexTarget(pointer);
     return key && !this.txn.get(key) ? undefined : key;
+  }
+
+  /** Like ownerOf, but also finds an invalid check that has no index record, as placeOn does. */
+  private findOwner(node: string, id: string): Key | '' | undefined {
+    return this.ownerOf(node, id) ?? ownerOfInvalidCheck(this.txn.machine, node, id);
   }
 }

@@ -1,15 +1,19 @@
+import * as z from 'zod';
 import { NO_LEASE } from '../../base/ids.js';
 import { KeyPages } from '../../instances/key-pages.js';
 import { current } from '../../instances/range-query.js';
 import { denied } from '../../machine/auth/refusals.js';
 import { NOT_ALLOWED } from '../../machine/commands/lease-keep-alive.js';
 import { asError } from '../../machine/failure.js';
+import { maxDurationMs } from '../../model/agent-record-reader.js';
 import { need } from '../../model/grant.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { answerWhenChanged } from './blocking.js';
 import { placeOn } from './checks.js';
 import { parseGoDuration } from './duration.js';
+import { decodeError, listOf, struct, text, texts } from './json-body.js';
 import { claimKey, sessionKey } from './names.js';
+import { checkCheckCount, checkRecordSize } from './record-limits.js';
 import { refusal } from './refusal.js';
 import { nodeIn } from './registrations.js';
 import type { ConsulRequest } from './request.js';
@@ -38,27 +42,16 @@ export const sessionEndpoints: Endpoints = {
   'session/list': { GET: (request) => answerSessions(request, () => true) },
 };
 
-const fields = {
-  Name: true,
-  Node: true,
-  Checks: true,
-  NodeChecks: true,
-  ServiceChecks: { ID: true, Namespace: true },
-  LockDelay: true,
-  Behavior: true,
-  TTL: true,
-} as const;
-
-interface Wanted {
-  readonly Name?: string;
-  readonly Node?: string;
-  readonly Checks?: readonly string[];
-  readonly NodeChecks?: readonly string[];
-  readonly ServiceChecks?: SessionRecord['serviceChecks'];
-  readonly LockDelay?: string | number;
-  readonly Behavior?: string;
-  readonly TTL?: string;
-}
+const createBody = struct({
+  Name: text,
+  Node: text,
+  Checks: texts,
+  NodeChecks: texts,
+  ServiceChecks: listOf(struct({ ID: text, Namespace: text }), checkCheckCount),
+  LockDelay: z.union([z.string(), z.number()], 'expected a duration such as "15s"'),
+  Behavior: text,
+  TTL: text,
+});
 
 const leastTtlMs = 10_000;
 const mostTtlMs = 86_400_000;
@@ -66,7 +59,7 @@ const defaultDelayMs = 15_000;
 
 function onCreate(request: ConsulRequest): void {
   request.call.require(need.session);
-  const wanted = request.body.length === 0 ? {} : (request.json(fields) as Wanted);
+  const wanted = request.body.length === 0 ? {} : request.json(createBody);
   const { Name: name = '', Behavior: behavior = 'release', TTL: ttl = '' } = wanted;
   if (behavior !== 'release' && behavior !== 'delete') throw refusal(500, `Invalid Behavior setting '${behavior}'`);
   const ttlMs = ttlOf(ttl);
@@ -83,8 +76,10 @@ function onCreate(request: ConsulRequest): void {
     ttl,
     lockDelayMs,
     nodeChecks: wanted.NodeChecks ?? wanted.Checks ?? ['serfHealth'],
-    serviceChecks: wanted.ServiceChecks ?? null,
+    serviceChecks: wanted.ServiceChecks?.map(({ ID = '', Namespace }) => ({ ID, Namespace })) ?? null,
   } as const;
+  checkCheckCount(session.nodeChecks.length);
+  checkRecordSize('session', Buffer.byteLength(JSON.stringify(session)), call.maxRecordBytes);
   let leases: Pick<SessionRecord, 'lease' | 'delayLease'> | undefined;
   transact(
     call,
@@ -121,10 +116,9 @@ function mustHold(
 }
 
 /** 0: it has none. */
-function ttlOf(text: unknown): number {
-  if (text === '') return 0;
-  const ms = typeof text === 'string' ? parseGoDuration(text) : undefined;
-  if (ms === undefined) throw refusal(400, `Request decode failed: time: invalid duration ${JSON.stringify(text)}`);
+function ttlOf(ttl: string): number {
+  const ms = parseGoDuration(ttl || '0');
+  if (ms === undefined) throw decodeError(`TTL: time: invalid duration ${JSON.stringify(ttl)}`);
   if (ms === 0) return 0;
   if (ms >= leastTtlMs && ms <= mostTtlMs) return ms;
   throw refusal(500, `Invalid Session TTL '${Math.round(ms * 1e6)}', must be between [10s=24h0m0s]`);
@@ -134,8 +128,8 @@ function ttlOf(text: unknown): number {
 function delayOf(value: string | number | undefined): number {
   if (value === undefined) return defaultDelayMs;
   const ms = typeof value === 'string' ? parseGoDuration(value) : value < 1_000 ? value * 1_000 : value / 1e6;
-  if (ms === undefined || ms < 0)
-    throw refusal(400, `Request decode failed: invalid duration ${JSON.stringify(value)}`);
+  if (ms === undefined || ms < 0 || ms > maxDurationMs)
+    throw decodeError(`LockDelay: invalid duration ${JSON.stringify(value)}`);
   return ms;
 }
 

@@ -4,14 +4,15 @@
  */
 
 import { randomBytes, randomUUID } from 'node:crypto';
-import { decodeJson } from '../../base/bytes.js';
-import { type Key, type LeaseId, NO_LEASE, type Principal, type Revision } from '../../base/ids.js';
+import { type Key, type LeaseId, NO_LEASE, type Principal, type Revision, UNKNOWN_CALLER } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { rangeQuery } from '../../instances/range-query.js';
 import type { LeaseGrantCommand } from '../../machine/commands/lease-grant.js';
 import type { Machine } from '../../machine/machine.js';
+import { maxDurationMs } from '../../model/agent-record-reader.js';
 import { delayRoot, lockRoot, sessionRoot } from '../../model/consul-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
+import { printableId, StoredFields } from '../../model/stored-fields.js';
 import type { Access } from '../../server/access.js';
 import type { RecordTxn } from '../../server/record-txn.js';
 import { claimKey, sessionKey } from './names.js';
@@ -28,7 +29,7 @@ export interface SessionRecord {
   readonly ttl: string;
   readonly lockDelayMs: number;
   readonly nodeChecks: readonly string[] | null;
-  readonly serviceChecks: readonly { readonly ID: string; readonly Namespace: string }[] | null;
+  readonly serviceChecks: readonly { readonly ID: string; readonly Namespace?: string }[] | null;
   readonly lease: LeaseId;
   /** That of the lock delay; '': there is none. */
   readonly delayLease: LeaseId;
@@ -43,8 +44,42 @@ const uuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
 export const allSessions = prefixRange(sessionRoot as Key);
 
-export function parseSession(version: KeyVersion): SessionRecord {
-  return decodeJson<SessionRecord>(version.value);
+/**
+ * Reads a stored session. Invalid fields get their defaults, so the session still holds its locks and can be destroyed.
+ * @param problems receives a message for each invalid field
+ */
+export function parseSession({ key, value, lease }: KeyVersion, problems: string[] = []): SessionRecord {
+  const fields = StoredFields.parse(value, problems);
+  const isReadable = typeof fields.raw('id') === 'string';
+  const user = fields.raw('user');
+  const delayLease = fields.raw('delayLease');
+  const serviceChecks = fields.raw('serviceChecks') === null ? undefined : fields.objects('serviceChecks');
+  return {
+    id: key.slice(sessionRoot.length),
+    name: fields.text('name') ?? '',
+    // If the owner is unreadable, only administrators may use the session.
+    user: isPrincipal(user) || (user === undefined && isReadable) ? user : UNKNOWN_CALLER,
+    node: fields.requiredText('node') ?? '',
+    behavior: fields.raw('behavior') === 'delete' ? 'delete' : 'release',
+    ttl: fields.text('ttl') ?? '',
+    lockDelayMs: Math.min(maxDurationMs, Math.max(0, fields.number('lockDelayMs') ?? 0)),
+    nodeChecks: fields.raw('nodeChecks') === null ? null : (fields.texts('nodeChecks') ?? null),
+    serviceChecks:
+      serviceChecks?.map((check) => ({
+        ID: check.requiredText('ID') ?? printableId(check.raw('ID')),
+        Namespace: check.text('Namespace'),
+      })) ?? null,
+    lease,
+    delayLease: isLeaseId(delayLease) ? delayLease : NO_LEASE,
+  };
+}
+
+function isPrincipal(value: unknown): value is Principal {
+  return Number.isSafeInteger(value);
+}
+
+function isLeaseId(value: unknown): value is LeaseId {
+  return typeof value === 'string' && /^[\da-f]{1,16}$/.test(value);
 }
 
 export function newSessionId(): string {
@@ -119,5 +154,5 @@ export function endSessionsOn(
 
 export function sessionsOn(machine: Machine, node: string): readonly SessionRecord[] {
   const { items } = machine.range(rangeQuery(allSessions.key, allSessions.end, everything));
-  return items.map(parseSession).filter((session) => session.node === node);
+  return items.map((version) => parseSession(version)).filter((session) => session.node === node);
 }

@@ -1,13 +1,15 @@
 /** Several operations at once, all or none (https://developer.hashicorp.com/consul/api-docs/txn). */
 
+import * as z from 'zod';
 import type { CheckStatus } from '../../model/agent-record.js';
 import { type Need, need } from '../../model/grant.js';
 import { ReadFilter } from '../../model/read-filter.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { placeOn, replaceCheck, reported } from './checks.js';
-import { type CheckBody, checkFields, statusOf } from './definitions.js';
+import { checkFields, statusOf } from './definitions.js';
 import { filteredHeader } from './filtered.js';
 import { type Item, Items, itemJson } from './items.js';
+import { decodeBody, listOf, struct, text } from './json-body.js';
 import { flagsIn, isAt, toDeleteBelow, toListBelow } from './kv.js';
 import { keyNamed } from './names.js';
 import { refusal } from './refusal.js';
@@ -22,29 +24,36 @@ export const txnEndpoints: Endpoints = { txn: { PUT: onTxn } };
 
 const mostOperations = 128;
 
-const fields = {
-  KV: { Verb: true, Key: true, Value: true, Flags: true, Index: true, Session: true },
-  Check: { Verb: true, Check: { ...checkFields, Node: true, Output: true, ModifyIndex: true } },
-  Node: true,
-  Service: true,
-} as const;
+/** Without it, 128 reads of one large tree would multiply the data in the response. */
+const maxResultBytes = 64 * 1024 * 1024;
+/** What one result adds to its key and value. */
+const resultOverheadBytes = 100;
 
-interface KvOperation {
-  readonly Verb?: string;
-  readonly Key?: string;
-  readonly Value?: string;
-  readonly Flags?: string | number;
-  readonly Index?: number;
-  readonly Session?: string;
-}
-interface CheckOperation {
-  readonly Verb?: string;
-  readonly Check?: CheckBody & { readonly Node?: string; readonly Output?: string; readonly ModifyIndex?: number };
-}
-interface Operation {
-  readonly KV?: KvOperation;
-  readonly Check?: CheckOperation;
-}
+const indexField = z.int('expected an index').nonnegative('expected an index');
+const kvOperation = struct({
+  Verb: text,
+  Key: text,
+  Value: text,
+  Flags: z.union([z.string(), z.int().transform(String)], 'expected an unsigned 64-bit integer'),
+  Index: indexField,
+  Session: text,
+});
+const checkOperation = struct({
+  Verb: text,
+  Check: struct({ ...checkFields, Node: text, Output: text, ModifyIndex: indexField }),
+});
+const operationBody = struct({ KV: kvOperation, Check: checkOperation });
+const txnBody = listOf(operationBody, (count) => {
+  if (count > mostOperations)
+    throw refusal(413, `Transaction contains too many operations (${count} > ${mostOperations})`);
+});
+
+type KvOperation = z.output<typeof kvOperation>;
+type CheckOperation = z.output<typeof checkOperation>;
+type Operation = z.output<typeof operationBody>;
+
+/** Flags too large for a JavaScript number are quoted before the body is parsed. */
+const largeFlags = /"(flags)"\s*:\s*(\d{16,20})(?=\s*[,}])/gi;
 
 /** One result, written once it is known which index the txn has made, and what the caller may read then. Undefined: it is left out. */
 type Result = (index: number, readable: ReadFilter) => string | undefined;
@@ -54,9 +63,7 @@ class Failure extends Error {}
 
 function onTxn(request: ConsulRequest): void {
   request.call.requireAtLeast(need.status);
-  const operations = request.json(fields, true) as readonly Operation[];
-  if (operations.length > mostOperations)
-    throw refusal(413, `Transaction contains too many operations (${operations.length} > ${mostOperations})`);
+  const operations = decodeBody(request.body.toString().replace(largeFlags, '"$1":"$2"'), txnBody);
   transact(
     request.call,
     (txn) => {
@@ -65,7 +72,7 @@ function onTxn(request: ConsulRequest): void {
       const errors: { readonly OpIndex: number; readonly What: string }[] = [];
       for (const [at, operation] of operations.entries()) {
         try {
-          results.push(...run.run(operation));
+          for (const result of run.run(operation)) results.push(result);
         } catch (thrown) {
           if (!(thrown instanceof Failure)) throw thrown;
           errors.push({ OpIndex: at, What: thrown.message });
@@ -85,6 +92,7 @@ function onTxn(request: ConsulRequest): void {
 
 class Run {
   private readonly items: Items;
+  private resultBytes = 0;
 
   constructor(
     private readonly txn: RecordTxn,
@@ -103,7 +111,7 @@ class Run {
     Verb: verb = '',
     Key: name = '',
     Value = '',
-    Flags = 0,
+    Flags = '',
     Index: index = 0,
     Session = '',
   }: KvOperation): readonly Result[] {
@@ -113,7 +121,7 @@ class Run {
     const { call } = this.request;
     call.require(...needsOf(verb, name));
     const value = bytesOf(Value);
-    const flags = flagsIn(String(Flags));
+    const flags = flagsIn(Flags);
     const { items, txn } = this;
     const known = (): Item => {
       const item = items.get(key);
@@ -150,17 +158,17 @@ class Run {
         if (items.unlock(key, value, flags, checkSessionId(Session))) return written();
         throw fail(`failed to unlock key "${name}", lock isn't held, or is held by another session`);
       case 'get':
-        return [resultOf(known(), true)];
+        return [resultOf(this.counted(known()), true)];
       case 'get-or-empty': {
         const item = items.get(key);
-        if (item) return [resultOf(item, true)];
+        if (item) return [resultOf(this.counted(item), true)];
         return [
           () =>
             `{"KV":{"LockIndex":0,"Key":${JSON.stringify(name)},"Flags":0,"Value":null,"CreateIndex":0,"ModifyIndex":0}}`,
         ];
       }
       case 'get-tree':
-        return items.below(name).map(resultIfReadable);
+        return items.below(name).map((item) => resultIfReadable(this.counted(item)));
       case 'check-index':
         checkIndex();
         return written();
@@ -187,6 +195,13 @@ class Run {
     }
   }
 
+  private counted(item: Item): Item {
+    this.resultBytes += item.key.length + item.value.length + resultOverheadBytes;
+    if (this.resultBytes > maxResultBytes)
+      throw refusal(413, `Transaction reads more than ${maxResultBytes} bytes; split it, or use GET /v1/kv/?recurse`);
+    return item;
+  }
+
   /** Programs that look after checks from elsewhere report so. */
   private onCheck({ Verb: verb = '', Check: check = {} }: CheckOperation): readonly Result[] {
     const { Node: node = '', CheckID: id = '', Status = '', Output = '', Notes: notes, ModifyIndex: index = 0 } = check;
@@ -208,8 +223,9 @@ class Run {
       throw new Failure(`failed to set check "${id}" on node "${node}", index is stale`);
     const status: CheckStatus = statusOf(Status, 'check status');
     const now = Date.now();
-    const changed = reported({ ...place.check, ...(notes && { notes }) }, { status, output: Output }, now);
-    replaceCheck(this.txn, place, changed, now);
+    const changed = { ...reported(place, { status, output: Output }, now), ...(notes && { notes }) };
+    const hasNewNotes = changed.notes !== place.check.notes;
+    replaceCheck(this.txn, place, changed, now, hasNewNotes ? this.request.call.maxRecordBytes : undefined);
     if (status === 'critical') endSessionsOn(this.txn, node, [id], (ms) => newLease(this.request.call, ms));
     return [(revision) => `{"Check":${JSON.stringify(checkJson({ ...view, ...changed, modifyIndex: revision }))}}`];
   }

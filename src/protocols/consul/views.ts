@@ -1,5 +1,4 @@
 /** What clients see of instances, whoever has registered them: a service of a node, with checks. */
-import { decodeJson } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
 import type { Machine } from '../../machine/machine.js';
@@ -9,7 +8,9 @@ import {
   type CheckRecord,
   type NodeRecord,
   nodeKey,
+  nodeRecordOf,
 } from '../../model/agent-record.js';
+import { problemOutput } from '../../model/agent-record-reader.js';
 import { instanceFromVersion, isUsable } from '../../model/instance.js';
 import { healthName, statusName } from '../../model/instance-status.js';
 import type { KeyVersion } from '../../model/key-version.js';
@@ -69,7 +70,7 @@ function made(version: KeyVersion): ServiceView {
     weights: { passing: Math.max(1, Math.round(instance.weight / 100)), warning: 1 },
   };
   const of = { node: agent.node, service: agent, createIndex, modifyIndex };
-  const checks = registered ? (registered.checks ?? []) : [ownCheck(instance)];
+  const checks = registered ? [...problemChecks(registered), ...(registered.checks ?? [])] : [ownCheck(instance)];
   const maintenance = maintenanceOf(instance, agent.id);
   return {
     key: version.key,
@@ -96,6 +97,13 @@ function ownCheck(instance: Instance): CheckRecord {
   };
 }
 
+/** Shows a service whose stored record cannot be used as critical. */
+function problemChecks({ id, problem }: AgentRecord): readonly CheckRecord[] {
+  if (problem === undefined) return [];
+  const output = problemOutput(problem);
+  return [{ id: `_invalid_record:${id}`, name: 'Invalid record', status: 'critical', output, changedAtMs: 0 }];
+}
+
 export const serviceMaintenance = '_service_maintenance';
 export const nodeMaintenance = '_node_maintenance';
 
@@ -119,8 +127,7 @@ const alive: Omit<CheckRecord, 'changedAtMs'> = {
 };
 
 export function nodeOfVersion(version: KeyVersion): NodeView {
-  const record = decodeJson<NodeRecord>(version.value);
-  return nodeOfRecord(record, version.createRevision, version.modRevision);
+  return nodeOfRecord(nodeRecordOf(version), version.createRevision, version.modRevision);
 }
 
 export function nodeOfRecord(record: NodeRecord, createIndex: number, modifyIndex: number): NodeView {
@@ -172,11 +179,11 @@ function taggedJson({ agent, nodeAddress, port }: ServiceView): Json {
   const named = Object.entries(agent.taggedAddresses ?? {});
   const own = agent.address ?? '';
   const family = own.includes(':') ? 'ipv6' : /^[\d.]+$/.test(own) ? 'ipv4' : undefined;
-  const tagged: Record<string, Json> = {};
+  const tagged = new Map<string, Json>();
   if (family)
-    for (const net of ['lan', 'wan']) tagged[`${net}_${family}`] = { Address: own || nodeAddress, Port: port };
-  for (const [tag, { address, port: at }] of named) tagged[tag] = { Address: address, Port: at };
-  return tagged;
+    for (const net of ['lan', 'wan']) tagged.set(`${net}_${family}`, { Address: own || nodeAddress, Port: port });
+  for (const [tag, { address, port: at }] of named) tagged.set(tag, { Address: address, Port: at });
+  return Object.fromEntries(tagged);
 }
 
 function weightsJson({ weights }: AgentRecord): Json {

@@ -126,9 +126,7 @@ describe('a service with the right to register itself', () => {
   it.each<readonly [string, unknown]>([
     ['agent/service/register', { Name: 'web', ID: 'db' }],
     ['agent/service/register?ns=other', { Name: 'web' }],
-    ...['db', [...Buffer.from('db')], 'disk', 'serfHealth', '_node_maintenance'].map((CheckID) =>
-      withCheck({ ...ttl, CheckID }),
-    ),
+    ...['db', 'disk', 'serfHealth', '_node_maintenance'].map((CheckID) => withCheck({ ...ttl, CheckID })),
     withCheck({ AliasService: 'db' }),
     withCheck({ AliasService: 'later' }),
     withCheck({ AliasNode: 'elsewhere' }),

@@ -1,8 +1,8 @@
-import { asBuffer } from '../../../base/bytes.js';
-import type { Key } from '../../../base/ids.js';
+import type { Guard } from '../../../health/probe.js';
 import { current } from '../../../instances/range-query.js';
 import type { Machine } from '../../../machine/machine.js';
 import { type CheckDefinition, nodeKey } from '../../../model/agent-record.js';
+import { indexedInstance } from '../index-records.js';
 import { serviceKey } from '../names.js';
 import { type CheckView, nodeOfVersion, serviceOf } from '../views.js';
 import type { AgentProbe, Finding } from './probe.js';
@@ -15,8 +15,8 @@ export class AliasProbe implements AgentProbe {
     private readonly machine: () => Machine,
   ) {}
 
-  run(done: (finding: Finding) => void): () => void {
-    const later = setImmediate(() => done(this.look()));
+  run(done: (finding: Finding) => void, guard: Guard): () => void {
+    const later = setImmediate(guard(() => done(this.look())));
     return () => clearImmediate(later);
   }
 
@@ -27,7 +27,7 @@ export class AliasProbe implements AgentProbe {
     const checks: CheckView[] = version ? [...nodeOfVersion(version).checks] : [];
     if (aliasService !== undefined) {
       const pointer = current(machine, serviceKey(node, aliasService));
-      const service = pointer && current(machine, asBuffer(pointer.value).toString() as Key);
+      const service = pointer && indexedInstance(machine, pointer);
       if (!service) return { status: 'critical', output: `there is no service ${aliasService} on ${node}` };
       checks.push(...serviceOf(service).checks);
     }

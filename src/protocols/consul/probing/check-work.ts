@@ -2,7 +2,7 @@ import type { Boundary } from '../../../base/faults.js';
 import { CheckLoop } from '../../../health/check-loop.js';
 import type { Clock } from '../../../health/clock.js';
 import type { Gate } from '../../../health/gate.js';
-import { type Probe, type ProbeResult, passed } from '../../../health/probe.js';
+import { type Probe, type ProbeResult, passed, unguarded } from '../../../health/probe.js';
 import type { Work } from '../../../health/shares.js';
 import { current } from '../../../instances/range-query.js';
 import type { CheckRecord } from '../../../model/agent-record.js';
@@ -10,12 +10,14 @@ import type { Replica } from '../../../replica/types.js';
 import { ttlKey } from '../names.js';
 import { AliasProbe } from './alias-probe.js';
 import type { CheckWriter } from './check-writer.js';
-import { type AgentProbe, connectionProbe, type Finding } from './probe.js';
+import { type AgentProbe, connectionProbe, type Finding, failingProbe } from './probe.js';
 import { StatusCounter } from './status-counter.js';
 import { UrlProbe } from './url-probe.js';
 
 const aliasIntervalMs = 1_000;
 const aliasTimeoutMs = 1_000;
+/** How often storing the critical status of an invalid check is retried. */
+const invalidIntervalMs = 60_000;
 
 /** One check, while this member looks after it. */
 export class CheckWork implements Work {
@@ -45,13 +47,13 @@ export class CheckWork implements Work {
 
   begin(): void {
     this.begun = true;
-    const { definition = {}, id, reportedAtMs } = this.check;
+    const { definition = {}, id, reportedAtMs, problem } = this.check;
     this.awaitEnd();
     if (definition.ttlMs !== undefined) {
       if (!current(this.replica.machine, ttlKey(this.node, id))) this.onLapsed();
       return;
     }
-    const intervalMs = definition.intervalMs ?? aliasIntervalMs;
+    const intervalMs = definition.intervalMs ?? (problem === undefined ? aliasIntervalMs : invalidIntervalMs);
     const probe = new Remembering(this.probe());
     const counter = new StatusCounter(definition);
     const timing = {
@@ -122,23 +124,15 @@ export class CheckWork implements Work {
   }
 
   private probe(): AgentProbe {
-    const { definition = {} } = this.check;
+    const { definition = {}, problem, output = '' } = this.check;
+    if (problem !== undefined) return failingProbe(output);
     const { http } = definition;
     if (http !== undefined) return new UrlProbe({ ...definition, http });
     if (definition.aliasService !== undefined || definition.aliasNode !== undefined)
       return new AliasProbe(definition, this.node, () => this.replica.machine);
-    return connectionProbe(definition) ?? unreachable;
+    return connectionProbe(definition);
   }
 }
-
-const unreachable: AgentProbe = {
-  run(done) {
-    const later = setImmediate(() =>
-      done({ status: 'critical', output: 'there is no such address, or checks of this kind are not made' }),
-    );
-    return () => clearImmediate(later);
-  },
-};
 
 /** As the loop wants a probe: what was found is more than whether it works. */
 class Remembering implements Probe {
@@ -146,12 +140,12 @@ class Remembering implements Probe {
 
   constructor(private readonly probe: AgentProbe) {}
 
-  run(done: (result: ProbeResult) => void): () => void {
+  run(done: (result: ProbeResult) => void, guard = unguarded): () => void {
     this.finding = undefined;
     return this.probe.run((finding) => {
       this.finding = finding;
       done(passed);
-    });
+    }, guard);
   }
 
   close(): void {}

@@ -27,7 +27,9 @@ export class CheckWriter {
   report(node: string, id: string, status: CheckStatus, output: string, done: () => void): void {
     this.change(node, id, done, (txn, place) => {
       const { check } = place;
-      const isKnown = check.output === output || this.clock.wallMs() - (check.reportedAtMs ?? 0) < outputEveryMs;
+      const { reportedAtMs } = check;
+      const isKnown =
+        reportedAtMs !== undefined && (check.output === output || this.clock.wallMs() - reportedAtMs < outputEveryMs);
       if (check.status !== status || !isKnown) this.write(txn, place, status, output);
     });
   }
@@ -57,7 +59,7 @@ export class CheckWriter {
 
   private write(txn: RecordTxn, place: Place, status: CheckRecord['status'], output: string): void {
     const now = this.clock.wallMs();
-    replaceCheck(txn, place, reported(place.check, { status, output }, now), now);
+    replaceCheck(txn, place, reported(place, { status, output }, now), now);
     if (status === 'critical') endSessionsOn(txn, place.node, [place.check.id], (ms) => this.newLease(ms));
   }
 

@@ -1,0 +1,73 @@
+/** A stored user event, and its filters. */
+import type { RE2JS } from 're2js';
+import type { KeyVersion } from '../../model/key-version.js';
+import { StoredFields } from '../../model/stored-fields.js';
+import { eventRoot } from './names.js';
+import { compilePattern, expandedLength } from './pattern.js';
+import { refusal } from './refusal.js';
+
+type Filters = Readonly<Record<'NodeFilter' | 'ServiceFilter' | 'TagFilter', string>>;
+
+export interface EventRecord extends Filters {
+  readonly ID: string;
+  readonly Name: string;
+  readonly Payload: string | null;
+  readonly Version: number;
+  readonly LTime: number;
+}
+
+/** An empty filter is undefined, and matches everything. */
+export type EventPatterns = Readonly<Record<'node' | 'service' | 'tag', RE2JS | undefined>>;
+
+/** For the three filters together. A member keeps the compiled filters of all 256 events. */
+const maxFilterLength = 512;
+
+/** @throws QuorateError 400 */
+export function compileFilters({ NodeFilter, ServiceFilter, TagFilter }: Filters): EventPatterns {
+  if (expandedLength(NodeFilter) + expandedLength(ServiceFilter) + expandedLength(TagFilter) > maxFilterLength)
+    throw refusal(400, `Invalid filter: the filters of an event may expand to ${maxFilterLength} characters in total`);
+  const compile = (name: string, pattern: string) =>
+    pattern === '' ? undefined : compilePattern(pattern, (why) => refusal(400, `Invalid ${name} filter: ${why}`));
+  return {
+    node: compile('node', NodeFilter),
+    service: compile('service', ServiceFilter),
+    tag: compile('tag', TagFilter),
+  };
+}
+
+export function eventNumber({ key }: KeyVersion): number {
+  return Number(key.slice(eventRoot.length)) || 0;
+}
+
+/**
+ * Returns undefined if the event is invalid.
+ * @param problems receives a message for each invalid field
+ */
+export function parseEvent(
+  version: KeyVersion,
+  problems: string[] = [],
+): { readonly event: EventRecord; readonly patterns: EventPatterns } | undefined {
+  const fields = StoredFields.parse(version.value, problems);
+  const event = {
+    ID: fields.requiredText('ID') ?? '',
+    Name: fields.requiredText('Name') ?? '',
+    Payload: fields.raw('Payload') === null ? null : (fields.text('Payload') ?? null),
+    NodeFilter: fields.text('NodeFilter') ?? '',
+    ServiceFilter: fields.text('ServiceFilter') ?? '',
+    TagFilter: fields.text('TagFilter') ?? '',
+    Version: 1,
+    LTime: eventNumber(version),
+  };
+  if (problems.length > 0) return undefined;
+  const patterns = patternsOf(event);
+  if (!patterns) problems.push('NodeFilter, ServiceFilter or TagFilter is not a valid regular expression, or too long');
+  return patterns && { event, patterns };
+}
+
+function patternsOf(filters: Filters): EventPatterns | undefined {
+  try {
+    return compileFilters(filters);
+  } catch {
+    return undefined;
+  }
+}

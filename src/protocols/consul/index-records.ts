@@ -1,0 +1,61 @@
+/**
+ * Index records map a node and a service ID or check ID to the key of an instance; the value is empty for a check of
+ * the node itself. An index record can outlive its instance, which other protocols can delete or replace.
+ */
+import { asBuffer } from '../../base/bytes.js';
+import type { Key } from '../../base/ids.js';
+import { current, rangeQuery } from '../../instances/range-query.js';
+import type { Machine } from '../../machine/machine.js';
+import { type AgentRecord, agentOfVersion, mayHaveAgent } from '../../model/agent-record.js';
+import { checkRoot, ttlRoot } from '../../model/consul-keys.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import type { RecordTxn } from '../../server/record-txn.js';
+import { allChecks, allServices, nodeAndId } from './names.js';
+
+interface Range {
+  readonly key: Key;
+  readonly end: Key;
+}
+
+export function indexTarget({ value }: KeyVersion): Key | '' {
+  return asBuffer(value).toString('latin1') as Key;
+}
+
+export function recordsIn(machine: Machine, { key, end }: Range): readonly KeyVersion[] {
+  return machine.range(rangeQuery(key, end, { revision: machine.revision, limit: 0, keysOnly: false })).items;
+}
+
+/** Returns undefined if the index record is stale, or belongs to a check of the node. */
+export function indexedInstance(machine: Machine, index: KeyVersion): KeyVersion | undefined {
+  const key = indexTarget(index);
+  const version = key === '' ? undefined : current(machine, key);
+  return version && mayHaveAgent(version) ? version : undefined;
+}
+
+/** The services that a range of index records points to. */
+export function indexedAgents(machine: Machine, range: Range): readonly (readonly [Key, AgentRecord])[] {
+  return recordsIn(machine, range).flatMap((index) => {
+    const version = indexedInstance(machine, index);
+    const agent = version && agentOfVersion(version);
+    return agent ? [[version.key, agent] as const] : [];
+  });
+}
+
+/** The nodes that have an index record with this ID, stale or not. */
+export function nodesWithId(machine: Machine, range: Range, id: string): readonly string[] {
+  const { keys } = machine.keysAt({ ...range, revision: machine.revision, limit: Number.MAX_SAFE_INTEGER });
+  return keys.map(nodeAndId).flatMap(([node, other]) => (other === id ? [node] : []));
+}
+
+/** Finds the index records of an instance without relying on the IDs in it. This reads the whole index. */
+export function indexKeysOf(machine: Machine, instance: Key): readonly Key[] {
+  return [allServices, allChecks]
+    .flatMap((range) => recordsIn(machine, range))
+    .flatMap((index) => (indexTarget(index) === instance ? [index.key] : []));
+}
+
+/** Also deletes the TTL record of a check. */
+export function deleteIndex(txn: RecordTxn, key: Key): void {
+  txn.delete(key);
+  if (key.startsWith(checkRoot)) txn.delete(`${ttlRoot}${key.slice(checkRoot.length)}` as Key);
+}

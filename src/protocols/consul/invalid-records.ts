@@ -1,0 +1,66 @@
+/** Finds and deletes invalid Consul records, which release 0.2.0 could store. */
+import type { Key, LeaseId } from '../../base/ids.js';
+import { NO_LEASE } from '../../base/ids.js';
+import { nodeRecordOf, nodeRoot } from '../../model/agent-record.js';
+import { readAgentInstance } from '../../model/agent-record-reader.js';
+import { checkRoot, sessionRoot } from '../../model/consul-keys.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import { parseInstanceKey, REGISTRY_ROOT } from '../../model/registry-keys.js';
+import { StoredFields } from '../../model/stored-fields.js';
+import type { RecordTxn } from '../../server/record-txn.js';
+import { parseEvent } from './event-record.js';
+import { deleteIndex, indexTarget } from './index-records.js';
+import { parseItemRecord } from './items.js';
+import { eventRoot, itemRoot, serviceRoot } from './names.js';
+import { registrationAt, removeNodeRecord, removeService } from './registrations.js';
+import { endSession, endSessionsOn, mostDelayMs, parseSession } from './sessions.js';
+
+/**
+ * Returns why an instance or a record under `/quorate/consul/` is invalid, or undefined if it is valid or is not a
+ * Consul record. The message names a field and quotes no values. Never throws.
+ */
+export function consulRecordProblem(version: KeyVersion): string | undefined {
+  const { key, deleted } = version;
+  const problems: string[] = [];
+  if (deleted) return undefined;
+  if (key.startsWith(REGISTRY_ROOT)) readAgentInstance(StoredFields.parse(version.value, problems));
+  else if (key.startsWith(nodeRoot)) nodeRecordOf(version, problems);
+  else if (key.startsWith(sessionRoot)) parseSession(version, problems);
+  else if (key.startsWith(itemRoot)) parseItemRecord(version, problems);
+  else if (key.startsWith(eventRoot)) parseEvent(version, problems);
+  else if (key.startsWith(serviceRoot) || key.startsWith(checkRoot)) {
+    const target = indexTarget(version);
+    const isValid = target === '' ? key.startsWith(checkRoot) : parseInstanceKey(target) !== undefined;
+    if (!isValid) problems.push('the value is not the key of an instance');
+  }
+  return problems[0];
+}
+
+/**
+ * Deletes a record together with its index and TTL records, and ends the sessions that depend on its checks.
+ * Deleting a node keeps its services. Deleting a session releases its locks.
+ * @param grant returns a new lease, for the lock delay of a session that ends
+ */
+export function deleteConsulRecord(txn: RecordTxn, key: Key, grant: (ttlMs: number) => LeaseId): void {
+  const version = txn.get(key);
+  if (!version) return;
+  const registration = key.startsWith(REGISTRY_ROOT) ? registrationAt(txn, key) : undefined;
+  if (registration) {
+    const { node, checks = [] } = registration.json.agent;
+    removeService(txn, registration);
+    endSessionsOn(txn, node, checks.map(idOf), grant);
+  } else if (key.startsWith(nodeRoot)) {
+    const { name, checks = [] } = nodeRecordOf(version);
+    removeNodeRecord(txn, name, Date.now());
+    endSessionsOn(txn, name, checks.map(idOf), grant);
+  } else if (key.startsWith(sessionRoot)) {
+    const session = parseSession(version);
+    const delayMs = Math.min(session.lockDelayMs, mostDelayMs);
+    endSession(txn, session, delayMs > 0 ? grant(delayMs) : NO_LEASE);
+  } else if (key.startsWith(checkRoot)) deleteIndex(txn, key);
+  txn.delete(key);
+}
+
+function idOf({ id }: { readonly id: string }): string {
+  return id;
+}

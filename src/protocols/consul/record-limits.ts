@@ -1,0 +1,50 @@
+/** Limits on the size of one service, node, session or event. Records stored before the limits existed may exceed them, but may not grow. */
+import type { CheckRecord } from '../../model/agent-record.js';
+import { refusal } from './refusal.js';
+
+/** Deregistering deletes two keys per check in one transaction, which holds at most `limits.recordsPerTxn` operations. */
+export const maxChecks = 256;
+/** Consul's default `check_output_max_size`. */
+const maxOutputBytes = 4 * 1024;
+/** Shared by the checks of one service or node. */
+const maxTotalOutputBytes = 32 * 1024;
+
+/** @throws QuorateError 413 */
+export function checkRecordSize(kind: string, bytes: number, maxBytes: number): void {
+  if (bytes > maxBytes)
+    throw refusal(413, `The ${kind} is too large: ${bytes} bytes, but limits.consulRecord allows ${maxBytes}`);
+}
+
+/** @throws QuorateError 413 */
+export function checkCheckCount(count: number): void {
+  if (count > maxChecks) throw refusal(413, `Too many checks: ${count}, but a service or node may have ${maxChecks}`);
+}
+
+/** The part of a service or node that its caller defines. */
+export interface Sized {
+  readonly checks?: readonly CheckRecord[];
+  readonly meta?: unknown;
+  readonly nodeFault?: string;
+}
+
+/** @throws QuorateError 413 if the record grows and ends up over a limit */
+export function checkGrowth(kind: 'service' | 'node', before: Sized | undefined, after: Sized, maxBytes: number): void {
+  const count = after.checks?.length ?? 0;
+  if (count > (before?.checks?.length ?? 0)) checkCheckCount(count);
+  const bytes = definedBytes(after);
+  if (bytes > maxBytes && bytes > (before ? definedBytes(before) : 0)) checkRecordSize(kind, bytes, maxBytes);
+}
+
+/** Leaves out the results of checks, so that a result never makes a later registration fail. */
+function definedBytes({ checks = [], nodeFault: _, ...rest }: Sized): number {
+  const defined = checks.map(({ id, name, notes, definition, output }) => [id, name, notes, definition ?? output]);
+  return Buffer.byteLength(JSON.stringify([rest, defined]));
+}
+
+/** Truncates the output of a check, as Consul does. A result is never rejected for its size. */
+export function truncateOutput(output: string, checksInRecord: number): string {
+  const maxBytes = Math.min(maxOutputBytes, Math.floor(maxTotalOutputBytes / Math.max(1, checksInRecord)));
+  const bytes = Buffer.byteLength(output);
+  if (bytes <= maxBytes) return output;
+  return `${Buffer.from(output).toString('utf8', 0, maxBytes)} ... (captured ${maxBytes} of ${bytes} bytes)`;
+}
