@@ -12,7 +12,6 @@ import type { AnonymousCallers } from '../auth/anonymous-callers.js';
 import { plainAddress } from '../auth/origin.js';
 import type { Address } from '../base/address.js';
 import { formatAddress, parseAddress } from '../base/address.js';
-import { decodeJson } from '../base/bytes.js';
 import type { Boundary } from '../base/faults.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
@@ -22,7 +21,7 @@ import { Connections } from '../connections/connections.js';
 import { SerialConnection } from '../connections/serial-connection.js';
 import { InstanceMirror } from '../instances/mirror.js';
 import { current } from '../instances/range-query.js';
-import { membersService, type NodeRecord, nodeKey } from '../model/agent-record.js';
+import { membersService, type NodeRecord, nodeKey, nodeRecordOf } from '../model/agent-record.js';
 import { need } from '../model/grant.js';
 import { ReadFilter } from '../model/read-filter.js';
 import type { Replica } from '../replica/types.js';
@@ -157,7 +156,7 @@ export class DnsServer {
   private nodeOf(name: string, filter: ReadFilter): Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined {
     const { machine, members } = this.options.replica;
     const version = current(machine, nodeKey(name));
-    if (version && this.follower.consul.showsNode(name, filter)) return decodeJson<NodeRecord>(version.value);
+    if (version && this.follower.consul.showsNode(name, filter)) return nodeRecordOf(version);
     const member = members.find((each) => each.name.toLowerCase() === name);
     const address = member && parseAddress(member.clientAddress);
     const toRead = need.service('read', this.options.consul.namespace, membersService);
