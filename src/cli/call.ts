@@ -12,6 +12,7 @@ import { type Outline, outlineOf } from '../settings/outline.js';
 import { askPassword, credentialsOf } from './credentials.js';
 import { CommandError, CommandExit } from './exit-codes.js';
 import { duration, endpoints, filePath } from './parse.js';
+import { printable } from './printable.js';
 import type { Terminal } from './terminal.js';
 
 const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
@@ -221,6 +222,13 @@ export function eventText(format: NonNullable<Format>, event: object): string {
 
 /** The same data as JSON has, also for readers of YAML 1.1, to which a bare `no` is false. */
 function yamlOf(document: object): string {
-  const { stringify } = load('yaml') as typeof import('yaml');
-  return stringify(JSON.parse(JSON.stringify(document)), { compat: 'yaml-1.1', lineWidth: 0 }).slice(0, -1);
+  const { Document, visit } = load('yaml') as typeof import('yaml');
+  const yaml = new Document(JSON.parse(JSON.stringify(document)), { compat: 'yaml-1.1' });
+  visit(yaml, {
+    Scalar(_key, node) {
+      // Control characters are printed as escapes, which YAML understands only in double quotes.
+      if (typeof node.value === 'string' && printable(node.value) !== node.value) node.type = 'QUOTE_DOUBLE';
+    },
+  });
+  return yaml.toString({ lineWidth: 0 }).slice(0, -1);
 }

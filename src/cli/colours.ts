@@ -1,9 +1,16 @@
+import { ownSequences } from './printable.js';
+
 const codes = { bold: 1, red: 31, green: 32, yellow: 33, cyan: 36 } as const;
 
 export type Colour = keyof typeof codes;
 
 export function paint(text: string, colour: Colour | undefined, colours: boolean): string {
-  return colours && colour ? `\u001b[${codes[colour]}m${text}\u001b[0m` : text;
+  return colours && colour ? styled(text, [codes[colour]]) : text;
+}
+
+/** @param parameters of the SGR escape sequence */
+export function styled(text: string, parameters: readonly number[]): string {
+  return ownSequences(`\u001b[${parameters.join(';')}m`) + text + ownSequences('\u001b[0m');
 }
 
 /** Colours the rows of a table, after its columns are laid out. */

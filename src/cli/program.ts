@@ -1,5 +1,7 @@
 /** The whole command: its parts. */
+
 import type { Command } from 'commander';
+import { withPrintableText } from './printable.js';
 import { rootCommand, runWith } from './root.js';
 import type { Subcommands } from './subcommands.js';
 import type { Terminal } from './terminal.js';
@@ -36,7 +38,8 @@ const commands: Subcommands = {
 };
 
 /** Runs one command line, given without node and the script. Returns the exit code. */
-export async function run(line: readonly string[], terminal: Terminal): Promise<number> {
+export async function run(line: readonly string[], rawTerminal: Terminal): Promise<number> {
+  const terminal = withPrintableText(rawTerminal);
   return runWith(await program(terminal, line), line, terminal);
 }
 

@@ -1,3 +1,5 @@
+import { controlCharacters, escapeOf } from '../base/control-characters.js';
+
 /**
  * Columns padded to their widest cell, two spaces apart; numbers are aligned to the right.
  *
@@ -31,18 +33,12 @@ function text(cell: Cell): string {
   return escapeControls(String(cell));
 }
 
-/** Shows control characters (also those that would steer a terminal) as escapes. */
+/** Escapes every control character, line breaks and tabs included, for text that must stay on one line. */
 export function escapeControls(value: string): string {
-  let result = '';
-  for (const character of value) {
-    const code = character.codePointAt(0) ?? 0;
-    if (code === 10) result += '\\n';
-    else if (code === 9) result += '\\t';
-    else if (code < 32 || (code >= 127 && code < 160)) result += `\\x${code.toString(16).padStart(2, '0')}`;
-    else result += character;
-  }
-  return result;
+  return value.replace(controlCharacters, (character) => layoutEscapes[character] ?? escapeOf(character, 0x100));
 }
+
+const layoutEscapes: Readonly<Record<string, string>> = { '\n': '\\n', '\t': '\\t' };
 
 /** 1536 → "1.5 KiB". */
 export function size(bytes: number): string {

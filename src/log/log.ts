@@ -1,8 +1,9 @@
 /** The log of a process: JSON lines, or text for people. */
 import { isatty } from 'node:tty';
 import { pino, stdSerializers, stdTimeFunctions } from 'pino';
-import { load } from '../base/load.js';
+import { escapeTerminalControls } from '../base/control-characters.js';
 import type { Log } from '../base/log.js';
+import { prettyFormatter } from './pretty.js';
 
 export interface LogOptions {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
@@ -45,6 +46,8 @@ export function createLog({ level, format, name, fd = 1 }: LogOptions): ProcessL
       base: { member: name },
       timestamp: stdTimeFunctions.isoTime,
       serializers: { error: stdSerializers.err },
+      // JSON.stringify leaves C1 and bidi controls as they are, and logs end up on terminals.
+      hooks: { streamWrite: escapeTerminalControls },
       formatters: { level: (label) => ({ level: label }) },
     },
     forPeople ? prettied(file, fd) : file,
@@ -73,16 +76,7 @@ export function createLog({ level, format, name, fd = 1 }: LogOptions): ProcessL
   };
 }
 
-/** Turns each JSON line into "time LEVEL: message field=value" on its way to the file. */
 function prettied(file: { write(line: string): unknown }, fd: number): { write(line: string): void } {
-  const { prettyFactory } = load('pino-pretty') as typeof import('pino-pretty');
-  const prettify = prettyFactory({
-    colorize: fd === 1 && process.stdout.isTTY === true,
-    translateTime: 'SYS:HH:MM:ss.l',
-    // The member's name is put before each line by who starts several members.
-    ignore: 'member',
-    singleLine: true,
-    errorLikeObjectKeys: ['error'],
-  });
-  return { write: (line) => void file.write(prettify(line)) };
+  const format = prettyFormatter(fd === 1 && process.stdout.isTTY === true);
+  return { write: (line) => void file.write(format(line)) };
 }

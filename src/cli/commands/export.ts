@@ -7,6 +7,7 @@ import { rangeOf } from '../import/key-range.js';
 import { countKeys } from '../import/pages.js';
 import { documentsRoot } from '../lines/content-types.js';
 import { type Exported, exportDocuments, exportKeys } from '../lines/export-lines.js';
+import { writeContent } from '../printable.js';
 import type { Terminal } from '../terminal.js';
 
 interface ExportOptions {
@@ -62,10 +63,11 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
     if (withDocuments)
       revision = await readable(cluster, documentsRoot + (documents ?? ''), `config read ${documents ?? ''}*`);
     if (withKeys)
-      for await (const line of exportKeys(cluster, prefix ?? '', revision, exported)) terminal.write(`${line}\n`);
+      for await (const line of exportKeys(cluster, prefix ?? '', revision, exported))
+        writeContent(terminal, `${line}\n`);
     if (withDocuments)
       for await (const line of exportDocuments(cluster, client.config, documents ?? '', revision, exported))
-        terminal.write(`${line}\n`);
+        writeContent(terminal, `${line}\n`);
     const left = exported.leased > 0 ? `; left out: ${exported.leased} keys that hang on leases` : '';
     const sealed = exported.secrets > 0 ? `; secrets without their values: ${exported.secrets}` : '';
     terminal.complain(

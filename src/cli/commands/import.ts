@@ -302,7 +302,7 @@ class Import {
         this.parties,
         this.copied,
         {
-          onTrouble: (sentence) => terminal.complain(`${sentence}; trying on`),
+          onTrouble: (sentence) => terminal.complain(`${escapeControls(sentence)}; trying on`),
           onRecovered: () => terminal.complain('following again'),
           onChanges: (some, revision) => {
             changes += some;

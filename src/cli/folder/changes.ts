@@ -36,7 +36,7 @@ export function takesEffect({ action }: Change): boolean {
 }
 
 export function changeLine({ name, action, note }: Change, { colours }: Terminal): string {
-  return `${paint(action.padEnd(8), colourOf[action], colours)}  ${name}${note ? `  (${note})` : ''}`;
+  return `${paint(action.padEnd(8), colourOf[action], colours)}  ${escapeControls(note ? `${name}  (${note})` : name)}`;
 }
 
 export function changeJson({ name, action, note }: Change): object {

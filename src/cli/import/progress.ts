@@ -1,4 +1,5 @@
 /** How far the copy is: a bar for people at a terminal, a line now and then for logs. */
+import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
 const barWidth = 30;
@@ -36,12 +37,12 @@ export class ProgressBar {
       return;
     }
     this.drawn = true;
-    this.terminal.write(`\r${text}\u001b[K`);
+    this.terminal.write(Buffer.from(`\r${escapeControls(text)}\u001b[K`));
   }
 
   /** Removes the bar; the next line stands in its place. */
   clear(): void {
-    if (this.drawn) this.terminal.write('\r\u001b[K');
+    if (this.drawn) this.terminal.write(Buffer.from('\r\u001b[K'));
     this.drawn = false;
   }
 

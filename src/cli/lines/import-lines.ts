@@ -54,7 +54,8 @@ export async function importLines(
   const written = number - refused;
   answer({ written, refused, revision }, () => `written: ${written} lines, up to revision ${revision}`);
   if (refused === 0) return;
-  for (const refusal of refusals) terminal.complain(`refused: ${nameOf(refusal)}: ${refusal.error.message}`);
+  for (const refusal of refusals)
+    terminal.complain(escapeControls(`refused: ${nameOf(refusal)}: ${refusal.error.message}`));
   throw new CommandError(`the cluster refused ${refused} of ${number} lines`);
 }
 

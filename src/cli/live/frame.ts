@@ -1,6 +1,8 @@
 /** One picture of a live table of instances: lines that fit the terminal. */
+
 import { formatAddress } from '../../base/address.js';
 import { type Instance, isUsable } from '../../client/instance.js';
+import { styled } from '../colours.js';
 import { whyNotWell } from '../instance-shape.js';
 import { escapeControls } from '../table.js';
 import type { Board, BoardRow } from './board.js';
@@ -64,7 +66,7 @@ export function frame(board: Board, options: FrameOptions): string[] {
   const { now, wall, rows, columns: width, colours } = options;
   const paint = (text: string, ...styles: readonly (Style | undefined)[]) => {
     const codes = styles.flatMap((name) => (name ? style[name] : []));
-    return colours && codes.length > 0 ? `\u001b[${codes.join(';')}m${text}\u001b[0m` : text;
+    return colours && codes.length > 0 ? styled(text, codes) : text;
   };
   const all = board.rows(now);
   const head = [paint(cut(heading(board, all, options), width), 'bold'), ''];

@@ -1,4 +1,5 @@
 /** A terminal's screen that is drawn over and over, and given back as it was. */
+import { printable } from '../printable.js';
 import type { Terminal } from '../terminal.js';
 
 /** Control sequence introducer. */
@@ -20,7 +21,7 @@ export class Screen {
     private readonly terminal: Terminal,
     private readonly picture: (size: { readonly columns: number; readonly rows: number }) => readonly string[],
   ) {
-    terminal.write(enter);
+    terminal.write(Buffer.from(enter));
     this.refresh = setInterval(() => this.change(), refreshMs).unref();
     this.stopResize = terminal.onResize(() => this.change());
     this.draw();
@@ -37,7 +38,7 @@ export class Screen {
     clearTimeout(this.soon);
     this.stopResize();
     const last = this.picture(this.terminal.size());
-    this.terminal.write(`${leave}${last.join('\n')}\n`);
+    this.terminal.write(Buffer.from(`${leave}${printable(last.join('\n'))}\n`));
   }
 
   private draw(): void {
@@ -46,7 +47,7 @@ export class Screen {
     const { columns, rows } = this.terminal.size();
     const lines = this.picture({ columns, rows }).slice(0, rows);
     // Each line is cleared as it is written, so that nothing flickers; before its text, since a full line leaves the cursor on its last character.
-    const text = lines.map((line) => `${csi}K${line}`).join('\r\n');
-    this.terminal.write(`${csi}H${text}${lines.length < rows ? `\r\n${csi}J` : ''}`);
+    const text = lines.map((line) => `${csi}K${printable(line)}`).join('\r\n');
+    this.terminal.write(Buffer.from(`${csi}H${text}${lines.length < rows ? `\r\n${csi}J` : ''}`));
   }
 }

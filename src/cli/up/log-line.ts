@@ -1,17 +1,11 @@
 /** Log lines of members, as `up` gets them through a pipe. */
-import { prettyFactory } from 'pino-pretty';
+import { prettyFormatter } from '../../log/pretty.js';
+import { ownSequences } from '../printable.js';
 
 /** Makes a translator of JSON lines into what a member shows on a terminal; other lines stay as they are. */
 export function readable(colours: boolean): (line: string) => string {
-  const prettify = prettyFactory({
-    colorize: colours,
-    translateTime: 'SYS:HH:MM:ss.l',
-    // Already before each line.
-    ignore: 'member',
-    singleLine: true,
-    errorLikeObjectKeys: ['error'],
-  });
-  return (line) => (line.startsWith('{') ? prettify(line).trimEnd() : line);
+  const format = prettyFormatter(colours);
+  return (line) => (line.startsWith('{') ? ownSequences(format(line).trimEnd()) : line);
 }
 
 /** The message of a line that reports an error, in any of the forms that a member writes; undefined for every other line. */

@@ -1,5 +1,7 @@
 /** Puts the member's name before every line that the member writes. */
+
 import { StringDecoder } from 'node:string_decoder';
+import { styled } from '../colours.js';
 
 const colours = [36, 33, 32, 35, 34, 96, 93];
 
@@ -7,7 +9,7 @@ const colours = [36, 33, 32, 35, 34, 96, 93];
 export function prefixOf(names: readonly string[], position: number, coloured: boolean): string {
   const width = names.reduce((widest, name) => Math.max(widest, name.length), 0);
   const text = `${(names[position] ?? '').padEnd(width)} | `;
-  return coloured ? `\u001b[${colours[position % colours.length]}m${text}\u001b[0m` : text;
+  return coloured ? styled(text, [colours[position % colours.length] ?? 0]) : text;
 }
 
 /** Cuts a stream of bytes into lines; a line longer than `longest` is cut. */

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { printable } from '../../../src/cli/printable.js';
 import { errorSentence, readable } from '../../../src/cli/up/log-line.js';
 
 describe('errorSentence', () => {
@@ -21,5 +22,13 @@ describe('readable', () => {
     const line = show('{"level":"warn","time":"2026-01-01T10:00:00.000Z","member":"n1","ms":5,"msg":"slow disk"}');
     expect(line).toMatch(/^\[\d\d:\d\d:\d\d\.\d{3}\] WARN: slow disk \{"ms":5\}$/);
     expect(show('Error: plain')).toBe('Error: plain');
+  });
+
+  it('prints its own colours, and no escape sequence of a message or a broken line', () => {
+    const show = (line: string) => printable(readable(true)(line));
+    const line = show(JSON.stringify({ level: 'warn', msg: 'a\u001b[8mb' }));
+    expect(line).toContain('\u001b[33mWARN');
+    expect(line).toContain('a\\x1b[8mb');
+    expect([show('{\u001b[8m'), show('\u001b[8m')]).toEqual(['{\\x1b[8m', '\\x1b[8m']);
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { printable } from '../../../src/cli/printable.js';
 import { Lines, prefixOf } from '../../../src/cli/up/prefix.js';
 
 describe('prefixOf', () => {
@@ -8,9 +9,9 @@ describe('prefixOf', () => {
   });
 
   it('gives members different colours on a terminal', () => {
-    const first = prefixOf(['n1', 'n2'], 0, true);
+    const first = printable(prefixOf(['n1', 'n2'], 0, true));
     expect(first).toContain('\u001b[');
-    expect(first.slice(0, 5)).not.toBe(prefixOf(['n1', 'n2'], 1, true).slice(0, 5));
+    expect(first.slice(0, 5)).not.toBe(printable(prefixOf(['n1', 'n2'], 1, true)).slice(0, 5));
   });
 });
 

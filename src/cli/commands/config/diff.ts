@@ -6,8 +6,9 @@ import { difference, diffText } from '../../diff-text.js';
 import { documentJson, standIn } from '../../document-shape.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
+import { writeContent } from '../../printable.js';
 import { withClient } from '../../session.js';
-import { time } from '../../table.js';
+import { escapeControls, time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 interface DiffOptions {
@@ -33,12 +34,16 @@ Examples:
   quorate config diff prod/app.json --from 3 --to 7`,
     )
     .action((name: DocumentName, options: DiffOptions, command: Command) =>
-      withClient(command, terminal, async ({ client, answer }) => {
+      withClient(command, terminal, async ({ client, format, answer }) => {
         const [from, to] = await sides(client, name, options);
         const hidden = standIn(to) ?? standIn(from);
         const found = hidden
           ? { differ: !from?.sha256 || from.sha256 !== to?.sha256, binary: false, lines: [] }
           : difference(from?.value, to?.value);
+        if (!format) {
+          const body = hidden ?? diffText(found, terminal);
+          return writeContent(terminal, `--- ${title(name, from)}\n+++ ${title(name, to)}\n${body}\n`);
+        }
         answer(
           {
             from: from ? documentJson(from) : null,
@@ -46,7 +51,7 @@ Examples:
             ...found,
             lines: found.lines.map(({ kind, line }) => ({ kind, line })),
           },
-          () => [`--- ${title(name, from)}`, `+++ ${title(name, to)}`, hidden ?? diffText(found, terminal)].join('\n'),
+          String,
         );
       }),
     );
@@ -79,6 +84,6 @@ async function version(client: QuorateClient, name: DocumentName, wanted: number
 
 function title(name: DocumentName, side: Side): string {
   if (!side) return `${name.namespace}/${name.key} (nothing)`;
-  const author = side.author === '' ? '' : ` ${side.author}`;
+  const author = side.author === '' ? '' : ` ${escapeControls(side.author)}`;
   return `${side.name} version ${side.version}${side.deleted ? ' (deleted)' : ''} ${time(side.publishedAtMs)}${author}`;
 }

@@ -8,6 +8,7 @@ import { consumerOption } from '../../consumer-option.js';
 import { shown } from '../../diff-text.js';
 import { CommandError, CommandExit, ProgramExit } from '../../exit-codes.js';
 import { type DocumentName, documentFolder } from '../../parse.js';
+import { writeContent } from '../../printable.js';
 import { runInForeground } from '../../run/foreground.js';
 import { bareLine } from '../../saved-text.js';
 import { withClient } from '../../session.js';
@@ -36,11 +37,10 @@ Examples:
       const variables = await withClient(self, terminal, ({ client }) => variablesBelow(client.config, prefix));
       if (program !== undefined)
         throw new ProgramExit(await runInForeground(program, words, { ...terminal.environment, ...variables }));
-      answer(terminal, formatOf(self), variables, () =>
-        Object.entries(variables)
-          .map(([name, value]) => shown(`export ${name}=${shellWord(value)}`, terminal))
-          .join('\n'),
-      );
+      const format = formatOf(self);
+      if (format) return answer(terminal, format, variables, String);
+      for (const [name, value] of Object.entries(variables))
+        writeContent(terminal, `${shown(`export ${name}=${shellWord(value)}`, terminal)}\n`);
     });
 }
 

@@ -5,6 +5,7 @@ import { consumerOption } from '../../consumer-option.js';
 import { revealedJson } from '../../document-shape.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
+import { writeContent } from '../../printable.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { type SourceFlags, showSource } from './layering.js';
@@ -32,7 +33,7 @@ Examples:
         checkHasValue(document);
         if (options.own || options.origins) return showSource(document, options, session, terminal);
         if (format) return answer(revealedJson(document), String);
-        terminal.write(document.value);
+        writeContent(terminal, document.value);
         // A person's prompt should begin on its own line; programs get the bytes and nothing else.
         if (terminal.interactive && document.value.at(-1) !== 10) terminal.write('\n');
       }),

@@ -3,6 +3,7 @@
 import type { ConfigDocument, Layer, Merged } from '../../../client/index.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { DocumentName } from '../../parse.js';
+import { writeContent } from '../../printable.js';
 import type { Session } from '../../session.js';
 import { escapeControls, table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -37,7 +38,7 @@ export async function showSource(
   const source = await client.config.source(document, { version: document.version, origins });
   const rows = source.origins.map(({ path, value, name, version }) => [path, value, `${name}@${version}`]);
   if (origins || format) answer(source, () => table(['PATH', 'VALUE', 'FROM'], rows));
-  else terminal.write(terminal.interactive ? `${source.own.trimEnd()}\n` : source.own);
+  else writeContent(terminal, terminal.interactive ? `${source.own.trimEnd()}\n` : source.own);
 }
 
 /** The document as people write it: of a layered one, the own part. */

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { shellWord } from '../../../base/shell-word.js';
 import { callCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { agree, writeBase } from '../../folder/base.js';
@@ -47,7 +48,7 @@ Examples:
         )
           hint(
             terminal,
-            `${directory} is the folder, and gets all namespaces; for one alone: quorate config pull FOLDER ${directory}`,
+            `${directory} is the folder, and gets all namespaces; for one alone: quorate config pull FOLDER ${shellWord(directory)}`,
           );
         const conflicts = changes.filter(({ action }) => action === 'conflict').length;
         if (conflicts > 0)

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { ExitCode } from '../../../base/errors.js';
+import { shellWord } from '../../../base/shell-word.js';
 import type { Checked } from '../../../rescue/check.js';
 import { answer, formatOf, localCommand } from '../../call.js';
 import { CommandError } from '../../exit-codes.js';
@@ -32,7 +33,7 @@ Examples:
 
 function wayOn(directory: string, { problems, others, contents }: Checked): string {
   if (problems.length === 0) return 'all is whole: a member can start with it';
-  const save = `save what can be read with "quorate data rescue ${directory} FILE" and make a new cluster from that`;
+  const save = `save what can be read with "quorate data rescue ${shellWord(directory)} FILE" and make a new cluster from that`;
   if (others.length === 0) return save;
   const name = contents.identity?.memberName ?? 'the member';
   return `if a majority of the members is well (${others.join(', ')} are the others), move this directory away and start ${name} again, and it catches up from them; if not, ${save}`;

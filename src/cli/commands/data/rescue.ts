@@ -1,6 +1,7 @@
 import path from 'node:path';
 import type { Command } from 'commander';
 import { packageVersion } from '../../../base/package.js';
+import { shellWord } from '../../../base/shell-word.js';
 import { losses } from '../../../rescue/losses.js';
 import type { Rescued } from '../../../rescue/rescue.js';
 import { answer, formatOf, localCommand } from '../../call.js';
@@ -61,7 +62,7 @@ function rescuedText(file: string, rescued: Rescued): string {
     `${file}: revision ${state.revision}, ${keys} keys, ${leases} leases, ${size(bytes)}, verified`,
     ...(isComplete ? ['all that the directory held is there'] : lossLines(rescued)),
     'next: give the new cluster a name of its own ("cluster:" in its settings) and move the old data directories away, then',
-    `  quorate snapshot restore ${file}`,
+    `  quorate snapshot restore ${shellWord(file)}`,
   ].join('\n');
 }
 

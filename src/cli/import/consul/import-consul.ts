@@ -1,6 +1,8 @@
 /** `quorate import --from-consul`: brings keys and catalogue, and keeps up with them. */
+
 import { answer, type CallSettings, type Servers } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
+import { escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { pause } from '../etcd-server.js';
 import { ProgressBar } from '../progress.js';
@@ -85,7 +87,7 @@ async function keepOn(terminal: Terminal, signal: AbortSignal, step: () => Promi
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof CommandError) || error.exitCode !== CommandExit.UNAVAILABLE) throw error;
-      if (!troubled) terminal.complain(`${error.message}; trying on`);
+      if (!troubled) terminal.complain(`${escapeControls(error.message)}; trying on`);
       troubled = true;
       await pause(retryMs, signal);
     }

@@ -1,0 +1,39 @@
+/**
+ * Keeps user text from controlling the terminal. Every string that a command prints passes through `printable`, so
+ * names, comments and messages of other servers need no care at the place where they are printed.
+ */
+import { escapeTerminalControls } from '../base/control-characters.js';
+import type { Terminal } from './terminal.js';
+
+/** Precedes the CLI's own escape sequences. It is never printed, so user text cannot imitate it. */
+const ownMark = `\0${Math.random()}`;
+const esc = '\u001b';
+
+/** Marks the escape sequences in a text as the CLI's own. The text must hold no unescaped user text. */
+export function ownSequences(text: string): string {
+  return text.replaceAll(esc, ownMark + esc);
+}
+
+/** Escapes all control characters except tabs, line endings and the CLI's own sequences. */
+export function printable(text: string): string {
+  return text
+    .split(ownMark + esc)
+    .map(escapeTerminalControls)
+    .join(esc);
+}
+
+/** The same terminal, with every string made printable. Bytes are written unchanged. */
+export function withPrintableText(terminal: Terminal): Terminal {
+  const overrides: Pick<Terminal, 'write' | 'complain' | 'ask'> = {
+    write: (text) => terminal.write(typeof text === 'string' ? printable(text) : text),
+    complain: (line) => terminal.complain(printable(line)),
+    ask: (question, echo) => terminal.ask(printable(question), echo),
+  };
+  return Object.setPrototypeOf(overrides, terminal);
+}
+
+/** Writes content for programs: byte for byte to a pipe or file, and as printable text to a terminal. */
+export function writeContent(terminal: Terminal, content: string | Uint8Array): void {
+  const bytes = Buffer.from(content);
+  terminal.write(terminal.interactive ? bytes.toString() : bytes);
+}

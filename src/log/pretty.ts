@@ -1,0 +1,32 @@
+/** The log format for people: "time LEVEL: message field=value". */
+import { escapeTerminalControls } from '../base/control-characters.js';
+import { load } from '../base/load.js';
+
+/** Returns a formatter of JSON log lines. The only escape sequences in its output are its own colours. */
+export function prettyFormatter(colorize: boolean): (line: string) => string {
+  const { prettyFactory } = load('pino-pretty') as typeof import('pino-pretty');
+  const prettify = prettyFactory({
+    colorize,
+    translateTime: 'SYS:HH:MM:ss.l',
+    // `quorate up` puts the member's name before each line.
+    ignore: 'member',
+    singleLine: true,
+    errorLikeObjectKeys: ['error'],
+  });
+  return (line) => {
+    try {
+      return prettify(JSON.parse(line, escaped));
+    } catch {
+      // Cut off, or not from the log at all.
+      return `${escapeTerminalControls(line.trimEnd())}\n`;
+    }
+  };
+}
+
+function escaped(key: string, value: unknown): unknown {
+  // Indented, so that the rest of a message cannot pass for another log line.
+  if (typeof value === 'string')
+    return escapeTerminalControls(key === 'msg' ? value.replaceAll('\n', '\n    ') : value);
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [escapeTerminalControls(name), inner]));
+}
