@@ -199,7 +199,7 @@ export class TestCluster {
   /** Starts the process of a member. */
   boot(
     name: string,
-    { clockAheadMs = 0, flags = [] }: { clockAheadMs?: number; flags?: readonly string[] } = {},
+    { clockAheadMs = 0, flags = [], preload }: { clockAheadMs?: number; flags?: readonly string[]; preload?: URL } = {},
   ): void {
     const { client, peer } = this.member(name);
     const joining = this.joins(name) ? ['--join', this.endpoints.join(','), '--client', client, '--peer', peer] : [];
@@ -208,6 +208,7 @@ export class TestCluster {
     const detour = file === undefined ? {} : { QUORATE_DETOURS: file };
     const imports = file === undefined ? [] : ['--import', detours];
     if (clockAheadMs !== 0) imports.push('--import', `${wallClock}?${clockAheadMs}`);
+    if (preload) imports.push('--import', preload.href);
     if (this.limits) imports.push('--import', otherLimits);
     if (this.slowSyncs) imports.push('--import', slowSyncs);
     const syncs = this.slowSyncs ? { QUORATE_SYNC_MS: this.syncMsPath } : {};

@@ -4,25 +4,11 @@ import { createInterface } from 'node:readline';
 import { expect, onTestFinished } from 'vitest';
 import { Failure } from '../../src/api/common.js';
 import { type Events, events } from '../../src/api/events.js';
-import { type Input, type Output, partsOf, type Route, type RouteName, routes } from '../../src/api/routes.js';
+import { type Input, type Output, type Route, type RouteName, routes } from '../../src/api/routes.js';
+import { requestOf } from './http-request.js';
 import { until } from './until.js';
 
 type Headers = Readonly<Record<string, string>>;
-
-export function requestOf<Name extends RouteName>(name: Name, input: Input<Name>) {
-  const { method, path } = partsOf(name);
-  const fields = new Map<string, unknown>(Object.entries(input).filter(([, value]) => value !== undefined));
-  const url = path.replace(/\{(\w+)\.*\}/g, (_all, field: string) => {
-    const value = String(fields.get(field));
-    fields.delete(field);
-    return encodeURIComponent(value);
-  });
-  if (method !== 'GET') return { method, url, body: JSON.stringify(Object.fromEntries(fields)) };
-  return {
-    method,
-    url: `${url}?${new URLSearchParams([...fields].map(([key, value]): [string, string] => [key, String(value)]))}`,
-  };
-}
 
 export class HttpApi {
   constructor(

@@ -1,5 +1,5 @@
 import { type Input, partsOf, type RouteName } from '../../../src/api/routes.js';
-import { requestOf } from '../../support/http-api.js';
+import { requestOf } from '../../support/http-request.js';
 import { approves, document, noProposal, noRelease, registration, schema } from './native-rows.js';
 import { http, type Needs, type Options, type Row } from './row.js';
 

@@ -1,0 +1,56 @@
+/** `npm run fuzz`: see docs/fault-testing.md. */
+import { randomInt } from 'node:crypto';
+import { mkdtemp, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { Command, InvalidArgumentError } from 'commander';
+import { shellWord } from '../../src/base/shell-word.js';
+import { operations } from './cases.js';
+import { abridged } from './failure.js';
+import { playRound, usesAuthentication } from './round.js';
+
+function positive(text: string): number {
+  if (Number(text) > 0) return Number(text);
+  throw new InvalidArgumentError('It must be a positive number.');
+}
+
+const program = new Command('npm run fuzz --')
+  .description('Sends mutated requests and replies to real members on loopback.')
+  .option('--seed <number>', 'seed of the first round; later rounds count up (default: random)', positive)
+  .option('--rounds <number>', 'stop after this many rounds (default: 2, unless --minutes is given)', positive)
+  .option('--minutes <number>', 'start no round after this time', positive)
+  .option('--only <text>', 'mutate only the operations whose names contain this, such as "consul" or "KV/Txn"')
+  .parse();
+const options = program.opts<{ seed?: number; rounds?: number; minutes?: number; only?: string }>();
+const { seed: firstSeed = randomInt(1, 2 ** 30), minutes = Number.POSITIVE_INFINITY, only } = options;
+const { rounds = options.minutes ? Number.POSITIVE_INFINITY : 2 } = options;
+const chosen = operations.filter(({ name }) => name.includes(only ?? ''));
+if (chosen.length === 0) program.error(`no operation has "${only}" in its name`);
+
+let played = 0;
+for (; played < rounds && performance.now() < minutes * 60_000; played++) {
+  const seed = firstSeed + played;
+  const begun = performance.now();
+  const { counts, journal, failure } = await playRound(seed, chosen);
+  const seconds = Math.round((performance.now() - begun) / 1_000);
+  console.log(
+    `seed ${seed}, authentication ${usesAuthentication(seed) ? 'on' : 'off'}: ${counts.accepted} requests accepted, ` +
+      `${counts.rejected} rejected, ${counts.withheld} withheld; ${counts.replies} mock replies; ${counts.reads} reads; ${seconds} s`,
+  );
+  if (!failure) continue;
+  const file = path.join(await mkdtemp(path.join(tmpdir(), 'quorate-fuzz-')), 'journal.txt');
+  await writeFile(file, journal.join('\n'));
+  console.error(`\nFAILED with seed ${seed}, in the phase "${failure.phase}":\n${failure.message}\n`);
+  if (failure.phase.startsWith('mutated'))
+    console.error(
+      `Sent last:\n${journal
+        .slice(-20)
+        .map((line) => `  ${abridged(line, 400)}\n`)
+        .join('')}`,
+    );
+  console.error(`Everything that was sent: ${file}`);
+  console.error(`Replay: npm run fuzz -- --seed ${seed} --rounds 1${only ? ` --only ${shellWord(only)}` : ''}`);
+  // Requests of the failed round may still be waiting for their timeouts.
+  process.exit(1);
+}
+console.log(`${played} rounds passed`);

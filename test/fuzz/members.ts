@@ -1,0 +1,72 @@
+/** The real members of a round, fenced in and watched. */
+import { TestCluster } from '../support/cluster.js';
+import { abridged, Failure } from './failure.js';
+import { writeKeyFile } from './key-file.js';
+import { Link } from './link.js';
+import type { DnsClient } from './wire/dns.js';
+import { hangMs } from './wire/http.js';
+
+export class Members {
+  readonly links: readonly Link[];
+  private shouldRun = false;
+
+  private constructor(
+    readonly cluster: TestCluster,
+    private readonly dns: DnsClient,
+    private readonly mockPorts: readonly number[],
+  ) {
+    this.links = cluster.members.map((member) => new Link(member.client, { address: member.dns ?? '', client: dns }));
+  }
+
+  static async prepare(dns: DnsClient, mockPorts: readonly number[], peers: readonly string[]): Promise<Members> {
+    const cluster = await TestCluster.prepare({
+      dns: true,
+      timers: 'default',
+      // Whatever a member prints at this level is a failure, Node's own warnings included.
+      logLevel: 'error',
+      settings: `eureka: ${JSON.stringify({ peers })}`,
+    });
+    await writeKeyFile(cluster.directory);
+    return new Members(cluster, dns, mockPorts);
+  }
+
+  async start(): Promise<void> {
+    const { cluster } = this;
+    const peerPorts = cluster.members.map(({ peer }) => peer.split(':')[1]);
+    const preload = new URL(`fence.mjs?${[...this.mockPorts, this.dns.port, ...peerPorts]}`, import.meta.url);
+    for (const { name } of cluster.members) cluster.boot(name, { preload });
+    this.shouldRun = true;
+    await cluster.leader();
+  }
+
+  /** Ends one member gracefully and kills the others, so that both ways to start again are tried. */
+  async restart(): Promise<void> {
+    const { cluster } = this;
+    this.shouldRun = false;
+    for (const link of this.links) link.disconnect();
+    const [first = '', ...others] = cluster.members.map(({ name }) => name);
+    const timer = setTimeout(() => void cluster.kill(first), hangMs);
+    const code = await cluster.signal(first, 'SIGTERM');
+    clearTimeout(timer);
+    if (code !== 0) throw new Failure(`${first} did not exit with code 0 after SIGTERM, but with ${code}`);
+    await Promise.all(others.map((name) => cluster.kill(name)));
+    await this.start();
+  }
+
+  /** The first sign that a member has exited, logged an error or sent malformed DNS. */
+  problem(): string | undefined {
+    const { cluster } = this;
+    for (const name of cluster.started) {
+      const output = abridged(cluster.output(name).split('\n').slice(0, 3).join('\n').replaceAll('\\n', '\n'), 4_000);
+      if (this.shouldRun && !cluster.runs(name)) return `${name} exited: ${output}`;
+      if (output !== '') return `${name} printed: ${output}`;
+    }
+    return this.dns.malformed[0];
+  }
+
+  async stop(): Promise<void> {
+    this.shouldRun = false;
+    for (const link of this.links) link.disconnect();
+    await this.cluster.stop();
+  }
+}

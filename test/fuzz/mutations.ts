@@ -1,0 +1,69 @@
+/** The ways in which a valid input is made invalid. */
+import fc from 'fast-check';
+import { oddNumber, oddText, oddVariantOf, wrongTypeFor } from './odd-values.js';
+import { isTargetField, safeTarget } from './targets.js';
+import { isFields, isList, nodesOf, type Path, replaceAt, type Value } from './value.js';
+
+export interface Mutation {
+  readonly path: Path;
+  /** Undefined removes the field. */
+  readonly value: Value | undefined;
+}
+
+/** Damage to the encoded message. `at` is taken modulo its length. */
+export interface Corruption {
+  readonly kind: 'truncate' | 'overwrite' | 'insert';
+  readonly at: number;
+  readonly byte: number;
+}
+
+export const corruption: fc.Arbitrary<Corruption> = fc.record({
+  kind: fc.constantFrom('truncate', 'overwrite', 'insert'),
+  at: fc.noBias(fc.nat(1 << 20)),
+  byte: fc.oneof(fc.constantFrom(0, 0x7f, 0x80, 0xc0, 0xff), fc.nat(255)),
+});
+
+export function corrupt(bytes: Buffer, damage: Corruption | undefined): Buffer {
+  if (!damage || bytes.length === 0) return bytes;
+  const at = damage.at % bytes.length;
+  if (damage.kind === 'truncate') return bytes.subarray(0, at);
+  const rest = bytes.subarray(damage.kind === 'insert' ? at : at + 1);
+  return Buffer.concat([bytes.subarray(0, at), Buffer.of(damage.byte), rest]);
+}
+
+/** For each field of `sample`, two sources of mutations: a wrong type, and an odd value of the right type. */
+export function fieldMutations(sample: Value): fc.Arbitrary<Mutation>[] {
+  return nodesOf(sample).flatMap(({ path, value: valid }) =>
+    [wrongTypeFor(valid), oddValueFor(valid, path)].map((values) => values.map((value) => ({ path, value }))),
+  );
+}
+
+/** Up to `most` mutations of any kind, missing fields among them. */
+export function mutationsOf(sample: Value, most: number): fc.Arbitrary<Mutation[]> {
+  const nodes = nodesOf(sample);
+  if (nodes.length === 0) return fc.constant([]);
+  const removal = fc.constantFrom(...nodes).map(({ path }) => ({ path, value: undefined }));
+  const change = fc.oneof(...fieldMutations(sample));
+  return fc.array(fc.oneof({ weight: 3, arbitrary: change }, { weight: 1, arbitrary: removal }), { maxLength: most });
+}
+
+export function mutate(sample: Value, mutations: readonly Mutation[]): Value {
+  return mutations.reduce((input, { path, value }) => replaceAt(input, path, value), sample);
+}
+
+function oddValueFor(valid: Value, path: Path): fc.Arbitrary<Value> {
+  if (typeof valid === 'string') {
+    if (isTargetField(path.at(-1) ?? '')) return safeTarget;
+    // A lone placeholder may stand for a number.
+    return /^\$\w+$/.test(valid) ? fc.oneof(oddVariantOf(valid), oddNumber) : oddVariantOf(valid);
+  }
+  if (typeof valid === 'boolean') return fc.constant(!valid);
+  if (isList(valid))
+    return fc.constantFrom(0, 2, 3, 130).map((copies) => Array.from({ length: copies }, () => valid).flat());
+  if (!isFields(valid)) return oddNumber;
+  const [first = 'x'] = Object.values(valid);
+  return fc.oneof(
+    { weight: 1, arbitrary: fc.constant({}) },
+    { weight: 4, arbitrary: oddText.map((key) => Object.fromEntries([...Object.entries(valid), [key, first]])) },
+  );
+}

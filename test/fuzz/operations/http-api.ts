@@ -1,0 +1,92 @@
+/** `/api/v1`, and the other HTTP endpoints of Quorate's own. */
+import { probedNamespace } from '../targets.js';
+import type { Fields } from '../value.js';
+import * as native from './native.js';
+import { httpOperation, type Operation, type Traits } from './operation.js';
+
+function call(route: string, sample: Fields = {}, traits: Traits = {}): Operation {
+  return httpOperation('api', route.replace(' ', ' /api/v1'), sample, traits);
+}
+
+const { namespace } = native;
+const service = { namespace: 'default', service: 'native-$n' };
+const instance = { ...service, id: 'one' };
+const ofInstance = { needs: [native.register] };
+const name = { namespace, key: 'app.json' };
+const content = { value: { text: '{"pool":{"size":7}}' }, contentType: 'application/json' };
+const signed = { comment: 'why', author: 'ann', requestId: 'request-$n' };
+const ofDocument = { needs: [native.put] };
+const changes = [{ key: 'app.json', ...content, ifVersion: 1 }];
+const step = { count: 1, services: ['default/web'], zones: ['a'], expressions: ['tier=beta'], forMs: 60_000 };
+const check = { kind: 'http', path: '/health', tls: false, port: '$mockPort', intervalMs: 5_000, timeoutMs: 500 };
+const ofUser = { needs: [native.addUser] };
+
+export const httpApiOperations: readonly Operation[] = [
+  call('PUT /services/{namespace}/{service}/settings', {
+    ...service,
+    body: { policy: 'round_robin', guard: { off: false, percent: 30, atLeast: 2, windowMs: 60_000, holdMs: 60_000 } },
+  }),
+  call('PUT /services/{namespace}/{service}/settings', {
+    ...service,
+    namespace: probedNamespace,
+    body: { checks: [check], ifVersion: 0 },
+  }),
+  call(
+    'PUT /services/{namespace}/{service}/instances/{id}/status',
+    { ...instance, body: { status: 'DOWN', reason: 'r', author: 'ann' } },
+    ofInstance,
+  ),
+  call(
+    'POST /services/{namespace}/{service}/instances/{id}/drain',
+    { ...instance, body: { waitMs: 10, reason: 'r' } },
+    { ...ofInstance, blocks: true },
+  ),
+  call('DELETE /services/{namespace}/{service}/instances/{id}', { ...instance, body: {} }, ofInstance),
+  call('GET /services/{namespace}/{service}/instances/{id}', { ...instance, query: { stale: false } }, ofInstance),
+  call(
+    'GET /services/{namespace}/{service}',
+    { ...service, query: { usable: true, wait: '1s' }, headers: { 'if-none-match': '"1"' } },
+    { ...ofInstance, blocks: true },
+  ),
+
+  call('PUT /documents/{namespace}/{key}', { ...name, body: { ...content, secret: false, ifVersion: 0, ...signed } }),
+  call('PUT /documents/{namespace}/{key}', { ...name, body: { value: { hex: '00ff' } } }),
+  call(
+    'POST /check/{namespace}/{key}',
+    { namespace, key: 'top.json', body: { ...content, part: 'own', layers: ['ns-$n/app.json'] } },
+    ofDocument,
+  ),
+  call('DELETE /documents/{namespace}/{key}', { ...name, body: { ifVersion: 1, replace: false } }, ofDocument),
+  call('POST /rollback/{namespace}/{key}', { ...name, body: { toVersion: 1 } }, { needs: [native.putAgain] }),
+  call('POST /forget/{namespace}/{key}', { ...name, body: { version: 1 } }, { needs: [native.putAgain] }),
+  call('GET /documents/{namespace}/{key}', { ...name, query: { version: 1, reveal: true } }, ofDocument),
+  call('GET /config/{namespace}/{key}', name, ofDocument),
+  call('GET /documents', { query: { namespace, limit: 1, pageToken: '' } }),
+  call('PUT /namespaces/{namespace}/settings', { namespace, body: { checkForm: true, approvals: 0 } }),
+  call('PUT /schemas/{namespace}/{key}', { ...name, body: { text: native.schemaText, fromNowOn: false } }, ofDocument),
+  call('DELETE /schemas/{namespace}/{key}', { namespace, key: 'app*', body: {} }, { needs: [native.putSchema] }),
+  call(
+    'POST /releases/{namespace}',
+    { namespace, body: { changes, steps: [step], byHand: false, acceptRefusals: 1 } },
+    ofDocument,
+  ),
+  call(
+    'POST /releases/{namespace}/{id}/move',
+    { namespace, id: '$release', body: { move: 'HOLD', ifStep: 1 } },
+    { needs: [native.begin] },
+  ),
+  call('POST /proposals', { body: { namespace, changes, at: '+90m', ...signed } }, ofDocument),
+  call('POST /proposals/{id}/withdraw', { id: '$proposal', body: { reason: 'r' } }, { needs: [native.propose] }),
+
+  call('POST /users', { body: { user: 'user-$n', roles: ['role-$n'] } }, { needs: [native.addRole] }),
+  call('PUT /users/{user}/password', { user: 'user-$n', body: { password: 'a password' } }, ofUser),
+  call('DELETE /users/{user}/roles/{role}', { user: 'user-$n', role: 'role-$n', body: {} }, ofUser),
+  call('GET /session', { headers: { cookie: 'a=b', origin: 'http://$member', host: '$member' } }),
+  call('GET /search', { query: { q: 'app' } }),
+  call('GET /keys', { query: { prefix: '2f', hex: true, leased: true, limit: 5, pageToken: '' } }),
+  call('GET /audit', { query: { who: 'root', what: 'ns*', sinceMs: 1, limit: 5, pageToken: '' } }),
+  call('GET /events', { query: { after: 1 }, headers: { 'last-event-id': '1' } }, { blocks: true }),
+
+  httpOperation('prometheus', 'GET /sd/prometheus', { query: { ...service, port: 'metrics' } }, ofInstance),
+  httpOperation('console', 'GET /{path}', { path: '', headers: { 'accept-encoding': 'br', 'if-none-match': '"a"' } }),
+];

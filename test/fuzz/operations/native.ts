@@ -1,0 +1,172 @@
+/** The native gRPC API. Changes of members, of the leader and of whether authentication is enabled are left out. */
+import { probedNamespace } from '../targets.js';
+import type { Fields } from '../value.js';
+import { grpcOperation, lease, type Operation, type Traits } from './operation.js';
+
+function rpc(method: string, sample: Fields = {}, traits: Traits = {}): Operation {
+  return grpcOperation('native', `quorate.v1.${method}`, sample, traits);
+}
+
+const read = { consistency: 0 };
+const named = { namespace: 'default', service: 'native-$n', id: 'one' };
+const instance = { ...named, address: '127.0.0.1', port: '$mockPort' };
+const timing = { intervalMs: 5_000, timeoutMs: 500, rise: 1, fall: 1 };
+const checks: readonly Fields[] = [
+  { http: { path: '/health' }, ...timing },
+  { tcp: {}, ...timing },
+  { grpc: { service: 'web' }, port: '$grpcMockPort', ...timing },
+];
+const selector = {
+  statuses: [1],
+  zones: ['a'],
+  metadata: { tier: 'web' },
+  versions: ['1'],
+  healths: [1],
+  expressions: ['tier=web'],
+};
+const details = { weight: 5, zone: 'a', version: '1', metadata: { tier: 'web' }, ports: { metrics: 9090 } };
+
+export const register = rpc(
+  'RegistryService/Register',
+  { instance: { ...instance, ...details }, ttlMs: 60_000 },
+  { yields: { ownLease: /"lease":"(\w+?)"/ } },
+);
+const ofInstance = { needs: [register] };
+const registerProbed = rpc('RegistryService/Register', {
+  instance: { ...instance, namespace: probedNamespace },
+  ttlMs: 60_000,
+});
+
+/** A namespace for each case, so that its schemas, releases and approvals do not block the others. */
+export const namespace = 'ns-$n';
+const name = { namespace, key: 'app.json' };
+const json = { value: '{"pool":{"size":5}}', contentType: 'application/json' };
+const change = { ...name, put: { ...json, value: '{"pool":{"size":6}}' } };
+const consumer = { name: 'c', service: 'default/web', zone: 'a', labels: { tier: 'beta' }, holds: [1] };
+const audience = { services: ['default/web'], zones: ['a'], versions: ['1'], expressions: ['tier=beta'] };
+export const schemaText = '{"type":"object","properties":{"pool":{"type":"object"},"name":{"pattern":"^a"}}}';
+
+export const put = rpc('ConfigService/Put', { ...name, ...json, author: 'ann', comment: 'first' });
+export const putAgain = rpc('ConfigService/Put', { ...name, ...json, value: '{}', ifVersion: 1 }, { needs: [put] });
+const ofDocument = { needs: [put] };
+export const putLayered = rpc(
+  'ConfigService/Put',
+  { namespace, key: 'top.yaml', value: 'a: [1]\n', contentType: 'application/yaml', layers: ['ns-$n/app.json'] },
+  ofDocument,
+);
+export const useMasterKey = rpc('SecretService/UseMasterKey', { name: 'fuzz' });
+const putSecret = rpc('ConfigService/Put', { namespace, key: 'db.toml', value: 'a = 1', secret: true });
+export const putSchema = rpc('SchemaService/Put', { namespace, pattern: 'app*', text: schemaText }, ofDocument);
+export const begin = rpc(
+  'ReleaseService/Begin',
+  {
+    changes: [change],
+    rollout: { steps: [{ who: audience, count: 1, by: 'tier', forMs: 60_000 }, { percent: 50 }] },
+  },
+  { ...ofDocument, yields: { release: /"id":"(\d+)"/ } },
+);
+export const propose = rpc(
+  'ProposalService/Propose',
+  { changes: [change], at: '+1h', until: '+2h' },
+  { ...ofDocument, yields: { proposal: /"id":"(\d+)"/ } },
+);
+
+const changeAuth = (sample: Fields, ...needs: Operation[]) => rpc('AuthService/Change', sample, { needs });
+const role = { name: 'role-$n', grants: ['key readwrite app/*', 'service register default/web', 'config read ns'] };
+export const addRole = changeAuth({ addRole: role });
+export const addUser = changeAuth({ addUser: { user: 'user-$n', roles: ['role-$n'] } }, addRole);
+const token = { user: 'user-$n', name: 'ci' };
+const addToken = changeAuth(
+  { addToken: { ...token, sha256: '$hash', grants: ['key read app/*'], ttlMs: 3_600_000 } },
+  addUser,
+);
+
+export const nativeOperations: readonly Operation[] = [
+  register,
+  ...checks.map((check) =>
+    rpc('RegistryService/Register', { instance: { ...instance, checks: [check] }, lease: lease.toString(16) }),
+  ),
+  rpc('RegistryService/KeepAlive', { lease: '$ownLease', instance: named }, ofInstance),
+  rpc('RegistryService/SetStatus', { ...named, status: 3, reason: 'r', operatorName: 'ann' }, ofInstance),
+  rpc('RegistryService/Drain', { ...named, waitMs: 10 }, { ...ofInstance, blocks: true }),
+  rpc('RegistryService/Deregister', { ...named, lease: '$ownLease' }, ofInstance),
+  rpc('RegistryService/Acknowledge', { subscriber: 'someone', revision: 1 }),
+  rpc(
+    'RegistryService/PutService',
+    { settings: { namespace: 'default', name: 'native-$n', guard: { percent: 30 }, policy: 'round_robin' } },
+    ofInstance,
+  ),
+  rpc(
+    'RegistryService/PutService',
+    { settings: { namespace: probedNamespace, name: 'native-$n', checks }, ifVersion: 0 },
+    { needs: [registerProbed] },
+  ),
+  rpc('RegistryService/GetService', { namespace: 'default', name: 'native-$n' }, ofInstance),
+  rpc('RegistryService/ListInstances', { namespace: 'default', service: 'native-$n', selector, read }, ofInstance),
+  rpc('RegistryService/Watch', { namespace: 'default', services: ['native-$n'], selector, afterRevision: 1 }),
+
+  put,
+  putAgain,
+  putLayered,
+  putSecret,
+  rpc('ConfigService/Put', { ...name, ...json, value: '{"name":"a"}' }, { needs: [putSchema, putLayered] }),
+  rpc('ConfigService/Publish', {
+    changes: [change, { namespace, key: 'other', put: { value: 'x' }, ifVersion: 0 }],
+    preconditions: [{ namespace, key: 'absent' }],
+  }),
+  rpc('ConfigService/Publish', { changes: [{ ...name, delete: true }] }, ofDocument),
+  rpc('ConfigService/Delete', name, ofDocument),
+  rpc('ConfigService/Rollback', { ...name, toVersion: 1 }, { needs: [putAgain] }),
+  rpc('ConfigService/Forget', { ...name, version: 1 }, { needs: [putAgain] }),
+  rpc('ConfigService/Get', { ...name, consumer }, { needs: [begin] }),
+  rpc('ConfigService/GetSource', { namespace, key: 'top.yaml', origins: true }, { needs: [putLayered] }),
+  rpc('ConfigService/List', { namespace, prefix: 'a', pageSize: 1 }, ofDocument),
+  rpc('ConfigService/History', name, ofDocument),
+  rpc('ConfigService/Watch', { ...name, afterRevision: 1, subscriber: 's-$n', consumer, reports: true }, ofDocument),
+  rpc('ConfigService/Report', { subscriber: 's-$n', heldBack: [{ key: 'app.json', version: 1, reason: 'r' }] }),
+  rpc('ConfigService/Consumers', name, { ...ofDocument, blocks: true }),
+  rpc('ConfigService/PutNamespace', { namespace, settings: { checkForm: true, approvals: 0 } }),
+  putSchema,
+  rpc('SchemaService/Check', { changes: [change] }, { needs: [putSchema] }),
+  rpc('SchemaService/Delete', { namespace, pattern: 'app*' }, { needs: [putSchema] }),
+  begin,
+  ...[1, 2, 3].map((move) =>
+    rpc('ReleaseService/Move', { namespace, id: '$release', move, ifStep: 1 }, { needs: [begin] }),
+  ),
+  rpc('ReleaseService/List', { namespace }),
+  propose,
+  rpc(
+    'ProposalService/Propose',
+    { changes: [change], at: '+1s', until: '+2s', replaces: '$proposal' },
+    { needs: [propose] },
+  ),
+  rpc('ProposalService/Propose', { changes: [change], at: '+1s', rollout: { steps: [{ count: 1 }] } }, ofDocument),
+  rpc('ProposalService/Withdraw', { id: '$proposal', reason: 'r' }, { needs: [propose] }),
+  rpc('ProposalService/List', { namespace }),
+  rpc('SecretService/RotateDataKey', { namespace }, { needs: [putSecret] }),
+  useMasterKey,
+  rpc('BulkService/Write', {
+    stream: 'stream-$n',
+    first: 1,
+    operations: [
+      { action: 0, key: 'bulk/$n', value: 'v', lease: lease.toString(16) },
+      { action: 1, key: 'bulk/$n' },
+      { action: 2, ...name, ...json, ifVersion: 0 },
+      { action: 3, ...name },
+    ],
+  }),
+
+  addRole,
+  addUser,
+  addToken,
+  changeAuth({ revokeToken: token }, addToken),
+  changeAuth({ addGrants: { name: 'role-$n', grants: ['session'] } }, addRole),
+  changeAuth({ revokeGrants: role }, addRole),
+  changeAuth({ setPerson: { user: 'user-$n', person: 'ann' } }, addUser),
+  changeAuth({ deleteRole: 'role-$n' }, addUser),
+  changeAuth({ deleteUser: 'user-$n' }, addToken),
+  rpc('AuthService/List', { kind: 'users' }),
+  rpc('AuthService/WhoCan', { grant: 'key read app/a' }),
+  rpc('AuditService/List', { what: 'ns*', limit: 5 }),
+  rpc('ClusterService/Status'),
+];

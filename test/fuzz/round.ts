@@ -1,0 +1,144 @@
+/** One round on a new cluster: send mutated requests and replies, read everything, restart, and read everything again. */
+import { setTimeout as delay } from 'node:timers/promises';
+import fc from 'fast-check';
+import { present } from '../../src/base/assert.js';
+import { connect } from '../../src/client/index.js';
+import { freePorts } from '../support/ports.js';
+import { until } from '../support/until.js';
+import { type Case, prepare, randomCaseOf, runCase, type Scene, sharedNumbers, sweepOf } from './cases.js';
+import { Failure } from './failure.js';
+import { Members } from './members.js';
+import { scriptedReplies, startCheckTargets } from './mocks/check-targets.js';
+import { peerUrls, startEurekaPeers } from './mocks/eureka-peer.js';
+import { scriptedChecks } from './operations/checks.js';
+import type { Operation } from './operations/operation.js';
+import { EventFeed } from './readers/event-feed.js';
+import { readEverything } from './readers/read-everything.js';
+import { inParallel, Reader } from './readers/reader.js';
+import { awaitSentinel } from './readers/sentinel.js';
+import { placeholdersFor, TargetGuard } from './targets.js';
+import { DnsClient } from './wire/dns.js';
+import { hangMs } from './wire/http.js';
+
+export interface RoundResult {
+  readonly counts: Readonly<Record<'accepted' | 'rejected' | 'withheld' | 'replies' | 'reads', number>>;
+  /** Every mutated request and reply, in the order in which they were sent. */
+  readonly journal: readonly string[];
+  readonly failure?: { readonly phase: string; readonly message: string };
+}
+
+/** Odd seeds run with authentication enabled. */
+export function usesAuthentication(seed: number): boolean {
+  return seed % 2 === 1;
+}
+
+/** The sweep over all fields, with one random case for every three of it, in random order. */
+function casesOf(seed: number, operations: readonly Operation[]): Case[] {
+  const sweep = sweepOf(operations);
+  const random = Array<fc.Arbitrary<Case>>(Math.ceil(sweep.length / 3)).fill(randomCaseOf(operations));
+  const ranked = [...sweep, ...random].map((source) => fc.tuple(fc.nat(), source));
+  const [drawn = []] = fc.sample(fc.tuple(...ranked), { seed, numRuns: 1, unbiased: true });
+  return drawn.sort(([one], [other]) => one - other).map(([, sent]) => sent);
+}
+
+async function enableAuthentication({ cluster }: Members): Promise<Scene['tokens']> {
+  const { auth } = cluster.client();
+  const password = 'a password for the fuzzer';
+  await auth.addRole('limited', [
+    'key readwrite consul/*',
+    'key readwrite /zk-*',
+    'service register default',
+    'session',
+  ]);
+  await auth.addUser('limited', { roles: ['limited'], password });
+  await auth.enable('root', password);
+  const [root, limited] = [await auth.login('root', password), await auth.login('limited', password)];
+  const admin = connect({ endpoints: cluster.endpoints, token: root.session });
+  await admin.auth.grant('dns', ['service read *']).finally(() => admin.close());
+  return { root: root.session, limited: limited.session, forged: root.session.slice(0, -4) };
+}
+
+export async function playRound(seed: number, operations: readonly Operation[]): Promise<RoundResult> {
+  const counts = { accepted: 0, rejected: 0, withheld: 0, replies: 0, reads: 0 };
+  const journal: string[] = [];
+  const onReply = (reply: string) => {
+    counts.replies++;
+    journal.push(reply);
+  };
+  const mockPorts = await freePorts(3);
+  const [port = 0, grpcPort = 0, peerPort = 0] = mockPorts;
+  const guard = new TargetGuard(mockPorts);
+  const dns = await DnsClient.open();
+  const targets = await startCheckTargets({ seed, port, grpcPort, guard, onReply });
+  const stopPeers = await startEurekaPeers({ seed, port: peerPort, guard, onReply });
+  const members = await Members.prepare(dns, mockPorts, peerUrls(peerPort));
+  let feeds: EventFeed[] = [];
+  let phase = 'start';
+  let isOver = false;
+
+  const play = async (): Promise<undefined> => {
+    await members.start();
+    const tokens = usesAuthentication(seed) ? await enableAuthentication(members) : {};
+    const readers = members.links.map((link) => new Reader(link, tokens.root));
+    const sceneFor = (number: number): Scene => ({
+      link: present(members.links[number % members.links.length], 'it is a member'),
+      guard,
+      tokens,
+      mocks: placeholdersFor(port, grpcPort),
+    });
+    const enter = (next: string) => {
+      if (isOver) throw new Error('the round is over');
+      phase = next;
+    };
+    const read = async (turn: number) => {
+      await awaitSentinel(`sentinel-${turn}`, readers, feeds);
+      await readEverything(readers, seed + turn);
+      counts.reads = readers.reduce((sum, { reads }) => sum + reads, 0);
+    };
+    await prepare(sceneFor(0));
+    feeds = readers.map((reader) => new EventFeed(reader));
+
+    enter('mutated replies');
+    await inParallel(scriptedChecks(scriptedReplies), async (operation, at) => {
+      const { kind, text } = await runCase({ operation, mutations: [] }, at, sceneFor(at));
+      if (kind !== 'accepted') throw new Failure(`a valid check is ${kind}: ${text}`);
+    });
+    await until('the checks have fetched every scripted reply', () => isOver || targets.unasked.size === 0, hangMs);
+
+    enter('mutated requests');
+    await inParallel(casesOf(seed, operations), async (sent, at) => {
+      if (isOver) return;
+      const onSend = (request: string) => journal.push(request);
+      counts[(await runCase(sent, sharedNumbers + at, { ...sceneFor(at), onSend })).kind]++;
+    });
+    enter('reading');
+    await read(0);
+
+    enter('restart');
+    for (const feed of feeds) feed.close();
+    await members.restart();
+    feeds = readers.map((reader) => new EventFeed(reader));
+    enter('reading after the restart');
+    await read(1);
+  };
+
+  const problem = () => members.problem() ?? feeds.find((feed) => feed.problem)?.problem;
+  const watch = async () => {
+    while (!isOver && !problem()) await delay(20);
+    return undefined;
+  };
+  const thrown = await Promise.race([play(), watch()]).catch((error: unknown) =>
+    error instanceof Failure ? error.message : String(error instanceof Error ? error.stack : error),
+  );
+  isOver = true;
+  const sent = [...journal];
+  // A member's own account of a failure may arrive just after its symptom.
+  if (thrown || problem()) await delay(300);
+  const message = [problem(), thrown].filter((part) => part !== undefined).join('\n');
+  for (const feed of feeds) feed.close();
+  await members.stop();
+  targets.close();
+  stopPeers();
+  dns.close();
+  return { counts, journal: sent, ...(message !== '' && { failure: { phase, message } }) };
+}

@@ -1,0 +1,75 @@
+/** HTTP/1.1 requests whose replies must be well-formed. */
+import { type Agent, request } from 'node:http';
+import { parseXml } from '@rgrove/parse-xml';
+import { abridged, Failure } from '../failure.js';
+
+/** A member that is silent for so long hangs, however busy the host is. */
+export const hangMs = 30_000;
+/** How long the fuzzer stays with a request that may block. */
+export const lingerMs = 100;
+
+export interface HttpRequest {
+  readonly method: string;
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Buffer;
+  /** A stream or a long poll: it is abandoned after a moment. */
+  readonly blocks?: boolean;
+}
+
+export interface HttpReply {
+  /** 0 if the request was abandoned before any reply. */
+  readonly status: number;
+  readonly text: string;
+}
+
+/** @throws Failure if the reply does not come, or is not of its content type */
+export function sendHttp(address: string, agent: Agent, sent: HttpRequest): Promise<HttpReply> {
+  const { method, path, body, blocks } = sent;
+  const [host, port] = address.split(':');
+  const headers = { ...sent.headers, ...(body && { 'content-length': body.length }) };
+  return new Promise((resolve, reject) => {
+    const fail = (why: string) => reject(new Failure(`${method} ${abridged(path)}: ${why}`));
+    let status = 0;
+    const chunks: Buffer[] = [];
+    const reply = () => ({ status, text: Buffer.concat(chunks).toString() });
+    const outgoing = request({ host, port, agent, method, path, headers, maxHeaderSize: 1 << 20 }, (response) => {
+      status = response.statusCode ?? 0;
+      response.on('data', (chunk: Buffer) => chunks.push(chunk));
+      response.on('error', (error) => fail(error.message));
+      response.on('end', () => {
+        const done = reply();
+        // A stream is several JSON texts, and a stored document is whatever its author said.
+        const isOneText = !blocks && !path.startsWith('/api/v1/config/');
+        const problem = isOneText ? syntaxError(response.headers['content-type'], done.text) : undefined;
+        if (problem) fail(`${problem} in ${abridged(done.text)}`);
+        else resolve(done);
+      });
+    });
+    const timer = setTimeout(
+      () => {
+        if (blocks) resolve(reply());
+        else fail(`no reply within ${hangMs} ms`);
+        outgoing.destroy();
+      },
+      blocks ? lingerMs : hangMs,
+    );
+    outgoing.on('error', (error) => {
+      // A server may reject an oversized head by closing the connection while it is still being sent.
+      if (path.length + JSON.stringify(headers).length > 8_192) resolve({ status: 431, text: '' });
+      else fail(error.message);
+    });
+    outgoing.on('close', () => clearTimeout(timer));
+    outgoing.end(body);
+  });
+}
+
+function syntaxError(contentType: string | undefined, text: string): string | undefined {
+  try {
+    if (text !== '' && contentType?.startsWith('application/json')) JSON.parse(text);
+    if (text !== '' && contentType?.startsWith('application/xml')) parseXml(text);
+    return undefined;
+  } catch (error) {
+    return abridged(String(error), 200);
+  }
+}
