@@ -127,6 +127,7 @@ export class Member {
       audit,
       keyFile: settings.keyFile,
       snapshots: snapshots?.report,
+      alarms: replica.warnings,
       peers: () => transport.traffic(),
       onFatal: this.fail,
     });

@@ -4,6 +4,8 @@ import { since } from '../base/levels.js';
 import {
   type CompactResponse,
   clusterService,
+  type DeleteInvalidRecordResponse,
+  type ListInvalidRecordsResponse,
   type ListMembersResponse,
   type Member,
   type StatusResponse,
@@ -47,6 +49,12 @@ export interface NewMember {
   readonly clientAddress: string;
   /** host:port where the other members connect. */
   readonly peerAddress: string;
+}
+
+export interface InvalidRecords {
+  /** The first 1,000, in key order. */
+  readonly records: readonly { readonly key: string; readonly problem: string }[];
+  readonly total: number;
 }
 
 /** `quorate.cluster`. Every call fails with a QuorateError. */
@@ -143,6 +151,16 @@ export class ClusterClient {
   compact(revision?: number, options?: CallOptions): Promise<{ readonly compactedRevision: number }> {
     const request = { revision, requestId: this.connection.nextRequestId() };
     return this.connection.unary(procedures.compact, request, options);
+  }
+
+  /** Lists stored records that this version would not accept. For administrators. */
+  invalidRecords(options?: CallOptions): Promise<InvalidRecords> {
+    return this.connection.unary(procedures.invalidRecords, {}, options);
+  }
+
+  /** Deletes a record if it is invalid. Returns false if it is valid or does not exist. For administrators. */
+  deleteInvalidRecord(key: string, options?: CallOptions): Promise<boolean> {
+    return this.connection.unary(procedures.deleteInvalidRecord, { key }, options);
   }
 
   /**
@@ -244,6 +262,18 @@ const procedures = {
     method: clusterService.upgrade,
     writes: true,
     convert: ({ level }: UpgradeResponse) => ({ level }),
+  },
+  invalidRecords: {
+    method: clusterService.listInvalidRecords,
+    convert: ({ records, total }: ListInvalidRecordsResponse): InvalidRecords => ({
+      records: records.map(({ key, problem }) => ({ key, problem })),
+      total,
+    }),
+  },
+  deleteInvalidRecord: {
+    method: clusterService.deleteInvalidRecord,
+    writes: true,
+    convert: ({ deleted }: DeleteInvalidRecordResponse) => deleted,
   },
   compact: {
     method: clusterService.compact,

@@ -15,6 +15,8 @@ import type * as ConfigPreconditionType from './gen/quorate/v1/ConfigPreconditio
 import type * as ConfigSnapshotType from './gen/quorate/v1/ConfigSnapshot.js';
 import type * as DeleteConfigRequestType from './gen/quorate/v1/DeleteConfigRequest.js';
 import type * as DeleteConfigResponseType from './gen/quorate/v1/DeleteConfigResponse.js';
+import type * as DeleteInvalidRecordRequestType from './gen/quorate/v1/DeleteInvalidRecordRequest.js';
+import type * as DeleteInvalidRecordResponseType from './gen/quorate/v1/DeleteInvalidRecordResponse.js';
 import type * as DeregisterRequestType from './gen/quorate/v1/DeregisterRequest.js';
 import type * as DeregisterResponseType from './gen/quorate/v1/DeregisterResponse.js';
 import type * as DocumentType from './gen/quorate/v1/Document.js';
@@ -38,6 +40,8 @@ import type * as ListConfigRequestType from './gen/quorate/v1/ListConfigRequest.
 import type * as ListConfigResponseType from './gen/quorate/v1/ListConfigResponse.js';
 import type * as ListInstancesRequestType from './gen/quorate/v1/ListInstancesRequest.js';
 import type * as ListInstancesResponseType from './gen/quorate/v1/ListInstancesResponse.js';
+import type * as ListInvalidRecordsRequestType from './gen/quorate/v1/ListInvalidRecordsRequest.js';
+import type * as ListInvalidRecordsResponseType from './gen/quorate/v1/ListInvalidRecordsResponse.js';
 import type * as ListMembersRequestType from './gen/quorate/v1/ListMembersRequest.js';
 import type * as ListMembersResponseType from './gen/quorate/v1/ListMembersResponse.js';
 import type * as ListNamespacesRequestType from './gen/quorate/v1/ListNamespacesRequest.js';
@@ -398,6 +402,24 @@ export const CompactRequest = message<CompactRequestType.CompactRequest, Compact
 );
 export type CompactRequest = CompactRequestType.CompactRequest__Output;
 export type CompactRequestIn = CompactRequestType.CompactRequest;
+const ListInvalidRecordsRequest = message<
+  ListInvalidRecordsRequestType.ListInvalidRecordsRequest,
+  ListInvalidRecordsRequestType.ListInvalidRecordsRequest__Output
+>('quorate.v1.ListInvalidRecordsRequest');
+const ListInvalidRecordsResponse = message<
+  ListInvalidRecordsResponseType.ListInvalidRecordsResponse,
+  ListInvalidRecordsResponseType.ListInvalidRecordsResponse__Output
+>('quorate.v1.ListInvalidRecordsResponse');
+export type ListInvalidRecordsResponse = ListInvalidRecordsResponseType.ListInvalidRecordsResponse__Output;
+const DeleteInvalidRecordRequest = message<
+  DeleteInvalidRecordRequestType.DeleteInvalidRecordRequest,
+  DeleteInvalidRecordRequestType.DeleteInvalidRecordRequest__Output
+>('quorate.v1.DeleteInvalidRecordRequest');
+const DeleteInvalidRecordResponse = message<
+  DeleteInvalidRecordResponseType.DeleteInvalidRecordResponse,
+  DeleteInvalidRecordResponseType.DeleteInvalidRecordResponse__Output
+>('quorate.v1.DeleteInvalidRecordResponse');
+export type DeleteInvalidRecordResponse = DeleteInvalidRecordResponseType.DeleteInvalidRecordResponse__Output;
 export const UpgradeRequest = message<UpgradeRequestType.UpgradeRequest, UpgradeRequestType.UpgradeRequest__Output>(
   'quorate.v1.UpgradeRequest',
 );
@@ -578,5 +600,17 @@ export const clusterService = {
   replaceMember: method('quorate.v1.ClusterService', 'ReplaceMember', ReplaceMemberRequest, ReplaceMemberResponse),
   upgrade: method('quorate.v1.ClusterService', 'Upgrade', UpgradeRequest, UpgradeResponse),
   compact: method('quorate.v1.ClusterService', 'Compact', CompactRequest, CompactResponse),
+  listInvalidRecords: method(
+    'quorate.v1.ClusterService',
+    'ListInvalidRecords',
+    ListInvalidRecordsRequest,
+    ListInvalidRecordsResponse,
+  ),
+  deleteInvalidRecord: method(
+    'quorate.v1.ClusterService',
+    'DeleteInvalidRecord',
+    DeleteInvalidRecordRequest,
+    DeleteInvalidRecordResponse,
+  ),
   snapshot: method('quorate.v1.ClusterService', 'Snapshot', SnapshotRequest, SnapshotResponse),
 } as const;

@@ -10,6 +10,7 @@ import { Connections, type Slot } from '../connections/connections.js';
 import { GrpcServer } from '../grpc/server.js';
 import type { HealthChecks } from '../health/health-checks.js';
 import { InstanceMirror } from '../instances/mirror.js';
+import type { Alarms } from '../replica/alarms.js';
 import type { Replica } from '../replica/types.js';
 import { Keyring } from '../secrets/keyring.js';
 import { CallCounts } from '../server/call-counts.js';
@@ -20,10 +21,12 @@ import { HttpSide } from '../server/http/http-side.js';
 import { type SnapshotReport, serveMetrics } from '../server/http/metrics.js';
 import { PageGuard } from '../server/http/page-guard.js';
 import { Listener } from '../server/listener.js';
+import { RecordScan } from '../server/record-scan.js';
 import { addReflection } from '../server/reflection.js';
 import { PortSecurity, type PortTls } from '../tls/port-security.js';
 import { serveConsole } from './console/console.js';
 import { type ConsulSettings, serveConsul } from './consul/consul.js';
+import { consulRecordRules } from './consul/invalid-records.js';
 import { OwnPort } from './consul/own-port.js';
 import { serveAuth } from './etcd/auth.js';
 import { serveEtcdCluster } from './etcd/cluster.js';
@@ -52,6 +55,7 @@ import { serveReleases } from './quorate/config/releases/releases.js';
 import { serveConfigRules } from './quorate/config/rules.js';
 import { serveSecrets } from './quorate/config/secrets.js';
 import { answerInquiries } from './quorate/inquiry/answers.js';
+import { serveInvalidRecords } from './quorate/invalid-records.js';
 import { serveRegistry } from './quorate/registry.js';
 import type { ZooKeeper } from './zookeeper/zookeeper.js';
 
@@ -93,6 +97,8 @@ export interface ClientPortOptions {
   readonly keyFile?: string;
   /** Undefined: none are scheduled. */
   readonly snapshots?: SnapshotReport | undefined;
+  /** If given, the stored records are scanned at the start, and invalid ones raise an alarm here. */
+  readonly alarms?: Pick<Alarms, 'set'>;
   /** For the metrics; by default there are none. */
   readonly peers?: () => TrafficByPeer;
   /** Only tests set it. */
@@ -137,6 +143,7 @@ export class ClientPort {
   private readonly zookeeperListener: Listener | undefined;
   readonly calls: Calls;
   private readonly health: HealthService;
+  private readonly records: RecordScan;
   private serving = true;
   /** Who waits for the start of a member waits for its first leader. */
   private hasServed = false;
@@ -173,6 +180,8 @@ export class ClientPort {
     serveProposals(table);
     serveRegistry(table, replica);
     serveCluster(table, replica, options.clusterName ?? '', tls?.credentials);
+    this.records = new RecordScan(this.calls, consulRecordRules, log, options.alarms);
+    serveInvalidRecords(table, this.records);
     serveBulk(table);
     serveSecrets(table);
     serveAudit(table, this.calls.audit);
@@ -249,6 +258,7 @@ export class ClientPort {
     await this.probes?.open();
     this.consul?.open();
     this.health.start();
+    if (this.options.alarms) this.records.start();
   }
 
   /** False: health says NOT_SERVING whatever the state of the member. Calls are answered all the same. */
@@ -314,6 +324,7 @@ export class ClientPort {
     // Another member of this machine takes it over.
     this.consul?.close();
     this.health.stop();
+    this.records.stop();
     calls.stopStreams(stoppingError());
     // Tells every client to go elsewhere; calls under way may finish.
     this.server.drain();

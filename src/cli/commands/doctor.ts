@@ -7,6 +7,7 @@ import { paintRows } from '../colours.js';
 import { examineCluster } from '../doctor/cluster.js';
 import { type Finding, finding, judgeCertificate } from '../doctor/findings.js';
 import { examineMachine, membersHere, thisMachine } from '../doctor/machine.js';
+import { examineRecords } from '../doctor/records.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { settingsText, usualSettings } from '../first-settings.js';
 import { memberViews, probeMs } from '../member-views.js';
@@ -17,7 +18,7 @@ import type { Terminal } from '../terminal.js';
 const colourOf = { ok: undefined, warning: 'yellow', failure: 'red' } as const;
 
 export function doctorCommand(terminal: Terminal): Command {
-  return callCommand('doctor', 'check disks, clocks, ports, files, memory, versions and certificates')
+  return callCommand('doctor', 'check disks, clocks, ports, files, memory, versions, certificates and stored records')
     .addHelpText(
       'after',
       `
@@ -41,13 +42,15 @@ Examples:
 
 async function examine(call: CallSettings): Promise<Finding[]> {
   const settings = call.settingsFile === undefined ? undefined : settingsIn(call.settingsFile);
-  const members = await memberViews(await loggedIn(call, call.timeoutMs), Math.min(call.timeoutMs, probeMs), false);
+  const servers = await loggedIn(call, call.timeoutMs);
+  const members = await memberViews(servers, Math.min(call.timeoutMs, probeMs), false);
+  const cluster = [...examineCluster(members), ...(await examineRecords(servers, members, call.timeoutMs))];
   const here = settings ? await membersHere(settings) : [];
-  if (!settings || here.length === 0) return examineCluster(members);
+  if (!settings || here.length === 0) return cluster;
   const stopped = here.filter(({ name }) => !members.some(({ status }) => status?.name === name));
   const machine = await examineMachine(settings, stopped);
   const isUnstarted = members.every(({ failure }) => failure?.includes('ECONNREFUSED'));
-  if (!isUnstarted) return [...machine, ...examineCluster(members)];
+  if (!isUnstarted) return [...machine, ...cluster];
   const advice = 'start them with "quorate up" or "quorate member"; then their clocks can be compared, too';
   return [...machine, finding('members', 'cluster', 'warning', 'none runs', advice)];
 }

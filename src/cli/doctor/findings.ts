@@ -5,7 +5,7 @@ import { dayOf, warnBeforeMs } from '../../tls/credentials.js';
 import { size } from '../table.js';
 
 export interface Finding {
-  readonly check: 'members' | 'disk' | 'clock' | 'ports' | 'files' | 'memory' | 'versions' | 'certificates';
+  readonly check: 'members' | 'disk' | 'clock' | 'ports' | 'files' | 'memory' | 'versions' | 'certificates' | 'records';
   /** A member, the cluster or this machine. */
   readonly of: string;
   readonly state: 'ok' | 'warning' | 'failure';

@@ -1,19 +1,27 @@
 /** Finds and deletes invalid Consul records, which release 0.2.0 could store. */
+
 import type { Key, LeaseId } from '../../base/ids.js';
 import { NO_LEASE } from '../../base/ids.js';
 import { nodeRecordOf, nodeRoot } from '../../model/agent-record.js';
 import { readAgentInstance } from '../../model/agent-record-reader.js';
-import { checkRoot, sessionRoot } from '../../model/consul-keys.js';
+import { checkRoot, consulRoot, sessionRoot } from '../../model/consul-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { parseInstanceKey, REGISTRY_ROOT } from '../../model/registry-keys.js';
 import { StoredFields } from '../../model/stored-fields.js';
+import type { RecordRules } from '../../server/record-scan.js';
 import type { RecordTxn } from '../../server/record-txn.js';
 import { parseEvent } from './event-record.js';
 import { deleteIndex, indexTarget } from './index-records.js';
 import { parseItemRecord } from './items.js';
 import { eventRoot, itemRoot, serviceRoot } from './names.js';
 import { registrationAt, removeNodeRecord, removeService } from './registrations.js';
-import { endSession, endSessionsOn, mostDelayMs, parseSession } from './sessions.js';
+import { endSession, endSessionsOn, mostDelayMs, newLease, parseSession } from './sessions.js';
+
+export const consulRecordRules: RecordRules = {
+  prefixes: [consulRoot, REGISTRY_ROOT],
+  problemOf: consulRecordProblem,
+  remove: (txn, key, call) => deleteConsulRecord(txn, key, (ttlMs) => newLease(call, ttlMs)),
+};
 
 /**
  * Returns why an instance or a record under `/quorate/consul/` is invalid, or undefined if it is valid or is not a

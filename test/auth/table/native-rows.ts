@@ -120,6 +120,8 @@ export const nativeRows: readonly Row[] = [
   grpc(clusterService.replaceMember, ['members'], { name: 'n2', successor: member }),
   grpc(clusterService.upgrade, ['members'], {}),
   grpc(clusterService.compact, ['admin'], {}),
+  grpc(clusterService.listInvalidRecords, ['admin'], {}),
+  grpc(clusterService.deleteInvalidRecord, ['admin'], { key: '/quorate/consul/node/a' }),
   grpc(clusterService.snapshot, ['snapshot'], {}),
 
   grpc(authService.login, 'nothing', { user: 'ann', password: 'right' }),

@@ -15,5 +15,6 @@ export function clusterCommands(): Command {
     wait: async () => (await import('./wait.js')).waitCommand,
     upgrade: async () => (await import('./upgrade.js')).upgradeCommand,
     compact: async () => (await import('./compact.js')).compactCommand,
+    'invalid-records': async () => (await import('./invalid-records.js')).invalidRecordsCommand,
   });
 }

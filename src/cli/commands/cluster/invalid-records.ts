@@ -1,0 +1,69 @@
+import type { Command } from 'commander';
+import type { QuorateClient } from '../../../client/index.js';
+import { callCommand } from '../../call.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import { type Session, withClient } from '../../session.js';
+import { counted, table } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+export function invalidRecordsCommand(terminal: Terminal): Command {
+  return callCommand('invalid-records', 'list or delete invalid records that an older version stored')
+    .option('--delete [keys...]', 'delete the records with these keys, or all invalid records')
+    .addHelpText(
+      'after',
+      `
+Version 0.2.0 stored Consul registrations without checking their types. Members work around such records. Registering
+the service or node again replaces its record. --delete never deletes a valid record. For administrators only.
+
+Examples:
+  quorate cluster invalid-records
+  quorate cluster invalid-records --delete /quorate/consul/node/db1
+  quorate cluster invalid-records --delete`,
+    )
+    .action((options: { readonly delete?: true | string[] }, command: Command) =>
+      withClient(command, terminal, (session) => (options.delete ? remove(session, options.delete) : list(session))),
+    );
+}
+
+async function list({ client, answer }: Session): Promise<void> {
+  const { records, total } = await client.cluster.invalidRecords();
+  answer({ records, total }, () => {
+    if (total === 0) return 'no invalid records';
+    const rows = table(
+      ['KEY', 'PROBLEM'],
+      records.map(({ key, problem }) => [key, problem]),
+    );
+    return total > records.length ? `${rows}\nand ${total - records.length} more` : rows;
+  });
+}
+
+async function remove({ client, answer }: Session, keys: true | readonly string[]): Promise<void> {
+  if (keys !== true) {
+    const { records, total } = await client.cluster.invalidRecords();
+    const unknown = keys.find((key) => !records.some((record) => record.key === key));
+    if (unknown !== undefined && total === records.length)
+      throw new CommandError(`${unknown} is not an invalid record; nothing was deleted`, CommandExit.NOT_FOUND);
+  }
+  const deleted = keys === true ? await deleteAll(client) : await deleteEach(client, keys);
+  answer({ deleted }, () => `deleted ${counted(deleted.length, 'invalid record')}`);
+}
+
+/** A list is limited in length, so this repeats until one has nothing more to delete. */
+async function deleteAll(client: QuorateClient): Promise<string[]> {
+  const all: string[] = [];
+  for (;;) {
+    const { records } = await client.cluster.invalidRecords();
+    const deleted = await deleteEach(
+      client,
+      records.map(({ key }) => key),
+    );
+    if (deleted.length === 0) return all;
+    all.push(...deleted);
+  }
+}
+
+async function deleteEach(client: QuorateClient, keys: readonly string[]): Promise<string[]> {
+  const deleted: string[] = [];
+  for (const key of keys) if (await client.cluster.deleteInvalidRecord(key)) deleted.push(key);
+  return deleted;
+}

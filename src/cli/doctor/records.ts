@@ -1,0 +1,37 @@
+import { isDenial, QuorateError } from '../../base/errors.js';
+import type { Servers } from '../call.js';
+import { leaderOf, type MemberView, withConnection } from '../member-views.js';
+import { type Finding, finding } from './findings.js';
+
+const advice = 'register them again correctly, or delete them with "quorate cluster invalid-records --delete"';
+
+/** Lists the invalid records. Callers who are not administrators see only the members' alarm. */
+export async function examineRecords(
+  servers: Servers,
+  members: readonly MemberView[],
+  timeoutMs: number,
+): Promise<Finding[]> {
+  // Only members of this version can list them, and only with a quorum.
+  const endpoints = members
+    .filter(({ status }) => status && canList(status.serverVersion))
+    .map(({ address }) => address);
+  if (endpoints.length === 0 || !leaderOf(members)) return [];
+  try {
+    const { records, total } = await withConnection({ ...servers, endpoints }, ({ cluster }) =>
+      cluster.invalidRecords({ timeoutMs }),
+    );
+    if (total === 0) return [finding('records', 'cluster', 'ok', 'no invalid records')];
+    const found = records.map(({ key, problem }) => `${key}: ${problem}`);
+    if (total > records.length) found.push(`${total - records.length} more are invalid`);
+    return found.map((each) => finding('records', 'cluster', 'failure', each, advice));
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    if (isDenial(error.reason)) return [];
+    const retry = 'try "quorate cluster invalid-records" with a longer --timeout';
+    return [finding('records', 'cluster', 'warning', `not checked: ${error.message}`, retry)];
+  }
+}
+
+function canList(version: string): boolean {
+  return !/^0\.[12]\./.test(version);
+}

@@ -1,0 +1,33 @@
+/** The methods of `quorate.v1.ClusterService` that list and delete invalid records. */
+import { keyBytes, keyOfText } from '../../base/ids.js';
+import { need } from '../../model/grant.js';
+import { clusterService } from '../../proto/quorate.js';
+import type { Handlers } from '../../server/handlers.js';
+import { headerOf } from '../../server/header.js';
+import type { RecordScan } from '../../server/record-scan.js';
+import { transact } from '../../server/record-txn.js';
+
+const maxListed = 1_000;
+
+export function serveInvalidRecords(table: Handlers, scan: RecordScan): void {
+  table.unary(clusterService.listInvalidRecords, (_request, call) => {
+    call.require(need.admin);
+    call.readAt(undefined, () =>
+      call.after(scan.list(), (records) =>
+        call.reply({
+          header: headerOf(call.replica, call.revision),
+          records: records.slice(0, maxListed).map(({ key, problem }) => ({ key: keyBytes(key).toString(), problem })),
+          total: records.length,
+        }),
+      ),
+    );
+  });
+  table.unary(clusterService.deleteInvalidRecord, ({ key }, call) => {
+    call.require(need.admin);
+    transact(
+      call,
+      (txn) => scan.remove(txn, keyOfText(key), call),
+      (deleted, revision) => call.reply({ header: headerOf(call.replica, revision), deleted }),
+    );
+  });
+}
