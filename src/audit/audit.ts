@@ -22,6 +22,7 @@ export interface AuditSettings extends FileSettings {
 }
 
 const off: AuditSettings = { mode: 'off', reads: false, directory: '', fileBytes: 0, files: 0 };
+const committing = 'committing the head';
 const minuteMs = 60_000;
 const commitAtStopMs = 500;
 const closeMs = 1_000;
@@ -89,7 +90,7 @@ export class Audit {
   start(): void {
     if (this.settings.mode === 'off') return;
     // Without a leader yet, the first minute does it.
-    this.heads.commit().catch(() => {});
+    void this.boundary.round(committing, () => this.heads.commit().catch(rethrowBugs));
     this.timer = setInterval(() => {
       this.boundary.retry('summarizing denied requests', () => this.refusals.endMinute());
       void this.commit();
@@ -115,13 +116,11 @@ export class Audit {
 
   private async commit(): Promise<void> {
     if (this.settings.mode === 'off') return;
-    await this.boundary.round('committing the head', () => this.heads.commit().catch(this.onCommitFailed));
+    await this.boundary.round(committing, () => this.heads.commit().catch(this.onCommitFailed));
   }
 
-  /** A lost quorum or a failing disk is worth a warning. Anything else is a bug, and is thrown on. */
   private readonly onCommitFailed = (error: unknown): void => {
-    const isExpected = error instanceof QuorateError || (error instanceof Error && 'syscall' in error);
-    if (!isExpected) throw error;
+    rethrowBugs(error);
     if (error instanceof QuorateError && error.reason === 'MEMBER_STOPPING') return;
     this.log.warn(
       { why: String(error) },
@@ -137,6 +136,11 @@ export class Audit {
       throw error.syscall ? new QuorateError('AUDIT_UNREADABLE', `the audit cannot be read: ${error.message}`) : error;
     });
   }
+}
+
+/** A lost quorum or a failing disk is to be expected. Anything else is a bug. */
+function rethrowBugs(error: unknown): void {
+  if (!(error instanceof QuorateError || (error instanceof Error && 'syscall' in error))) throw error;
 }
 
 /** Neither a stuck disk nor a lost quorum holds up a stop. */

@@ -71,7 +71,6 @@ export class CheckLoop {
       if (isOver) return;
       isOver = true;
       stopTimer();
-      if (result !== crashed) boundary.clear(subject);
       this.onDone(begin, result);
     };
     const giveUp = (result: ProbeResult): void => {
@@ -110,6 +109,6 @@ export class CheckLoop {
     const pause = check.intervalMs * (1 - jitter * clock.random()) - (clock.now() - begin);
     this.cancel = clock.after(Math.max(0, pause), this.wait);
     gate.leave();
-    boundary.guard(subject, () => onResult(result));
+    if (boundary.guard(subject, () => onResult(result)) && result !== crashed) boundary.clear(subject);
   }
 }

@@ -18,7 +18,7 @@ import { limits } from '../base/limits.js';
 import { load } from '../base/load.js';
 import { percentDecoded } from '../grpc/answer.js';
 import { type Check, checkedAddress } from './check.js';
-import { failed, type Probe, type ProbeResult, passed, resultOf } from './probe.js';
+import { failed, type Probe, type ProbeResult, passed, resultOf, unguarded } from './probe.js';
 
 /** Before each message: whether it is compressed, and its length. */
 const frameHeadBytes = 5;
@@ -45,27 +45,30 @@ export class GrpcProbe implements Probe {
 
   constructor(private readonly check: Check & { readonly kind: 'grpc' }) {}
 
-  run(done: (result: ProbeResult) => void): () => void {
+  run(done: (result: ProbeResult) => void, guard = unguarded): () => void {
     let over = false;
     const ask = () => {
       const connection = this.connect();
-      this.ask(connection, (answer) => {
-        if (over) return;
-        const result = resultIn(answer);
-        if (result) {
-          over = true;
-          connection.used = true;
-          done(result);
-          return;
-        }
-        this.drop(connection);
-        // Servers end connections that were idle for long: that says nothing about them.
-        if (connection.used) ask();
-        else {
-          over = true;
-          done(brokenBy(connection.error ?? answer.error));
-        }
-      });
+      this.ask(
+        connection,
+        guard((answer: Answer) => {
+          if (over) return;
+          const result = resultIn(answer);
+          if (result) {
+            over = true;
+            connection.used = true;
+            done(result);
+            return;
+          }
+          this.drop(connection);
+          // Servers end connections that were idle for long: that says nothing about them.
+          if (connection.used) ask();
+          else {
+            over = true;
+            done(brokenBy(connection.error ?? answer.error));
+          }
+        }),
+      );
     };
     ask();
     return () => {

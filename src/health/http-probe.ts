@@ -3,7 +3,7 @@ import { Agent as SecureAgent, request as secureRequest } from 'node:https';
 import { sharedLookup } from '../base/host-lookup.js';
 import { limits } from '../base/limits.js';
 import type { Check } from './check.js';
-import { failed, type Probe, type ProbeResult, passed, resultOf } from './probe.js';
+import { failed, type Probe, type ProbeResult, passed, resultOf, unguarded } from './probe.js';
 
 /** No connection is kept, and a proxy of the environment is not used: a check goes to the instance itself. */
 const agent = new Agent({ keepAlive: false });
@@ -14,21 +14,30 @@ const secureAgent = new SecureAgent({ keepAlive: false, rejectUnauthorized: fals
 export class HttpProbe implements Probe {
   constructor(private readonly check: Check & { readonly kind: 'http' }) {}
 
-  run(done: (result: ProbeResult) => void): () => void {
+  run(done: (result: ProbeResult) => void, guard = unguarded): () => void {
     let over = false;
     const finish = (result: ProbeResult) => {
       if (over) return;
       over = true;
       done(result);
     };
-    const asked = this.ask(finish);
-    asked?.on('response', (response) => {
-      const { statusCode = 0 } = response;
-      drain(asked, response);
-      finish(statusCode >= 200 && statusCode <= 299 ? passed : failed(`answers ${statusCode}`));
-    });
-    asked?.on('error', (error) => finish(resultOf(error)));
-    asked?.on('close', () => finish(failed('the connection ended without an answer')));
+    const asked = this.ask(guard(finish));
+    asked?.on(
+      'response',
+      guard((response: IncomingMessage) => {
+        const { statusCode = 0 } = response;
+        drain(asked, response);
+        finish(statusCode >= 200 && statusCode <= 299 ? passed : failed(`answers ${statusCode}`));
+      }),
+    );
+    asked?.on(
+      'error',
+      guard((error: Error) => finish(resultOf(error))),
+    );
+    asked?.on(
+      'close',
+      guard(() => finish(failed('the connection ended without an answer'))),
+    );
     asked?.end();
     return () => {
       over = true;

@@ -16,7 +16,7 @@ export const unguarded: Guard = (listener) => listener;
 export interface Probe {
   /**
    * Looks once whether the instance works; the time limit is the caller's. Calls `done` exactly once, in a later turn, unless it was aborted.
-   * @param guard must wrap every listener that the probe adds to a socket or request
+   * @param guard must wrap every callback that interprets the target's response or calls `done`
    * @returns what aborts it
    */
   run(done: (result: ProbeResult) => void, guard?: Guard): () => void;

@@ -72,7 +72,9 @@ export class Calls {
   private tick(): void {
     const [before, now] = [this.tickedAtMs, Date.now()];
     this.tickedAtMs = now;
-    if (!this.authorization.guard('token expiry', () => this.expireTokens(before, now))) this.checkRights();
+    if (this.authorization.guard('token expiry', () => this.expireTokens(before, now)))
+      this.authorization.clear('token expiry');
+    else this.checkRights();
     this.authorization.guard('anonymous callers', () => this.countAnonymous(before, now));
   }
 

@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import type { ReleaseOptions } from '../../src/client/index.js';
 import { Tally } from '../../src/config/releases/evidence.js';
@@ -56,6 +56,27 @@ it('goes to one, to a share and to all by itself', async () => {
   expect(audited).toEqual(['config next', 'config finish']);
   const story = /version 2 goes to 1 of 4 now, 60 s later to 60 %, 60 s later to all\n.*\nrelease \d+: for all/;
   expect(await command).toEqual({ code: 0, output: expect.stringMatching(story) });
+});
+
+it('does not advance while its analysis throws, and goes on afterwards', async () => {
+  const { config, replica, having, judgeFor, audited } = await fleet(4);
+  await config.release(name, { limit: 2 }, { steps: [{ count: 1, forMs: 60_000 }] });
+  await having(1);
+  const add = vi.spyOn(Tally.prototype, 'add').mockImplementation(() => {
+    throw new TypeError('a bug');
+  });
+  onTestFinished(() => add.mockRestore());
+  await judgeFor(600_000);
+  expect([audited, replica.faults.failingTasks]).toEqual([[], ['canary-analysis']]);
+  add.mockRestore();
+  await until('the analysis has recovered', async () => {
+    await judgeFor(0);
+    return replica.faults.failingTasks.length === 0;
+  });
+  // The time without an analysis does not count as healthy time.
+  expect(audited).toEqual([]);
+  await judgeFor(60_000);
+  await having(4);
 });
 
 it('is taken back when who has it fails, and comes again only when told', async () => {

@@ -1,7 +1,8 @@
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Check } from '../../src/health/check.js';
 import { CheckedInstance } from '../../src/health/checked-instance.js';
 import { Gate } from '../../src/health/gate.js';
+import { type Probe, unguarded } from '../../src/health/probe.js';
 import type { Verdict } from '../../src/health/tally.js';
 import { FakeReplica } from '../support/fake-replica.js';
 import { FakeClock } from './fake-clock.js';
@@ -230,5 +231,28 @@ describe('an instance that is checked', () => {
     clock.advance(300);
     expect(probe(1).begun).toEqual([300]);
     first.stop();
+  });
+});
+
+describe('a probe that throws', () => {
+  const crashed = 'failing: tcp check on port 5000: the probe ended with an internal error; see the log of the member';
+  const bug = (): never => {
+    throw new TypeError('a bug');
+  };
+
+  it.each<[string, Probe['run']]>([
+    ['when it starts', bug],
+    ['in a listener', (_done, guard = unguarded) => clock.after(1, guard(bug))],
+  ])('%s counts as failed, gives up its slot, and recovers', (_when, run) => {
+    begin('unknown');
+    const broken = vi.spyOn(probe() as Probe, 'run').mockImplementation(run);
+    clock.advance(1);
+    expect(told).toEqual([expect.stringContaining(crashed)]);
+    expect(replica.caught).toMatchObject([{ task: 'health-checks', subject: 'web/a, tcp check on port 5000' }]);
+    expect(gate.busy).toBe(0);
+    broken.mockRestore();
+    clock.advance(3_000);
+    expect(told.at(-1)).toMatch(/passing$/);
+    expect(replica.alarms).toEqual([]);
   });
 });

@@ -5,6 +5,7 @@ import { InstanceMirror, type InstanceSubscriber } from '../../src/instances/mir
 import { instanceFromVersion } from '../../src/model/instance.js';
 import { FakeReplica } from '../support/fake-replica.js';
 import { deregister, register } from '../support/registered.js';
+import { until } from '../support/until.js';
 
 /** What a subscriber knows by what it was told. */
 class Follower implements InstanceSubscriber {
@@ -79,4 +80,33 @@ it('follows nothing when nobody listens', async () => {
   register(replica);
   await turns();
   expect(follower.told).toBe(0);
+});
+
+it('withdraws a record from the subscriber that throws on it, and offers it again', async () => {
+  const replica = new FakeReplica();
+  const mirror = new InstanceMirror(replica);
+  const [picky, other] = [new Follower(), new Follower()];
+  const onInstance = picky.onInstance.bind(picky);
+  let badZone = 'bad';
+  picky.onInstance = (version) => {
+    if (instanceFromVersion(version).zone === badZone) throw new TypeError('a bug');
+    onInstance(version);
+  };
+  register(replica, { id: 'stored', zone: 'bad' });
+  register(replica, { id: 'changed', zone: 'a' });
+  for (const follower of [picky, other]) mirror.subscribe(follower);
+  await turns();
+  register(replica, { id: 'changed', zone: 'bad' });
+  register(replica, { id: 'later', zone: 'a' });
+  expect([picky.seen, picky.complete]).toEqual([['later:a'], 1]);
+  expect(other.seen).toEqual(['changed:bad', 'later:a', 'stored:bad']);
+  expect(replica.caught.map(({ subject }) => subject)).toEqual([
+    '/quorate/registry/prod/compute/stored',
+    '/quorate/registry/prod/compute/changed',
+  ]);
+
+  deregister(replica, 'stored');
+  badZone = '';
+  await until('the alarm is over', () => replica.alarms.length === 0);
+  expect(picky.seen).toEqual(['changed:bad', 'later:a']);
 });

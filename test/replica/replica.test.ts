@@ -455,3 +455,18 @@ describe('a member', () => {
     await cluster.elected();
   });
 });
+
+it("goes on when a caller's callback throws inside the loop", async () => {
+  const { leader } = await start();
+  const replica = present(leader.replica, 'a running leader');
+  const bug = (): never => {
+    throw new TypeError('a bug');
+  };
+  replica.submit(put('a'), '', Number.POSITIVE_INFINITY, bug);
+  replica.readBarrier(Number.POSITIVE_INFINITY, bug);
+  const later = leader.submit(put('b'));
+  await cluster.tick(electionTicks);
+  expect(later.said).toBe('OK');
+  expect(replica.faults.counts.get('requests')).toBe(2);
+  expect(replica.alarms).toMatchObject([{ kind: 'fault', message: expect.stringContaining('in: requests.') }]);
+});

@@ -19,6 +19,7 @@ const inParts = fileURLToPath(new URL('../../dist/cli/start.js', import.meta.url
 const detours = new URL('detours.mjs', import.meta.url).href;
 const otherLimits = new URL('limits.mjs', import.meta.url).href;
 const wallClock = new URL('wall-clock.mjs', import.meta.url).href;
+const injectedFaults = new URL('injected-faults.mjs', import.meta.url).href;
 const slowSyncs = new URL('slow-syncs.mjs', import.meta.url).href;
 
 export interface TestMember {
@@ -53,6 +54,8 @@ export interface TestClusterOptions {
   readonly detours?: (directory: string, name: string) => string;
   /** The disks' syncs can be made slow: syncsTake(). */
   readonly slowSyncs?: boolean;
+  /** Methods, as `module#Class.method`, that can be made to throw: injectFaults(). */
+  readonly faults?: readonly string[];
   /** Files that each member may have open. */
   readonly openFiles?: number;
   /** Members have certificates, and take nothing from each other without; clients() speak TLS. */
@@ -74,6 +77,7 @@ export class TestCluster {
     private readonly slowSyncs: boolean,
     private readonly openFiles: number | undefined,
     private readonly certificates: CertificateFolder | undefined,
+    private readonly faults: TestClusterOptions['faults'],
   ) {}
 
   /** Boots all members and waits until they have a leader. */
@@ -100,6 +104,7 @@ export class TestCluster {
     detours,
     limits: changedLimits,
     slowSyncs: canBeSlow = false,
+    faults,
     openFiles,
     tls = false,
     logLevel = 'info',
@@ -114,11 +119,12 @@ export class TestCluster {
     }));
     const certificates = tls ? new CertificateFolder(path.join(directory, 'certs')) : undefined;
     const cluster = new TestCluster(
-      ...([directory, members, detours, changedLimits, canBeSlow, openFiles, certificates] as const),
+      ...([directory, members, detours, changedLimits, canBeSlow, openFiles, certificates, faults] as const),
     );
     await certificates?.found(clusterName);
     for (const { name } of members) await certificates?.addMember(name);
     await cluster.syncsTake(0);
+    if (faults) await cluster.injectFaults([]);
     // JSON is YAML.
     const list = members.map((member) => `  - ${JSON.stringify(member)}\n`);
     await writeFile(
@@ -130,6 +136,15 @@ export class TestCluster {
 
   get settingsPath(): string {
     return path.join(this.directory, 'cluster.yml');
+  }
+
+  /** From now on these of the methods named in `faults` throw in all members, and no others. */
+  injectFaults(methods: readonly string[]): Promise<void> {
+    return replaceFile(this.faultsPath, JSON.stringify(methods));
+  }
+
+  private get faultsPath(): string {
+    return path.join(this.directory, 'faults.json');
   }
 
   dataDirectory(name: string): string {
@@ -203,7 +218,15 @@ export class TestCluster {
   ): void {
     const { client, peer } = this.member(name);
     const joining = this.joins(name) ? ['--join', this.endpoints.join(','), '--client', client, '--peer', peer] : [];
-    const args = [this.limits ? inParts : main, 'member', '--name', name, '--settings', this.settingsPath, ...joining];
+    const args = [
+      this.limits || this.faults ? inParts : main,
+      'member',
+      '--name',
+      name,
+      '--settings',
+      this.settingsPath,
+      ...joining,
+    ];
     const file = this.detours?.(this.directory, name);
     const detour = file === undefined ? {} : { QUORATE_DETOURS: file };
     const imports = file === undefined ? [] : ['--import', detours];
@@ -211,13 +234,17 @@ export class TestCluster {
     if (preload) imports.push('--import', preload.href);
     if (this.limits) imports.push('--import', otherLimits);
     if (this.slowSyncs) imports.push('--import', slowSyncs);
+    if (this.faults) imports.push('--import', injectedFaults);
+    const faults = this.faults
+      ? { QUORATE_FAULTS: JSON.stringify({ file: this.faultsPath, methods: this.faults }) }
+      : {};
     const syncs = this.slowSyncs ? { QUORATE_SYNC_MS: this.syncMsPath } : {};
     const bounds = this.limits ? { QUORATE_LIMITS: JSON.stringify(this.limits) } : {};
     const line = [process.execPath, ...imports, ...args, ...flags];
     const limit = this.openFiles === undefined ? '' : `ulimit -n ${this.openFiles}; `;
     const child = spawn('sh', ['-c', `${limit}exec "$@"`, 'sh', ...line], {
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...detour, ...bounds, ...syncs },
+      env: { ...process.env, ...detour, ...bounds, ...syncs, ...faults },
     });
     this.processes.set(name, child);
     const collect = (chunk: Buffer) => {

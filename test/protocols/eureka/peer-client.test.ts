@@ -54,7 +54,7 @@ it('speaks TLS to an https URL and verifies the certificate', async () => {
     (_request, response) => response.end(list),
     await memberTexts(await authority(), 'n1'),
   );
-  await expect(peer.instances()).rejects.toMatchObject({ code: 'SELF_SIGNED_CERT_IN_CHAIN' });
+  await expect(peer.instances()).rejects.toMatchObject({ cause: { code: 'SELF_SIGNED_CERT_IN_CHAIN' } });
 });
 
 type Reply = (response: ServerResponse) => unknown;

@@ -21,6 +21,9 @@ const taskResponse = z.object({ statusCode: z.number(), responseEntity: z.unknow
 /** An idle connection is closed before the peer is likely to close it, which would fail the next request. */
 const agentOptions = { keepAlive: true, timeout: 4_000, lookup: sharedLookup };
 
+/** The peer cannot be reached, or its response is invalid. */
+export class PeerError extends Error {}
+
 export class PeerClient {
   /** Without name and password. */
   readonly url: string;
@@ -55,7 +58,7 @@ export class PeerClient {
     const responseList = listOf(answer.responseList);
     if (responseList.length === replicationList.length)
       return responseList.map((each) => read(taskResponse, each, 'answer.responseList'));
-    throw new Error(`it answers ${responseList.length} of ${replicationList.length} tasks`);
+    throw new PeerError(`it answers ${responseList.length} of ${replicationList.length} tasks`);
   }
 
   /** Ends the request in flight and closes the connection. */
@@ -79,10 +82,16 @@ export class PeerClient {
     })
       .catch((error: unknown) => {
         outgoing.destroy();
-        throw error;
+        throw new PeerError(causeOf(error), { cause: error });
       })
       .finally(() => clearTimeout(timer));
   }
+}
+
+/** A failure to connect to a host with several addresses has no message of its own. */
+function causeOf(error: unknown): string {
+  if (error instanceof AggregateError) return causeOf(error.errors[0]);
+  return error instanceof Error ? error.message : String(error);
 }
 
 /** Old servers send a single element bare. */

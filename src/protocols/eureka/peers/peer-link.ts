@@ -1,14 +1,17 @@
 /** Keeps one Eureka server up to date while this member leads. The others note the recent changes, too, so a new leader sends what the old one may not have. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { actionsOf } from '../../../audit/actions.js';
+import { QuorateError } from '../../../base/errors.js';
+import type { Boundary } from '../../../base/faults.js';
 import type { Key, Term } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import type { Context } from '../context.js';
 import { type Entry, keyOfName } from '../entry.js';
 import { asMember, Registrar, type Submit } from '../registrar.js';
-import { Backlog } from './backlog.js';
-import { readPeersInstance } from './batch.js';
-import { PeerClient } from './peer-client.js';
+import { Backlog, type Note } from './backlog.js';
+import { readPeersInstance, type Task } from './batch.js';
+import { PeerClient, PeerError } from './peer-client.js';
 
 /** After so long a silence an empty batch finds out whether the peer is still there: one that restarts has lost everything. */
 const probeMs = 5_000;
@@ -21,6 +24,7 @@ export class PeerLink {
   private readonly peer: PeerClient;
   private readonly backlog: Backlog;
   private readonly registrar: Registrar;
+  private readonly boundary: Boundary;
   /** In which the peer was sent everything; undefined: not since it was last away. */
   private sentAllIn: Term | undefined;
   /** Of the next try to compare the lists; undefined: that is done. */
@@ -34,6 +38,7 @@ export class PeerLink {
     private readonly context: Context,
   ) {
     this.peer = new PeerClient(serviceUrl);
+    this.boundary = context.calls.replica.faults.boundary('eureka-peers', context.log);
     this.backlog = new Backlog(context);
     this.registrar = new Registrar(context, 'peer', this.submit);
   }
@@ -60,18 +65,27 @@ export class PeerLink {
   }
 
   private async tick(): Promise<void> {
+    let pauseMs: number = limits.eurekaPeerRetryMs;
+    await this.boundary.round(this.peer.url, async () => {
+      if (await this.update()) pauseMs = limits.eurekaPeerTickMs;
+    });
+    this.schedule(pauseMs);
+  }
+
+  /** Returns false if the peer or the cluster failed. */
+  private async update(): Promise<boolean> {
     const { directory, complaints } = this.context;
     try {
       directory.forgetOldChanges();
       this.backlog.forgetOld(this.leads);
       if (this.leads && directory.isCurrent) await this.replicate();
-      this.schedule(limits.eurekaPeerTickMs);
+      return true;
     } catch (error) {
       const { url } = this.peer;
       this.sentAllIn = undefined;
-      if (this.leads)
-        complaints.tell(url, { peer: url, why: causeOf(error) }, 'cannot replicate with an Eureka peer; trying on');
-      this.schedule(limits.eurekaPeerRetryMs);
+      const fields = { peer: url, why: expectedFailure(error) };
+      if (this.leads) complaints.tell(url, fields, 'cannot replicate with an Eureka peer; trying on');
+      return false;
     }
   }
 
@@ -82,7 +96,7 @@ export class PeerLink {
     // Before the whole list is fetched, again and again, from a peer that takes no batches.
     if (isNew || performance.now() - this.sentAtMs >= probeMs) await this.send(0);
     if (isNew) this.comparison = { atMs: 0, pauseMs: limits.eurekaPeerRetryMs };
-    await this.compareIfDue();
+    await this.compareIfDue().catch((error: unknown) => this.boundary.report(`the list of ${this.peer.url}`, error));
     if (isNew) this.backlog.addEverything();
     this.backlog.addHeartbeats();
     for (let left = this.backlog.size; left > 0 && this.leads; left -= instancesAtOnce)
@@ -102,7 +116,7 @@ export class PeerLink {
       this.comparison = undefined;
     } catch (error) {
       this.comparison = { atMs: performance.now() + pauseMs, pauseMs: Math.min(2 * pauseMs, longestComparePauseMs) };
-      const fields = { peer: this.peer.url, why: causeOf(error) };
+      const fields = { peer: this.peer.url, why: expectedFailure(error) };
       if (this.leads) this.context.complaints.tell('list', fields, 'cannot take the list of an Eureka peer; trying on');
     }
   }
@@ -146,7 +160,9 @@ export class PeerLink {
     const notes = backlog.next(most);
     // A leader that was deposed without knowing it must not speak.
     if (notes.length > 0) await this.catchUp();
-    const sent = notes.flatMap((note) => backlog.tasksOf(note).map((task) => ({ note, task })));
+    const sent: { readonly note: Note; readonly task: Task }[] = [];
+    for (const note of notes)
+      this.boundary.guard(note.key, () => sent.push(...backlog.tasksOf(note).map((task) => ({ note, task }))));
     const responses = await this.peer.send(sent.map(({ task }) => task));
     this.sentAtMs = performance.now();
     for (const note of notes) backlog.settle(note);
@@ -186,8 +202,8 @@ export class PeerLink {
   };
 }
 
-/** A failure to connect to a host with several addresses has no message of its own. */
-function causeOf(error: unknown): string {
-  if (error instanceof AggregateError) return causeOf(error.errors[0]);
-  return error instanceof Error ? error.message : String(error);
+/** Returns the message of a failure of the peer or the cluster. Anything else is a bug, and is rethrown. */
+function expectedFailure(error: unknown): string {
+  if (error instanceof PeerError || error instanceof QuorateError) return error.message;
+  throw error;
 }
