@@ -33,13 +33,17 @@ insecure: false
 # quota of all members counts. When it is reached nothing new is taken, until something is deleted. `auto` is what V8's heap has room for. Default: auto
 quota: auto
 
-# What callers can make a member hold (docs/guarantees.md#limits). Version 0.2.0 rejects this section, so leave it commented out while you may roll back.
+# What callers can make a member hold (docs/limits.md). Version 0.2.0 rejects this section, so leave it commented out while you may roll back.
 # limits:
 #   # Partly received requests, in all protocols together. Default: auto (a quarter of V8's heap, at most 256MiB)
 #   requestBuffers: auto
+#   # Responses that callers have not read yet. Default: auto (a quarter of V8's heap, at least 256MiB)
+#   responseBuffers: auto
+#   # The largest response of etcd's JSON gateway. Default: auto (1/32 of V8's heap, at most 256MiB)
+#   gatewayResponse: auto
 #   # Fields and list items in one request. Default: 50000
 #   requestElements: 50000
-#   # Watches, streams and waiting requests, in all protocols together. Default: auto (a quarter of V8's heap)
+#   # Watches and open requests, in all protocols together. Default: auto (a quarter of V8's heap)
 #   watchMemory: auto
 #   # Connections in use from one IP address. Default: auto (three quarters of those that the member has file descriptors for)
 #   connectionsPerAddress: auto

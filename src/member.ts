@@ -99,7 +99,7 @@ export class Member {
     if (!start) return this.sayRemoved();
     const { identity, store, stored } = start;
     if (stored.loss) log.warn({}, `data directory ${self.dataDirectory}: ${stored.loss.what}`);
-    const { connections, probes } = shareFiles(log);
+    const { connections, probes } = shareFiles(log, { heapBytes, perAddress: settings.limits.connectionsPerAddress });
     const { replica, transport } = await this.openReplica(start, holding, connections, tls?.peers);
     tuneV8(() => replica.machine.appliedIndex);
     const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });

@@ -201,8 +201,6 @@ export const limits = {
   /** Queued for one peer before the transport drops messages (Raft repeats them). */
   peerQueueBytes: 32 * MiB,
   snapshotChunkBytes: 256 * KiB,
-  /** Of messages to the client port that are not whole yet, on all connections together. */
-  heldRequestBytes: 256 * MiB,
   /** Calls at once on one client connection. */
   streamsPerConnection: 100_000,
   /** Longest answer of etcd's API, where clients bound what they take themselves; and how long a request waits there at most, milliseconds. */
@@ -264,6 +262,8 @@ export const limits = {
   eurekaBodyBytes: 128 * KiB,
   eurekaTextLength: 1_024,
   eurekaBatchTasks: 1_000,
+  /** Fields and list items of a full batch, whose instances have all the metadata that is allowed. */
+  eurekaBatchElements: 150_000,
   /** How long a change stays in the delta, and how many removals do. */
   eurekaDeltaMs: 180_000,
   eurekaDeltaRemovals: 10_000,
@@ -289,12 +289,9 @@ export const limits = {
   zookeeperRequestBytes: 1 * MiB - 1,
   zookeeperReplyBytes: 8 * MiB,
   zookeeperMultiOperations: 10_000,
-  /** Of one connection: what it has not read, the memory of its watches, and the passwords that it shows. */
+  /** Of one connection: what it has not read, and the passwords that it shows. */
   zookeeperUnsentBytes: 16 * MiB,
-  zookeeperWatchBytes: 64 * MiB,
   zookeeperDigests: 16,
-  /** Watches and buffers of all connections of a member. */
-  zookeeperHeldBytes: 512 * MiB,
   /** Timeouts of sessions, by how much at most their leases are longer, and how long a handshake or sync waits for the cluster. */
   zookeeperMinTimeoutMs: 4_000,
   zookeeperMaxTimeoutMs: 300_000,

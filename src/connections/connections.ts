@@ -26,27 +26,40 @@ export interface Slot {
    * @returns false when everybody else works: it must be refused
    */
   ask(connection: ActiveConnection): boolean;
+  /** Why ask() has returned false. */
+  rejection(): string;
 }
 
 export interface ConnectionsOptions {
   /** Of all ports together. */
   readonly room: number;
+  /** Active connections from one IP address; by default a share of the room. */
+  readonly perAddress?: number | undefined;
   readonly log: Log;
 }
+
+/** Most of the room, since many clients can share an address: behind NAT or a proxy, or on loopback. */
+const addressShare = 3 / 4;
 
 export class Connections {
   readonly room: number;
   /** Those that made way: they had asked for nothing, had rested longest, or came when all others worked. */
   readonly closed = { silent: 0, resting: 0, refused: 0 };
   private readonly inactive = new Map<Socket, 'silent' | 'leaving'>();
-  private readonly active = new Map<Socket, ActiveConnection>();
+  private readonly active = new Map<
+    Socket,
+    { readonly connection: ActiveConnection; readonly address: string | undefined }
+  >();
+  private readonly activeByAddress = new Map<string, number>();
+  readonly perAddress: number;
   /** Of the room, what active ones never take, except for those of other members. */
   private readonly inactiveRoom: number;
   private readonly complaints: Complaints;
 
-  constructor({ room, log }: ConnectionsOptions) {
+  constructor({ room, perAddress, log }: ConnectionsOptions) {
     this.room = room;
     this.inactiveRoom = Math.ceil(Math.min(room / 4, limits.inactiveConnections));
+    this.perAddress = perAddress ?? Math.ceil((room - this.inactiveRoom) * addressShare);
     this.complaints = new Complaints(log);
   }
 
@@ -64,10 +77,16 @@ export class Connections {
     this.inactive.set(socket, 'silent');
     socket.once('close', () => {
       this.inactive.delete(socket);
-      this.active.delete(socket);
+      this.deactivate(socket);
     });
     this.closeInactive();
-    return { ask: (connection) => this.activate(socket, connection, fromMember) };
+    return {
+      ask: (connection) => this.activate(socket, connection, fromMember),
+      rejection: () =>
+        this.activeFrom(socket.remoteAddress ?? '') >= this.perAddress
+          ? `too many connections are in use here: ${this.addressLimitText}`
+          : 'too many connections are in use here: ask another member, or again later',
+    };
   }
 
   /** A port could not take a connection. */
@@ -76,6 +95,12 @@ export class Connections {
   }
 
   private activate(socket: Socket, connection: ActiveConnection, fromMember: boolean): boolean {
+    // Members are not counted: on one host they share the address of its clients.
+    const address = fromMember ? undefined : socket.remoteAddress;
+    if (address !== undefined && this.activeFrom(address) >= this.perAddress && !this.makeRoom(address)) {
+      this.tellOfAddress('refused', address);
+      return false;
+    }
     const isFull = this.active.size >= this.room - this.inactiveRoom;
     if (isFull && !this.makeRoom() && !fromMember) {
       this.tell('refused');
@@ -83,26 +108,46 @@ export class Connections {
     }
     this.inactive.delete(socket);
     // It may have made way with its request unread.
-    if (!socket.destroyed) this.active.set(socket, connection);
+    if (!socket.destroyed) {
+      this.active.set(socket, { connection, address });
+      if (address !== undefined) this.activeByAddress.set(address, this.activeFrom(address) + 1);
+    }
     this.closeInactive();
     return true;
   }
 
-  /** The one that has rested longest leaves, unless that is not long: it is between two requests then. */
-  private makeRoom(): boolean {
+  private activeFrom(address: string): number {
+    return this.activeByAddress.get(address) ?? 0;
+  }
+
+  private deactivate(socket: Socket): void {
+    const address = this.active.get(socket)?.address;
+    this.active.delete(socket);
+    if (address === undefined) return;
+    const left = this.activeFrom(address) - 1;
+    if (left > 0) this.activeByAddress.set(address, left);
+    else this.activeByAddress.delete(address);
+  }
+
+  /**
+   * The one that has rested longest leaves, unless that is not long: it is between two requests then.
+   * @param from only connections from this address are considered
+   */
+  private makeRoom(from?: string): boolean {
     let since = performance.now() - limits.connectionRestMs;
     let longest: readonly [Socket, ActiveConnection] | undefined;
-    for (const entry of this.active) {
-      const resting = entry[1].restingSince();
+    for (const [socket, { connection, address }] of this.active) {
+      const resting = from === undefined || address === from ? connection.restingSince() : undefined;
       if (resting === undefined || resting > since) continue;
       since = resting;
-      longest = entry;
+      longest = [socket, connection];
     }
     if (!longest) return false;
     const [socket, connection] = longest;
-    this.active.delete(socket);
+    this.deactivate(socket);
     this.inactive.set(socket, 'leaving');
-    this.tell('resting');
+    if (from === undefined) this.tell('resting');
+    else this.tellOfAddress('resting', from);
     connection.leave();
     return true;
   }
@@ -118,12 +163,25 @@ export class Connections {
     }
   }
 
+  private tellOfAddress(cause: 'resting' | 'refused', address: string): void {
+    this.closed[cause]++;
+    this.complaints.tell(
+      'address',
+      { address, limit: this.perAddress },
+      `${this.addressLimitText}: its idle connections are closed, and new ones are rejected while all are in use; ${moreFiles}, or raise the limit`,
+    );
+  }
+
+  private get addressLimitText(): string {
+    return `one address may use at most ${this.perAddress} connections (limits.connectionsPerAddress)`;
+  }
+
   private tell(cause: keyof Connections['closed']): void {
     this.closed[cause]++;
     this.complaints.tell(
       'full',
       { connections: this.size, room: this.room, closed: { ...this.closed } },
-      `there is room for ${this.room} connections, by the number of files that this process may open: those that do nothing are closed, and new ones are refused when all are in use; ${moreFiles}, or close connections that are not needed`,
+      `there is room for ${this.room} connections, by the number of files that this process may open and by its heap: those that do nothing are closed, and new ones are refused when all are in use; ${moreFiles}, or close connections that are not needed`,
     );
   }
 }

@@ -16,13 +16,28 @@ export function sharesOf(files: number): FileShares {
   return { probes, connections: Math.max(files - probes - limits.ownFiles, Math.ceil(files / 4)) };
 }
 
+interface Resources {
+  /** V8's limit. */
+  readonly heapBytes: number;
+  /** `limits.connectionsPerAddress` */
+  readonly perAddress?: number | undefined;
+  readonly files?: number;
+}
+
+/** An idle connection takes about 5 KiB, so all of them together take a fifth of the heap at most. */
+const heapPerConnection = 24 * 1024;
+
 /** Shares out what there is, and warns when that is little for a server. */
-export function shareFiles(log: Log, files = openFilesLimit()): { connections: Connections; probes: number } {
-  const { connections: room, probes } = sharesOf(files);
+export function shareFiles(
+  log: Log,
+  { perAddress, heapBytes, files = openFilesLimit() }: Resources,
+): { connections: Connections; probes: number } {
+  const { connections, probes } = sharesOf(files);
+  const room = Math.min(connections, Math.floor(heapBytes / heapPerConnection));
   if (files < limits.fewFiles)
     log.warn(
       { files, connections: room },
       `this process may open only ${files} files, which leaves room for ${room} connections of clients: ${moreFiles}`,
     );
-  return { connections: new Connections({ room, log }), probes };
+  return { connections: new Connections({ room, perAddress, log }), probes };
 }

@@ -7,7 +7,7 @@ export class SerialConnection implements ActiveConnection {
   private restedAt = 0;
 
   constructor(
-    private readonly slot: Slot,
+    readonly slot: Slot,
     readonly leave: () => void,
   ) {}
 

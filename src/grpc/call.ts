@@ -11,6 +11,8 @@ export interface ServerCall {
   readonly socket: Socket;
   /** It came over TLS. */
   readonly isEncrypted: boolean;
+  /** The estimated heap of the request, unless its transport has already accounted for that. */
+  readonly unaccountedBytes?: number;
   /** Sets who is told when the caller is gone. For a streaming call also: when its status is sent. */
   onOver(listener: OverListener): void;
 }

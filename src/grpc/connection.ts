@@ -1,10 +1,12 @@
 /** One connection of HTTP/2 (RFC 9113), the server's side. */
+
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { httpStatus } from './answer.js';
 import type { Method } from './call.js';
 import { ErrorCode, Flag, Setting } from './frames.js';
 import { parseHead, type RequestHead } from './head.js';
+import { type ConnectionMemory, unlimitedMemory } from './memory.js';
 import { SendScheduler } from './send-scheduler.js';
 import { protocolError, Session, type SessionOptions } from './session.js';
 import { Stream, type StreamHost } from './stream.js';
@@ -13,8 +15,8 @@ import { StreamTable } from './stream-table.js';
 export interface ConnectionOptions extends SessionOptions {
   /** Longest message that a caller may send, bytes. */
   readonly messageBytes: number;
-  /** Of messages that are not whole, on all connections together, bytes. */
-  readonly heldBytes: number;
+  /** By default the memory of calls is not limited. */
+  readonly memoryOf?: (socket: Socket) => ConnectionMemory;
   /** Calls at once. */
   readonly streams: number;
 }
@@ -32,6 +34,7 @@ export class Connection extends Session implements StreamHost {
   /** Where the other side is, "host:port". */
   readonly caller: string;
   readonly isEncrypted: boolean;
+  readonly memory: ConnectionMemory;
   private readonly heads = new Map<string, RequestHead>();
   /** The state of the table of headers with which `heads` are right. */
   private headsAt = 0;
@@ -50,8 +53,6 @@ export class Connection extends Session implements StreamHost {
     socket: Socket,
     private readonly methods: ReadonlyMap<string, Method>,
     private readonly options: ConnectionOptions,
-    /** What all connections hold together. */
-    private readonly held: { bytes: number },
     private readonly admit: (connection: Connection) => boolean = () => true,
   ) {
     super(socket, 'server', options, [[Setting.MAX_CONCURRENT_STREAMS, options.streams]]);
@@ -59,6 +60,7 @@ export class Connection extends Session implements StreamHost {
     this.messageBytes = options.messageBytes;
     this.caller = `${socket.remoteAddress}:${socket.remotePort}`;
     this.isEncrypted = socket instanceof TLSSocket;
+    this.memory = options.memoryOf?.(socket) ?? unlimitedMemory;
   }
 
   /** Since when there is no call under way, to the second; undefined: there is one. */
@@ -104,11 +106,6 @@ export class Connection extends Session implements StreamHost {
 
   onAborted(): void {
     this.floodLimit.onReset(performance.now());
-  }
-
-  hold(bytes: number): boolean {
-    this.held.bytes += bytes;
-    return this.held.bytes <= this.options.heldBytes;
   }
 
   private readonly hasRoom = (): boolean => this.sendWindow > 0 && !this.output.full;

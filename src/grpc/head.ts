@@ -8,6 +8,8 @@ export interface RequestHead {
   /** How messages that say so are compressed. */
   readonly encoding: string;
   readonly metadata: CallMetadata;
+  /** The estimated heap of the headers. */
+  readonly bytes: number;
   /** Not gRPC: the HTTP status to answer with. */
   readonly refusal: number | undefined;
 }
@@ -43,9 +45,11 @@ export function parseHead(headers: readonly string[]): RequestHead | undefined {
   let timeout = '';
   let encoding = 'identity';
   let regular = false;
+  let bytes = 0;
   for (let n = 0; n < headers.length; n += 2) {
     const name = headers[n] ?? '';
     const value = headers[n + 1] ?? '';
+    bytes += name.length + value.length + headerOverheadBytes;
     if (noValue.test(value)) return undefined;
     if (name.charCodeAt(0) === colon) {
       // Pseudo headers come first, and once.
@@ -67,9 +71,11 @@ export function parseHead(headers: readonly string[]): RequestHead | undefined {
   if (!path || method === undefined || scheme === undefined) return undefined;
   // Also keeps out web pages of other sites: a browser sends this type for them only when it may, for which it asks with OPTIONS.
   const refusal = method !== 'POST' ? 405 : isGrpc(contentType) ? undefined : 415;
-  return { path, timeoutMs: parseTimeout(timeout), encoding, metadata: new CallMetadata(headers), refusal };
+  return { path, timeoutMs: parseTimeout(timeout), encoding, metadata: new CallMetadata(headers), bytes, refusal };
 }
 
+/** RFC 7541 §4.1 */
+const headerOverheadBytes = 32;
 const colon = 58;
 /** RFC 9113 §8.2.1: no capitals, nothing that cannot be seen, no colon. */
 const isName = /^[!-9;-@[-~]+$/;

@@ -12,7 +12,6 @@ export class GrpcServer {
   private readonly methods = new Map<string, Method>();
   private readonly connections = new Set<Connection>();
   private readonly timer: NodeJS.Timeout;
-  private readonly held = { bytes: 0 };
   private draining = false;
 
   constructor(private readonly options: ConnectionOptions) {
@@ -35,7 +34,7 @@ export class GrpcServer {
    * @param admit is asked with its first call. False: that is refused so that it may be made elsewhere, and the connection ends
    */
   accept(socket: Socket, admit?: (connection: Connection) => boolean): void {
-    const connection = new Connection(socket, this.methods, this.options, this.held, admit);
+    const connection = new Connection(socket, this.methods, this.options, admit);
     this.connections.add(connection);
     socket.on('close', () => this.connections.delete(connection));
     if (this.draining) connection.drain();

@@ -1,19 +1,22 @@
 /** One call: a stream of HTTP/2 (RFC 9113 §5) with the messages of gRPC in it. */
+
 import type { Socket } from 'node:net';
 import { messagesFollow, messagesFollowWith, okTrailers, trailersOf } from './answer.js';
 import type { Method, OverListener, Requests, SingleCall, StreamCall } from './call.js';
 import { ErrorCode, Flag, maxWindow } from './frames.js';
 import type { CallMetadata, RequestHead } from './head.js';
+import type { BufferShare, ConnectionMemory } from './memory.js';
 import { MessageError, MessageReader } from './message-reader.js';
 import { type SendingHost, type SendingStream, SendQueue, sendFrame, sendWhole } from './send-queue.js';
 import type { Sender } from './send-scheduler.js';
-import { type CallStatus, DEADLINE_EXCEEDED, INTERNAL, OK, RESOURCE_EXHAUSTED, UNIMPLEMENTED } from './status.js';
+import { type CallStatus, DEADLINE_EXCEEDED, INTERNAL, OK, UNIMPLEMENTED } from './status.js';
 
 /** The connection, as its streams see it. */
 export interface StreamHost extends SendingHost {
   readonly socket: Socket;
   readonly caller: string;
   readonly isEncrypted: boolean;
+  readonly memory: ConnectionMemory;
   readonly messageBytes: number;
   /** Of a stream of ours: what the other side may send before we take more. */
   readonly windowBytes: number;
@@ -23,14 +26,15 @@ export interface StreamHost extends SendingHost {
   remove(stream: Stream): void;
   /** The caller broke the protocol, and its call is given up. @throws ConnectionError when that is too much */
   onAborted(): void;
-  /** So many bytes more, or fewer, wait for the rest of their message. @returns whether there is room for them */
-  hold(bytes: number): boolean;
   /** A handler threw. */
   onBug(thrown: unknown): void;
 }
 
 /** The longest time that a timer can run. */
 const longestTimerMs = 0x7fff_ffff;
+
+/** The estimated heap of a stream and the call on it, without headers and messages. */
+const callBytes = 1_024;
 
 /** Of a stream that ended: most calls wait for their answer then, and many do at once. */
 const spent = new MessageReader(0, '');
@@ -46,8 +50,12 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   private uncredited = 0;
   private paused = false;
   private reading = false;
-  /** What the host knows to be held. */
-  private held = 0;
+  private input: BufferShare | undefined;
+  private output: BufferShare | undefined;
+  /** Sent since the last time that counted as progress. */
+  private sentBytes = 0;
+  /** What the call is charged for until it is over. */
+  private takenBytes = 0;
   private remoteEnded = false;
   private endTold = false;
   private headersSent = false;
@@ -100,7 +108,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
 
   /** The headers are read; a stream of requests begins. */
   open(): void {
-    if (this.method.kind === 'unary') return;
+    if (!this.take(callBytes + this.head.bytes) || this.method.kind === 'unary') return;
     // A more distant deadline is left to the caller to enforce.
     if (this.head.timeoutMs <= longestTimerMs) this.timer = setTimeout(() => this.onDeadline(), this.head.timeoutMs);
     try {
@@ -110,12 +118,19 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     }
   }
 
+  /** Ends the call if there is no room. */
+  private take(bytes: number): boolean {
+    const { memory } = this.host;
+    const fits = memory.take(bytes, this.method.kind !== 'unary');
+    if (fits) this.takenBytes += bytes;
+    else this.end(memory.statusOf('calls'));
+    return fits;
+  }
+
   private onDeadline(): void {
     // The caller, who does not read, has given up, too.
-    if (this.waitingBytes > 0) {
-      this.host.output.reset(this.id, ErrorCode.CANCEL);
-      this.close();
-    } else this.end({ code: DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
+    if (this.waitingBytes > 0) this.reset(ErrorCode.CANCEL);
+    else this.end({ code: DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
   }
 
   // ---- from the caller ----
@@ -156,6 +171,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
       while (this.listens) {
         const message = this.reader.next();
         if (!message) break;
+        if (this.requests) this.input?.noteProgress();
         this.onMessage(message);
       }
       if (this.remoteEnded && this.listens) this.onRequestEnd();
@@ -164,18 +180,25 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
       this.onThrown(thrown);
     }
     this.reading = false;
-    this.tellHeld();
+    this.chargeInput();
     if (!this.remoteEnded && this.uncredited * 2 >= this.host.windowBytes && this.listens) this.credit();
   }
 
-  /** What a handler holds up is bounded by the window of its stream; what is not whole is by the length of a message, which is much for many. */
-  private tellHeld(): void {
-    const held = this.listens ? this.reader.bytes + (this.request?.length ?? 0) : 0;
-    if (held === this.held) return;
-    const more = held - this.held;
-    this.held = held;
-    if (this.host.hold(more) || more < 0) return;
-    this.end({ code: RESOURCE_EXHAUSTED, details: 'the server waits for the rest of too many messages' });
+  private chargeInput(): void {
+    const bytes = this.reader.bytes + (this.request?.length ?? 0);
+    if (!this.input && bytes === 0) return;
+    this.input ??= this.host.memory.reserveInput(() => this.onNoRoom());
+    if (!this.input.resize(bytes)) this.onNoRoom();
+  }
+
+  private onNoRoom(): void {
+    this.end(this.host.memory.statusOf('input'));
+  }
+
+  private dropInput(): void {
+    this.reader = spent;
+    this.request = undefined;
+    this.input?.resize(0);
   }
 
   private get listens(): boolean {
@@ -209,6 +232,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     if (reader.bytes > 0) this.end({ code: UNIMPLEMENTED, details: 'the last message is not whole' });
     else if (this.requests) this.requests.onEnd();
     else if (!request) this.end({ code: UNIMPLEMENTED, details: 'the method takes one message, and none was sent' });
+    else if (!this.take(request.length)) return;
     else if (method.kind === 'unary') method.onCall(request, this);
     else if (method.kind === 'serverStream') method.onCall(request, this);
   }
@@ -246,9 +270,13 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   /** The caller broke the protocol on this stream alone (RFC 9113 §5.4.2). */
   abort(code: ErrorCode): void {
     if (this.over) return;
+    this.reset(code);
+    this.host.onAborted();
+  }
+
+  private reset(code: ErrorCode): void {
     this.host.output.reset(this.id, code);
     this.close();
-    this.host.onAborted();
   }
 
   // ---- to the caller ----
@@ -280,6 +308,26 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     this.queue ??= new SendQueue();
     this.queue.push(message);
     this.wantTurn();
+    this.chargeOutput();
+  }
+
+  /** A caller that is evicted does not read, so it would never get a status. */
+  private chargeOutput(): void {
+    if (!this.output && this.waitingBytes === 0) return;
+    this.output ??= this.host.memory.reserveOutput(this.method.kind !== 'unary', () =>
+      this.reset(ErrorCode.ENHANCE_YOUR_CALM),
+    );
+    this.output.resize(this.waitingBytes);
+  }
+
+  /** A caller that takes a byte now and then still counts as stalled. */
+  private noteSent(bytes: number): void {
+    this.sentBytes += bytes;
+    if (this.sentBytes >= this.host.peerFrameBytes) {
+      this.sentBytes = 0;
+      this.output?.noteProgress();
+    }
+    this.output?.resize(this.waitingBytes);
   }
 
   private wantTurn(): void {
@@ -297,6 +345,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
 
   private finish(trailers: Buffer): void {
     this.trailers = trailers;
+    this.dropInput();
     if (this.waitingBytes === 0) this.sendTrailers(trailers);
   }
 
@@ -312,7 +361,9 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   takeTurn(): void {
     const { host, queue } = this;
     if (!queue || queue.bytes === 0) return;
+    const before = queue.bytes;
     if (!sendFrame(host, this, queue)) return;
+    this.noteSent(before - queue.bytes);
     if (!this.trailers) this.tellSent();
     else if (queue.bytes === 0) this.sendTrailers(this.trailers);
     this.wantTurn();
@@ -330,8 +381,10 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     this.over = true;
     this.queue = undefined;
     clearTimeout(this.timer);
-    if (this.held > 0) this.host.hold(-this.held);
-    this.held = 0;
+    this.dropInput();
+    this.output?.resize(0);
+    this.host.memory.release(this.takenBytes);
+    this.takenBytes = 0;
     this.host.remove(this);
     const { listener, otherListeners } = this;
     if (!listener) return;

@@ -2,11 +2,14 @@
  * The one place that turns messages into bytes and back. Types and definitions are generated from `proto/` (npm run gen); protobufjs
  * compiles a coder when it is first used. Hot calls use them directly: no proto-loader conversion of objects.
  */
+
 import protobuf from 'protobufjs/light.js';
 import { AssertionFailure } from '../base/assert.js';
 import { asBuffer } from '../base/bytes.js';
+import { tooManyElements } from '../base/limit-errors.js';
 import { packageFile } from '../base/package.js';
 import { DecodeError } from './decode-error.js';
+import { exceedsElements } from './element-count.js';
 
 /** The folder with the .proto files. */
 export const protoDirectory = packageFile('proto');
@@ -17,8 +20,11 @@ const noBytes = Buffer.alloc(0);
 export interface Message<In extends object, Out extends object> {
   readonly name: string;
   encode(value: In): Buffer;
-  /** @throws DecodeError when the bytes are not such a message */
-  decode(bytes: Uint8Array): Out;
+  /**
+   * @param maxElements fields and list items at any depth; give it for the requests of callers
+   * @throws DecodeError when the bytes are not such a message; QuorateError REQUEST_TOO_LARGE
+   */
+  decode(bytes: Uint8Array, maxElements?: number): Out;
 }
 
 /** A method of a gRPC service with its coders; the shape grpc-js wants for clients and servers. */
@@ -98,14 +104,16 @@ export class Schema {
     return {
       name,
       encode: (value) => type().encode(value).finish() as Buffer,
-      decode(bytes) {
+      decode(bytes, maxElements) {
         const buffer = asBuffer(bytes);
         try {
-          return type().decode(new Reader(buffer)) as object as Out;
+          if (maxElements === undefined || !exceedsElements(type(), buffer, maxElements))
+            return type().decode(new Reader(buffer)) as object as Out;
         } catch (error) {
           if (error instanceof DecodeError) throw error;
           throw new DecodeError(`not a ${name}: ${error instanceof Error ? error.message : String(error)}`);
         }
+        throw tooManyElements(maxElements);
       },
     };
   }

@@ -15,6 +15,7 @@ import type { Replica } from '../replica/types.js';
 import { Keyring } from '../secrets/keyring.js';
 import { CallCounts } from '../server/call-counts.js';
 import { Calls, differsError, stoppingError } from '../server/calls.js';
+import { grpcMemory } from '../server/grpc-memory.js';
 import { type Handlers, HandlerTable } from '../server/handlers.js';
 import { HealthService, type Serving } from '../server/health-service.js';
 import { HttpSide } from '../server/http/http-side.js';
@@ -151,10 +152,9 @@ export class ClientPort {
 
   constructor(private readonly options: ClientPortOptions) {
     const { replica, address, hosts = [], connections = Connections.unbounded(), tls, log } = options;
-    this.http = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback));
     this.server = new GrpcServer({
       messageBytes: limits.clientMessageBytes,
-      heldBytes: limits.heldRequestBytes,
+      memoryOf: (socket) => grpcMemory(this.calls.budgets, socket),
       windowBytes: limits.clientWindowBytes,
       streams: limits.streamsPerConnection,
       keepaliveTimeMs,
@@ -173,6 +173,7 @@ export class ClientPort {
       new CallCounts(options.etcd?.timesCalls),
       callerLimits(options.limits),
     );
+    this.http = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback), this.calls.budgets.calls);
     const table = new HandlerTable(this.server, this.calls);
     serveConfigRules(table);
     serveConfig(table);
@@ -187,7 +188,17 @@ export class ClientPort {
     serveAudit(table, this.calls.audit);
     serveUsers(table, this.calls.anonymous);
     serveEtcd(new LeaderRequired(new HandlerTable(this.server, this.calls, etcdDialect)), options);
-    serveEtcd(new LeaderRequired(new JsonGateway(this.http, this.calls, etcdDialect, options.etcd?.origins)), options);
+    serveEtcd(
+      new LeaderRequired(
+        new JsonGateway(
+          this.http,
+          this.calls,
+          { ...etcdDialect, answerBytes: this.calls.limits.gatewayResponseBytes },
+          options.etcd?.origins,
+        ),
+      ),
+      options,
+    );
     serveConsole(this.http, log);
     serveStatusPaths(this.http, this.calls, () => this.isServing());
     servePrometheus(this.http, this.calls);
@@ -222,6 +233,7 @@ export class ClientPort {
         address: consul.address,
         hosts,
         connections,
+        memory: this.calls.budgets.calls,
         mostConnections: consul.connections ?? limits.consulConnections,
         security,
         log,

@@ -28,11 +28,16 @@ type ThroughTheCall =
 /** What a call may know and ask of its member, except for what the member holds and what the audit must hear of. */
 export type Member = Omit<Replica, ThroughTheCall> & { readonly hub: Pick<WatchHub, 'size'> };
 
+/** The estimated heap of a call that waits for long, with one watch of the hub. */
+const longLivedBytes = 2_048;
+
 /**
  * What a call reads, watches and writes, whatever protocol it came by and however many messages it has. Past it go only what serves many callers at once
  * (keep-alives in one command, counts of a service, the hash of the state), and DNS, which knows no callers.
  */
 export abstract class Access extends Admission {
+  private retainedBytes = 0;
+
   constructor(
     calls: Calls,
     caller: ServerCall,
@@ -85,6 +90,25 @@ export abstract class Access extends Admission {
   /** The same if it is to wait so many milliseconds at most. */
   waitAtMost(ms: number): number {
     return endOfWait(this.caller.deadline, ms, ms);
+  }
+
+  /** Charges heap to `limits.watchMemory` until release(), or until the call ends. @throws QuorateError OVERLOADED */
+  retain(bytes: number): void {
+    this.calls.budgets.calls.accountOf(this.caller.socket).take(bytes);
+    this.retainedBytes += bytes;
+  }
+
+  /** Without an argument, releases everything. */
+  release(bytes = this.retainedBytes): void {
+    const released = Math.min(bytes, this.retainedBytes);
+    if (released === 0) return;
+    this.retainedBytes -= released;
+    this.calls.budgets.calls.accountOf(this.caller.socket).release(released);
+  }
+
+  /** Charges the call itself, as it may stay open for long. @throws QuorateError OVERLOADED */
+  protected retainCall(): void {
+    this.retain(longLivedBytes + (this.caller.unaccountedBytes ?? 0));
   }
 
   /** See Replica.submit. */

@@ -1,6 +1,8 @@
 import { AssertionFailure } from '../base/assert.js';
-import { isDenial, type QuorateError } from '../base/errors.js';
+import { type Reservation, smallBufferBytes } from '../base/buffer-budget.js';
+import { isDenial, QuorateError } from '../base/errors.js';
 import { type Revision, revision as revisionOf } from '../base/ids.js';
+import { responseBuffersFull } from '../base/limit-errors.js';
 import type { OverListener } from '../grpc/call.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
@@ -31,6 +33,9 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   place = 0;
   private finished = false;
   private waiting: Waiting | undefined;
+  private isRetained = false;
+  private hasWritten = false;
+  private answerReservation: Reservation | undefined;
 
   /** Hands the answer over, and calls finish() once nothing more can throw. What it throws is the answer instead. */
   protected abstract send(answer: Answer): void;
@@ -88,6 +93,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   ): void {
     const onOutcome: OutcomeCallback = (error, outcome) => {
       if (this.finished) return;
+      this.hasWritten ||= outcome !== undefined;
       if (!outcome) this.fail(error);
       else if (outcome.result.kind === 'error' && isDenial(outcome.result.reason) && this.mayBeKnownNow)
         this.admitAgain(() => this.apply(command, requestId, kind, done, onStale));
@@ -154,6 +160,43 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
       this.caller.onOver(this);
     }
     this.waiting = waiting;
+    if (!this.endsAtStop) return;
+    try {
+      this.beginLongWait();
+    } catch (thrown) {
+      this.stop(this.calls.errorOf(thrown, this.path));
+    }
+  }
+
+  /** @throws QuorateError OVERLOADED if the caller has no room for another call that waits */
+  beginLongWait(): void {
+    if (this.isRetained || this.finished) return;
+    this.retainCall();
+    this.isRetained = true;
+  }
+
+  /**
+   * Charges an answer that is being put together to `limits.responseBuffers`. Only the answers of others can get it rejected, so one answer may be larger
+   * than the whole limit.
+   * @param bytes all that it has so far
+   * @throws QuorateError OVERLOADED; ANSWER_TOO_LARGE after a write, which the caller must not retry
+   */
+  reserveAnswer(bytes: number): void {
+    if (bytes <= smallBufferBytes || this.finished) return;
+    const { responses } = this.calls.budgets;
+    this.answerReservation ??= responses.reserve(() => this.stop(this.noRoomForAnswer()));
+    this.answerReservation.noteProgress();
+    if (!this.answerReservation.resize(bytes) && responses.bytes - bytes > responses.maxBytes)
+      throw this.noRoomForAnswer();
+  }
+
+  private noRoomForAnswer(): QuorateError {
+    const error = responseBuffersFull(this.calls.budgets.responses.maxBytes);
+    if (!this.hasWritten) return error;
+    return new QuorateError(
+      'ANSWER_TOO_LARGE',
+      `the write was applied, but its response was dropped: ${error.message}`,
+    );
   }
 
   reply(answer: Answer): void {
@@ -184,6 +227,8 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   /** Nothing more is answered. */
   protected finish(): void {
     this.finished = true;
+    this.release();
+    this.answerReservation?.release();
     if (this.waiting) this.calls.open.delete(this);
   }
 

@@ -8,6 +8,7 @@ import type { Log } from '../base/log.js';
 import { DecodeError } from '../proto/decode-error.js';
 import type { Replica } from '../replica/types.js';
 import { Keyring } from '../secrets/keyring.js';
+import { Budgets } from './budgets.js';
 import { CallCounts } from './call-counts.js';
 import { CommandQueues } from './command-queues.js';
 import { LongWork } from './long-work.js';
@@ -31,6 +32,7 @@ export class Calls {
   /** For code that handles a request outside any call. */
   readonly requests: Boundary;
   private readonly authorization: Boundary;
+  readonly budgets: Budgets;
   private timer: NodeJS.Timeout | undefined;
   /** The time, near enough for the end of sessions. */
   tickedAtMs = Date.now();
@@ -46,6 +48,7 @@ export class Calls {
     readonly counts = new CallCounts(),
     readonly limits = callerLimits(),
   ) {
+    this.budgets = new Budgets(limits);
     this.requests = replica.faults.boundary('requests', log);
     this.authorization = replica.faults.boundary('authorization', log);
   }
@@ -84,6 +87,7 @@ export class Calls {
   }
 
   private countAnonymous(before: number, now: number): void {
+    this.budgets.evictStalled();
     this.anonymous.tick(now);
     if (Math.floor(now / recountMs) === Math.floor(before / recountMs)) return;
     for (const { isAnonymous, endsAtStop, origin, path } of this.open.all())

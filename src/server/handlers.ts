@@ -2,7 +2,7 @@
 import type { Requests, StreamCall } from '../grpc/call.js';
 import type { GrpcServer } from '../grpc/server.js';
 import type { Need } from '../model/grant.js';
-import type { Message, Method } from '../proto/schema.js';
+import type { Method } from '../proto/schema.js';
 import type { Calls } from './calls.js';
 import { type Dialect, nativeDialect } from './dialect.js';
 import { type Conversation, GrpcMessageStream, type Running } from './message-stream.js';
@@ -54,7 +54,7 @@ export class HandlerTable implements Handlers {
       kind: 'unary',
       onCall(bytes, grpcCall) {
         const call = new UnaryCall<Res>(calls, dialect, grpcCall, path, response, counts);
-        call.serve(() => onCall(request.decode(bytes), call));
+        call.serve(() => onCall(request.decode(bytes, calls.limits.requestElements), call));
       },
     });
   }
@@ -68,7 +68,7 @@ export class HandlerTable implements Handlers {
       kind: 'serverStream',
       onCall: (bytes, grpcCall) => {
         const call = this.open(grpcCall, method);
-        call.run(() => onCall(request.decode(bytes), call));
+        call.run(() => onCall(request.decode(bytes, this.calls.limits.requestElements), call));
       },
     });
   }
@@ -87,7 +87,11 @@ export class HandlerTable implements Handlers {
           conversation = onCall(call);
           return conversation;
         });
-        return requestsOf(call, request, () => conversation);
+        return requestsOf(
+          call,
+          (bytes) => request.decode(bytes, this.calls.limits.requestElements),
+          () => conversation,
+        );
       },
     });
   }
@@ -102,11 +106,11 @@ export class HandlerTable implements Handlers {
 /** @param conversation gives undefined: it was refused, and the stream has ended */
 function requestsOf<ReqOut extends object>(
   call: StreamingCall,
-  request: Message<object, ReqOut>,
+  decode: (bytes: Buffer) => ReqOut,
   conversation: () => Conversation<ReqOut> | undefined,
 ): Requests {
   return {
-    onMessage: (bytes) => call.attempt(() => conversation()?.onMessage(request.decode(bytes))),
+    onMessage: (bytes) => call.attempt(() => conversation()?.onMessage(decode(bytes))),
     onEnd: () => call.attempt(() => conversation()?.onHalfClose()),
   };
 }

@@ -36,6 +36,8 @@ export interface Conversation<Req> extends Running {
 export interface Input {
   pause(): void;
   resume(): void;
+  /** The call is over. */
+  close?(): void;
 }
 
 /** A MessageStream over a call of gRPC. */

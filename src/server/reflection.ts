@@ -97,19 +97,26 @@ export function pathOf(name: string): string {
 
 export function addReflection(server: GrpcServer): void {
   let made: Reflection | undefined;
-  const onCall = (call: StreamCall): Requests => ({
-    onMessage(bytes) {
-      made ??= new Reflection();
-      try {
-        const question = made.request.decode(bytes);
-        call.send(made.response.encode({ ...made.answer(question), originalRequest: question }));
-      } catch (thrown) {
-        if (!(thrown instanceof DecodeError)) throw thrown;
-        call.end({ code: INVALID_ARGUMENT, details: thrown.message });
-      }
-    },
-    onEnd: () => call.end({ code: OK, details: '' }),
-  });
+  const onCall = (call: StreamCall): Requests => {
+    // A short question gets a long answer, so the next one waits until the caller has read that.
+    call.onSent(() => {
+      if (call.waitingBytes === 0) call.resume();
+    });
+    return {
+      onMessage(bytes) {
+        made ??= new Reflection();
+        try {
+          const question = made.request.decode(bytes);
+          call.send(made.response.encode({ ...made.answer(question), originalRequest: question }));
+          if (call.waitingBytes > 0) call.pause();
+        } catch (thrown) {
+          if (!(thrown instanceof DecodeError)) throw thrown;
+          call.end({ code: INVALID_ARGUMENT, details: thrown.message });
+        }
+      },
+      onEnd: () => call.end({ code: OK, details: '' }),
+    };
+  };
   for (const version of ['v1', 'v1alpha'])
     server.register(`/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`, { kind: 'bidi', onCall });
 }

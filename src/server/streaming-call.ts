@@ -45,6 +45,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     this.caller.onOver(this);
     this.attempt(() => {
       this.calls.checkServing(this.path);
+      this.retainCall();
       this.admit(() => {
         this.running = start();
         this.checkSaid();
@@ -110,7 +111,9 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     if (this.closed) return;
     this.closed = true;
     this.calls.open.delete(this);
+    this.release();
     this.output.close();
+    this.input.close?.();
     this.running?.cancel();
   }
 

@@ -74,6 +74,7 @@ export class UnaryCall<Res extends object> extends Call<Res> {
 
   private respond(bytes: Buffer): void {
     checkAnswerSize(bytes.length, this.dialect.answerBytes);
+    this.reserveAnswer(bytes.length);
     this.finish();
     this.counted?.onEnd(OK);
     this.call.respond(null, bytes);

@@ -245,6 +245,8 @@ const snapshots = section({
 /** The defaults are in base/caller-limits.ts and connections/connections.ts: they depend on the process. */
 const callerLimits = section({
   requestBuffers: sizeOrAuto('8MiB', '64GiB').default('auto'),
+  responseBuffers: sizeOrAuto('8MiB', '4096GiB').default('auto'),
+  gatewayResponse: sizeOrAuto('2MiB', '256MiB').default('auto'),
   requestElements: count(5_000).optional(),
   watchMemory: sizeOrAuto('1MiB', '4096GiB').default('auto'),
   connectionsPerAddress: z

@@ -267,6 +267,8 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
     quotaBytes: unlessAuto(settings.quota),
     limits: {
       requestBufferBytes: unlessAuto(limits.requestBuffers),
+      responseBufferBytes: unlessAuto(limits.responseBuffers),
+      gatewayResponseBytes: unlessAuto(limits.gatewayResponse),
       requestElements: limits.requestElements,
       watchMemoryBytes: unlessAuto(limits.watchMemory),
       connectionsPerAddress: unlessAuto(limits.connectionsPerAddress),

@@ -19,7 +19,6 @@ export class Refusals {
   constructor(onBug: (thrown: unknown) => void) {
     this.server = new GrpcServer({
       messageBytes: mostBytes,
-      heldBytes: 64 * mostBytes,
       windowBytes: mostBytes,
       streams: 1,
       keepaliveTimeMs: patienceMs,

@@ -113,7 +113,6 @@ export class PeerServer {
       ...sessionOptions(options.log),
       messageBytes: limits.peerMessageBytes,
       // Only members are listened to.
-      heldBytes: Number.POSITIVE_INFINITY,
       streams: streamsPerConnection,
     });
     this.server.register(service.exchange.path, { kind: 'bidi', onCall: (call) => this.onExchange(call) });

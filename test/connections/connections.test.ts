@@ -21,7 +21,7 @@ const callers: Socket[] = [];
 
 beforeEach(async () => {
   log = new Warnings();
-  connections = new Connections({ room, log });
+  connections = new Connections({ room, perAddress: room, log });
   server = createServer((socket) => onCame({ socket, slot: connections.enter(socket) }));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
 });
@@ -109,4 +109,17 @@ it('keeps files for the member itself, however few there are', () => {
   expect(sharesOf(1_024)).toEqual({ connections: 768, probes: 128 });
   expect(sharesOf(256)).toEqual({ connections: 96, probes: 32 });
   expect(sharesOf(64)).toEqual({ connections: 16, probes: 8 });
+});
+
+it('gives one address only its share, and closes its idle connections first', async () => {
+  connections = new Connections({ room, perAddress: 2, log });
+  const [working, resting] = [await come(), await come()];
+  expect([working.slot.ask(active(working, undefined)), resting.slot.ask(active(resting, long))]).toEqual([true, true]);
+  const [third, fourth] = [await come(), await come()];
+  expect(third.slot.ask(active(third, undefined))).toBe(true);
+  expect(resting.socket.writableEnded).toBe(true);
+  expect(fourth.slot.ask(active(fourth, undefined))).toBe(false);
+  expect(fourth.slot.rejection()).toContain('at most 2 connections (limits.connectionsPerAddress)');
+  const member = await come();
+  expect(connections.enter(member.socket, true).ask(active(member, undefined))).toBe(true);
 });

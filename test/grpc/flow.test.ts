@@ -1,7 +1,12 @@
 /** Flow control both ways (RFC 9113 §5.2, §6.9), and what a slow peer costs. */
+
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { BufferBudget } from '../../src/base/buffer-budget.js';
+import { callerLimits } from '../../src/base/caller-limits.js';
 import { ErrorCode, Flag, FrameType, preface, Setting } from '../../src/grpc/frames.js';
 import { OK } from '../../src/grpc/status.js';
+import { Budgets } from '../../src/server/budgets.js';
+import { grpcMemory } from '../../src/server/grpc-memory.js';
 import { TestGrpcServer } from '../support/grpc-server.js';
 import { until } from '../support/until.js';
 import { TestMethods } from './methods.js';
@@ -198,11 +203,6 @@ function waitingIn(of: TestGrpcServer): number {
   return writable(of);
 }
 
-function held(of: TestGrpcServer): unknown {
-  const all: unknown = Reflect.get(of.server, 'held');
-  return typeof all === 'object' && all ? Reflect.get(all, 'bytes') : undefined;
-}
-
 /** Nothing more goes: twice the same. */
 function stands(): () => boolean {
   let last = -1;
@@ -260,7 +260,15 @@ describe('requests', () => {
 
   test('that never become whole are bounded on all connections together, and what is whole passes', async () => {
     server.stop();
-    server = await TestGrpcServer.start({ heldBytes: 3_000_000 });
+    const budgets = new Budgets(callerLimits());
+    // Its clock stands still, so no message counts as stalled.
+    const requests = new BufferBudget(3_000_000, 1, false, () => 0);
+    server = await TestGrpcServer.start({
+      memoryOf: (socket) => ({
+        ...grpcMemory(budgets, socket),
+        reserveInput: (onEvicted) => requests.reserve(onEvicted),
+      }),
+    });
     methods = new TestMethods(server.server);
     await open(65_535);
     const other = await RawClient.open(server.port);
@@ -281,7 +289,7 @@ describe('requests', () => {
     expect(await other.trailers(7)).toMatchObject({ status: '9' });
     client.close();
     other.close();
-    await until('all is let go', () => held(server) === 0);
+    await until('all is let go', () => requests.bytes === 0 && budgets.calls.bytes === 0);
   });
 
   test('that are held up do not hold up others: the window of the connection is given back', async () => {

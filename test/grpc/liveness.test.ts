@@ -78,13 +78,12 @@ describe('over a real connection', () => {
     listener.close();
     server.on('error', () => {});
     reader.on('error', () => {});
-    const options = { ...client, windowBytes: MiB, messageBytes: MiB, heldBytes: MiB, streams: 10 };
+    const options = { ...client, windowBytes: MiB, messageBytes: MiB, streams: 10 };
     const answer = Buffer.alloc(bytes, 1);
     const connection = new Connection(
       server,
       new Map([['/test/Big', { kind: 'unary', onCall: (_request, call) => call.respond(null, answer) }]]),
       { ...options, onBug: (thrown) => expect(thrown).toBeUndefined() },
-      { bytes: 0 },
     );
     reader.pause();
     reader.write(preface);

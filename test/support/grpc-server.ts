@@ -15,7 +15,6 @@ export class TestGrpcServer {
   private constructor(options: Partial<ConnectionOptions>) {
     this.server = new GrpcServer({
       messageBytes: limits.clientMessageBytes,
-      heldBytes: 64 << 20,
       windowBytes: limits.clientWindowBytes,
       streams: 1_000,
       keepaliveTimeMs: 30_000,

@@ -2,9 +2,11 @@
  * The port that Consul's clients have built in, 127.0.0.1:8500. The members of one machine share it: one listens, and when it has ended another does so. A port that
  * is taken is therefore no failure.
  */
+
 import type { Socket } from 'node:net';
 import { FatalError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
+import type { CallMemory } from '../../connections/call-memory.js';
 import type { Connections } from '../../connections/connections.js';
 import { HttpSide } from '../../server/http/http-side.js';
 import { PageGuard } from '../../server/http/page-guard.js';
@@ -20,6 +22,7 @@ export interface OwnPortOptions {
   /** Names by which it is reached beside its address. */
   readonly hosts: readonly string[];
   readonly connections: Connections;
+  readonly memory: CallMemory;
   /** Of one address. */
   readonly mostConnections: number;
   readonly security: PortSecurity;
@@ -36,7 +39,7 @@ export class OwnPort {
 
   constructor(private readonly options: OwnPortOptions) {
     const { address, hosts } = options;
-    this.side = new HttpSide(new PageGuard(address, hosts, () => this.listener?.onLoopback ?? true));
+    this.side = new HttpSide(new PageGuard(address, hosts, () => this.listener?.onLoopback ?? true), options.memory);
   }
 
   /** Listens now or as soon as it can. */

@@ -12,5 +12,6 @@ export function failureAnswer({ reason, message, metadata }: Failure): HttpAnswe
   const text = reason === 'NO_QUORUM' ? 'No cluster leader' : message;
   const headers = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' };
   if (isDenial(reason)) return { status: 403, headers, body: 'Permission denied' };
+  if (reason === 'OVERLOADED' && metadata.limit !== undefined) return { status: 429, headers, body: text };
   return { status: Number(metadata.status ?? 500), headers, body: text };
 }

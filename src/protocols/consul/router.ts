@@ -2,6 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { QuorateError } from '../../base/errors.js';
+import { requestBuffersFull } from '../../base/limit-errors.js';
 import { limits } from '../../base/limits.js';
 import type { Calls } from '../../server/calls.js';
 import { readBody } from '../../server/http/body.js';
@@ -81,11 +82,14 @@ export class Router {
 
   private withBody(request: IncomingMessage, call: ConsulCall, begin: (body: Buffer) => void): void {
     const most = limits.consulBodyBytes;
+    const { requests } = this.calls.budgets;
     readBody(
       request,
+      requests,
       (problem, body) => {
         if (problem === undefined) begin(body);
         else if (problem === 'too large') call.fail(refusal(413, `Request body too large, max size: ${most} bytes.`));
+        else if (problem === 'no room') call.fail(requestBuffersFull(requests.maxBytes));
         else call.fail(new QuorateError('DEADLINE_EXCEEDED', 'the request did not arrive in time'));
       },
       most,

@@ -142,7 +142,8 @@ export function withCode(code: number, failure: Failure): QuorateError {
 /** The code and text under which a failure is answered; also for failures that travel in a message, such as a watch's cancel reason. */
 export function etcdTextOf(failure: Failure): { readonly code: number; readonly text: string } {
   if (failure instanceof EtcdError) return { code: failure.status, text: failure.text };
-  const name = namesOfReasons[failure.reason];
+  // The message of a configurable limit names its setting, which etcd's text would hide.
+  const name = failure.metadata.limit === undefined ? namesOfReasons[failure.reason] : undefined;
   if (name !== undefined) return etcdErrors[name];
   return { code: reasons[failure.reason], text: `etcdserver: ${failure.message}` };
 }

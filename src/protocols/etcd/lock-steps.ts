@@ -44,6 +44,7 @@ export function inSteps<Req, Res extends object>(
   return (request, call) => {
     requireAsClient(call, needsOf(request));
     const steps = new Steps(call, () => {
+      call.beginLongWait();
       call.waitsForOthers = true;
     });
     // After the handler, where this member would refuse a command by rights that may be old: the machine decides.

@@ -19,7 +19,7 @@ const attempts = 3;
  * returns true.
  */
 export function readRange(
-  call: Pick<UnaryCall<object>, 'inTurns'>,
+  call: Pick<UnaryCall<object>, 'inTurns' | 'reserveAnswer'>,
   machine: Machine,
   query: RangeQuery,
   answer: (result: RangeResult, revision: Revision) => Step,
@@ -35,6 +35,7 @@ export function readRange(
     try {
       const last = pages.next(current);
       checkAnswerSize(pages.bytes, limits.etcdAnswerBytes);
+      call.reserveAnswer(pages.bytes);
       if (!last) return false;
       step = answer(pages.result, pages.current);
     } catch (thrown) {

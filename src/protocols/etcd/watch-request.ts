@@ -39,3 +39,8 @@ export function orderOf(request: WatchCreateRequest): WatchOrder | undefined {
     progressNotify: request.progress_notify,
   };
 }
+
+/** The estimated heap of a watch. The hub's index keeps a second copy of its keys. */
+export function memoryOf({ range: { key, end } }: WatchOrder): number {
+  return 1_024 + 2 * (key.length + (end?.length ?? 0));
+}

@@ -1,5 +1,5 @@
 /** A stream of `etcdserverpb.Watch`: many watches, each with an id. */
-import { Code, type QuorateError } from '../../base/errors.js';
+import { Code, QuorateError } from '../../base/errors.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { need } from '../../model/grant.js';
@@ -10,7 +10,7 @@ import type { KeyRange } from '../../watch/types.js';
 import { etcdError, etcdTextOf, withCode } from './errors.js';
 import { etcdHeader } from './header.js';
 import { type EncodedEvents, fragmentsOf, sharedMessage } from './watch-events.js';
-import { orderOf, watchedKeysOf } from './watch-request.js';
+import { memoryOf, orderOf, watchedKeysOf } from './watch-request.js';
 import { WatchedRange, type WatchHost } from './watched-range.js';
 
 /** Stands for no watch, or for all of the stream. */
@@ -117,6 +117,13 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
       this.refuse(order ? duplicateId : emptyRange);
       return;
     }
+    try {
+      this.call.retain(memoryOf(order));
+    } catch (thrown) {
+      if (!(thrown instanceof QuorateError)) throw thrown;
+      this.refuse(etcdTextOf(thrown).text);
+      return;
+    }
     const watch = new WatchedRange(this, chosen ? request.watch_id : this.freeId(), order);
     this.watches.set(watch.id, watch);
     this.call.audit?.onRead([need.keys('read', order.range.key, order.range.end)]);
@@ -141,10 +148,15 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   private onCancelRequest(id: string): void {
     const watch = this.watches.get(id);
     if (!watch) return;
-    watch.end();
-    this.watches.delete(id);
+    this.remove(watch);
     this.send({ watch_id: id, canceled: true }, this.call.revision);
     this.arrived();
+  }
+
+  private remove(watch: WatchedRange): void {
+    watch.end();
+    this.watches.delete(watch.id);
+    this.call.release(memoryOf(watch.order));
   }
 
   // ---- rights ----
@@ -168,8 +180,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     const mayLogIn = denial.reason === 'LOGIN_REQUIRED' ? !this.openedWithUsers : denial.reason !== 'PERMISSION_DENIED';
     if (mayLogIn) throw withCode(Code.UNAVAILABLE, denial);
     this.call.noteDenial(denial);
-    watch.end();
-    this.watches.delete(watch.id);
+    this.remove(watch);
     this.send({ watch_id: watch.id, canceled: true, cancel_reason: cancelReasonOf(denial) }, this.call.revision);
   }
 

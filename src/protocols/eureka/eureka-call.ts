@@ -1,6 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { gunzipSync } from 'node:zlib';
 import { QuorateError } from '../../base/errors.js';
+import { exceedsJsonElements } from '../../base/json-elements.js';
+import { requestBuffersFull, tooManyElements } from '../../base/limit-errors.js';
 import { limits } from '../../base/limits.js';
 import { readPeopleText } from '../../base/people-text.js';
 import { isObject } from '../../machine/json-object.js';
@@ -63,13 +65,15 @@ export class EurekaCall extends HttpCall {
   /** As serve(), once the body is there. */
   serveWithBody(mostBytes: number, answer: () => void): void {
     this.mostBodyBytes = mostBytes;
-    const onBody: Parameters<typeof readBody>[1] = (problem, body) => {
+    const { requests } = this.calls.budgets;
+    const onBody: Parameters<typeof readBody>[2] = (problem, body) => {
       this.body = body;
       if (problem === undefined) this.serve(answer);
       else if (problem === 'too large') this.fail(this.tooLarge());
+      else if (problem === 'no room') this.fail(requestBuffersFull(requests.maxBytes));
       else this.fail(new QuorateError('DEADLINE_EXCEEDED', 'the request did not arrive in time'));
     };
-    readBody(this.incoming, onBody, mostBytes);
+    readBody(this.incoming, requests, onBody, mostBytes);
   }
 
   /** What the body has under this name. @throws QuorateError INVALID_FIELD, VALUE_TOO_LARGE */
@@ -77,6 +81,8 @@ export class EurekaCall extends HttpCall {
     const { text, problem } = readPeopleText(this.inflated());
     if (problem !== undefined) throw new QuorateError('INVALID_FIELD', `the body ${problem}`);
     const isXml = root === 'instance' && /^\s*</.test(text);
+    const maxElements = Math.max(this.calls.limits.requestElements, limits.eurekaBatchElements);
+    if (!isXml && exceedsJsonElements(text, maxElements)) throw tooManyElements(maxElements);
     try {
       const document: unknown = isXml ? readXml(text.trimStart()) : JSON.parse(text);
       return isObject(document) ? document[root] : undefined;
@@ -105,7 +111,9 @@ export class EurekaCall extends HttpCall {
 /** Never 404. What is no fault of the caller is 503, which sends clients to the next member and makes peers repeat a batch. */
 function failureAnswer(failure: Failure): HttpAnswer {
   const answer = textFailure(failure);
-  return failure.reason === 'VALUE_TOO_LARGE' ? { ...answer, status: 413 } : answer;
+  return failure.reason === 'VALUE_TOO_LARGE' || failure.reason === 'REQUEST_TOO_LARGE'
+    ? { ...answer, status: 413 }
+    : answer;
 }
 
 /** With a body, Java clients would log that they cannot read it, and not the status. They send nothing that gets 400. */

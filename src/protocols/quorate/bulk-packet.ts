@@ -111,7 +111,8 @@ class PacketReader {
 
   /** Takes the operation in that was read from these bytes. */
   private add(start: number, end: number): void {
-    this.count++;
+    // checkSize() rejects the packet, and a million empty operations would each cost an error first.
+    if (++this.count > limits.bulkOperations) return;
     const anew = this.madeAnew(end - start);
     if (anew === undefined) {
       if (start !== this.to) {

@@ -16,6 +16,9 @@ import type { StateReader, WatchView } from './watch-view.js';
 /** Encoded messages by the array of changes that the hub shares between watchers of equal ranges, then by selection. */
 const encoded = new WeakMap<readonly Change[], Map<string, Buffer | undefined>>();
 
+/** The estimated heap of each watched range: in the view, in the required permissions and in the hub's index. */
+const rangeBytes = 768;
+
 export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, WatchPosition {
   news = 0;
   private ended = false;
@@ -35,6 +38,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, Quiet, Wa
     private readonly call: StreamingCall,
     private readonly view: WatchView<Item, Content>,
   ) {
+    call.retain(view.ranges.length * rangeBytes);
     call.onDrain(() => this.guarded(() => this.onDrain()));
   }
 

@@ -1,7 +1,9 @@
 import type { Socket } from 'node:net';
 import { type Origin, originOf } from '../../auth/origin.js';
+import type { Reservation } from '../../base/buffer-budget.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Key } from '../../base/ids.js';
+import { requestBuffersFull, responseBuffersFull } from '../../base/limit-errors.js';
 import { limits } from '../../base/limits.js';
 import type { ActiveConnection, Slot } from '../../connections/connections.js';
 import { Frames } from '../../jute/frames.js';
@@ -35,6 +37,8 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   private readonly frames = new Frames();
   private readonly out = new JuteWriter();
   private readonly openedAt = performance.now();
+  private readonly input: Reservation;
+  private readonly output: Reservation;
   private client: Client | undefined;
   private pipeline: Pipeline | undefined;
   private isSuspended = false;
@@ -51,10 +55,16 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     private readonly mayImport: boolean,
   ) {
     this.origin = originOf(socket);
+    const { requests, streams } = shared.calls.budgets;
+    this.input = requests.reserve(() => this.fail(requestBuffersFull(requests.maxBytes)));
+    this.output = streams.reserve(() => this.fail(responseBuffersFull(streams.maxBytes)));
     shared.calls.open.add(this);
     socket.setNoDelay();
     socket.on('data', (chunk: Buffer) => this.onData(chunk));
-    socket.on('drain', () => this.run());
+    socket.on('drain', () => {
+      this.output.noteProgress();
+      this.run();
+    });
     socket.on('close', () => this.onClose());
   }
 
@@ -64,10 +74,6 @@ export class Connection implements Link, OpenCall, ActiveConnection {
 
   get outstanding(): number {
     return this.pipeline?.outstanding ?? 0;
-  }
-
-  get heldBytes(): number {
-    return this.frames.heldBytes + this.out.length + this.socket.writableLength + (this.client?.watcher.bytes ?? 0);
   }
 
   /** Events that are held back do not count: it takes a request to free them. */
@@ -91,7 +97,15 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   checkRights(): void {
     this.client?.credentials.refresh();
     if (this.client?.credentials.areOutdated) this.finish();
-    else if (!this.socket.destroyed) this.client?.watcher.onRightsChanged();
+    else if (!this.socket.destroyed) this.restoreWatches();
+  }
+
+  private restoreWatches(): void {
+    try {
+      this.client?.watcher.onRightsChanged();
+    } catch (thrown) {
+      this.fail(thrown);
+    }
   }
 
   /** A write that is under way still gets its reply. */
@@ -111,6 +125,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   nextMessage(): JuteReader | undefined {
     const message = this.frames.next(this.client ? limits.zookeeperRequestBytes : handshakeBytes);
     if (!message) return undefined;
+    this.input.noteProgress();
     this.received++;
     this.shared.traffic.received++;
     return message;
@@ -155,12 +170,21 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     try {
       const isStarved = this.takeRequests();
       this.flush();
+      this.chargeBuffers();
       if (isStarved || this.frames.heldBytes < windowBytes) this.socket.resume();
       else this.socket.pause();
     } catch (thrown) {
       this.fail(thrown);
     }
   };
+
+  private chargeBuffers(): void {
+    const { socket, input } = this;
+    if (socket.destroyed) return;
+    // Without backpressure there would be no 'drain' to release it, and little is waiting.
+    this.output.resize(this.out.length + (socket.writableNeedDrain ? socket.writableLength : 0));
+    if (!input.resize(this.frames.heldBytes)) input.onEvicted();
+  }
 
   /** @returns whether it waits for more bytes */
   private takeRequests(): boolean {
@@ -200,7 +224,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     if (!message) return false;
     const handshake = readHandshake(message);
     this.shared.calls.checkServing(callPath);
-    if (!this.slot.ask(this)) throw new QuorateError('OVERLOADED', 'there is no room for more connections');
+    if (!this.slot.ask(this)) throw new QuorateError('OVERLOADED', this.slot.rejection());
     const isReady = reachLevel(this.shared).then(() => catchUp(this.shared));
     this.after(isReady, () => this.open(handshake));
     return true;
@@ -212,7 +236,8 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     this.after(openSession(shared, handshake, credentials.caller), (session) => {
       answerHandshake(out, handshake, session);
       if (!session) return this.finish();
-      this.client = { credentials, session, out, mayImport, watcher: new Watcher(shared.watches, this.tell) };
+      const watcher = new Watcher(shared.watches, shared.calls.budgets.calls.accountOf(this.socket), this.tell);
+      this.client = { credentials, session, out, mayImport, watcher };
       this.pipeline = new Pipeline(shared, this.client, this);
       this.checkRights();
     });
@@ -242,6 +267,8 @@ export class Connection implements Link, OpenCall, ActiveConnection {
 
   private onClose(): void {
     this.shared.calls.open.delete(this);
+    this.input.release();
+    this.output.release();
     this.pipeline?.cancel();
     this.client?.watcher.clear();
   }

@@ -2,9 +2,10 @@
  * Who watches which path. Events come straight from the applier and not through the hub, which may put a watcher off: here an event must be written before any
  * reply that shows its change.
  */
-import { QuorateError } from '../../base/errors.js';
+
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
+import type { MemoryAccount } from '../../connections/call-memory.js';
 import { EventType, type ZnodeEvent } from '../../model/znode.js';
 import type { Acl } from '../../model/znode-acl.js';
 import { parentOf, ROOT } from '../../model/znode-path.js';
@@ -20,20 +21,23 @@ const triggeredBy: Readonly<Record<EventType, number>> = {
   [EventType.deleted]: Watch.all,
   [EventType.childrenChanged]: Watch.children | Watch.persistent,
 };
-/** Of memory, beside its path. */
-const watchBytes = 256;
+
+/** The estimated heap of a watch. */
+function memoryOf(path: Key): number {
+  return 256 + path.length;
+}
 
 /** The watches of one connection. */
 export class Watcher {
   /** The last event that it was told of: it hears of each once, however many of its watches are concerned. */
   lastEvent = 0;
   private readonly kinds = new Map<Key, number>();
-  bytes = 0;
   private readonly postponed: (readonly [path: Key, look: (path: Key) => void])[] = [];
 
   /** @param tell gets the ACL that must let the client read */
   constructor(
     private readonly all: Watches,
+    private readonly memory: MemoryAccount,
     readonly tell: (type: EventType, path: Key, acl?: Acl) => void,
   ) {}
 
@@ -46,26 +50,21 @@ export class Watcher {
     // No such node can ever be there.
     if (path.length > limits.znodePathBytes) return;
     this.change(path, kind, 0);
-    this.checkRoom();
   }
 
   /** For a path that the client may not see before it has logged in. @throws QuorateError OVERLOADED */
   postpone(path: Key, look: (path: Key) => void): void {
+    this.memory.take(memoryOf(path));
     this.postponed.push([path, look]);
-    this.bytes += watchBytes + path.length;
-    this.checkRoom();
   }
 
   onRightsChanged(): void {
-    for (const [path, look] of this.postponed.splice(0)) {
-      this.bytes -= watchBytes + path.length;
-      look(path);
-    }
+    for (const [path, look] of this.takePostponed()) look(path);
   }
 
-  private checkRoom(): void {
-    if (this.bytes > limits.zookeeperWatchBytes)
-      throw new QuorateError('OVERLOADED', `its watches take more than ${limits.zookeeperWatchBytes} bytes`);
+  private takePostponed() {
+    for (const [path] of this.postponed) this.memory.release(memoryOf(path));
+    return this.postponed.splice(0);
   }
 
   remove(path: Key, kinds: number): void {
@@ -73,6 +72,7 @@ export class Watcher {
   }
 
   clear(): void {
+    this.takePostponed();
     for (const path of this.kinds.keys()) this.remove(path, Watch.all);
   }
 
@@ -80,9 +80,10 @@ export class Watcher {
     const before = this.kinds.get(path) ?? 0;
     const after = (before | added) & ~removed;
     if (after === before) return;
+    if (before === 0) this.memory.take(memoryOf(path));
+    else if (after === 0) this.memory.release(memoryOf(path));
     if (after === 0) this.kinds.delete(path);
     else this.kinds.set(path, after);
-    this.bytes += (Math.sign(after) - Math.sign(before)) * (watchBytes + path.length);
     this.all.byPath.set(path, this, after !== 0);
     this.all.recursive.set(path, this, (after & Watch.recursive) !== 0);
   }

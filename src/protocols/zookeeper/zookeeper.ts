@@ -2,7 +2,6 @@
 
 import type { Socket } from 'node:net';
 import { Complaints } from '../../base/complaints.js';
-import { QuorateError } from '../../base/errors.js';
 import type { Boundary } from '../../base/faults.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
@@ -70,24 +69,10 @@ export class ZooKeeper implements ZnodeListener {
     for (const connection of this.connections) connection.leave();
   }
 
-  /** Those that hold most go first. */
-  private makeRoom(): void {
-    const all = [...this.connections];
-    let excess = all.reduce((sum, { heldBytes }) => sum + heldBytes, 0) - limits.zookeeperHeldBytes;
-    if (excess <= 0) return;
-    const sentence = `all clients together hold more than ${limits.zookeeperHeldBytes} bytes, and this one the most`;
-    for (const connection of all.sort((a, b) => b.heldBytes - a.heldBytes)) {
-      excess -= connection.heldBytes;
-      connection.fail(new QuorateError('OVERLOADED', sentence));
-      if (excess <= 0) return;
-    }
-  }
-
   private check(): void {
     const now = performance.now();
     for (const connection of this.connections)
       if (!this.boundary.guard('a connection', () => connection.check(now))) connection.leave();
-    this.makeRoom();
     if (this.connections.size > 0) return;
     clearInterval(this.timer);
     this.timer = undefined;

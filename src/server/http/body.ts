@@ -1,27 +1,30 @@
 import type { IncomingMessage } from 'node:http';
+import type { BufferBudget } from '../../base/buffer-budget.js';
+import { ByteQueue } from '../../base/byte-queue.js';
 import { limits } from '../../base/limits.js';
 
-export type BodyProblem = 'too large' | 'too slow';
+/** 'no room': see requestBuffersFull(). */
+export type BodyProblem = 'too large' | 'too slow' | 'no room';
 
-/**
- * Reads a whole request body: `done` gets it, or what is wrong with it; nothing when the caller goes away before its end.
- * @param mostBytes that it may have
- */
+/** Reads a whole request body and calls `done` with it, or with the problem. `done` is not called if the caller disconnects first. */
 export function readBody(
   request: IncomingMessage,
+  budget: BufferBudget,
   done: (problem: BodyProblem | undefined, body: Buffer) => void,
-  mostBytes: number = limits.httpBodyBytes,
+  maxBytes: number = limits.httpBodyBytes,
 ): void {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
+  const body = new ByteQueue();
+  const reservation = budget.reserve(() => fail('no room'));
   const onData = (chunk: Buffer): void => {
-    bytes += chunk.length;
-    if (bytes > mostBytes) fail('too large');
-    else chunks.push(chunk);
+    const bytes = body.length + chunk.length;
+    if (bytes > maxBytes) fail('too large');
+    else if (reservation.resize(bytes)) body.push(chunk);
+    else fail('no room');
   };
   const onEnd = (): void => {
+    const whole = body.take();
     leave();
-    done(undefined, Buffer.concat(chunks, bytes));
+    done(undefined, whole);
   };
   const fail = (problem: BodyProblem): void => {
     leave();
@@ -31,6 +34,8 @@ export function readBody(
   };
   const leave = (): void => {
     clearTimeout(timer);
+    body.skip();
+    reservation.release();
     request.off('data', onData).off('end', onEnd).off('close', leave);
   };
   const timer = setTimeout(() => fail('too slow'), limits.httpBodyMs);

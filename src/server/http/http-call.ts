@@ -8,8 +8,10 @@ import type { Failure } from '../status.js';
 import { HttpCaller } from './http-caller.js';
 import type { HttpSide } from './http-side.js';
 import { type BegunAnswer, endAnswer, ReadyAnswer, socketFor } from './ready-answer.js';
+import { offHeap } from './responses.js';
 import type { Values } from './routes.js';
 import { queryOf } from './target.js';
+import { chargeResponse, isCharged } from './unread.js';
 
 export interface HttpAnswer {
   readonly status: number;
@@ -57,6 +59,10 @@ export class HttpCall extends Call<HttpAnswer> {
   }
 
   protected send(answer: HttpAnswer): void {
+    const { status, headers, body = '' } = answer;
+    const length = lengthOf(body);
+    const shared = typeof body === 'string' ? undefined : body;
+    if (!shared || !isCharged(shared)) this.reserveAnswer(length);
     this.finish();
     const { response } = this;
     // Also in place of a failure: a request has one answer.
@@ -66,15 +72,13 @@ export class HttpCall extends Call<HttpAnswer> {
     }
     if (response.headersSent || response.destroyed) return;
     if (answer instanceof ReadyAnswer && answer.writeTo(response)) return;
-    const { status, headers, body = '' } = answer;
+    chargeResponse(this.calls.budgets.responses, response, length, shared);
+    response.writeHead(status, headersOf(status, headers, length));
     if (typeof body === 'string' || body instanceof Uint8Array) {
-      response.writeHead(status, headersOf(status, headers, Buffer.byteLength(body)));
       // Head and body leave together.
-      response.end(body);
+      response.end(typeof body === 'string' ? offHeap(body) : body);
       return;
     }
-    const length = body.reduce((sum, part) => sum + part.length, 0);
-    response.writeHead(status, headersOf(status, headers, length));
     for (const part of body) response.write(part);
     response.end();
   }
@@ -85,6 +89,11 @@ export class HttpCall extends Call<HttpAnswer> {
     const asked = answer.status === 401 && { 'www-authenticate': 'Basic realm="quorate", charset="UTF-8"' };
     this.send({ ...answer, headers: { ...answer.headers, ...asked } });
   }
+}
+
+function lengthOf(body: NonNullable<HttpAnswer['body']>): number {
+  if (typeof body === 'string' || body instanceof Uint8Array) return Buffer.byteLength(body);
+  return body.reduce((sum, part) => sum + part.length, 0);
 }
 
 function headersOf(status: number, headers: HttpAnswer['headers'], length: number): Record<string, string | number> {

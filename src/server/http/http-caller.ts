@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { Metadata, OverListener, ServerCall } from '../../grpc/call.js';
+import { headBytesOf } from './request-queue.js';
 
 /** Who sent a request over HTTP/1.1, as calls see their callers. */
 export class HttpCaller implements ServerCall {
@@ -17,6 +18,10 @@ export class HttpCaller implements ServerCall {
     this.metadata = { get: (key) => request.headersDistinct[key] ?? [] };
     this.socket = request.socket;
     this.isEncrypted = request.socket instanceof TLSSocket;
+  }
+
+  get unaccountedBytes(): number {
+    return headBytesOf(this.response.req);
   }
 
   onOver(listener: OverListener): void {

@@ -1,10 +1,12 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
+import type { CallMemory } from '../../connections/call-memory.js';
 import type { Slot } from '../../connections/connections.js';
 import { SerialConnection } from '../../connections/serial-connection.js';
 import { answerPreflight, Cors, shareAnswer } from './cors.js';
 import type { PageGuard } from './page-guard.js';
+import { RequestQueue } from './request-queue.js';
 import { sendText } from './responses.js';
 import { Routes, type Values } from './routes.js';
 import { targetOf } from './target.js';
@@ -26,15 +28,19 @@ export class HttpSide {
   private readonly webSockets = new Map<string, WebSocketHandler>();
   private readonly unknown = new Map<string, (response: ServerResponse) => void>();
   private readonly connections = new WeakMap<Socket, SerialConnection>();
+  private readonly queues = new WeakMap<Socket, RequestQueue>();
   private closing = false;
   /** By prefix, what adds routes that are not there yet. */
   private readonly later = new Map<string, () => Promise<void>>();
 
-  constructor(readonly guard: PageGuard) {
+  constructor(
+    readonly guard: PageGuard,
+    private readonly memory: CallMemory,
+  ) {
     // A request that streams, such as a watch, ends when its caller wants: who reads a whole body has a bound of its own.
     const options = { headersTimeout: limits.httpHeadMs, requestTimeout: 0, keepAliveTimeout: limits.httpIdleMs };
     this.server = createServer({ ...options, IncomingMessage: upgradingIf((request) => this.takesUpgrade(request)) });
-    this.server.on('request', (request, response) => this.onRequest(request, response));
+    this.server.on('request', (request, response) => this.queues.get(request.socket)?.add(request, response));
     this.server.on('upgrade', (request, _socket, head) => this.onUpgrade(request, head));
     // Starts what enforces headersTimeout, and what knows the connections that are idle: node does so when a server begins to listen.
     this.server.emit('listening');
@@ -66,6 +72,9 @@ export class HttpSide {
   /** Serves a connection from the first byte that was not read yet. */
   accept(socket: Socket, slot: Slot): void {
     this.connections.set(socket, new SerialConnection(slot, () => void socket.destroy()));
+    const queue = new RequestQueue(this.memory.accountOf(socket), this.onRequest);
+    this.queues.set(socket, queue);
+    socket.once('close', () => queue.clear());
     // The only sign that the caller of a quiet stream is gone without a word.
     socket.setKeepAlive(true, tcpKeepAliveMs);
     this.server.emit('connection', socket);
@@ -77,13 +86,13 @@ export class HttpSide {
     this.server.close();
   }
 
-  private onRequest(request: IncomingMessage, response: ServerResponse): void {
+  private readonly onRequest = (request: IncomingMessage, response: ServerResponse): void => {
     if (this.closing) response.setHeader('connection', 'close');
     const connection = this.connections.get(request.socket);
     response.once('close', () => connection?.end());
     if (connection?.begin() === false) {
       response.setHeader('connection', 'close');
-      sendText(response, 503, 'too many connections are in use here: ask another member, or again later\n');
+      sendText(response, 503, `${connection.slot.rejection()}\n`);
       return;
     }
     const isShared = this.cors.allows(request);
@@ -95,7 +104,7 @@ export class HttpSide {
     }
     if (isShared && request.method === 'OPTIONS') answerPreflight(request, response);
     else this.dispatch(request, response);
-  }
+  };
 
   /** One that is not taken is answered, or refused, as an ordinary request. */
   private takesUpgrade(request: IncomingMessage): boolean {

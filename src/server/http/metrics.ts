@@ -45,6 +45,7 @@ function pageOf(calls: Calls, sources: MetricSources, diskBytes: number, openFil
   addMember(page, calls, diskBytes);
   page.gauge('quorate_connections', 'Connections to the client port.', connections());
   addConnections(page, all);
+  addBudgets(page, calls);
   if (credentials) addCertificates(page, credentials);
   if (snapshots) addSnapshots(page, snapshots);
   addRaft(page, calls);
@@ -93,6 +94,19 @@ function addMember(page: MetricsPage, calls: Calls, diskBytes: number): void {
   const faults = [...replica.faults.counts].map(([task, count]) => [{ task }, count] as const);
   page.counter('quorate_faults_total', 'Unexpected exceptions that an error boundary caught, by task.', faults);
   page.gauge('quorate_disk_bytes', 'Bytes of the data directory.', diskBytes);
+}
+
+function addBudgets(page: MetricsPage, { budgets: { requests, responses, streams, calls } }: Calls): void {
+  const budgets = Object.entries({
+    requestBuffers: requests,
+    responseBuffers: responses,
+    streamBuffers: streams,
+    watchMemory: calls,
+  });
+  const samples = (field: 'bytes' | 'maxBytes') =>
+    budgets.map(([limit, budget]) => [{ limit }, budget[field]] as const);
+  page.gauges('quorate_limit_bytes', 'Memory that callers may make this member hold, by limit.', samples('maxBytes'));
+  page.gauges('quorate_limit_used_bytes', 'Memory that callers make this member hold, by limit.', samples('bytes'));
 }
 
 function addConnections(page: MetricsPage, { room, size, closed }: Connections): void {

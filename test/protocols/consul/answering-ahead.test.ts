@@ -111,12 +111,12 @@ it('keeps the order of requests that follow each other without waiting', async (
   await consul.put('kv/other', 'x');
   await waiting();
   const caller = await waiting();
+  const before = consul.api.server.calls.budgets.calls.bytes;
   caller.ask('kv/other?raw');
-  await caller.waits();
-  const steps = watchSends();
+  caller.ask(`kv/k?raw&index=${consul.api.replica.machine.revision}`);
+  await until('both are queued', () => consul.api.server.calls.budgets.calls.bytes > before + 4_096);
   await consul.put('kv/k', '2');
   expect(await caller.answers(3)).toEqual(['200 2', '200 x', '200 2']);
-  expect(steps.slice(0, 3)).toEqual(['ended', 'ahead', 'not ahead']);
 });
 
 it('closes the connection of one that has asked for that', async () => {

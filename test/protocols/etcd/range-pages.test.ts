@@ -56,7 +56,7 @@ function read(
   const inTurns = (step: (machine: Machine) => boolean): void => {
     for (seen.pages = 1; !step(replica.machine); seen.pages++) between();
   };
-  readRange({ inTurns }, replica.machine, query, (result, at) => {
+  readRange({ inTurns, reserveAnswer() {} }, replica.machine, query, (result, at) => {
     Object.assign(seen, { result, at });
     return () => true;
   });

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { Frames } from '../../../src/jute/frames.js';
 import { Op } from '../../../src/jute/records.js';
@@ -86,7 +86,7 @@ test('who reads no replies is served no further until it does', async () => {
 });
 
 test('who reads no events, or watches too much, is dropped', async () => {
-  const { open, replica, warnings, address } = await startMember();
+  const { open, replica, warnings, address } = await startMember({ limits: { watchMemoryBytes: 16 << 20 } });
   const [deaf, greedy] = [await open(), await open()];
   const long = (at: number) => `/${at}`.padEnd(limits.znodePathBytes, 'a');
   await deaf.must('addWatch', '/', { mode: 1 });
@@ -105,17 +105,14 @@ test('who reads no events, or watches too much, is dropped', async () => {
   expect(await say(address, 'mntr')).toContain('zk_watch_count\t0\n');
 });
 
-test('when all together hold too much, the connection that holds most is dropped', async () => {
-  const { zookeeperHeldBytes } = limits;
-  onTestFinished(() => void Object.assign(limits, { zookeeperHeldBytes }));
-  const { open, warnings } = await startMember();
+test('watches beyond the share of a connection drop it, and no other', async () => {
+  const { open, warnings } = await startMember({ limits: { watchMemoryBytes: 24_000 } });
   const [modest, greedy] = [await open(), await open()];
   await modest.must('addWatch', '/'.padEnd(4_000, 'a'));
   await greedy.must('addWatch', '/'.padEnd(8_000, 'a'));
-  Object.assign(limits, { zookeeperHeldBytes: 10_000 });
-  await greedy.closed;
+  await expect(greedy.ask('addWatch', '/'.padEnd(8_000, 'b'))).rejects.toThrow();
   expect(await modest.code('ping')).toBe('ok');
-  expect(warnings).toEqual([expect.stringContaining('this one the most')]);
+  expect(warnings).toEqual([expect.stringContaining('limits.watchMemory')]);
 });
 
 test('four-letter words, on a port of its own', async () => {

@@ -1,9 +1,13 @@
 /** Failures as etcd's JSON gateway shows them. Bodies have the fields of etcd 3.7 and those of 3.5, which older clients read. */
+
 import { type ServerResponse, STATUS_CODES } from 'node:http';
+import { requestBuffersFull } from '../../../base/limit-errors.js';
 import { DEADLINE_EXCEEDED, FAILED_PRECONDITION, RESOURCE_EXHAUSTED } from '../../../grpc/status.js';
+import type { Budgets } from '../../../server/budgets.js';
 import type { BodyProblem } from '../../../server/http/body.js';
 import { httpStatusOf } from '../../../server/http/http-status.js';
 import { sendJson } from '../../../server/http/responses.js';
+import { etcdStatusOf } from '../errors.js';
 
 /** A gRPC code and its text. */
 export interface GatewayFailure {
@@ -27,8 +31,13 @@ export function failureMessage({ code, details }: GatewayFailure): string {
   return JSON.stringify({ error });
 }
 
-export function bodyFailure(problem: BodyProblem): GatewayFailure {
-  return problem === 'too large'
-    ? { code: RESOURCE_EXHAUSTED, details: 'etcdserver: request is too large' }
-    : { code: DEADLINE_EXCEEDED, details: 'the request did not arrive in time' };
+export function bodyFailure(problem: BodyProblem, { requests }: Budgets): GatewayFailure {
+  switch (problem) {
+    case 'too large':
+      return { code: RESOURCE_EXHAUSTED, details: 'etcdserver: request is too large' };
+    case 'too slow':
+      return { code: DEADLINE_EXCEEDED, details: 'the request did not arrive in time' };
+    case 'no room':
+      return etcdStatusOf(requestBuffersFull(requests.maxBytes));
+  }
 }

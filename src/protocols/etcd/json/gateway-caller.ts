@@ -1,10 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { BufferBudget } from '../../../base/buffer-budget.js';
 import type { Metadata, SingleCall } from '../../../grpc/call.js';
 import { parseTimeout } from '../../../grpc/head.js';
 import type { CallStatus } from '../../../grpc/status.js';
 import type { Message } from '../../../proto/schema.js';
 import { HttpCaller } from '../../../server/http/http-caller.js';
 import { sendJson } from '../../../server/http/responses.js';
+import { chargeResponse } from '../../../server/http/unread.js';
 import { sendFailure } from './failures.js';
 import { writeMessage } from './json-write.js';
 
@@ -26,13 +28,19 @@ export class SingleGatewayCall<Out extends object> extends GatewayCaller impleme
     request: IncomingMessage,
     response: ServerResponse,
     private readonly message: Message<never, Out>,
+    private readonly budget: BufferBudget,
   ) {
     super(request, response);
   }
 
   respond(failure: CallStatus | null, answer?: Buffer): void {
-    if (failure) sendFailure(this.response, failure);
-    else sendJson(this.response, 200, answer ? writeMessage(this.message, answer) : '{}');
+    if (failure) {
+      sendFailure(this.response, failure);
+      return;
+    }
+    const json = answer ? writeMessage(this.message, answer) : '{}';
+    chargeResponse(this.budget, this.response, json.length);
+    sendJson(this.response, 200, json);
   }
 }
 

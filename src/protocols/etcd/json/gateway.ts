@@ -1,12 +1,11 @@
 /** etcd's JSON gateway: the handlers of etcd's API over HTTP/1.1, and its streams over WebSocket too. */
-import type { Readable } from 'node:stream';
-import { INVALID_ARGUMENT, NOT_FOUND, UNKNOWN } from '../../../grpc/status.js';
+import { INVALID_ARGUMENT, NOT_FOUND } from '../../../grpc/status.js';
 import type { Message, Method } from '../../../proto/schema.js';
 import type { Calls } from '../../../server/calls.js';
 import type { Dialect } from '../../../server/dialect.js';
 import type { Handlers } from '../../../server/handlers.js';
 import type { HttpHandler, HttpSide } from '../../../server/http/http-side.js';
-import type { Conversation, Running } from '../../../server/message-stream.js';
+import type { Conversation, Input, Running } from '../../../server/message-stream.js';
 import { StreamingCall } from '../../../server/streaming-call.js';
 import { UnaryCall } from '../../../server/unary-call.js';
 import { otherEtcdError } from '../errors.js';
@@ -15,9 +14,9 @@ import { sendFailure } from './failures.js';
 import { SingleGatewayCall } from './gateway-caller.js';
 import { gatewayPaths, gatewayPrefixes } from './gateway-paths.js';
 import { HttpExchange, withBody } from './http-exchange.js';
+import { JsonInput } from './json-input.js';
 import { readMessage } from './json-read.js';
 import { JsonStream } from './json-stream.js';
-import { JsonTexts } from './json-texts.js';
 import { JsonError } from './json-value.js';
 
 export class JsonGateway implements Handlers {
@@ -41,10 +40,10 @@ export class JsonGateway implements Handlers {
     const { path, request, response } = method;
     const counts = calls.counts.of(method);
     this.serve(path, (httpRequest, httpResponse) => {
-      const httpCall = new SingleGatewayCall(httpRequest, httpResponse, response);
-      withBody(httpRequest, httpResponse, (text) => {
+      const httpCall = new SingleGatewayCall(httpRequest, httpResponse, response, calls.budgets.responses);
+      withBody(httpRequest, httpResponse, calls.budgets, (text) => {
         const call = new UnaryCall<Res>(calls, dialect, httpCall, path, response, counts);
-        call.serve(() => onCall(theMessage(request, text), call));
+        call.serve(() => onCall(theMessage(request, text, calls), call));
       });
     });
   }
@@ -55,8 +54,11 @@ export class JsonGateway implements Handlers {
   ): void {
     this.serveStream(method.path, (exchange) =>
       exchange.readRequest((text) => {
-        const call = this.open(exchange, method);
-        call.run(() => onCall(theMessage(method.request, text), call));
+        const call = this.open(exchange, method, exchange.input);
+        call.run(() => {
+          call.retain(text.length);
+          return onCall(theMessage(method.request, text, this.calls), call);
+        });
       }),
     );
   }
@@ -66,10 +68,16 @@ export class JsonGateway implements Handlers {
     onCall: (call: StreamingCall) => Conversation<ReqOut>,
   ): void {
     this.serveStream(method.path, (exchange) => {
-      const call = this.open(exchange, method);
+      const { budgets, limits } = this.calls;
+      const input = new JsonInput(exchange.input, budgets.requests);
+      const call = this.open(exchange, method, input);
       call.run(() => {
         const conversation = onCall(call);
-        listen(call, exchange.input, (text) => readMessage(method.request, text), conversation);
+        input.listen({
+          call,
+          onText: (text) => conversation.onMessage(readMessage(method.request, text, limits.requestElements)),
+          onHalfClose: () => conversation.onHalfClose(),
+        });
         return conversation;
       });
     });
@@ -80,62 +88,25 @@ export class JsonGateway implements Handlers {
   }
 
   private serveStream(path: string, onOpen: (exchange: Exchange) => void): void {
-    this.serve(path, (request, response) => onOpen(new HttpExchange(request, response)));
+    this.serve(path, (request, response) => onOpen(new HttpExchange(request, response, this.calls.budgets)));
     for (const httpPath of gatewayPaths(path))
       this.side.routeWebSocket(httpPath, async (request, head) => {
         const { acceptWebSocket } = await import('./web-socket-exchange.js');
-        acceptWebSocket(request, head, onOpen);
+        acceptWebSocket(request, head, this.calls.budgets, onOpen);
       });
   }
 
-  private open(exchange: Exchange, method: Method<never, object, never, object>): StreamingCall {
+  private open(exchange: Exchange, method: Method<never, object, never, object>, input: Input): StreamingCall {
     const { calls, dialect } = this;
     const stream = new JsonStream(exchange, dialect, method.response, calls.counts.of(method));
-    return new StreamingCall(calls, dialect, exchange.caller, stream, exchange.input, method.path);
+    return new StreamingCall(calls, dialect, exchange.caller, stream, input, method.path);
   }
 }
 
-/** Hands on the messages of a body as they come. One that is none ends the stream if it is the first, and what the caller has to say if it is not (etcd). */
-function listen<ReqOut extends object>(
-  call: StreamingCall,
-  body: Readable,
-  read: (text: string) => ReqOut,
-  conversation: Conversation<ReqOut>,
-): void {
-  const texts = new JsonTexts();
-  let first = true;
-  let over = false;
-
-  const halfClose = (): void => {
-    if (!over) conversation.onHalfClose();
-    over = true;
-  };
-  const onTexts = (cut: () => readonly string[]): void => {
-    if (over) return;
-    try {
-      for (const text of cut()) {
-        conversation.onMessage(read(text));
-        first = false;
-      }
-    } catch (thrown) {
-      if (!(thrown instanceof JsonError)) throw thrown;
-      if (first) throw otherEtcdError(UNKNOWN, thrown.message);
-      halfClose();
-    }
-  };
-  body.on('data', (chunk: Buffer) => call.attempt(() => onTexts(() => texts.push(chunk))));
-  body.on('end', () =>
-    call.attempt(() => {
-      onTexts(() => texts.rest());
-      halfClose();
-    }),
-  );
-}
-
 /** The one message of a body. */
-function theMessage<Out extends object>(message: Message<never, Out>, text: string): Out {
+function theMessage<Out extends object>(message: Message<never, Out>, text: string, { limits }: Calls): Out {
   try {
-    return readMessage(message, text);
+    return readMessage(message, text, limits.requestElements);
   } catch (thrown) {
     throw thrown instanceof JsonError ? otherEtcdError(INVALID_ARGUMENT, thrown.message) : thrown;
   }

@@ -1,5 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Budgets } from '../../../server/budgets.js';
 import { readBody } from '../../../server/http/body.js';
+import { chargeStream } from '../../../server/http/unread.js';
 import type { Exchange } from './exchange.js';
 import { bodyFailure, failureMessage, type GatewayFailure, sendFailure } from './failures.js';
 import { GatewayCaller } from './gateway-caller.js';
@@ -7,20 +9,24 @@ import { GatewayCaller } from './gateway-caller.js';
 /** Each answer is one line and one chunk: clients are known that take a chunk for a message, and others that take a line for one. */
 export class HttpExchange implements Exchange {
   readonly caller: GatewayCaller;
+  private readonly chargeOutput: () => void;
 
   constructor(
     readonly input: IncomingMessage,
     private readonly response: ServerResponse,
+    private readonly budgets: Budgets,
   ) {
+    this.chargeOutput = chargeStream(budgets.streams, input.socket);
     this.caller = new GatewayCaller(input, response);
   }
 
   readRequest(onText: (text: string) => void): void {
-    withBody(this.input, this.response, onText);
+    withBody(this.input, this.response, this.budgets, onText);
   }
 
   send(text: string): void {
-    this.begun().write(`${text}\n`);
+    this.begun().write(Buffer.from(`${text}\n`));
+    this.chargeOutput();
   }
 
   get waitingBytes(): number {
@@ -44,11 +50,16 @@ export class HttpExchange implements Exchange {
 }
 
 /** Hands over the whole body, or answers why there is none. */
-export function withBody(request: IncomingMessage, response: ServerResponse, onText: (text: string) => void): void {
-  readBody(request, (problem, body) => {
+export function withBody(
+  request: IncomingMessage,
+  response: ServerResponse,
+  budgets: Budgets,
+  onText: (text: string) => void,
+): void {
+  readBody(request, budgets.requests, (problem, body) => {
     if (problem === undefined) return onText(body.toString());
     // The rest of the body is still on its way.
     response.setHeader('connection', 'close');
-    sendFailure(response, bodyFailure(problem));
+    sendFailure(response, bodyFailure(problem, budgets));
   });
 }

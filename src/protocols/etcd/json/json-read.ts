@@ -1,4 +1,6 @@
 /** JSON requests to messages: the proto3 JSON mapping, read as etcd's gateway reads it. */
+import { exceedsJsonElements } from '../../../base/json-elements.js';
+import { tooManyElements } from '../../../base/limit-errors.js';
 import type { Message } from '../../../proto/schema.js';
 import { type FieldShape, type IntegerType, type MessageShape, shapeOf } from './json-shape.js';
 import { JsonError, JsonNumber, type JsonObject, type JsonValue, parseJson } from './json-value.js';
@@ -6,9 +8,14 @@ import { JsonError, JsonNumber, type JsonObject, type JsonValue, parseJson } fro
 /**
  * The message that a JSON text stands for; an empty text and null stand for an empty one. Fields go by either of their names, those that are unknown
  * are passed over, like unknown names of enums; null is the same as absent; integers come as numbers or as strings, enums by name, in any case, or by number.
- * @throws JsonError
+ * @throws JsonError; QuorateError REQUEST_TOO_LARGE
  */
-export function readMessage<In extends object, Out extends object>(message: Message<In, Out>, text: string): Out {
+export function readMessage<In extends object, Out extends object>(
+  message: Message<In, Out>,
+  text: string,
+  maxElements = Number.POSITIVE_INFINITY,
+): Out {
+  if (exceedsJsonElements(text, maxElements)) throw tooManyElements(maxElements);
   const value = parseJson(text) ?? null;
   const fields = value === null ? {} : readFields(shapeOf(message.name), value);
   return message.decode(message.encode(fields as In));
@@ -65,7 +72,9 @@ const bounds: Readonly<Record<IntegerType, readonly [bigint, bigint]>> = {
 
 /** The decimal text of an integer, which the coders take for any integer field. */
 function readInteger(type: IntegerType, given: JsonValue): string | number {
-  // A string holds the number in text.
+  // A string holds the number in text. A list or object in there has not been counted, so it is not parsed.
+  const bracket = typeof given === 'string' ? /^\s*([[{])/.exec(given)?.[1] : undefined;
+  if (bracket) throw mismatch(bracket === '[' ? [] : new Map(), type);
   const number = typeof given === 'string' ? parseJson(given) : given;
   if (number === undefined) throw new JsonError('unexpected end of JSON input');
   if (!(number instanceof JsonNumber)) throw mismatch(number, type);

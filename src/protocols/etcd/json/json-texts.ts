@@ -1,42 +1,49 @@
+import { ByteQueue } from '../../../base/byte-queue.js';
 import { limits } from '../../../base/limits.js';
 import { JsonError } from './json-value.js';
 
-const noBytes = Buffer.alloc(0);
-
 /** Cuts a stream of bytes into the objects that follow one another in it, each as the text of one JSON value. */
 export class JsonTexts {
-  private pending: Buffer = noBytes;
+  private readonly pending = new ByteQueue();
   private scanned = 0;
   private depth = 0;
   private inString = false;
   private escaped = false;
 
+  /** Received, and not taken yet. */
+  get bytes(): number {
+    return this.pending.length;
+  }
+
+  push(chunk: Buffer): void {
+    this.pending.push(chunk);
+  }
+
   /**
-   * The values that are whole with this chunk. What does not begin as an object comes as it is, for the parser to refuse.
+   * The next value, if it is complete. What does not begin as an object comes as it is, for the parser to refuse.
    * @throws JsonError for one that is too large
    */
-  push(chunk: Buffer): string[] {
-    this.pending = this.pending.length === 0 ? chunk : Buffer.concat([this.pending, chunk]);
-    const texts: string[] = [];
-    while (this.scanned < this.pending.length) {
-      const byte = this.pending[this.scanned++] as number;
-      if (this.endsValue(byte)) texts.push(this.take());
-    }
-    if (this.pending.length > limits.httpBodyBytes) throw new JsonError('the message is too large');
-    return texts;
+  next(): string | undefined {
+    const { memory, start, length } = this.pending;
+    const end = Math.min(length, limits.httpBodyBytes);
+    while (this.scanned < end) if (this.endsValue(memory[start + this.scanned++] ?? 0)) return this.take(this.scanned);
+    if (length > end) throw new JsonError('the message is too large');
+    return undefined;
   }
 
-  /** What is left over when the stream has ended; nothing if it is white space. */
-  rest(): string[] {
-    const text = this.take().trim();
-    return text === '' ? [] : [text];
+  /** What is left over when the stream has ended; undefined if it is white space. */
+  rest(): string | undefined {
+    return this.take(this.bytes).trim() || undefined;
   }
 
-  private take(): string {
-    const text = this.pending.toString('utf8', 0, this.scanned);
-    this.pending = this.pending.subarray(this.scanned);
+  clear(): void {
+    this.pending.skip();
     this.scanned = 0;
-    return text;
+  }
+
+  private take(bytes: number): string {
+    this.scanned = 0;
+    return this.pending.take(bytes).toString();
   }
 
   private endsValue(byte: number): boolean {

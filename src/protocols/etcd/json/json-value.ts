@@ -1,4 +1,5 @@
 /** JSON texts as values that lose nothing: a number keeps its digits, since 64-bit numbers may come bare. */
+import { closingQuote } from '../../../base/json-elements.js';
 import { limits } from '../../../base/limits.js';
 
 /** A number as it was written. */
@@ -89,24 +90,14 @@ class JsonReader {
 
   private string(): string {
     const start = this.at;
-    let end = start;
-    do {
-      end = this.text.indexOf('"', end + 1);
-      if (end < 0) throw new JsonError('unexpected EOF');
-    } while (this.escaped(start, end));
+    const end = closingQuote(this.text, start);
+    if (end === this.text.length) throw new JsonError('unexpected EOF');
     this.at = end + 1;
     try {
       return JSON.parse(this.text.slice(start, this.at)) as string;
     } catch {
       throw new JsonError('invalid character in string literal');
     }
-  }
-
-  /** Whether an odd number of backslashes stands before. */
-  private escaped(start: number, quote: number): boolean {
-    let first = quote;
-    while (first - 1 > start && this.text[first - 1] === '\\') first--;
-    return (quote - first) % 2 === 1;
   }
 
   private number(): JsonNumber {

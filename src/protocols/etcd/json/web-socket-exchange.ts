@@ -1,45 +1,93 @@
 /** Streams of the gateway over WebSocket, each message a text. Loaded with the first one. */
+
 import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws';
 import { limits } from '../../../base/limits.js';
 import type { ServerCall } from '../../../grpc/call.js';
+import type { Budgets } from '../../../server/budgets.js';
+import { headBytesOf } from '../../../server/http/request-queue.js';
+import { chargeStream } from '../../../server/http/unread.js';
 import type { Exchange } from './exchange.js';
 import { bodyFailure, failureMessage, type GatewayFailure } from './failures.js';
 import { metadataOf } from './gateway-caller.js';
 
 const NORMAL_CLOSURE = 1000;
+/** Of a masked ping or pong (RFC 6455 §5.2). */
+const controlHeaderBytes = 6;
 
 const server = new WebSocketServer({
   noServer: true,
   clientTracking: false,
   autoPong: false,
+  // Each is an object on the heap. A message of the largest size fits into this many TCP segments.
+  maxBufferedChunks: 8_192,
+  maxFragments: 8_192,
   maxPayload: limits.httpBodyBytes,
   handleProtocols: (offered) => offered.has('Bearer') && 'Bearer',
 });
 
 /** Answers the handshake; a wrong one is refused, and there is no exchange. */
-export function acceptWebSocket(request: IncomingMessage, head: Buffer, onOpen: (exchange: Exchange) => void): void {
-  server.handleUpgrade(request, request.socket, head, (webSocket) => onOpen(new WebSocketExchange(request, webSocket)));
+export function acceptWebSocket(
+  request: IncomingMessage,
+  head: Buffer,
+  budgets: Budgets,
+  onOpen: (exchange: Exchange) => void,
+): void {
+  server.handleUpgrade(request, request.socket, head, (webSocket) =>
+    onOpen(new WebSocketExchange(request, webSocket, budgets)),
+  );
 }
 
 class WebSocketExchange implements Exchange {
   readonly caller: ServerCall;
   readonly input: Readable;
+  private readonly chargeOutput: () => void;
 
   constructor(
     request: IncomingMessage,
     private readonly webSocket: WebSocket,
+    private readonly budgets: Budgets,
   ) {
+    this.chargeOutput = chargeStream(budgets.streams, request.socket);
     this.caller = callerOf(request, webSocket);
     // After a wrong or too large frame ws closes, with a code that says why.
     this.input = createWebSocketStream(webSocket).on('error', () => {});
     answerPings(webSocket);
+    this.chargeInput(request.socket);
+  }
+
+  /** ws buffers a message until it is complete and does not report how much it has, so this counts what the socket has delivered since the last one. */
+  private chargeInput(socket: Socket): void {
+    const { webSocket, budgets } = this;
+    let bytes = 0;
+    const drop = (): void => {
+      this.send(failureMessage(bodyFailure('no room', budgets)));
+      // A closing handshake would keep the buffers until the stalled caller answers.
+      webSocket.terminate();
+    };
+    const reservation = budgets.requests.reserve(drop);
+    socket.prependListener('data', (chunk: Buffer) => {
+      bytes += chunk.length;
+    });
+    socket.on('data', () => {
+      if (!socket.destroyed && !reservation.resize(bytes)) drop();
+    });
+    socket.on('close', () => reservation.release());
+    webSocket.on('message', () => {
+      bytes = 0;
+      reservation.release();
+    });
+    const onControlFrame = (payload: Buffer): void => {
+      bytes = Math.max(0, bytes - payload.length - controlHeaderBytes);
+    };
+    webSocket.on('ping', onControlFrame).on('pong', onControlFrame);
   }
 
   readRequest(onText: (text: string) => void): void {
-    const timer = setTimeout(() => this.end(bodyFailure('too slow')), limits.httpBodyMs);
+    const timer = setTimeout(() => this.end(bodyFailure('too slow', this.budgets)), limits.httpBodyMs);
     this.webSocket.once('close', () => clearTimeout(timer));
     this.webSocket.once('message', (data) => {
       clearTimeout(timer);
@@ -49,7 +97,8 @@ class WebSocketExchange implements Exchange {
   }
 
   send(text: string): void {
-    this.webSocket.send(text);
+    this.webSocket.send(Buffer.from(text), { binary: false });
+    this.chargeOutput();
   }
 
   get waitingBytes(): number {
@@ -90,6 +139,7 @@ function callerOf(request: IncomingMessage, webSocket: WebSocket): ServerCall {
     metadata: { get: (key) => (key === 'authorization' && token ? [token] : metadataOf(request, key)) },
     deadline: Number.POSITIVE_INFINITY,
     socket,
+    unaccountedBytes: headBytesOf(request),
     isEncrypted: socket instanceof TLSSocket,
     onOver: (listener) => void webSocket.once('close', () => listener.onOver()),
   };

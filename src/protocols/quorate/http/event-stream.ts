@@ -1,7 +1,9 @@
 /** Server-sent events on the wire (HTML standard, §9.2). */
+
 import type { Events } from '../../../api/events.js';
 import type { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
+import { chargeStream } from '../../../server/http/unread.js';
 import type { ClosableStream } from '../../../server/streaming-call.js';
 import { type JsonCaller, privateHeaders } from './json-caller.js';
 
@@ -14,8 +16,11 @@ const reconnectMs = 1_000;
 
 export class EventStream implements ClosableStream {
   private isOver = false;
+  private readonly chargeOutput: () => void;
 
-  constructor(private readonly caller: JsonCaller) {}
+  constructor(private readonly caller: JsonCaller) {
+    this.chargeOutput = chargeStream(caller.calls.budgets.streams, caller.socket);
+  }
 
   write(events: Buffer): boolean {
     if (this.isOver) return false;
@@ -30,7 +35,9 @@ export class EventStream implements ClosableStream {
     }
     // What waited before counts: one large event does not make a reader slow.
     const hadRoom = response.writableLength < limits.watchQueueBytes;
-    return response.write(events) || hadRoom;
+    const hasRoom = response.write(events);
+    this.chargeOutput();
+    return hasRoom || hadRoom;
   }
 
   onDrain(callback: () => void): void {

@@ -3,7 +3,9 @@
 import type { IncomingMessage } from 'node:http';
 import * as z from 'zod';
 import { type Input, type Route, type RouteName, routes } from '../../../api/routes.js';
+import type { BufferBudget } from '../../../base/buffer-budget.js';
 import { QuorateError } from '../../../base/errors.js';
+import { requestBuffersFull } from '../../../base/limit-errors.js';
 import { limits } from '../../../base/limits.js';
 import { readPeopleText } from '../../../base/people-text.js';
 import { shown } from '../../../model/validate.js';
@@ -17,9 +19,10 @@ export async function readInput<Name extends RouteName>(
   name: Name,
   request: IncomingMessage,
   values: Values,
+  budget: BufferBudget,
 ): Promise<Input<Name>> {
   const { input }: Route = routes[name];
-  const given = request.method === 'GET' ? fromQuery(queryOf(request), input) : await fromBody(request, input);
+  const given = request.method === 'GET' ? fromQuery(queryOf(request), input) : await fromBody(request, input, budget);
   const { data, error } = input.safeParse(given, { error: wordsFor });
   const issue = error?.issues[0];
   if (!issue) return { ...data, ...values } as Input<Name>;
@@ -57,12 +60,12 @@ function fromQuery(query: URLSearchParams, { shape }: z.ZodObject): unknown {
   return Object.fromEntries([...new Map(query)].map(([name, text]) => [name, typed(name, text)]));
 }
 
-async function fromBody(request: IncomingMessage, { shape }: z.ZodObject): Promise<unknown> {
+async function fromBody(request: IncomingMessage, { shape }: z.ZodObject, budget: BufferBudget): Promise<unknown> {
   // A condition that was put there must not be passed over.
   if (queryOf(request).size > 0)
     throw new QuorateError('INVALID_FIELD', `a ${request.method} takes its fields as a JSON body, not in the query`);
   const { text, problem } = readPeopleText(
-    await bodyOf(request, 'value' in shape ? limits.httpBodyBytes : limits.jsonBodyBytes),
+    await bodyOf(request, budget, 'value' in shape ? limits.httpBodyBytes : limits.jsonBodyBytes),
   );
   if (problem) throw new QuorateError('INVALID_FIELD', `the body ${problem}`);
   if (text.trim() === '') return {};
@@ -83,14 +86,15 @@ function structureLength(text: string): number {
   return length;
 }
 
-function bodyOf(request: IncomingMessage, mostBytes: number): Promise<Buffer> {
+function bodyOf(request: IncomingMessage, budget: BufferBudget, mostBytes: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const done = (problem: BodyProblem | undefined, body: Buffer): void => {
       if (problem === undefined) resolve(body);
       else if (problem === 'too large') reject(tooLarge(`${mostBytes} bytes`));
+      else if (problem === 'no room') reject(requestBuffersFull(budget.maxBytes));
       else reject(new QuorateError('CANCELLED', 'the body came too slowly'));
     };
-    readBody(request, done, mostBytes);
+    readBody(request, budget, done, mostBytes);
   });
 }
 

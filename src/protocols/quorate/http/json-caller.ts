@@ -3,11 +3,12 @@ import { QuorateError, reasons } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { Metadata, SingleCall } from '../../../grpc/call.js';
 import type { CallStatus } from '../../../grpc/status.js';
-import type { Replica } from '../../../replica/types.js';
+import type { Calls } from '../../../server/calls.js';
 import type { Dialect } from '../../../server/dialect.js';
 import type { HttpAnswer } from '../../../server/http/http-call.js';
 import { HttpCaller } from '../../../server/http/http-caller.js';
 import { httpStatusOf } from '../../../server/http/http-status.js';
+import { chargeResponse } from '../../../server/http/unread.js';
 import type { Failure } from '../../../server/status.js';
 import { SessionCookie } from './session-cookie.js';
 
@@ -42,10 +43,10 @@ export class JsonCaller extends HttpCaller implements SingleCall {
   constructor(
     private readonly request: IncomingMessage,
     override readonly response: ServerResponse,
-    replica: Pick<Replica, 'machine'>,
+    readonly calls: Pick<Calls, 'replica' | 'budgets'>,
   ) {
     super(request, response);
-    this.cookie = new SessionCookie(request, response, () => replica.machine.auth.signingKey);
+    this.cookie = new SessionCookie(request, response, () => calls.replica.machine.auth.signingKey);
     this.metadata = {
       get: (key) => request.headersDistinct[key] ?? (key === 'authorization' ? this.cookie.sessions : []),
     };
@@ -70,6 +71,7 @@ export class JsonCaller extends HttpCaller implements SingleCall {
     const body = failure?.details ?? answer ?? '';
     // Asked for Basic, a browser would put a prompt of its own over the console.
     if (status === 401) response.setHeader('www-authenticate', 'Bearer realm="quorate"');
+    chargeResponse(this.calls.budgets.responses, response, body.length);
     response.writeHead(status, {
       ...privateHeaders,
       'content-type': 'application/json',

@@ -66,7 +66,7 @@ function bind<Name extends RouteName>(side: HttpSide, calls: Calls, name: Name, 
     return;
   }
   const serve = async (request: IncomingMessage, response: ServerResponse, values: Values): Promise<void> => {
-    const caller = new JsonCaller(request, response, calls.replica);
+    const caller = new JsonCaller(request, response, calls);
     try {
       if (side.guard.isLinkedFromElsewhere(request))
         throw new QuorateError(
@@ -74,7 +74,10 @@ function bind<Name extends RouteName>(side: HttpSide, calls: Calls, name: Name, 
           'a web page of another site may link to the console, not to its API',
         );
       caller.checkIntent();
-      handler({ calls, caller, path, input: await readInput(name, request, values) }, encodeJson);
+      handler(
+        { calls, caller, path, input: await readInput(name, request, values, calls.budgets.requests) },
+        encodeJson,
+      );
     } catch (thrown) {
       caller.refuse(calls.errorOf(thrown, path));
     }

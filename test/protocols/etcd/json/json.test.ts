@@ -211,22 +211,26 @@ describe('a stream of messages', () => {
     for (const size of [1, 2, 7, bytes.length]) {
       const texts = new JsonTexts();
       const found: string[] = [];
-      for (let at = 0; at < bytes.length; at += size) found.push(...texts.push(bytes.subarray(at, at + size)));
+      for (let at = 0; at < bytes.length; at += size) {
+        texts.push(bytes.subarray(at, at + size));
+        for (let text = texts.next(); text !== undefined; text = texts.next()) found.push(text);
+      }
       expect(found.map((text) => text.trim())).toEqual(whole);
-      expect(texts.rest()).toEqual([]);
+      expect(texts.rest()).toBeUndefined();
     }
     expect(readMessage(WatchRequest, whole[3] ?? '')).toMatchObject({ cancel_request: { watch_id: '1' } });
   });
 
   test('shows what is left over at its end', () => {
     const texts = new JsonTexts();
-    expect(texts.push(Buffer.from('{} {bad'))).toEqual(['{}']);
-    expect(texts.rest()).toEqual(['{bad']);
+    texts.push(Buffer.from('{} {bad'));
+    expect([texts.next(), texts.next(), texts.rest()]).toEqual(['{}', undefined, '{bad']);
   });
 
   test('may not have a message without end', () => {
     const texts = new JsonTexts();
     texts.push(Buffer.from('{"a":"'));
-    expect(() => texts.push(Buffer.alloc(limits.httpBodyBytes, 'a'))).toThrow(JsonError);
+    texts.push(Buffer.alloc(limits.httpBodyBytes, 'a'));
+    expect(() => texts.next()).toThrow(JsonError);
   });
 });

@@ -1,0 +1,107 @@
+/**
+ * A limit on the bytes that wait in buffers for slow peers. When it is exceeded, the buffers that have made no progress for longest are evicted, so stalled
+ * transfers cannot lock out healthy ones.
+ */
+
+/** A small buffer is not rejected while a large one can be evicted for it. */
+export const smallBufferBytes = 64 * 1024;
+
+/** One buffer's share of a budget. It takes no room, and needs no release, while its size is 0. */
+export class Reservation {
+  bytes = 0;
+  progressAt = 0;
+  /** An intrusive list: most reservations last microseconds, and a Set would keep them alive (see StreamTable). */
+  older: Reservation | undefined;
+  newer: Reservation | undefined;
+
+  constructor(
+    private readonly budget: BufferBudget,
+    readonly onEvicted: () => void,
+  ) {}
+
+  /** @returns false if it grew and the budget is exceeded. The bytes are counted either way. */
+  resize(bytes: number): boolean {
+    return this.budget.resize(this, bytes);
+  }
+
+  /** Moves it to the end of the eviction order. */
+  noteProgress(): void {
+    if (this.bytes > 0) this.budget.moveToEnd(this);
+  }
+
+  release(): void {
+    this.resize(0);
+  }
+}
+
+export class BufferBudget {
+  bytes = 0;
+  private oldest: Reservation | undefined;
+  private newest: Reservation | undefined;
+
+  /**
+   * @param stalledMs how long a buffer is safe from eviction after its last progress
+   * @param favorsSmall small buffers also evict those that have not stalled
+   */
+  constructor(
+    readonly maxBytes: number,
+    private readonly stalledMs: number,
+    private readonly favorsSmall = false,
+    private readonly now = () => performance.now(),
+  ) {}
+
+  /** @param onEvicted must drop the buffer; its reservation is already released */
+  reserve(onEvicted: () => void): Reservation {
+    return new Reservation(this, onEvicted);
+  }
+
+  /** Evicts stalled buffers while the budget is exceeded. @returns whether it is kept now */
+  makeRoom(): boolean {
+    return this.evict(undefined, this.stalledMs);
+  }
+
+  /** See Reservation.resize. */
+  resize(reservation: Reservation, bytes: number): boolean {
+    const before = reservation.bytes;
+    if (bytes === before) return true;
+    if (before === 0) this.append(reservation);
+    else if (bytes === 0) this.unlink(reservation);
+    reservation.bytes = bytes;
+    this.bytes += bytes - before;
+    if (bytes < before) return true;
+    return this.evict(reservation, this.favorsSmall && bytes <= smallBufferBytes ? 0 : this.stalledMs);
+  }
+
+  moveToEnd(reservation: Reservation): void {
+    this.unlink(reservation);
+    this.append(reservation);
+  }
+
+  private evict(spared: Reservation | undefined, stalledMs: number): boolean {
+    while (this.bytes > this.maxBytes) {
+      const victim = this.oldest === spared ? spared?.newer : this.oldest;
+      if (!victim || this.now() - victim.progressAt < stalledMs) return false;
+      victim.release();
+      victim.onEvicted();
+    }
+    return true;
+  }
+
+  private append(reservation: Reservation): void {
+    reservation.progressAt = this.now();
+    reservation.older = this.newest;
+    if (this.newest) this.newest.newer = reservation;
+    else this.oldest = reservation;
+    this.newest = reservation;
+  }
+
+  private unlink(reservation: Reservation): void {
+    const { older, newer } = reservation;
+    if (older) older.newer = newer;
+    else this.oldest = newer;
+    if (newer) newer.older = older;
+    else this.newest = older;
+    reservation.older = undefined;
+    reservation.newer = undefined;
+  }
+}

@@ -1,0 +1,108 @@
+import type { Readable } from 'node:stream';
+import type { BufferBudget, Reservation } from '../../../base/buffer-budget.js';
+import { requestBuffersFull } from '../../../base/limit-errors.js';
+import { UNKNOWN } from '../../../grpc/status.js';
+import type { Input } from '../../../server/message-stream.js';
+import type { StreamingCall } from '../../../server/streaming-call.js';
+import { otherEtcdError } from '../errors.js';
+import { JsonTexts } from './json-texts.js';
+import { JsonError } from './json-value.js';
+
+/** Then other callers get their turn: one WebSocket frame can hold a million messages. */
+const sliceMs = 4;
+
+interface Listener {
+  readonly call: StreamingCall;
+  /** @throws JsonError */
+  onText(text: string): void;
+  onHalfClose(): void;
+}
+
+/** The requests of a JSON stream, handed over one at a time and only while the call is not paused. */
+export class JsonInput implements Input {
+  private readonly texts = new JsonTexts();
+  private readonly reservation: Reservation;
+  private listener: Listener | undefined;
+  private isPaused = false;
+  private isReading = false;
+  private isFirst = true;
+  private hasEnded = false;
+  private isClosed = false;
+
+  constructor(
+    private readonly body: Readable,
+    private readonly budget: BufferBudget,
+  ) {
+    this.reservation = budget.reserve(() => this.onNoRoom());
+  }
+
+  /** An invalid message ends the stream if it is the first, and otherwise only the caller's half of it, as in etcd. */
+  listen(listener: Listener): void {
+    this.listener = listener;
+    this.body.on('data', (chunk: Buffer) => {
+      if (this.isClosed) return;
+      this.texts.push(chunk);
+      this.read();
+    });
+    this.body.on('end', () => {
+      this.hasEnded = true;
+      this.read();
+    });
+  }
+
+  pause(): void {
+    this.isPaused = true;
+    this.body.pause();
+  }
+
+  resume(): void {
+    if (!this.isPaused) return;
+    this.isPaused = false;
+    this.body.resume();
+    this.read();
+  }
+
+  /** Discards what has come and what is still to come. */
+  close(): void {
+    this.isClosed = true;
+    this.texts.clear();
+    this.reservation.release();
+  }
+
+  private read(): void {
+    const { listener } = this;
+    if (!listener || this.isReading) return;
+    this.isReading = true;
+    listener.call.attempt(() => this.deliver(listener));
+    this.isReading = false;
+    if (!this.reservation.resize(this.texts.bytes)) this.onNoRoom();
+  }
+
+  private deliver({ call, onText, onHalfClose }: Listener): void {
+    const sliceEnd = performance.now() + sliceMs;
+    try {
+      while (!this.isPaused && !this.isClosed) {
+        const text = this.texts.next() ?? (this.hasEnded ? this.texts.rest() : undefined);
+        if (text === undefined) {
+          if (this.hasEnded) break;
+          return;
+        }
+        this.reservation.noteProgress();
+        onText(text);
+        this.isFirst = false;
+        if (performance.now() > sliceEnd) call.after(new Promise(setImmediate), () => {});
+      }
+      if (this.isPaused || this.isClosed) return;
+    } catch (thrown) {
+      if (!(thrown instanceof JsonError)) throw thrown;
+      if (this.isFirst) throw otherEtcdError(UNKNOWN, thrown.message);
+    }
+    this.close();
+    onHalfClose();
+  }
+
+  private onNoRoom(): void {
+    this.close();
+    this.listener?.call.fail(requestBuffersFull(this.budget.maxBytes));
+  }
+}
