@@ -2,7 +2,7 @@
  * `quorate cluster restart` under load: from the released version to this one, back, forth again with the level raised, and a plain restart. Fails when a call
  * fails or a watch misses something.
  *
- *   npm run bench:rolling -- [--rate 500]
+ *   npm run bench:rolling -- [--rate 500] [--from 0.1.0]
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,21 +13,18 @@ import { parseArgs } from 'node:util';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { packageVersion } from '../../src/base/package.js';
 import type { Restarted } from '../../src/cli/rolling/restart.js';
-import { MixedCluster } from '../../test/compat/mixed-cluster.js';
+import { MixedCluster, membersOnFreePorts } from '../../test/compat/mixed-cluster.js';
 import { killAll, run } from '../../test/compat/processes.js';
-import { installVersions, type Version } from '../../test/compat/versions.js';
-import { freePorts } from '../../test/support/ports.js';
+import { releaseOf } from '../../test/compat/releases.js';
+import { installCheckout, installRelease, type Version } from '../../test/compat/versions.js';
 import { SteadyLoad } from './load.js';
 
-const { values } = parseArgs({ options: { rate: { type: 'string', default: '500' } } });
+const { values } = parseArgs({
+  options: { rate: { type: 'string', default: '500' }, from: { type: 'string', default: '0.1.0' } },
+});
 const work = mkdtempSync(path.join(tmpdir(), 'quorate-rolling-'));
-const versions = await installVersions(work);
-const ports = await freePorts(6);
-const members = ['n1', 'n2', 'n3'].map((name, i) => ({
-  name,
-  client: `127.0.0.1:${ports[i]}`,
-  peer: `127.0.0.1:${ports[3 + i]}`,
-}));
+const versions = await installRelease(work, releaseOf(values.from), await installCheckout(work));
+const members = await membersOnFreePorts();
 const cluster = new MixedCluster(versions, path.join(work, 'rolling'), members);
 /** What a member runs after its next start. Undefined: the run is over. */
 let installed: Version | undefined = 'old';
@@ -38,8 +35,8 @@ try {
   for (const { name } of members) supervise(name);
   await quorate('cluster', 'wait', '--timeout', '1m');
   await underLoad('nothing, for comparison', () => pause(5_000));
-  await underLoad('upgrade from 0.1.0', () => rollTo('new'));
-  await underLoad('back to 0.1.0', () => rollTo('old'));
+  await underLoad(`upgrade from ${values.from}`, () => rollTo('new'));
+  await underLoad(`back to ${values.from}`, () => rollTo('old'));
   await underLoad('upgrade, and raise the level', async () => {
     await rollTo('new');
     assert.deepEqual(JSON.parse(await quorate('cluster', 'upgrade')), { level: KNOWN_LEVEL });
@@ -68,7 +65,7 @@ async function rollTo(version: Version): Promise<void> {
   const { restarted }: { restarted: Restarted[] } = JSON.parse(answer);
   assert.deepEqual(
     restarted.map((member) => member.version),
-    members.map(() => (version === 'old' ? '0.1.0' : packageVersion())),
+    members.map(() => (version === 'old' ? values.from : packageVersion())),
   );
 }
 

@@ -29,6 +29,12 @@ export function differenceOf(actual: unknown, expected: unknown, at = ''): strin
   return isDeepStrictEqual(actual, expected) ? undefined : `${name} is ${short(actual)}, not ${short(expected)}`;
 }
 
+/** Throws the first difference, if there is one. */
+export function expectContains(actual: unknown, expected: unknown): void {
+  const difference = differenceOf(actual, expected);
+  if (difference !== undefined) throw new Error(difference);
+}
+
 function firstOf<Item>(
   items: readonly Item[],
   find: (item: Item, index: number) => string | undefined,
@@ -48,7 +54,7 @@ function isAnyOfType(value: unknown): value is AnyOfType {
   return isRecord(value) && typeof value.$type === 'string';
 }
 
-function typeOf(value: unknown): string {
+export function typeOf(value: unknown): string {
   if (value === null) return 'null';
   return Array.isArray(value) ? 'array' : typeof value;
 }

@@ -6,7 +6,7 @@ export interface Play {
   readonly checks: Checks;
   /** Only what finds most for its time. */
   readonly short: boolean;
-  /** Members of this version have certificates; programs of c747e0b, which knows none, are let in from loopback. */
+  /** Members of this version have certificates; programs without any are let in from loopback. */
   readonly tls: boolean;
 }
 

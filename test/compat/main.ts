@@ -1,7 +1,7 @@
 /**
- * Checks that this checkout keeps what c747e0b offered (README.md beside this file). Exits with 1 when a check fails.
+ * Checks that this checkout keeps what each release offered (README.md beside this file). Exits with 1 when a check fails.
  *
- *   npm run verify:compat -- [client] [cli] [protocol] [data] [rolling] [--short] [--tls] [--verbose] [--keep] [--report FILE]
+ *   npm run verify:compat -- [GROUP…] [--release VERSION] [--short] [--tls] [--verbose] [--keep] [--report FILE]
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,15 +12,36 @@ import type { Group } from './group.js';
 import { cli } from './groups/cli.js';
 import { client } from './groups/client.js';
 import { data } from './groups/data.js';
-import { protocol } from './groups/protocol.js';
+import { publicInterface } from './groups/interface.js';
+import { protocol, protoFilesStay } from './groups/protocol.js';
 import { rolling } from './groups/rolling.js';
+import { state } from './groups/state.js';
 import { takeRecordedPorts } from './ports.js';
 import { killAll } from './processes.js';
-import { installVersions } from './versions.js';
+import { settingsFiles } from './protocol/settings-files.js';
+import { type Release, releaseOf, releases } from './releases.js';
+import { installCheckout, installRelease, type Versions } from './versions.js';
 
-const groups: Readonly<Record<string, Group>> = { rolling, data, protocol, client, cli };
-/** What the short form plays; each of them leaves out what takes long. */
-const shortGroups = ['rolling', 'data', 'protocol'];
+interface Entry {
+  readonly play: Group;
+  /** Which releases it checks: see Release.isRecorded. All by default. */
+  readonly only?: 'recorded' | 'live';
+  /** Which of those it checks in the short form. All by default. */
+  readonly short?: 'newest' | 'none';
+}
+
+/** The longest first, so that the workers finish together. */
+const groups: Readonly<Record<string, Entry>> = {
+  rolling: { play: rolling },
+  state: { play: state, only: 'live' },
+  interface: { play: publicInterface, only: 'live' },
+  client: { play: client, short: 'newest' },
+  cli: { play: cli, only: 'recorded', short: 'none' },
+  data: { play: data, only: 'recorded' },
+  protocol: { play: protocol, only: 'recorded' },
+  settings: { play: settingsFiles },
+  proto: { play: protoFilesStay },
+};
 /** As many at once as there are processors in CI. */
 const atOnce = 2;
 
@@ -31,6 +52,7 @@ const { values, positionals } = parseArgs({
     tls: { type: 'boolean', default: false },
     verbose: { type: 'boolean', default: false },
     keep: { type: 'boolean', default: false },
+    release: { type: 'string' },
     report: { type: 'string' },
   },
 });
@@ -41,6 +63,7 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 
+const chosen = values.release === undefined ? releases : [releaseOf(values.release)];
 const count: Count = { passed: 0, failed: 0 };
 const work = mkdtempSync(path.join(tmpdir(), 'quorate-compat-'));
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
@@ -50,7 +73,7 @@ process.env.NO_COLOR = '1';
 
 const ports = await takeRecordedPorts();
 try {
-  await play(positionals.length > 0 ? positionals : values.short ? shortGroups : Object.keys(groups));
+  await play(positionals.length > 0 ? positionals : Object.keys(groups));
 } finally {
   await end();
   ports.close();
@@ -61,15 +84,25 @@ if (values.report !== undefined) writeFileSync(values.report, JSON.stringify(cou
 process.exit(count.failed > 0 || count.passed === 0 ? 1 : 0);
 
 async function play(names: readonly string[]): Promise<void> {
-  const versions = await checksOf('setup').check('both versions are installed', () => installVersions(work));
-  if (!versions) return;
-  const left = [...names];
+  const checkout = await checksOf('setup').check('this checkout is installed', () => installCheckout(work));
+  if (!checkout) return;
+  const pairs: Versions[] = [];
+  for (const release of chosen.toReversed())
+    await checksOf('setup').check(`${release.version} is installed`, async () => {
+      pairs.push(await installRelease(work, release, checkout));
+    });
+  const left = Object.entries(groups)
+    .filter(([name]) => names.includes(name))
+    .flatMap(([name, entry]) =>
+      pairs.filter(({ release }) => applies(entry, release)).map((versions) => ({ name, entry, versions })),
+    );
   const worker = async () => {
-    for (let name = left.shift(); name !== undefined; name = left.shift()) {
-      const checks = checksOf(name);
+    for (let next = left.shift(); next !== undefined; next = left.shift()) {
+      const { name, entry, versions } = next;
+      const checks = checksOf(`${versions.release.version} ${name}`);
       const begin = performance.now();
       try {
-        await groups[name]?.({ versions, checks, short: values.short, tls: values.tls });
+        await entry.play({ versions, checks, short: values.short, tls: values.tls });
       } catch (error) {
         checks.fail('the rest of the group was not played', error);
       }
@@ -77,6 +110,11 @@ async function play(names: readonly string[]): Promise<void> {
     }
   };
   await Promise.all(Array.from({ length: atOnce }, worker));
+}
+
+function applies({ only, short }: Entry, release: Release): boolean {
+  if (only === (release.isRecorded ? 'live' : 'recorded')) return false;
+  return !values.short || short === undefined || (short === 'newest' && release === releases.at(-1));
 }
 
 function checksOf(group: string): Checks {

@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { eventually, expectEqual } from './checks.js';
+import { otherPorts } from './ports.js';
 import { hasEnded, launch, stop } from './processes.js';
 import { Raw } from './raw.js';
 import type { Version, Versions } from './versions.js';
@@ -22,6 +23,16 @@ export function memberAt(name: string, port: number): MemberSettings {
 /** Members n1, n2, … on neighbouring ports. */
 export function membersAt(port: number, count = 3): MemberSettings[] {
   return Array.from({ length: count }, (_, i) => memberAt(`n${i + 1}`, port + i));
+}
+
+/** Members n1, n2, … for checks that depend on no recorded address. */
+export async function membersOnFreePorts(count = 3): Promise<MemberSettings[]> {
+  const ports = await otherPorts(2 * count);
+  return Array.from({ length: count }, (_, i) => ({
+    name: `n${i + 1}`,
+    client: `127.0.0.1:${ports[i]}`,
+    peer: `127.0.0.1:${ports[count + i]}`,
+  }));
 }
 
 interface Status {

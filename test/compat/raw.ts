@@ -1,4 +1,4 @@
-/** Calls by the .proto files of c747e0b, as a program in another language would make them. */
+/** Calls by the .proto files of a release, as a program in another language would make them. */
 import { readdirSync } from 'node:fs';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { loadSync, type MethodDefinition } from '@grpc/proto-loader';
@@ -40,7 +40,7 @@ export class OldMethods {
 
   find(name: string): MethodDefinition<object, object> {
     const found = this.all.get(name);
-    if (!found) throw new Error(`c747e0b has no method ${name}`);
+    if (!found) throw new Error(`the release has no method ${name}`);
     return found;
   }
 }

@@ -4,13 +4,20 @@ export interface Release {
   readonly commit: string;
   /** The highest feature level that it supports (src/base/levels.ts). */
   readonly level: number;
+  /** Checked against the files in `recorded`, instead of by running the scenario with it. */
+  readonly isRecorded?: boolean;
 }
 
 /** Oldest first. */
-export const releases = [
-  { version: '0.1.0', commit: 'c747e0b0b7a98af7eec3ac536ce24d8e3034b408', level: 1 },
+export const releases: readonly Release[] = [
+  { version: '0.1.0', commit: 'c747e0b0b7a98af7eec3ac536ce24d8e3034b408', level: 1, isRecorded: true },
   { version: '0.2.0', commit: '0d4a47452424a20324ea1f0db1f3ef98d6af1ba7', level: 9 },
-] as const satisfies readonly Release[];
+];
+
+/** Whether `release` is `version` or a later one. */
+export function isAtLeast(release: Release, version: string): boolean {
+  return releases.indexOf(release) >= releases.indexOf(releaseOf(version));
+}
 
 export function releaseOf(version: string): Release {
   const release = releases.find((each) => each.version === version);

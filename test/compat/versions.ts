@@ -1,10 +1,10 @@
-/** The two versions beside each other: c747e0b as it was released, and this checkout as a user would get it. */
-import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
-import { homedir } from 'node:os';
+/** Two versions side by side: a release, and this checkout as a user would get it. */
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { run } from './processes.js';
+import { releasedModules } from './built-release.js';
+import { npm, unpackInto } from './npm.js';
 import { OldMethods } from './raw.js';
+import type { Release } from './releases.js';
 
 export type Version = 'old' | 'new';
 
@@ -18,7 +18,9 @@ export interface Installed {
 }
 
 export interface Versions extends Readonly<Record<Version, Installed>> {
-  /** Where this run may write. */
+  /** The one installed as `old`. */
+  readonly release: Release;
+  /** Where the checks of this release may write. */
   readonly work: string;
   readonly methods: OldMethods;
 }
@@ -28,38 +30,18 @@ const root = path.join(home, '../..');
 /** The programs are compiled with the new version's declarations. */
 const compilers = ['typescript', '@types/node'];
 
-export async function installVersions(work: string): Promise<Versions> {
-  const [old, fresh] = await Promise.all([installOld(path.join(work, 'old')), installNew(path.join(work, 'new'))]);
-  return { work, old, new: fresh, methods: new OldMethods(path.join(old.packageDirectory, 'proto')) };
-}
-
-/** With the packages that it had then, kept for later runs: only the first one needs a registry. */
-async function installOld(directory: string): Promise<Installed> {
-  const source = path.join(home, 'old');
-  const files = ['quorate-0.1.0.tgz', 'package.json', 'package-lock.json'];
-  const hash = createHash('sha256');
-  for (const file of files) hash.update(readFileSync(path.join(source, file)));
-  const caches = process.env.XDG_CACHE_HOME ?? path.join(homedir(), '.cache');
-  const kept = path.join(caches, 'quorate-compat', hash.digest('hex').slice(0, 16));
-  if (!existsSync(kept)) {
-    // Complete or not there, also when two runs install it at once.
-    const partial = `${kept}.${process.pid}`;
-    cpSync(source, partial, { recursive: true });
-    try {
-      await npm(['ci', '--omit=dev'], partial, 'c747e0b cannot be installed');
-      renameSync(partial, kept);
-    } catch (error) {
-      rmSync(partial, { recursive: true });
-      if (!existsSync(kept)) throw error;
-    }
-  }
-  mkdirSync(directory);
-  symlinkSync(path.join(kept, 'node_modules'), path.join(directory, 'node_modules'));
-  return installedIn(directory);
+export async function installRelease(parent: string, release: Release, checkout: Installed): Promise<Versions> {
+  const work = path.join(parent, release.version);
+  const directory = path.join(work, 'old');
+  mkdirSync(directory, { recursive: true });
+  symlinkSync(await releasedModules(release), path.join(directory, 'node_modules'));
+  const old = installedIn(directory);
+  return { release, work, old, new: checkout, methods: new OldMethods(path.join(old.packageDirectory, 'proto')) };
 }
 
 /** Packed and unpacked, with nothing but the packages that it names. */
-async function installNew(directory: string): Promise<Installed> {
+export async function installCheckout(parent: string): Promise<Installed> {
+  const directory = path.join(parent, 'new');
   const { dependencies }: { dependencies: Record<string, string> } = JSON.parse(
     readFileSync(path.join(root, 'package.json'), 'utf8'),
   );
@@ -68,26 +50,13 @@ async function installNew(directory: string): Promise<Installed> {
     mkdirSync(path.dirname(link), { recursive: true });
     symlinkSync(path.join(root, 'node_modules', name), link);
   }
-  const packed = await npm(['pack', root], directory, 'this checkout cannot be packed');
-  const unpacked = path.join(directory, 'node_modules/quorate');
-  mkdirSync(unpacked);
-  const file = path.join(directory, packed.trim().split('\n').at(-1) ?? '');
-  const { code, errors } = await run(['tar', 'xzf', file, '--strip-components=1', '-C', unpacked]);
-  if (code !== 0) throw new Error(`${file} cannot be unpacked: ${errors}`);
+  await unpackInto(directory, await npm(['pack', root], directory));
   return installedIn(directory);
-}
-
-async function npm(args: readonly string[], cwd: string, failure: string): Promise<string> {
-  const quiet = ['--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
-  const { code, output, errors } = await run(['npm', ...args, ...quiet], { cwd });
-  const end = code === null ? 'did not end (is its registry reachable?)' : `ended with ${code}`;
-  if (code !== 0) throw new Error(`${failure}: npm ${args.join(' ')} ${end}: ${errors.trim().slice(-600)}`);
-  return output;
 }
 
 function installedIn(directory: string): Installed {
   cpSync(path.join(home, 'programs'), path.join(directory, 'programs'), { recursive: true });
-  cpSync(path.join(home, 'old/package.json'), path.join(directory, 'package.json'));
+  writeFileSync(path.join(directory, 'package.json'), JSON.stringify({ private: true, type: 'module' }));
   const packageDirectory = path.join(directory, 'node_modules/quorate');
   return { directory, packageDirectory, command: [process.execPath, path.join(packageDirectory, 'dist/cli/main.js')] };
 }

@@ -32,7 +32,7 @@ function withoutChance(word: string): string | 0 {
 }
 
 /** The words that the script for bash offers after each command: the commands and flags that there are. */
-function completions(script: string): unknown {
+export function completions(script: string): Record<string, unknown> {
   const cases = script.matchAll(/^ *'([^']*)'\) words='([^']*)'/gm);
   return Object.fromEntries(
     [...cases].map(([, at = '', words = '']) => [at, Object.fromEntries(words.split(' ').map((word) => [word, true]))]),

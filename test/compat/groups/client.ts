@@ -1,17 +1,27 @@
-/** Programs written against c747e0b: compiled and run with this version's package; and both clients against both servers. */
+/** Programs written against a release: compiled and run with this version's package; and both clients against both servers. */
 import path from 'node:path';
-import { CertificateFolder } from '../../../src/certs/folder.js';
+import { certify } from '../certify.js';
 import { expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
-import { type MemberSettings, MixedCluster } from '../mixed-cluster.js';
+import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
 import { otherPorts } from '../ports.js';
 import { run } from '../processes.js';
+import { isAtLeast } from '../releases.js';
+import { Session } from '../scenario/session.js';
+import { createMasterKey } from '../scenario/write.js';
 import type { Version } from '../versions.js';
 
+/** Each has a tsconfig file of its name. It runs with the clients and servers of its release and of later ones. */
+const programs = [
+  { name: 'surface', file: 'surface.js', since: '0.1.0' },
+  { name: 'features', file: 'features.mjs', since: '0.2.0' },
+];
+
 export async function client(play: Play): Promise<void> {
-  const { checks } = play;
-  await checks.check('surface.ts, written against c747e0b, compiles', () => compile(play, 'surface'));
-  await checks.check('the examples of README and docs compile', () => compile(play, 'examples'));
+  const { checks, versions } = play;
+  for (const { name, since } of [...programs, { name: 'examples', since: '0.1.0' }])
+    if (since === versions.release.version)
+      await checks.check(`the program "${name}" compiles`, () => compile(play, name));
   await against(play, 'new', ['new', 'old']);
   await against(play, 'old', ['new']);
 }
@@ -23,34 +33,43 @@ async function compile({ versions }: Play, program: string): Promise<void> {
   expectEqual(code, 0, `the compiler says: ${output.trim().split('\n').slice(0, 3).join(' | ')}; exit code`);
 }
 
-/** Plays surface.js with clients of these versions. */
+/** Runs the programs with clients of these versions. */
 async function against(play: Play, server: Version, clients: readonly Version[]): Promise<void> {
-  const ports = await otherPorts(6);
-  const members = ['n1', 'n2', 'n3'].map((name, i) => ({
-    name,
-    client: `127.0.0.1:${ports[i]}`,
-    peer: `127.0.0.1:${ports[3 + i]}`,
-  }));
+  const members = await membersOnFreePorts();
   const directory = path.join(play.versions.work, `client-${server}`);
   const isEncrypted = play.tls && server === 'new';
-  if (isEncrypted) await certify(path.join(directory, 'certs'), path.basename(directory), members);
+  if (isEncrypted)
+    await certify(
+      path.join(directory, 'certs'),
+      path.basename(directory),
+      members.map(({ name }) => name),
+    );
   const cluster = new MixedCluster(play.versions, directory, members, isEncrypted ? { tls: {} } : {});
+  await createMasterKey(new Session(play.versions.new.command, cluster, 'n1'));
   await cluster.up(server);
-  for (const version of clients) await surface(play, version, cluster.endpoints, `${version} client, ${server} server`);
+  for (const { name, file } of programs.filter(({ since }) => isAtLeast(play.versions.release, since)))
+    for (const version of clients)
+      await runProgram(play, file, version, cluster.endpoints, `${name}: ${version} client, ${server} server`);
   await cluster.down();
 }
 
-async function certify(directory: string, cluster: string, members: readonly MemberSettings[]): Promise<void> {
-  const folder = new CertificateFolder(directory);
-  await folder.found(cluster);
-  for (const { name } of members) await folder.addMember(name);
-}
-
 /** Every step of the program is a check of its own. */
-async function surface({ versions, checks }: Play, version: Version, endpoints: string, title: string): Promise<void> {
-  // It adds two members, who need four neighbouring ports; they are never started.
+async function runProgram(
+  { versions, checks }: Play,
+  file: string,
+  version: Version,
+  endpoints: string,
+  title: string,
+): Promise<void> {
+  // surface.js adds two members, who need four neighbouring ports; they are never started.
   const [sparePort] = await otherPorts(1);
-  const command = [process.execPath, 'programs/surface.js', endpoints, `by-${version}`, String(sparePort)];
+  const command = [
+    process.execPath,
+    `programs/${file}`,
+    endpoints,
+    `${path.parse(file).name}-${version}`,
+    String(sparePort),
+  ];
   const { code, output, errors } = await run(command, { cwd: versions[version].directory });
   const lines = output.trim().split('\n');
   for (const line of lines) {

@@ -5,16 +5,13 @@ import { expectEqual } from '../checks.js';
 import { differenceOf } from '../difference.js';
 import type { Dump } from '../dump.js';
 import type { Play } from '../group.js';
-import { MixedCluster } from '../mixed-cluster.js';
-import { otherPorts } from '../ports.js';
+import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
 import { run } from '../processes.js';
 import { recordedBytes } from '../recorded.js';
 import { expectDump } from './expect-dump.js';
 
 async function single({ versions }: Play, name: string): Promise<MixedCluster> {
-  const [client, peer] = await otherPorts(2);
-  const member = { name: 'r1', client: `127.0.0.1:${client}`, peer: `127.0.0.1:${peer}` };
-  return new MixedCluster(versions, path.join(versions.work, name), [member]);
+  return new MixedCluster(versions, path.join(versions.work, name), await membersOnFreePorts(1));
 }
 
 /** Inspected, restored as a new cluster, and all as it was. */
@@ -38,7 +35,7 @@ export async function snapshotFile(play: Play, file: string, expected: Dump): Pr
     return true;
   });
   const { members: _, ...content } = expected;
-  if (restored) await expectDump(checks, `${file} file`, content, cluster.raw('r1'));
+  if (restored) await expectDump(checks, `${file} file`, content, cluster.raw('n1'));
   await cluster.down();
 }
 

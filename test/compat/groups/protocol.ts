@@ -1,4 +1,4 @@
-/** The protocols of c747e0b: .proto files, every method and route, metrics, DNS, reflection, health and cluster.yml. */
+/** The .proto files of a release; and the recorded responses of 0.1.0: every method and route, metrics, DNS, reflection and health. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
@@ -8,7 +8,6 @@ import { expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
 import { type Answers, playProtocol } from '../protocol/play.js';
 import { breaksIn, shapesOf } from '../protocol/proto-files.js';
-import { settingsFiles } from '../protocol/settings-files.js';
 import { protoFiles } from '../raw.js';
 import { expectRecorded, recorded } from '../recorded.js';
 
@@ -16,8 +15,7 @@ const health = 'grpc.health.v1.Health';
 const callMs = 30_000;
 
 export async function protocol(play: Play): Promise<void> {
-  const { checks, versions, short } = play;
-  await protoFilesStay(play);
+  const { checks, versions } = play;
   const expected: Record<string, Answers> = JSON.parse(readFileSync(recorded('protocol.json'), 'utf8'));
   const actual = await playProtocol(versions, 'new', async (address) => {
     await reflection(play, address);
@@ -26,10 +24,9 @@ export async function protocol(play: Play): Promise<void> {
   for (const [part, answers] of Object.entries(expected))
     for (const [name, answer] of Object.entries(answers))
       await checks.check(`${part}: ${name}`, () => expectRecorded(`${part}: ${name}`, actual[part]?.[name], answer));
-  if (!short) await settingsFiles(play);
 }
 
-async function protoFilesStay({ checks, versions }: Play): Promise<void> {
+export async function protoFilesStay({ checks, versions }: Play): Promise<void> {
   const root = path.join(versions.new.packageDirectory, 'proto');
   const after = await checks.check('the .proto files of the package load', () => shapesOf(root));
   if (!after) return;

@@ -1,10 +1,12 @@
-/** Three members of c747e0b under load become members of this version, one at a time, on the same data; and back again. */
+/** Three members of a release under load become members of this version, one at a time, on the same data; and back again. */
 import path from 'node:path';
-import { type Checks, eventually, expectEqual, messageOf } from '../checks.js';
+import { type Checks, eventually, expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
-import { MixedCluster } from '../mixed-cluster.js';
-import { otherPorts } from '../ports.js';
+import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
 import { Raw } from '../raw.js';
+import { resumeSteps } from '../scenario/resume.js';
+import { Session } from '../scenario/session.js';
+import { createMasterKey, writeRecords } from '../scenario/write.js';
 import type { Version } from '../versions.js';
 import { ClientLoad, expectUnharmed } from './client-load.js';
 import { EtcdLoad } from './etcd-load.js';
@@ -12,15 +14,12 @@ import { EtcdLoad } from './etcd-load.js';
 /** More than this is missed by members that get an image. */
 const keptLog = '1MiB';
 
-export async function rolling({ versions, checks, short }: Play): Promise<void> {
-  const ports = await otherPorts(6);
-  const members = ['n1', 'n2', 'n3'].map((name, i) => ({
-    name,
-    client: `127.0.0.1:${ports[i]}`,
-    peer: `127.0.0.1:${ports[3 + i]}`,
-  }));
+export async function rolling({ versions, checks }: Play): Promise<void> {
+  const members = await membersOnFreePorts();
   const settings = { retention: { compaction: 'off', log: keptLog } };
   const cluster = new MixedCluster(versions, path.join(versions.work, 'rolling'), members, settings);
+  const session = versions.release.isRecorded ? undefined : new Session(versions.new.command, cluster, 'n1');
+  if (session) await createMasterKey(session);
   await cluster.up('old');
   const [old, fresh] = await Promise.all([
     ClientLoad.start(versions, 'old', cluster.endpoints),
@@ -31,6 +30,7 @@ export async function rolling({ versions, checks, short }: Play): Promise<void> 
   const upgrade = new Upgrade(cluster, checks);
   await upgrade.replace('n1', 'new');
   await upgrade.across('one new, two old');
+  if (session) await checks.check('a new member writes every kind of record for old ones', () => writeRecords(session));
   await upgrade.lead('n3', 'an old member leads a new one');
   // It misses more than the log keeps, so it gets an image of an old leader; then an old member gets one of a new leader.
   await upgrade.replace('n2', 'new', 'n3');
@@ -45,8 +45,12 @@ export async function rolling({ versions, checks, short }: Play): Promise<void> 
   await etcd.end();
   await etcd.expectUnharmed(checks, cluster.raw('n2'));
   await checks.check('all members have the same state', () => cluster.expectSameState());
-  if (!short)
-    checks.note(`back to c747e0b, member by member, before anything new was used: ${await downgrade(cluster)}`);
+
+  for (const { name } of members) await upgrade.replace(name, 'old');
+  await checks.check('after the downgrade all members have the same state', () => cluster.expectSameState());
+  if (session)
+    for (const [name, step] of Object.entries(resumeSteps))
+      await checks.check(`after the downgrade ${name}`, () => step(session));
   await cluster.down();
 }
 
@@ -61,7 +65,7 @@ class Upgrade {
     const { cluster, checks } = this;
     const begun = await checks.check(`${name} is replaced by a ${version} one on the same data`, async () => {
       const code = await cluster.stop(name);
-      // Not judged: c747e0b ends with 74 when it is stopped while it reads its whole state.
+      // Not judged: 0.1.0 ends with 74 when it is stopped while it reads its whole state.
       if (code !== 0) checks.note(`${name} ended with ${code} when it was stopped: ${cluster.lastWords(name)}`);
       if (leader !== undefined) await this.pour(leader);
       cluster.start(name, version);
@@ -131,20 +135,5 @@ class Upgrade {
         await raw.call('quorate.v1.RegistryService/Deregister', { ...instance, lease });
       }
     });
-  }
-}
-
-/** Told, not judged. */
-async function downgrade(cluster: MixedCluster): Promise<string> {
-  try {
-    for (const { name } of cluster.members) {
-      await cluster.stop(name);
-      cluster.start(name, 'old');
-      await cluster.ready(name);
-    }
-    await cluster.expectSameState();
-    return 'works';
-  } catch (error) {
-    return `does not work: ${messageOf(error)}`;
   }
 }

@@ -10,6 +10,7 @@ interface HttpRequest {
   readonly method: string;
   readonly path: string;
   readonly body?: object | string;
+  readonly headers?: Readonly<Record<string, string>>;
   /** Ends a stream after so many. */
   readonly lines?: number;
 }
@@ -17,11 +18,15 @@ interface HttpRequest {
 const callMs = 60_000;
 
 /** One request on a connection of its own. Not by fetch(), which says of itself that it is a browser. */
-export function request(address: string, { method, path, body, lines }: HttpRequest): Promise<HttpAnswer> {
+export function request(
+  address: string,
+  { method, path, body, lines, headers: given }: HttpRequest,
+): Promise<HttpAnswer> {
   const text = typeof body === 'object' ? JSON.stringify(body) : body;
   const [host, port] = address.split(':');
-  const headers =
+  const content =
     text === undefined ? {} : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) };
+  const headers = { ...content, ...given };
   return new Promise((resolve, reject) => {
     const call = http.request({ host, port, method, path, headers, agent: false, timeout: callMs }, (response) => {
       let read = '';

@@ -1,12 +1,15 @@
-/** cluster.yml: every key and spelling of then, by a member that starts with it. */
+/** cluster.yml: every key and spelling of each release, by a member that starts with it. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { certify } from '../certify.js';
 import { eventually, expectEqual } from '../checks.js';
 import type { Play } from '../group.js';
 import { otherPorts } from '../ports.js';
 import { collect, hasEnded, launch, run, stop } from '../processes.js';
 
 interface SettingsFile {
+  /** The release that introduced its keys. */
+  readonly release: string;
   readonly title: string;
   readonly member: string;
   /** Where the first port is asked how the member is. */
@@ -15,16 +18,20 @@ interface SettingsFile {
   readonly text: (ports: readonly number[]) => string;
 }
 
+const certifiedCluster = 'added';
+
 const plainMember = ([client, peer]: readonly number[]) =>
   `members:\n  - name: n1\n    client: 127.0.0.1:${client}\n    peer: localhost:${peer}\n`;
 
 const files: readonly SettingsFile[] = [
   {
+    release: '0.1.0',
     title: 'only what is required',
     ...{ member: 'n1', host: '127.0.0.1', data: 'data/n1' },
     text: (ports) => `cluster: least\n${plainMember(ports)}`,
   },
   {
+    release: '0.1.0',
     title: 'every key',
     ...{ member: 'N1', host: '[::1]', data: 'else/where/N1' },
     text: ([client, peer, dns]) => `cluster: "all.of_it-1"
@@ -47,6 +54,7 @@ log:
 `,
   },
   {
+    release: '0.1.0',
     title: 'other spellings',
     ...{ member: 'n1', host: '127.0.0.1', data: 'data/n1' },
     text: (ports) => `cluster: other
@@ -55,13 +63,44 @@ raft: {election: 0.05m}
 log: {level: warn, format: auto}
 `,
   },
+  {
+    release: '0.2.0',
+    title: 'every added key',
+    ...{ member: 'n1', host: '127.0.0.1', data: 'data/n1' },
+    text: ([client, peer, probes, zookeeper, consul, consulDns, eurekaPeer]) => `cluster: ${certifiedCluster}
+members:
+  - name: n1
+    client: 127.0.0.1:${client}
+    peer: 127.0.0.1:${peer}
+    probes: 127.0.0.1:${probes}
+    zookeeper: 127.0.0.1:${zookeeper}
+tls:
+  cert: certs/{member}.crt
+  key: certs/{member}.key
+  ca: certs/ca.crt
+  clients: optional
+  plain: [127.0.0.0/8]
+  members: prefer
+quota: 64MiB
+http: {hosts: [quorate.example.com]}
+etcd: {progress: 5s, origins: ["https://admin.example.com"], metrics: extensive}
+consul: {address: "127.0.0.1:${consul}", dns: "127.0.0.1:${consulDns}", datacenter: eu-1, namespace: prod, connections: 100}
+eureka: {namespace: prod, peers: ["http://127.0.0.1:${eurekaPeer}/eureka/"]}
+audit: {mode: always, reads: true, directory: audit, size: 1MiB, files: 3}
+secrets: {keys: other.keys}
+snapshots: {directory: snapshots, every: 1h, keep: 2}
+`,
+  },
 ];
 
 export async function settingsFiles({ versions, checks }: Play): Promise<void> {
-  for (const { title, member, host, data, text } of files) {
+  for (const { title, member, host, data, text } of files.filter(
+    ({ release }) => release === versions.release.version,
+  )) {
     const directory = path.join(versions.work, 'settings', title);
     mkdirSync(directory, { recursive: true });
-    const ports = await otherPorts(3);
+    const ports = await otherPorts(7);
+    await certify(path.join(directory, 'certs'), certifiedCluster, [member]);
     writeFileSync(path.join(directory, 'cluster.yml'), text(ports));
     await checks.check(`cluster.yml: ${title}`, async () => {
       const child = launch([...versions.new.command, 'member', '--name', member], { cwd: directory });

@@ -1,0 +1,61 @@
+/** The release writes every kind of record. This version must serve them from its data directory and from its snapshot, to the release's CLI. */
+import { cpSync } from 'node:fs';
+import path from 'node:path';
+import { dump } from '../dump.js';
+import type { Play } from '../group.js';
+import { MixedCluster, membersOnFreePorts } from '../mixed-cluster.js';
+import { readRecords } from '../scenario/read.js';
+import { enableAuth, expectAuthEnforced, resumeSteps, runAsRoot } from '../scenario/resume.js';
+import { Session } from '../scenario/session.js';
+import { expectSameValues } from '../scenario/transcripts.js';
+import { createMasterKey, writeRecords } from '../scenario/write.js';
+import type { Version } from '../versions.js';
+import { expectDump } from './expect-dump.js';
+
+export async function state({ versions, checks }: Play): Promise<void> {
+  const members = await membersOnFreePorts(1);
+  const original = new MixedCluster(versions, path.join(versions.work, 'original'), members);
+  const restored = new MixedCluster(versions, path.join(versions.work, 'restored'), members);
+  const values = new Map<string, string>();
+  const sessionAt = (cluster: MixedCluster, cli: Version = 'old') =>
+    new Session(versions[cli].command, cluster, 'n1', values);
+  const read = async (cluster: MixedCluster) => {
+    const session = sessionAt(cluster);
+    await readRecords(session);
+    return session;
+  };
+
+  await createMasterKey(sessionAt(original));
+  await original.up('old');
+  await writeRecords(sessionAt(original));
+  // Enabling authentication creates root, who must be among the records that are compared.
+  await enableAuth(sessionAt(original));
+  await expectAuthEnforced(sessionAt(original));
+  const before = await read(original);
+  const { members: _, ...contents } = await dump(original.raw('n1'));
+  await enableAuth(sessionAt(original));
+  await runAsRoot(sessionAt(original), 'snapshot save ../restored/old.snapshot');
+  await original.down();
+
+  const expectIntact = async (what: string, cluster: MixedCluster) => {
+    await cluster.up('new');
+    await checks.check(`${what}: authentication is enforced`, () => expectAuthEnforced(sessionAt(cluster)));
+    const after = await checks.check(`${what}: every protocol reads the records`, () => read(cluster));
+    if (after) await expectSameValues(checks, what, before, after);
+    await expectDump(checks, what, contents, cluster.raw('n1'));
+  };
+  const expectUsable = async (what: string, cluster: MixedCluster) => {
+    for (const [name, step] of Object.entries(resumeSteps))
+      await checks.check(`${what}: ${name}`, () => step(sessionAt(cluster)));
+  };
+
+  await expectIntact('data directory', original);
+  await expectUsable('data directory', original);
+  await original.down();
+
+  cpSync(path.join(original.directory, 'secrets.keys'), path.join(restored.directory, 'secrets.keys'));
+  await sessionAt(restored, 'new').cli('snapshot restore old.snapshot');
+  await expectIntact('snapshot', restored);
+  await expectUsable('snapshot', restored);
+  await restored.down();
+}

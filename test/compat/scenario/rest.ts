@@ -1,0 +1,57 @@
+/** The routes and commands that write.ts, read.ts and resume.ts have no use for. Runs after them. */
+import type { Session } from './session.js';
+import { json, password } from './write.js';
+
+const instance = '/api/v1/services/prod/web/instances/w1';
+
+const commandLines = [
+  'status --json',
+  'config namespaces --json',
+  'config namespace prod --json',
+  'config schema list prod --json',
+  'config get prod/web/app.json --origins --json',
+  'config history prod/canary --json',
+  'config releases prod --json',
+  'config release prod/canary next --by-hand --json',
+  'config back prod/canary --json',
+  'config proposals prod --all --json',
+  'config proposal {scheduled} --json',
+  'config withdraw {scheduled} --json',
+  'config who prod/plain --json',
+  'secrets status --json',
+  'auth status --json',
+  'user list --json',
+  'role show writers --json',
+  'who-can write prod/plain --json',
+  'token revoke ci --for bob --json',
+  'cluster upgrade --json',
+];
+
+export async function callTheRest(session: Session): Promise<void> {
+  for (const line of commandLines) await session.cli(line);
+  await session.cli('config put prod/web/bad.json {} --content-type application/json', { code: 4 });
+  await session.cli('user delete nobody', { code: 3 });
+
+  for (const path of ['cluster', 'session', 'audit?who=nobody', 'consumers/prod/plain', 'subscribers/services'])
+    await session.http(`GET /api/v1/${path}`);
+  await session.http('GET /api/v1/subscribers/services/prod/web');
+  await session.http('GET /api/v1/subscribers/documents/prod/plain');
+  await session.http('GET /api/v1/events', undefined, { lines: 1 });
+  await session.http('POST /api/v1/cluster/leader', { to: 'nobody' }, { status: 404 });
+  await session.http('POST /api/v1/check/prod/web/new.json', json({ limit: 3 }));
+  await session.http('DELETE /api/v1/schemas/prod/web/*', {});
+  await session.http(`POST ${instance}/drain`, { waitMs: 1_000 });
+  await session.http(`GET ${instance}/drain`);
+  await session.http(`DELETE ${instance}`, {});
+  await session.http('PUT /api/v1/users/bob/password', { password: `new ${password}` });
+  for (const method of ['DELETE', 'PUT']) await session.http(`${method} /api/v1/users/bob/roles/writers`, {});
+  await session.http('DELETE /api/v1/users/bob', {});
+  await session.http('DELETE /api/v1/session', {});
+
+  for (const path of ['status/leader', 'status/peers', 'agent/self', 'agent/members', 'catalog/datacenters'])
+    await session.http(`GET /v1/${path}`);
+  await session.http('PUT /v1/txn', [{ KV: { Verb: 'set', Key: 'txn', Value: btoa('x') } }]);
+  await session.http('DELETE /v1/kv/txn');
+  await session.http('PUT /v1/agent/check/deregister/disk');
+  await session.http('DELETE /eureka/apps/BILLING/b1');
+}

@@ -1,0 +1,101 @@
+/** Sends HTTP requests and runs command lines against one member, and keeps a transcript of the results. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expectEqual } from '../checks.js';
+import { wordsOf } from '../cli/command-line.js';
+import type { MixedCluster } from '../mixed-cluster.js';
+import { run } from '../processes.js';
+import { request } from '../protocol/request.js';
+
+interface HttpOptions {
+  readonly status?: number;
+  readonly token?: string;
+  /** `user:password` */
+  readonly login?: string;
+  /** Stops reading a stream after this many lines. */
+  readonly lines?: number;
+}
+
+export class Session {
+  /** Results by request or command line, with `{name}` placeholders intact so that two runs can be compared. */
+  readonly transcript = new Map<string, unknown>();
+  /** Method and path of every HTTP request sent. */
+  readonly requests: string[] = [];
+  readonly address: string;
+
+  /** @param values replaces `{name}` in requests and command lines: ids and secrets that earlier results returned */
+  constructor(
+    private readonly command: readonly string[],
+    private readonly cluster: MixedCluster,
+    member: string,
+    readonly values = new Map<string, string>(),
+  ) {
+    this.address = cluster.address(member);
+  }
+
+  /**
+   * Returns the response body, parsed if it is JSON. Throws if the status is not the expected one.
+   * @param route such as `GET /v1/kv/a`
+   */
+  async http(
+    route: string,
+    body?: object | string,
+    { status = 200, token, login, lines }: HttpOptions = {},
+  ): Promise<unknown> {
+    const [method = '', path = ''] = this.fill(route).split(' ');
+    const authorization = token ? `Bearer ${this.fill(token)}` : login && `Basic ${btoa(login)}`;
+    const headers = { accept: 'application/json', ...(authorization && { authorization }) };
+    const response = await request(this.address, { method, path, body, lines, headers });
+    expectEqual(response.status, status, `${route}: ${response.text.slice(0, 200)}: status`);
+    this.requests.push(`${method} ${path.split('?')[0]}`);
+    const parsed = parse(response.text);
+    this.note(route, { type: response.type, body: parsed });
+    return parsed;
+  }
+
+  /** Returns standard output, parsed if it is JSON. Throws if the exit code is not the expected one. */
+  async cli(line: string, { code = 0 } = {}): Promise<unknown> {
+    const options = { cwd: this.cluster.directory, env: { QUORATE_ENDPOINTS: this.address } };
+    const ran = await run([...this.command, ...wordsOf(this.fill(line))], options);
+    expectEqual(ran.code, code, `quorate ${line}: ${(ran.errors || ran.output).slice(-200)}: exit code`);
+    const parsed = parse(ran.output);
+    // Output without --json is for people, and may change.
+    if (line.includes('--json')) this.note(`quorate ${line}`, parsed);
+    return parsed;
+  }
+
+  /** Writes a file to the directory in which command lines run. */
+  writeFile(name: string, text: string): void {
+    writeFileSync(join(this.cluster.directory, name), text, { mode: 0o600 });
+  }
+
+  /** Adds a result to the transcript. */
+  note(name: string, result: unknown): void {
+    let unique = name;
+    for (let count = 2; this.transcript.has(unique); count++) unique = `${name} (${count})`;
+    this.transcript.set(unique, result);
+  }
+
+  fill(text: string): string {
+    return text.replaceAll(/\{(\w+)\}/g, (placeholder, name: string) => this.values.get(name) ?? placeholder);
+  }
+}
+
+/** Parses JSON or JSON Lines, and returns any other text unchanged. */
+function parse(text: string): unknown {
+  for (const parser of [JSON.parse, parseLines]) {
+    try {
+      return parser(text);
+    } catch {
+      // Try the next format.
+    }
+  }
+  return text;
+}
+
+function parseLines(text: string): unknown[] {
+  return text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+}

@@ -1,0 +1,39 @@
+/** Compares the transcripts of two sessions. The newer one may have additional fields. */
+import type { Checks } from '../checks.js';
+import { isRecord, typeOf } from '../difference.js';
+import { expectRecorded } from '../recorded.js';
+import type { Session } from './session.js';
+
+/** Fields that change while the stored data does not. */
+const volatile = new Set(['remainingMs', 'lastRenewalTimestamp']);
+/** Fields whose values programs branch on. */
+const stable = new Set(['type', 'reason', 'code', 'state', 'status', 'Status', 'kind', 'health']);
+
+/** For two sessions that read the same data: values must be equal. */
+export function expectSameValues(checks: Checks, what: string, before: Session, after: Session): Promise<void> {
+  return compare(checks, what, before, after, (field) => !volatile.has(field));
+}
+
+/** For two runs of the scenario, whose ids and times differ: fields must keep their types. */
+export function expectSameShapes(checks: Checks, what: string, before: Session, after: Session): Promise<void> {
+  return compare(checks, what, before, after, (field) => stable.has(field));
+}
+
+async function compare(
+  checks: Checks,
+  what: string,
+  before: Session,
+  after: Session,
+  keepsValue: (field: string) => boolean,
+): Promise<void> {
+  const pattern = (value: unknown, field: string): unknown => {
+    if (Array.isArray(value)) return value.map((item) => pattern(item, field));
+    if (isRecord(value))
+      return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, pattern(item, key)]));
+    return keepsValue(field) ? value : { $type: typeOf(value) };
+  };
+  for (const [request, result] of before.transcript) {
+    const name = `${what}: ${request}`;
+    await checks.check(name, () => expectRecorded(name, after.transcript.get(request), pattern(result, '')));
+  }
+}
