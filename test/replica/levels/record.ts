@@ -1,6 +1,9 @@
 /**
- * Records a log and what this version makes of it: `npx tsx test/replica/levels/record.ts LEVEL`, once, when a version that knows a new level is released.
- * What is recorded stays: released.test.ts holds every later version against it.
+ * Records a log and the state that this version makes of it. Run it once, at the commit of a release that has a new feature level; released.test.ts
+ * replays the recordings with every later version.
+ *
+ *   npx tsx test/replica/levels/record.ts LEVEL                   a log of random commands
+ *   npx tsx test/replica/levels/record.ts LEVEL DATA_DIRECTORY    the log of a stopped member that has run test/compat/scenario
  */
 import { writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
@@ -14,10 +17,12 @@ import { Level } from '../../../src/proto/record.js';
 import type { Entry } from '../../../src/raft/types.js';
 import { encodeBatch } from '../../../src/replica/batch-codec.js';
 import { encodeCommand } from '../../../src/replica/command-codec.js';
+import { LevelStore } from '../../../src/storage/leveldb.js';
 import { RandomCommands } from '../../machine/random-commands.js';
-import { replay } from './replay.js';
+import { fail, replay } from './replay.js';
 
 const level = Number(process.argv[2]);
+const directory = process.argv[3];
 const entries = 800;
 const first: readonly Entry['kind'][] = ['noop', 'membership'];
 const members = [1, 2, 3] as MemberId[];
@@ -55,10 +60,20 @@ function* made(): Generator<Entry> {
   }
 }
 
-const replayed = await replay(made(), (applying) => {
+async function* stored(directory: string): AsyncGenerator<Entry> {
+  const store = new LevelStore(directory, { onFatal: fail });
+  const { lastIndex } = await store.open(async (found) => present(found, 'a member has run in the directory'));
+  // Recordings keep no terms.
+  for (const entry of await store.readEntries(index(1), lastIndex, Number.MAX_SAFE_INTEGER))
+    log.push({ ...entry, term: term(1) });
+  await store.close();
+  yield* log;
+}
+
+const replayed = await replay(directory === undefined ? made() : stored(directory), (applying) => {
   machine = applying;
 });
 const recorded = { log: log.map(({ kind, data }) => [kind, Buffer.from(data).toString('base64')]), replayed };
-const file = new URL(`level-${level}.json.gz`, import.meta.url);
+const file = new URL(`level-${level}${directory === undefined ? '' : '-scenario'}.json.gz`, import.meta.url);
 writeFileSync(file, gzipSync(JSON.stringify(recorded), { level: 9 }));
-process.stdout.write(`${file.pathname}: ${entries} entries, image ${replayed.image}\n`);
+process.stdout.write(`${file.pathname}: ${log.length} entries, image ${replayed.image}\n`);

@@ -6,18 +6,22 @@ import { index, term } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { boundsAt } from '../../../src/machine/bounds.js';
 import type { Entry } from '../../../src/raft/types.js';
+import { releases } from '../../compat/releases.js';
 import { type Replayed, replay } from './replay.js';
 
-/** Level 1 was recorded with version 0.1.0. */
-const released = [1];
+const levels = [...new Set(releases.map(({ level }) => level))];
+/** Each was recorded with the first release of its level (record.ts). The random commands are those of level 1; the scenario has the later ones. */
+const recordings = levels.flatMap((level) =>
+  level === 1 ? ['level-1'] : [`level-${level}`, `level-${level}-scenario`],
+);
 
 interface Recorded {
   readonly log: readonly (readonly [kind: Entry['kind'], data: string])[];
   readonly replayed: Replayed;
 }
 
-test.each(released)('level %i', async (level) => {
-  const file = new URL(`level-${level}.json.gz`, import.meta.url);
+test.each(recordings)('%s', async (recording) => {
+  const file = new URL(`${recording}.json.gz`, import.meta.url);
   const { log, replayed }: Recorded = JSON.parse(gunzipSync(readFileSync(file)).toString());
   const entries = log.map(([kind, data], at) => {
     return { index: index(at + 1), term: term(1), kind, data: Buffer.from(data, 'base64') };
@@ -26,13 +30,13 @@ test.each(released)('level %i', async (level) => {
   const differs = replayed.hashes.find(([at, hash], i) => now.hashes[i]?.[0] !== at || now.hashes[i]?.[1] !== hash);
   expect(
     differs?.[0],
-    `this version makes something else of a log of level ${level}: let the difference wait for a level that is not released (src/base/levels.ts)`,
+    `this version makes something else of the log ${recording}: let the difference wait for a level that is not released (src/base/levels.ts)`,
   ).toBeUndefined();
   expect(now).toEqual(replayed);
 });
 
-test('the bounds of released levels stay', () => {
-  expect(boundsAt(1)).toEqual({
+test.each(levels)('the bounds of level %i stay', (level) => {
+  expect(boundsAt(level)).toEqual({
     expiriesPerEntry: 500,
     instancesPerRevision: 64,
     scrubsPerEntry: 2_000,
@@ -45,5 +49,5 @@ test('the bounds of released levels stay', () => {
     bulkStreamsKept: 10_000,
     bulkResultBytes: 16 * 1024 * 1024,
   });
-  expect(KNOWN_LEVEL).toBeGreaterThanOrEqual(released.length);
+  expect(KNOWN_LEVEL).toBeGreaterThanOrEqual(level);
 });

@@ -15,13 +15,14 @@ export interface Replayed {
 
 const hashEvery = 25;
 
+export function fail(error: unknown): never {
+  throw error;
+}
+
 export async function replay(
   log: AsyncIterable<Entry> | Iterable<Entry>,
   onMachine?: (machine: Machine) => void,
 ): Promise<Replayed> {
-  const fail = (error: unknown): never => {
-    throw error;
-  };
   const store = new MemoryStore(new MemoryDisk(), { onFatal: fail, now: () => 1 });
   await store.open({ clusterId: 1 as ClusterId, memberId: 1 as MemberId, memberName: 'n1' });
   const machine = new Machine({ reader: store, cacheBytes: 0 });
