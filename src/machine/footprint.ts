@@ -4,6 +4,8 @@
  *
  * Reckoned from what there is, never measured: so all members come to the same number at the same entry, and after a restart, too. The costs are upper
  * ones, measured with Node 20 on 64 bits; test/machine/footprint.test.ts holds them to what V8 really needs.
+ *
+ * These flat charges must not rise: an upgrade would make a cluster near its quota full. Large records pay more in surcharge.ts.
  */
 
 import { REGISTRY_ROOT } from '../model/registry-keys.js';
@@ -13,9 +15,9 @@ import { type Acl, OPEN_ACL } from '../model/znode-acl.js';
 const KEY_BYTES = 300;
 /** A version that is kept beside the newest one of its key. */
 const VERSION_BYTES = 64;
-const LEASE_BYTES = 400;
+export const LEASE_BYTES = 400;
 /** A key that hangs on a lease. */
-const LEASED_KEY_BYTES = 64;
+export const LEASED_KEY_BYTES = 64;
 /** An instance beside its key and lease. */
 const INSTANCE_BYTES = 2_048;
 /** A znode: its record, an entry of its ACL, its place among its siblings, and the set of its children. */

@@ -7,6 +7,7 @@ import { type KeyEntry, KeyIndex } from './key-index.js';
 import type { LeaseTable } from './leases.js';
 import { PendingVersions } from './pending-versions.js';
 import type { ServiceTable } from './services.js';
+import { Surcharges } from './surcharge.js';
 import type { Change, VersionReader, VersionRef } from './types.js';
 import { EMPTY_VALUE, keepable, ValueCache } from './values.js';
 
@@ -16,6 +17,7 @@ const FIRST_REVISION = revisionOf(1);
 export class KeySpace {
   readonly index = new KeyIndex();
   readonly pending = new PendingVersions();
+  readonly surcharges = new Surcharges();
   revision = FIRST_REVISION;
   compactedRevision = revisionOf(0);
   /** Hears of each change, once the index has it. */
@@ -80,6 +82,7 @@ export class KeySpace {
     const previous = entry?.live ? { revision: entry.modRevision, sub: entry.sub } : undefined;
     this.services.moved(entry?.live ? entry : undefined, current);
     this.leases.move(current.key, entry?.lease ?? NO_LEASE, current.lease);
+    this.surcharges.update(current);
     const changed = this.index.add(current, entry);
     if (current.deleted) this.values.drop(changed);
     else this.values.replace(changed, current);
@@ -145,6 +148,7 @@ export class KeySpace {
     const known = this.index.loaded(version.key);
     this.services.moved(known?.live ? known : undefined, version);
     this.leases.move(version.key, known?.lease ?? NO_LEASE, version.lease);
+    this.surcharges.update(version);
     this.index.load(version, known);
   }
 }

@@ -23,8 +23,7 @@ import { denialOf, nameOfUser } from './auth/permission.js';
 import { AuthTable } from './auth/table.js';
 import { type BoundsAt, boundsAt } from './bounds.js';
 import { BulkStreams, type RunOperation } from './bulk-streams.js';
-import { applyCommand, type Command, growthOf } from './commands/all.js';
-import type { Growth } from './commands/command-type.js';
+import { applyCommand, type Command, growthOf, type SingleCommand } from './commands/all.js';
 import { readTxn, type TxnCommand } from './commands/txn.js';
 import { Compaction } from './compaction.js';
 import { configAt, configHistory, configVersion } from './config/config-view.js';
@@ -38,6 +37,7 @@ import { RequestDeduplication } from './deduplication.js';
 import { expire } from './expiry.js';
 import { asError, failure } from './failure.js';
 import { type Contents, historyOf, memoryOf } from './footprint.js';
+import type { Growth } from './growth.js';
 import { Journal } from './journal.js';
 import { KeySpace } from './key-space.js';
 import { LeaseTable } from './leases.js';
@@ -141,6 +141,10 @@ export class Machine {
   /** What it takes of a member's memory, and what of that a compaction gives back; bytes, the same on all members (footprint.ts). */
   get memoryBytes(): number {
     return memoryOf(this.contents) + this.znodes.memoryBytes;
+  }
+  /** The memory of large records, in addition to memoryBytes (surcharge.ts). */
+  get surchargeBytes(): number {
+    return this.keys.surcharges.total + this.auth.surchargeBytes;
   }
   get historyBytes(): number {
     return historyOf(this.contents);
@@ -405,8 +409,8 @@ export class Machine {
   }
 
   /** What would become of the state's size if the command were applied now. */
-  growthOf(command: Command): Growth {
-    return command.kind === 'bulk' ? 'none' : growthOf(this.keys, command);
+  growthOf(command: SingleCommand): Growth {
+    return growthOf(this.parts, command);
   }
 
   /** Whether a request of this id was applied, so that a repeat of it gets the first answer. */

@@ -28,6 +28,10 @@ export function isSetApart(key: Key): boolean {
   return setApart.test(key);
 }
 
+export function isZnode(key: Key): boolean {
+  return key.startsWith(ROOT) && !isSetApart(key) && isPath(key);
+}
+
 export function isBuiltIn(path: Key): boolean {
   return path === ROOT || systemPaths.includes(path);
 }

@@ -7,6 +7,8 @@ const costPerCommand = 1_024;
 export class Pending implements Waiting {
   /** Its share of what is on its way to the leader. */
   underWay = 0;
+  /** The memory that it may add to the state: an upper bound until it has passed the quota gate, then what is reserved for it. */
+  growth = 0;
   /** Behind and before it in its queue. */
   next: Pending | undefined;
   previous: Pending | undefined;

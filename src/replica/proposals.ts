@@ -12,6 +12,7 @@ import { voidCommand } from './command-codec.js';
 import { CommandQueue, Pending } from './command-queue.js';
 import { FairQueue, type QueueBounds, type ShedCalls } from './fair-queue.js';
 import { ProposalWindow } from './proposal-window.js';
+import type { QuotaGate, Rejection } from './quota-gate.js';
 import type { OutcomeCallback, Waiting } from './types.js';
 
 /** Most commands in one forwarded message. */
@@ -23,6 +24,12 @@ export interface ProposalBounds extends QueueBounds {
   /** Bytes, and commands at least, that may be on their way to the leader and not applied yet. */
   readonly forwardBytes: number;
   readonly forwardCommands: number;
+}
+
+export interface Admission {
+  readonly gate: Pick<QuotaGate, 'isFarFromQuota' | 'check'>;
+  /** Must answer the caller. */
+  onRejected(pending: Pending, rejection: Rejection): void;
 }
 
 export class Proposals {
@@ -37,6 +44,10 @@ export class Proposals {
   private nextToSend = 1;
   /** Bytes handed to the present leader and not applied yet. */
   private underWay = 0;
+  /** The growth of the commands that have a sequence. */
+  private reserved = 0;
+  /** Taken from the queue, and waiting at the quota gate until `reserved` is 0. */
+  private held: Pending | undefined;
   /** Since when the oldest command is on its way and no other was applied; undefined: not known before the next look. */
   private waitingSince: number | undefined;
   /** When the queue was looked at last, or began to fill. */
@@ -55,6 +66,7 @@ export class Proposals {
     private readonly now: () => number,
     /** Told how long the first of a run of commands has waited, ms. */
     private readonly onHandedOut: (waitMs: number) => void = () => {},
+    private readonly admission?: Admission,
   ) {
     this.fairQueue = new FairQueue(bounds);
     this.window = new ProposalWindow(bounds.forwardCommands, Math.max(bounds.forwardCommands, limits.pendingCommands));
@@ -62,12 +74,12 @@ export class Proposals {
 
   /** Commands here, whether they have a sequence or not. */
   get size(): number {
-    return this.sequenced + this.fairQueue.size;
+    return this.sequenced + this.waiting;
   }
 
   /** Commands, and bytes of them, that have no sequence yet. */
   get waiting(): number {
-    return this.fairQueue.size;
+    return this.fairQueue.size + (this.held ? 1 : 0);
   }
 
   get waitingBytes(): number {
@@ -84,11 +96,11 @@ export class Proposals {
   }
 
   get hasUnsent(): boolean {
-    return this.fairQueue.size > 0 || this.nextToSend < this.firstSequence + this.sequenced;
+    return this.waiting > 0 || this.nextToSend < this.firstSequence + this.sequenced;
   }
 
-  /** Queues a command. Fails the caller at once with OVERLOADED when the queue does not take it. */
-  add(bytes: Uint8Array, deadline: number, done: OutcomeCallback, queue = this.common): Waiting {
+  /** Queues a command. Fails the caller at once with OVERLOADED when the queue does not take it. @param maxGrowth 0: it skips the quota gate */
+  add(bytes: Uint8Array, deadline: number, done: OutcomeCallback, queue = this.common, maxGrowth = 0): Waiting {
     const refusal = this.fairQueue.refuse(queue, bytes.length);
     // Commands that gather for one turn come at one time, near enough.
     if (this.fairQueue.size === 0) this.clock = this.now();
@@ -100,6 +112,7 @@ export class Proposals {
       refusal ? undefined : done,
       refusal ? undefined : queue,
     );
+    pending.growth = maxGrowth;
     if (deadline < this.firstDeadline) this.firstDeadline = deadline;
     if (refusal) done(refusal, undefined);
     else this.fairQueue.push(queue, pending);
@@ -133,11 +146,29 @@ export class Proposals {
   private nextOf(now: number, underWay: number): Pending | undefined {
     if (underWay >= this.bounds.forwardBytes) return undefined;
     if (this.nextToSend < this.firstSequence + this.sequenced) return this.at(this.nextToSend);
-    if (this.fairQueue.size === 0 || this.sequenced >= this.window.size) return undefined;
-    const pending = this.fairQueue.shift(now, this.leaderSince);
-    if (!pending) return undefined;
-    this.pending.push(pending);
-    return pending;
+    while (this.waiting > 0 && this.sequenced < this.window.size && !(this.held && this.reserved > 0)) {
+      const pending = this.held ?? this.fairQueue.shift(now, this.leaderSince);
+      this.held = undefined;
+      if (!pending) return undefined;
+      if (!this.passesGate(pending)) continue;
+      this.reserved += pending.growth;
+      this.pending.push(pending);
+      return pending;
+    }
+    return undefined;
+  }
+
+  /** Returns false if the command is rejected or held. */
+  private passesGate(pending: Pending): boolean {
+    const { admission, reserved } = this;
+    if (!admission || pending.growth === 0 || admission.gate.isFarFromQuota(reserved + pending.growth)) return true;
+    const verdict = admission.gate.check(pending.bytes, reserved);
+    if (verdict.kind === 'admit') {
+      pending.bytes = verdict.bytes;
+      pending.growth = verdict.growth;
+    } else if (verdict.kind === 'wait') this.held = pending;
+    else admission.onRejected(pending, verdict);
+    return verdict.kind === 'admit';
   }
 
   /** There is a new leader, or a new connection to it: what it was told may be lost. */
@@ -186,6 +217,7 @@ export class Proposals {
    */
   forget(pending: Pending): void {
     if (pending.queue) this.fairQueue.remove(pending, pending.queue);
+    if (pending === this.held) this.held = undefined;
     pending.done = undefined;
     pending.bytes = voidCommand;
   }
@@ -202,12 +234,13 @@ export class Proposals {
       else if (pending.deadline < this.firstDeadline) this.firstDeadline = pending.deadline;
     };
     for (const pending of this.pending) look(pending);
+    if (this.held) look(this.held);
     for (const pending of this.fairQueue) look(pending);
     for (const pending of late) {
       const { done } = pending;
       if (!done) continue;
       this.expired++;
-      const sent = pending.queue === undefined;
+      const sent = pending.queue === undefined && pending !== this.held;
       this.forget(pending);
       done(sent ? unconfirmed() : neverSent(), undefined);
     }
@@ -215,7 +248,7 @@ export class Proposals {
 
   /** Fails every caller (the member stops). */
   failAll(error: QuorateError): void {
-    for (const pending of [...this.pending, ...this.fairQueue]) {
+    for (const pending of [...this.pending, ...(this.held ? [this.held] : []), ...this.fairQueue]) {
       const { done } = pending;
       if (!done) continue;
       this.forget(pending);
@@ -228,6 +261,7 @@ export class Proposals {
     const pending = this.pending.shift();
     assert(pending, 'nothing is pending');
     this.underWay -= pending.underWay;
+    this.reserved -= pending.growth;
     this.firstSequence++;
     this.waitingSince = undefined;
     if (this.nextToSend < this.firstSequence) this.nextToSend = this.firstSequence;

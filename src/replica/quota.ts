@@ -1,12 +1,15 @@
 /**
  * Whether the data may grow. Each member can hold so much (its quota), and all hold the same, so the smallest quota counts, that of learners too. Growth is
- * refused by the member that is asked, before it enters the log: what is in the log is applied by all.
+ * refused by the member that is asked, before it enters the log (quota-gate.ts): what is in the log is applied by all.
+ *
+ * The cluster is full when the flat charges alone reach the quota. Surcharges count toward the usage too, but only keep out more large records. So neither an
+ * upgrade from a version without surcharges nor a client that floods the registry with large records stops ordinary writes.
  */
 import { QuorateError } from '../base/errors.js';
 import type { MemberId } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
-import type { Command } from '../machine/commands/all.js';
+import type { Growth } from '../machine/growth.js';
 import type { Machine } from '../machine/machine.js';
 import type { Alarm, Alarms } from './alarms.js';
 
@@ -21,6 +24,15 @@ const alarmOverShare = 0.98;
 const historyShare = 0.25;
 /** Less history than this is not worth an early compaction. */
 const worthShare = 0.05;
+/** Large records that were over the quota when the state was loaded may grow by this much, so that deployments keep working after an upgrade. */
+const graceShare = 0.25;
+/** A member may always have this much in flight. */
+const minWindowShare = 0.005;
+
+/** A command up to this size may cross the quota, which raises the alarm. A larger one must fit. */
+const smallBytes = 8 * 1024;
+/** An existing large record may grow by this much without fitting, for example by the output of a health check. */
+const smallSurcharge = 16 * 1024;
 
 /** How full it is: for operators. */
 export interface Space {
@@ -31,22 +43,37 @@ export interface Space {
   readonly member: MemberId | undefined;
 }
 
+interface QuotaOptions {
+  readonly log: Log;
+  readonly wall: () => number;
+  /** The data that this member's heap can hold at most. */
+  readonly maxBytes?: number | undefined;
+}
+
 export class Quota {
-  /** Something may have to be refused. Looked at for every write. */
+  /** New records are rejected. */
   isFull = false;
+  /** This member's part of the free memory; negative if there is none. */
+  freeShare = Number.POSITIVE_INFINITY;
   private readonly quotas = new Map<MemberId, number>();
   private quota = Number.POSITIVE_INFINITY;
   private holder: MemberId | undefined;
+  private memberCount = 1;
+  /** Flat charges. */
   private used = 0;
   /** The same with all history. */
   private total = 0;
+  private surcharge = 0;
+  private machine: Machine | undefined;
+  /** The usage when that machine was loaded. */
+  private inherited = 0;
   private warned = false;
   private nextCompaction = 0;
   private alarmed: Alarm | undefined;
 
   constructor(
     private readonly self: MemberId,
-    private readonly options: { readonly log: Log; readonly wall: () => number },
+    private readonly options: QuotaOptions,
     own: number | undefined,
     private readonly alarms: Pick<Alarms, 'set'>,
     private readonly nameOf: (member: MemberId) => string,
@@ -55,8 +82,17 @@ export class Quota {
   }
 
   get space(): Space {
-    const { used: usedBytes, holder: member } = this;
-    return { usedBytes: Math.round(usedBytes), member, quotaBytes: member === undefined ? undefined : this.quota };
+    const { usage, holder: member } = this;
+    return { usedBytes: Math.round(usage), member, quotaBytes: member === undefined ? undefined : this.quota };
+  }
+
+  /** The growth that this member may have in flight. */
+  get window(): number {
+    return Math.max(this.freeShare, minWindowShare * this.quota);
+  }
+
+  private get usage(): number {
+    return this.used + this.surcharge;
   }
 
   /** Of this member. */
@@ -82,6 +118,7 @@ export class Quota {
     }
     this.quota = quota;
     this.holder = holder;
+    this.memberCount = Math.max(1, members.length);
     this.onApplied(machine);
   }
 
@@ -90,16 +127,56 @@ export class Quota {
     const used = Math.max(total - machine.historyBytes, total - historyShare * this.quota);
     this.total = total;
     this.used = used;
+    this.surcharge = machine.surchargeBytes;
     this.isFull = used >= this.quota;
-    if (this.isFull || this.alarmed || this.warned || used >= warnShare * this.quota) this.tell();
+    const { usage, quota } = this;
+    // Halved, because the other members' view of the usage lags.
+    this.freeShare = (quota - usage) / (2 * this.memberCount);
+    if (machine !== this.machine) this.inherited = usage;
+    else if (this.inherited > quota && usage < calmShare * quota) this.inherited = 0;
+    this.machine = machine;
+    if (this.alarmed || this.warned || usage >= warnShare * quota) this.tell();
   }
 
-  /** Why the command cannot be taken now; undefined: it can. */
-  refusalOf(machine: Machine, command: Command): QuorateError | undefined {
-    if (!this.isFull) return undefined;
-    const growth = machine.growthOf(command);
-    if (growth === 'none' || (growth === 'change' && this.total < (1 + historyShare) * this.quota)) return undefined;
-    return new QuorateError('NO_SPACE', this.sentence, { quotaBytes: String(this.quota) });
+  /**
+   * Returns undefined if there is room for the growth.
+   * @param before what earlier operations of the same command add
+   * @param isOwn the member itself writes, for example the result of a health check
+   */
+  rejectionOf(growth: Growth, before = 0, isOwn = false): QuorateError | undefined {
+    const { kind, bytes, surcharge } = growth;
+    const { quota } = this;
+    const used = this.used + before;
+    const hasRoomForVersions = this.total + before < (1 + historyShare) * quota;
+    if (used >= quota && (kind === 'new' || (kind === 'change' && !hasRoomForVersions)))
+      return this.noSpace(this.sentence);
+    if (bytes > smallBytes && used + bytes >= quota) return this.tooLarge(bytes, quota - used);
+    if (surcharge <= 0) return undefined;
+    const free = this.limitForLargeRecords - this.usage - before;
+    if (bytes + surcharge <= free) return undefined;
+    const isSmallChange = kind === 'change' && surcharge <= smallSurcharge;
+    if (isSmallChange && (isOwn || surcharge <= free + historyShare * quota)) return undefined;
+    return this.tooLarge(bytes + surcharge, free);
+  }
+
+  private get limitForLargeRecords(): number {
+    const { quota, inherited } = this;
+    if (inherited <= quota) return quota;
+    const { maxBytes = Number.POSITIVE_INFINITY } = this.options;
+    return Math.max(quota, Math.min(inherited + graceShare * quota, maxBytes));
+  }
+
+  private tooLarge(bytes: number, free: number): QuorateError {
+    const { name } = this;
+    const needed = `this request needs ${Math.ceil(bytes / 1024)} KiB of memory`;
+    const left = `${Math.floor(Math.max(0, free) / 1024)} KiB of the quota of ${name} (${this.size}) are free`;
+    return this.noSpace(
+      `${needed}, and ${left}: delete what is not needed, or give ${name} more memory or a higher quota`,
+    );
+  }
+
+  private noSpace(message: string): QuorateError {
+    return new QuorateError('NO_SPACE', message, { quotaBytes: String(this.quota) });
   }
 
   /** Old revisions are to be compacted early, because the data need their room. Answers true now and then, not all the time. */
@@ -112,12 +189,12 @@ export class Quota {
   }
 
   private tell(): void {
-    const { used, quota, holder } = this;
-    if (!this.warned && used >= warnShare * quota) {
+    const { used, usage, quota, holder } = this;
+    if (!this.warned && usage >= warnShare * quota) {
       this.warned = true;
-      const facts = { smallest: this.name, usedBytes: Math.round(used), quotaBytes: quota };
+      const facts = { smallest: this.name, usedBytes: Math.round(usage), quotaBytes: quota };
       if (!this.isFull) this.options.log.warn(facts, 'the data take 80 % of the memory that there is for them');
-    } else if (used < calmShare * quota) this.warned = false;
+    } else if (usage < calmShare * quota) this.warned = false;
     if (this.isFull && this.alarmed?.member !== holder && holder !== undefined) {
       this.alarmed = { kind: 'nospace', member: holder, since: this.options.wall(), message: this.sentence };
       this.alarms.set('nospace', [this.alarmed]);
@@ -131,8 +208,11 @@ export class Quota {
     return this.holder === undefined ? '' : this.nameOf(this.holder);
   }
 
+  private get size(): string {
+    return `${Math.round(this.quota / 2 ** 20)} MiB`;
+  }
+
   private get sentence(): string {
-    const size = `${Math.round(this.quota / 2 ** 20)} MiB`;
-    return `the data take all the memory that ${this.name} has for them (${size}), so nothing new is taken: delete what is not needed, or give ${this.name} more memory or a higher quota`;
+    return `the data take all the memory that ${this.name} has for them (${this.size}), so nothing new is taken: delete what is not needed, or give ${this.name} more memory or a higher quota`;
   }
 }

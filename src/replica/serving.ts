@@ -19,7 +19,7 @@ import { type Alarm, Alarms } from './alarms.js';
 import { Applier } from './applier.js';
 import { replicaBounds } from './bounds.js';
 import { encodeCommand } from './command-codec.js';
-import { CommandQueue } from './command-queue.js';
+import { CommandQueue, type Pending } from './command-queue.js';
 import { Contents } from './contents.js';
 import { corruptAlarms } from './corrupt-alarm.js';
 import { Drains } from './drains.js';
@@ -33,6 +33,7 @@ import { Peers } from './peers.js';
 import { Persister } from './persister.js';
 import { Proposals } from './proposals.js';
 import { Quota, type Space } from './quota.js';
+import { QuotaGate, type Rejection } from './quota-gate.js';
 import { createRaft } from './raft-setup.js';
 import { type ReadCallback, Reads } from './reads.js';
 import { behind, RecoveryWatch } from './recovery-watch.js';
@@ -85,6 +86,7 @@ export abstract class ServingReplica implements Replica {
   /** Callers' callbacks run inside the loop, where an exception would stop the member. */
   private readonly callbacks: Boundary;
   protected readonly quota: Quota;
+  private readonly gate: QuotaGate;
   protected readonly contents: Contents;
   protected readonly retention: Retention | undefined;
   protected readonly sender: SnapshotSender;
@@ -114,7 +116,9 @@ export abstract class ServingReplica implements Replica {
     this.faults = createFaults(options, this.warnings);
     this.callbacks = this.faults.boundary('requests');
     const wall = (): number => options.scheduler.wall();
-    this.quota = new Quota(identity.memberId, { log, wall }, options.quotaBytes, this.warnings, nameOf);
+    const { quotaBytes, mostBytes: maxBytes } = options;
+    this.quota = new Quota(identity.memberId, { log, wall, maxBytes }, quotaBytes, this.warnings, nameOf);
+    this.gate = new QuotaGate(this.quota, () => this.machine);
     this.electionMs = options.electionTicks * options.tickMs;
     this.recovery = new RecoveryWatch({
       log,
@@ -128,6 +132,7 @@ export abstract class ServingReplica implements Replica {
       bounds,
       () => this.now(),
       (waitMs) => this.stages.queue.record(waitMs),
+      { gate: this.gate, onRejected: (pending, rejection) => this.onRejected(pending, rejection) },
     );
     this.reads = Reads.ofRun(options.incarnation);
     this.leadership = new Leadership(this.electionMs, bounds.inflightBytes, wall, this.stages);
@@ -231,21 +236,34 @@ export abstract class ServingReplica implements Replica {
     principal = ANONYMOUS,
   ): Waiting {
     const named = this.machine.level >= since.users ? principal : ANONYMOUS;
-    const take = (): Waiting => this.submitPacked(encodeCommand(command, requestId, named), deadlineMs, done, queue);
-    const refusal = this.quota.isFull ? this.refusalOf(command) : undefined;
-    return refusal ? refuseUnlessKnown(this, refusal, requestId, deadlineMs, done, take, named) : take();
+    const bytes = encodeCommand(command, requestId, named);
+    return this.propose(bytes, deadlineMs, done, queue, this.gate.maxGrowthOf(command.kind, bytes));
   }
 
   get isFull(): boolean {
     return this.quota.isFull;
   }
 
-  refusalOf(command: Command): QuorateError | undefined {
-    return this.quota.refusalOf(this.machine, command);
+  submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting {
+    return this.propose(command, deadlineMs, done, queue, this.gate.maxGrowthOf('bulk', command));
   }
 
-  submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting {
-    const waiting = this.proposals.add(command, deadlineMs, this.callbacks.wrap('a write', done), queue);
+  private onRejected(pending: Pending, { error, requestId, principal }: Rejection): void {
+    const { bytes, deadline } = pending;
+    // Looked up late, because the caller may cancel in the meantime.
+    const done: OutcomeCallback = (...answer) => pending.done?.(...answer);
+    const repeat = (): Waiting => this.propose(bytes, deadline, done, undefined, 0);
+    refuseUnlessKnown(this, error, requestId, deadline, done, repeat, principal);
+  }
+
+  private propose(
+    command: Uint8Array,
+    deadlineMs: number,
+    done: OutcomeCallback,
+    queue: CommandQueue | undefined,
+    maxGrowth: number,
+  ): Waiting {
+    const waiting = this.proposals.add(command, deadlineMs, this.callbacks.wrap('a write', done), queue, maxGrowth);
     if (this.stopped) this.proposals.failAll(stopping());
     else this.schedule();
     return waiting;

@@ -141,11 +141,9 @@ export interface Replica {
     queue?: CommandQueue,
     principal?: Principal,
   ): Waiting;
-  /** The data may not grow: refusalOf() is to be asked before something is packed for submitPacked(). submit() asks by itself. */
+  /** The quota is used up, so new records are rejected. */
   readonly isFull: boolean;
-  /** Why the command is not taken now: NO_SPACE. Undefined: it is. */
-  refusalOf(command: Command): QuorateError | undefined;
-  /** The same for a command of bulk-codec.ts that is encoded already. */
+  /** submit() for an encoded bulk command (bulk-codec.ts). Its operations are rejected one by one, in the outcome. */
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting;
   /** Calls done(undefined) when this member's applied state reflects everything acknowledged before the call (read index, Raft §6.4 of the dissertation). */
   readBarrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting;

@@ -30,6 +30,7 @@ import { Drains } from '../../src/replica/drains.js';
 import { createFaults } from '../../src/replica/faults-setup.js';
 import { Inquiries } from '../../src/replica/inquiries.js';
 import { Quota, type Space } from '../../src/replica/quota.js';
+import { QuotaGate } from '../../src/replica/quota-gate.js';
 import { refuseUnlessKnown } from '../../src/replica/refusal.js';
 import { Stages } from '../../src/replica/stages.js';
 import type {
@@ -221,10 +222,6 @@ export class FakeReplica implements Replica {
     return this.quota.isFull;
   }
 
-  refusalOf(command: Command): QuorateError | undefined {
-    return this.quota.refusalOf(this.machine, command);
-  }
-
   submit(
     command: Command,
     requestId: string,
@@ -235,7 +232,10 @@ export class FakeReplica implements Replica {
   ): Waiting {
     this.queues.push(queue);
     const take = (): Waiting => this.take({ command, requestId, principal }, deadlineMs, done);
-    const refusal = this.refusalOf(command);
+    const refusal =
+      command.kind === 'bulk'
+        ? undefined
+        : this.quota.rejectionOf(this.machine.growthOf(command), 0, principal === MEMBER);
     return refusal ? refuseUnlessKnown(this, refusal, requestId, deadlineMs, done, take, principal) : take();
   }
 
@@ -252,7 +252,8 @@ export class FakeReplica implements Replica {
   }
 
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
-    return this.take(decodeCommand(command), deadlineMs, done);
+    const verdict = new QuotaGate(this.quota, () => this.machine).check(command, 0);
+    return this.take(decodeCommand(verdict.kind === 'admit' ? verdict.bytes : command), deadlineMs, done);
   }
 
   readBarrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {

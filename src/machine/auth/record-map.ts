@@ -1,7 +1,9 @@
 import type { Journal } from '../journal.js';
+import { surchargeOfAuth } from '../surcharge.js';
 
 /** Records of one kind by their names, kept as JSON. */
 export class RecordMap<Value> {
+  surchargeBytes = 0;
   private readonly values = new Map<string, Value>();
 
   /** @param prefix of their names in storage */
@@ -39,6 +41,7 @@ export class RecordMap<Value> {
     const before = this.values.get(name);
     if (!this.values.delete(name)) return;
     this.journal.write({ kind: 'auth', name: this.prefix + name, json: undefined });
+    this.surchargeBytes -= surchargeOfAuth(before);
     this.onChange?.(before, undefined);
   }
 
@@ -47,7 +50,9 @@ export class RecordMap<Value> {
     if (!stored.startsWith(this.prefix)) return;
     const name = stored.slice(this.prefix.length);
     const value = JSON.parse(json) as Value;
-    this.onChange?.(this.values.get(name), value);
+    const before = this.values.get(name);
+    this.surchargeBytes += surchargeOfAuth(value) - surchargeOfAuth(before);
+    this.onChange?.(before, value);
     this.values.set(name, value);
   }
 }

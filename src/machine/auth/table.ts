@@ -67,6 +67,10 @@ export class AuthTable {
     return this.state === initial;
   }
 
+  get surchargeBytes(): number {
+    return this.users.surchargeBytes + this.roles.surchargeBytes + this.tokens.surchargeBytes;
+  }
+
   get revision(): number {
     return this.state.revision;
   }

@@ -4,13 +4,13 @@ import type { Principal } from '../../base/ids.js';
 import { type Need, need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
 import type { CommandIn, Command as CommandOut } from '../../proto/command.js';
-import type { KeySpace } from '../key-space.js';
+import { type Growth, plainGrowth } from '../growth.js';
 import type { Parts } from '../parts.js';
 import type { Result } from '../types.js';
 import { type AuditHeadsCommand, auditHeads } from './audit-heads.js';
 import type { BulkCommand } from './bulk.js';
 import { type ChangeAuthCommand, changeAuth } from './change-auth.js';
-import type { CommandType, Growth, Kind } from './command-type.js';
+import type { CommandType, Kind } from './command-type.js';
 import { type CompactCommand, compact } from './compact.js';
 import { type ConfigForgetCommand, configForget } from './config-forget.js';
 import { type ConfigPublishCommand, configPublish } from './config-publish.js';
@@ -124,9 +124,10 @@ function lacksForSingle<K extends SingleKind>(
   return types[command.kind].lacks(rights, command, parts, principal);
 }
 
-/** What would become of the state's size if the command were applied now. The operations of a bulk command are asked about one by one, before they are packed. */
-export function growthOf<K extends SingleKind>(keys: KeySpace, command: Of<K>): Growth {
-  return types[command.kind].growth(keys, command);
+/** What would become of the state's size if the command were applied now. The operations of a bulk command are estimated one by one. */
+export function growthOf<K extends SingleKind>(parts: Parts, command: Of<K>): Growth {
+  const growth = types[command.kind].growth(parts, command);
+  return typeof growth === 'string' ? plainGrowth[growth] : growth;
 }
 
 export function commandToMessage<K extends SingleKind>(command: Of<K>): CommandIn {

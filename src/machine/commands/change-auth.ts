@@ -3,6 +3,7 @@ import { unreachable } from '../../base/assert.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { addGrants, addRole, deleteRole, type RoleGrants, revokeGrants } from '../auth/role-changes.js';
+import type { AuthTable } from '../auth/table.js';
 import { addToken, type NewToken, revokeToken, type TokenName } from '../auth/token-changes.js';
 import {
   addUser,
@@ -17,6 +18,7 @@ import {
 } from '../auth/user-changes.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
+import { surchargeOfAuth } from '../surcharge.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
@@ -59,9 +61,25 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
     parts.auth.commit(change.action === 'enable' || (parts.auth.enabled && change.action !== 'disable'));
     return { kind: 'changeAuth' };
   },
-  // They have limits of their own, and a full cluster must let in who makes room.
-  growth: () => 'none',
+  // A full cluster must let in whoever frees memory, so only large records can be rejected.
+  growth: ({ auth }, { change }) => ({ kind: 'none', bytes: 0, surcharge: surchargeOfChange(auth, change) }),
 };
+
+function surchargeOfChange(auth: AuthTable, change: AuthChange): number {
+  const addedTo = (record: unknown): number => surchargeOfAuth([record, change]) - surchargeOfAuth(record);
+  switch (change.action) {
+    case 'addUser':
+    case 'addRole':
+    case 'addToken':
+      return addedTo(undefined);
+    case 'addGrants':
+      return addedTo(auth.roles.get(change.role));
+    case 'grantRole':
+      return addedTo(auth.users.get(change.user));
+    default:
+      return 0;
+  }
+}
 
 function ownerOf(change: AuthChange): string | undefined {
   if (change.action === 'setPassword') return change.byUser && change.user;

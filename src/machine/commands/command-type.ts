@@ -2,18 +2,13 @@ import type { Principal } from '../../base/ids.js';
 import type { Need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
 import type { CommandIn, Command as CommandOut } from '../../proto/command.js';
+import type { Growth, GrowthKind } from '../growth.js';
 import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
 import type { Result } from '../types.js';
 
 /** Kinds of commands, named like their fields in the message Command (proto/quorate/internal/command.proto). */
 export type Kind = NonNullable<CommandOut['kind']>;
-
-/**
- * What a command does to the size of the state. `new`: something more is there afterwards. `change`: something that is there gets another version, which a
- * compaction gives back. `none`: it frees room, or keeps alive what is there.
- */
-export type Growth = 'none' | 'change' | 'new';
 
 /** All that there is to know of one kind of command; its file has its fields, too. */
 export interface CommandType<K extends Kind, C> {
@@ -26,8 +21,8 @@ export interface CommandType<K extends Kind, C> {
    * @param detail somebody wants the whole result
    */
   apply(parts: Parts, command: C, detail: boolean): Result;
-  /** Told before the command enters the log, by the state as it is then: what changes until it is applied may make it wrong, which costs a key or two. */
-  growth(keys: KeySpace, command: C): Growth;
+  /** Estimated from the state before the command enters the log. A bare kind stands for one key with a short name. */
+  growth(parts: Parts, command: C): Growth | GrowthKind;
 }
 
 /** For commands that the log has as JSON: the names of their fields are part of the format. */

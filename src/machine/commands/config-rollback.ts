@@ -66,5 +66,5 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     return { kind: 'configPublish', versions };
   },
   lacks: (rights, { namespace, key }) => rights.lacks(need.document('write', namespace, key)),
-  growth: (keys, { namespace, key }) => (isLive(keys, configKey(namespace, key)) ? 'change' : 'new'),
+  growth: ({ keys }, { namespace, key }) => (isLive(keys, configKey(namespace, key)) ? 'change' : 'new'),
 };

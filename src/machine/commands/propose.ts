@@ -58,7 +58,10 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     return { kind: 'configPublish', versions };
   },
   // Or nobody could make room in a namespace that asks for approvals.
-  growth: (keys, command) => (growthOfPublication(keys, command) === 'none' ? 'none' : 'new'),
+  growth(parts, command) {
+    const growth = growthOfPublication(parts, command);
+    return growth.kind === 'none' ? growth : { ...growth, kind: 'new' };
+  },
 };
 
 function checkChanges(parts: Parts, command: ProposeCommand): ErrorResult | undefined {

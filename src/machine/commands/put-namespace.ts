@@ -26,7 +26,7 @@ export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
     keys.commit();
     return { kind: 'configPublish', versions: [] };
   },
-  growth: (keys, { namespace }) => (isLive(keys, namespaceKey(namespace)) ? 'change' : 'new'),
+  growth: ({ keys }, { namespace }) => (isLive(keys, namespaceKey(namespace)) ? 'change' : 'new'),
 };
 
 export function levelFor({ approvals }: PutNamespaceCommand['change']): number {

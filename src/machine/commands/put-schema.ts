@@ -32,7 +32,7 @@ export const putSchema: CommandType<'putSchema', PutSchemaCommand> = {
     parts.keys.commit();
     return { kind: 'configPublish', versions: [] };
   },
-  growth(keys, { namespace, pattern, text }) {
+  growth({ keys }, { namespace, pattern, text }) {
     if (text === undefined) return 'none';
     return isLive(keys, schemaKey(namespace, pattern)) ? 'change' : 'new';
   },

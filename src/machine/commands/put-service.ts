@@ -5,12 +5,13 @@ import { prefixEnd } from '../../base/ranges.js';
 import { need } from '../../model/grant.js';
 import { GUARD_ROOT, settingsKey } from '../../model/registry-keys.js';
 import { failure } from '../failure.js';
+import { growthOfPut } from '../growth.js';
 import type { Parts } from '../parts.js';
 import { beginPassing, endPassing } from '../passing.js';
 import { eachKey } from '../range.js';
 import type { ServiceState } from '../services.js';
 import type { Result } from '../types.js';
-import { type CommandType, isLive } from './command-type.js';
+import type { CommandType } from './command-type.js';
 
 export interface PutServiceCommand {
   readonly kind: 'putService';
@@ -31,7 +32,7 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
   }),
   apply: putSettings,
   lacks: (rights, { namespace, service }) => rights.lacks(need.service('manage', namespace, service)),
-  growth: (keys, { namespace, service }) => (isLive(keys, settingsKey(namespace, service)) ? 'change' : 'new'),
+  growth: (parts, { namespace, service, json }) => growthOfPut(parts, settingsKey(namespace, service), json),
 };
 
 /**

@@ -5,10 +5,11 @@ import type { Put, PutIn } from '../../proto/command.js';
 import { lacksForPut } from '../auth/key-rights.js';
 import { failure } from '../failure.js';
 import { leaseNotFound } from '../grant.js';
+import { growthOfPut } from '../growth.js';
 import type { Parts } from '../parts.js';
 import { isReserved, reservedKey } from '../reserved.js';
 import type { ErrorResult, PutResult } from '../types.js';
-import { type CommandType, isLive } from './command-type.js';
+import type { CommandType } from './command-type.js';
 
 export interface PutCommand {
   readonly kind: 'put';
@@ -31,7 +32,7 @@ export const put: CommandType<'put', PutCommand> = {
     return result;
   },
   lacks: lacksForPut,
-  growth: (keys, { key }) => (isLive(keys, key) ? 'change' : 'new'),
+  growth: (parts, { key, value, lease }) => growthOfPut(parts, key, value, lease),
 };
 
 export function putToMessage(put: PutCommand): PutIn {

@@ -5,13 +5,15 @@ import { need } from '../../model/grant.js';
 import { guardKey, instanceKey } from '../../model/registry-keys.js';
 import { lacksForLease } from '../auth/lease-rights.js';
 import { MOST_FORMER_LEASES } from '../bounds.js';
+import { LEASE_BYTES } from '../footprint.js';
 import { grant, leaseNotFound } from '../grant.js';
+import { growthOfPut } from '../growth.js';
 import { formerLeases, registered } from '../instance-json.js';
 import { type JsonObject, parseObject } from '../json-object.js';
 import { markOf } from '../marks.js';
 import { leaseMismatch, removeIfIdle } from '../ownership.js';
 import type { Parts } from '../parts.js';
-import { type CommandType, isLive } from './command-type.js';
+import type { CommandType } from './command-type.js';
 
 export interface RegisterCommand {
   readonly kind: 'register';
@@ -68,8 +70,10 @@ export const register: CommandType<'register', RegisterCommand> = {
   },
   lacks: (rights, { namespace, service, lease }, { leases }) =>
     rights.lacks(need.service('register', namespace, service)) ?? lacksForLease(rights, leases.get(lease)),
-  growth: (keys, { namespace, service, instance }) =>
-    isLive(keys, instanceKey(namespace, service, instance)) ? 'change' : 'new',
+  growth(parts, { namespace, service, instance, json, lease }) {
+    const growth = growthOfPut(parts, instanceKey(namespace, service, instance), json);
+    return lease === NO_LEASE ? { ...growth, bytes: growth.bytes + LEASE_BYTES } : growth;
+  },
 };
 
 /** Leases of registrations that have the instance, or had it, and still live; the newest first. */

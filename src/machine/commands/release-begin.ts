@@ -1,9 +1,12 @@
 import { present } from '../../base/assert.js';
+import type { Key } from '../../base/ids.js';
 import { type Label, needsOf, type Publication } from '../../model/publication.js';
+import { RELEASE_ROOT } from '../../model/release.js';
 import type { ReleasePlan } from '../../model/rollout.js';
 import { checkPublication, growthOfPublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { beginRelease, checkRelease } from '../config/releasing.js';
+import { surchargeOf } from '../surcharge.js';
 import type { CommandType } from './command-type.js';
 
 export interface ReleaseBeginCommand extends Publication, Label {
@@ -28,5 +31,11 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
     return { kind: 'configPublish', versions };
   },
   lacks: (rights, command) => needsOf(command).find((each) => !rights.allows(each)),
-  growth: (keys, command) => (growthOfPublication(keys, command) === 'new' ? 'new' : 'change'),
+  growth(parts, command) {
+    const { kind, bytes, surcharge } = growthOfPublication(parts, command);
+    const { changes, plan } = command;
+    const record = Buffer.from(JSON.stringify([plan, changes.map(({ key }) => key)]));
+    const ofRecord = surchargeOf(RELEASE_ROOT as Key, record);
+    return { kind: kind === 'new' ? 'new' : 'change', bytes, surcharge: surcharge + ofRecord };
+  },
 };

@@ -41,7 +41,7 @@ export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
       ? lacksForMove(rights, release, move)
       : rights.lacks(need.some(need.documents('write', namespace, '')));
   },
-  growth: (_keys, { move }) => (move === 'BACK' || move === 'HOLD' ? 'none' : 'change'),
+  growth: (_parts, { move }) => (move === 'BACK' || move === 'HOLD' ? 'none' : 'change'),
 };
 
 /** Who may write one of its documents may take it back. All else needs the rights that its beginning did. */

@@ -39,7 +39,7 @@ export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
     const isTaken = command.action === 'add' && parts.secrets.dataKey(command.key);
     return write(parts, isTaken ? [] : keys.map((key) => [dataKeyRecord(key), key]));
   },
-  growth: (_keys, { action }) => (action === 'add' ? 'new' : 'change'),
+  growth: (_parts, { action }) => (action === 'add' ? 'new' : 'change'),
 };
 
 function write({ keys }: Parts, records: readonly (readonly [Key, object])[]): Result {

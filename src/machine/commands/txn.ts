@@ -4,12 +4,14 @@ import { since } from '../../base/levels.js';
 import { type Need, need } from '../../model/grant.js';
 import { confinedTxn, lacksForKeys } from '../auth/key-rights.js';
 import { holds } from '../compare.js';
+import { memoryOfKey } from '../footprint.js';
+import { type Growth, growthOfPut } from '../growth.js';
 import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
 import { checkRevisionInTxn, eachKey, rangeOf } from '../range.js';
 import { reservedKey, touchesReserved } from '../reserved.js';
 import type { Compare, ErrorResult, Operation, OperationResult, TxnResult } from '../types.js';
-import type { CommandType, Growth } from './command-type.js';
+import type { CommandType } from './command-type.js';
 import { type DeleteRangeCommand, runDeleteRange } from './delete-range.js';
 import { checkPutKeeps, checkPutLease, runPut } from './put.js';
 import { txnFromMessage, txnToMessage } from './txn-message.js';
@@ -39,8 +41,8 @@ export const txn: CommandType<'txn', TxnCommand> = {
     if (!command.ownsRecords) return lacksForKeys(rights, command, parts);
     return (command.needs ?? [need.admin]).find((each) => !rights.allows(each));
   },
-  growth(keys, command) {
-    const balance = new Balance(keys);
+  growth(parts, command) {
+    const balance = new Balance(parts);
     balance.add(command);
     return balance.growth;
   },
@@ -163,30 +165,40 @@ class Balance {
   private born = 0;
   private replaced = 0;
   private deleted = 0;
+  private bytes = 0;
+  private surcharge = 0;
 
-  constructor(private readonly keys: KeySpace) {}
+  constructor(private readonly parts: Parts) {}
 
   get growth(): Growth {
-    if (this.born > this.deleted) return 'new';
-    return this.born + this.replaced > 0 ? 'change' : 'none';
+    const { born, replaced, deleted, bytes, surcharge } = this;
+    const kind = born > deleted ? 'new' : born + replaced > 0 ? 'change' : 'none';
+    return { kind, bytes: Math.max(0, bytes), surcharge };
   }
 
   /** The branch that would be taken: all compares, nested ones too, are decided on the state before the txn. */
   add({ compares, success, failure }: TxnCommand): void {
-    const succeeded = compares.every((compare) => holds(this.keys, compare));
+    const succeeded = compares.every((compare) => holds(this.parts.keys, compare));
     for (const operation of succeeded ? success : failure) {
       if (operation.kind === 'txn') this.add(operation);
       else if (operation.kind === 'deleteRange') this.delete(operation);
       else if (operation.kind === 'put') {
-        if (this.keys.index.get(operation.key)?.live) this.replaced++;
-        else this.born++;
+        const { kind, bytes, surcharge } = growthOfPut(this.parts, operation.key, operation.value, operation.lease);
+        if (kind === 'new') this.born++;
+        else this.replaced++;
+        this.bytes += bytes;
+        this.surcharge += surcharge;
       }
     }
   }
 
   private delete({ key, end }: DeleteRangeCommand): void {
-    eachKey(this.keys, key, end, (_key, entry) => {
-      if (entry.live) this.deleted++;
+    const { keys } = this.parts;
+    eachKey(keys, key, end, (each, entry) => {
+      if (!entry.live) return true;
+      this.deleted++;
+      this.bytes -= memoryOfKey(each);
+      this.surcharge -= keys.surcharges.of(each);
       return this.deleted < mostDeleted;
     });
   }

@@ -3,6 +3,7 @@ import type { LeaseId } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { failure } from '../failure.js';
+import { LEASE_BYTES } from '../footprint.js';
 import { leaseNotFound } from '../grant.js';
 import type { CommandType } from './command-type.js';
 import { leaseRevoke } from './lease-revoke.js';
@@ -40,6 +41,7 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
     return { kind: 'leaseGrant', id, ttlMs };
   },
   lacks: () => need.admin,
-  // Without a session nobody could read, or delete to make room.
-  growth: (_keys, { epoch }) => (epoch === 0 ? 'change' : 'none'),
+  // Not `new`: without a session nobody could read, or delete to make room. But the first one also builds the child index.
+  growth: ({ znodes }, { epoch }) =>
+    epoch === 0 ? { kind: 'change', bytes: LEASE_BYTES + znodes.bytesToActivate, surcharge: 0 } : 'none',
 };

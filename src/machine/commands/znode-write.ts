@@ -6,6 +6,7 @@ import { needOf, type ZnodeCode, type ZnodeOperation } from '../../model/znode.j
 import { type Identity, packedAcl, unpackedAcl } from '../../model/znode-acl.js';
 import type { ZnodeOperation as Message, ZnodeOperationIn as MessageIn } from '../../proto/command.js';
 import { leaseNotFound } from '../grant.js';
+import { growthOfOperations } from '../znodes/growth.js';
 import { Transaction } from '../znodes/transaction.js';
 import type { CommandType } from './command-type.js';
 
@@ -49,11 +50,7 @@ export const znodeWrite: CommandType<'znodeWrite', ZnodeWriteCommand> = {
     }
     return undefined;
   },
-  growth(_keys, { transactions }) {
-    const kinds = new Set(transactions.flat().map(({ kind }) => kind));
-    if (kinds.has('create') || kinds.has('restore')) return 'new';
-    return kinds.has('setData') || kinds.has('setAcl') ? 'change' : 'none';
-  },
+  growth: (parts, { transactions }) => growthOfOperations(parts, transactions.flat()),
 };
 
 /** By their numbers in the log. */

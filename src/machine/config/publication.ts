@@ -2,11 +2,12 @@
 
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { configKey } from '../../model/config-keys.js';
+import { configKey, historyKey } from '../../model/config-keys.js';
+import { layersKey } from '../../model/layers.js';
 import type { Label, Publication } from '../../model/publication.js';
-import { type Growth, isLive } from '../commands/command-type.js';
 import { failure } from '../failure.js';
-import type { KeySpace } from '../key-space.js';
+import { memoryOfKey } from '../footprint.js';
+import { type Growth, growthOfPut, plainGrowth } from '../growth.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { checkNewLayers } from './layering.js';
@@ -47,15 +48,27 @@ export function writePublication(parts: Parts, publication: Publication, label: 
   return publication.changes.map((change) => publish(parts, change, label));
 }
 
-export function growthOfPublication(keys: KeySpace, { changes }: Publication): Growth {
-  let born = 0;
-  let deleted = 0;
+export function growthOfPublication(parts: Parts, { changes }: Publication): Growth {
+  if (changes.every(({ content }) => content === 'delete')) return plainGrowth.none;
+  let documents = 0;
+  let bytes = 0;
+  let surcharge = 0;
   for (const { namespace, key, content } of changes) {
-    if (content === 'delete') deleted++;
-    else if (!isLive(keys, configKey(namespace, key))) born++;
+    const version = parts.documents.lastVersion(namespace, key) + 1;
+    if (version <= parts.bounds.keptVersions) bytes += memoryOfKey(historyKey(namespace, key, version));
+    if (content === 'delete') {
+      documents--;
+      continue;
+    }
+    const document = growthOfPut(parts, configKey(namespace, key), content.value);
+    if (document.kind === 'new') documents++;
+    bytes += document.bytes;
+    if (!content.source) continue;
+    const layers = growthOfPut(parts, layersKey(namespace, key), Buffer.from(JSON.stringify(content.source.layers)));
+    bytes += layers.bytes;
+    surcharge += layers.surcharge;
   }
-  if (deleted === changes.length) return 'none';
-  return born > deleted ? 'new' : 'change';
+  return { kind: documents > 0 ? 'new' : 'change', bytes, surcharge };
 }
 
 function checkNames({ changes }: Publication): ErrorResult | undefined {

@@ -17,13 +17,15 @@ import {
   type ZnodeRecord,
 } from '../../model/znode.js';
 import { type Acl, OPEN_ACL, READ_ONLY_ACL } from '../../model/znode-acl.js';
-import { isPath, isSetApart, parentOf, ROOT, systemPaths } from '../../model/znode-path.js';
+import { isZnode, parentOf, ROOT, systemPaths } from '../../model/znode-path.js';
 import { DeadlineHeap, type Timed } from '../deadlines.js';
+import { CHILD_BYTES, PARENT_BYTES } from '../footprint.js';
 import type { Journal } from '../journal.js';
 import type { KeyEntry } from '../key-index.js';
 import type { KeySpace } from '../key-space.js';
 import { EMPTY_VALUE } from '../values.js';
 import { ChildIndex } from './children.js';
+import { IndexSize } from './index-size.js';
 import { ZnodeRecords } from './records.js';
 import { type Clocks, stampChildCreated, stampChildDeleted, stampData } from './stamps.js';
 
@@ -33,7 +35,9 @@ const systemRecord: ZnodeRecord = { ...newRecord(0, 0), acl: READ_ONLY_ACL };
 export class ZnodeTree {
   readonly records: ZnodeRecords;
   readonly children = new ChildIndex();
-  private isActive = false;
+  /** Read-only for others. */
+  isActive = false;
+  private readonly indexSize: IndexSize;
   private events: ZnodeEvent[] = [];
   /** Containers and TTL nodes without children. */
   private readonly expiring = new Map<Key, Timed<Key>>();
@@ -45,10 +49,25 @@ export class ZnodeTree {
     private readonly clocks: () => Clocks,
   ) {
     this.records = new ZnodeRecords(journal);
+    this.indexSize = new IndexSize(keys);
   }
 
   get memoryBytes(): number {
     return this.records.memoryBytes + this.children.memoryBytes;
+  }
+
+  /** The memory that activate() would take. */
+  get bytesToActivate(): number {
+    return this.isActive ? 0 : this.indexSize.bytes;
+  }
+
+  /** The memory that the child index would take for a new key and the parents that it implies. */
+  bytesToIndex(key: Key): number {
+    if (!this.isActive || key === ROOT || !isZnode(key)) return 0;
+    let bytes = CHILD_BYTES;
+    for (let path = parentOf(key); path !== ROOT && this.children.of(path).size === 0; path = parentOf(path))
+      bytes += CHILD_BYTES + PARENT_BYTES + path.length;
+    return bytes;
   }
 
   /** The node that expires first. */
@@ -184,10 +203,6 @@ export class ZnodeTree {
     this.expiring.set(path, timed);
     this.deadlines.add(timed);
   };
-}
-
-function isZnode(key: Key): boolean {
-  return key.startsWith(ROOT) && !isSetApart(key) && isPath(key);
 }
 
 /** Of a node that only other protocols have written; undefined: there is no such node. */

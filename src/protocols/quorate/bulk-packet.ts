@@ -1,9 +1,7 @@
 /** Messages of bulk writes on their way into the log: read once, checked, and copied as they are where nothing is to be added. */
 
 import { QuorateError } from '../../base/errors.js';
-import { keyOf, type LeaseId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { Command } from '../../machine/commands/all.js';
 import type { ConfigPublishCommand } from '../../machine/commands/config-publish.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
 import { checkComment, checkLabel, checkLease, checkStream, invalidField } from '../../model/validate.js';
@@ -20,27 +18,16 @@ export interface BulkPacket {
   readonly command: Buffer;
 }
 
-/** Why a command may not be done now. */
-export type Refuse = (command: Command) => QuorateError | undefined;
-
 /** What the log is to have for a change of a document, or why nothing; undefined: the change as it is. */
 export type Substitute = (change: ConfigChange, position: number) => Publication | QuorateError | undefined;
 
 /**
  * Reads a BulkWriteRequest. Operations that are refused are told so by the outcome of the command, as those are that the machine refuses.
  * @param publishedAtMs for the history of documents
- * @param refuse is asked about each operation; undefined: all are taken
  * @throws DecodeError, QuorateError INVALID_FIELD, TOO_MANY_CHANGES, REQUEST_TOO_LARGE: the message as a whole is wrong
  */
-export function readPacket(
-  request: Buffer,
-  publishedAtMs: number,
-  refuse?: Refuse,
-  substitute?: Substitute,
-): BulkPacket {
-  return reading('quorate.v1.BulkWriteRequest', () =>
-    new PacketReader(request, refuse, substitute).read(publishedAtMs),
-  );
+export function readPacket(request: Buffer, publishedAtMs: number, substitute?: Substitute): BulkPacket {
+  return reading('quorate.v1.BulkWriteRequest', () => new PacketReader(request, substitute).read(publishedAtMs));
 }
 
 class PacketReader {
@@ -55,7 +42,6 @@ class PacketReader {
 
   constructor(
     private readonly request: Buffer,
-    private readonly refuse: Refuse | undefined,
     private readonly substitute: Substitute | undefined,
   ) {
     this.fields = new BulkFields(request);
@@ -137,8 +123,7 @@ class PacketReader {
   private madeAnew(bytes: number): Buffer | undefined {
     const { action, keyStart, keyEnd, lease, refusedStart } = this.fields;
     const plain = action === bulkActions.put || action === bulkActions.delete;
-    const asIs = this.refuse === undefined;
-    if (asIs && plain && lease === '' && keyEnd > keyStart && bytes <= limits.bulkBytes && refusedStart === undefined)
+    if (plain && lease === '' && keyEnd > keyStart && bytes <= limits.bulkBytes && refusedStart === undefined)
       return undefined;
     try {
       if (bytes > limits.bulkBytes)
@@ -160,7 +145,6 @@ class PacketReader {
     const { request } = this;
     const key = request.subarray(keyStart, keyEnd);
     const value = request.subarray(valueStart, valueEnd);
-    if (action === bulkActions.put) this.mayBe(putOf(key, value, lease));
     return encodeOperation({ action, key, value, lease });
   }
 
@@ -172,16 +156,9 @@ class PacketReader {
     const content = action === bulkActions.publish ? contentOf(value, contentType, '') : 'delete';
     const key = this.request.toString('utf8', keyStart, keyEnd);
     const change = changeOf(namespace, key, content, ifVersion, '');
-    const command = publicationOf(change);
-    const publication = this.substitute?.(change, this.count) ?? command;
+    const publication = this.substitute?.(change, this.count) ?? publicationOf(change);
     if (publication instanceof QuorateError) throw publication;
-    this.mayBe(command);
     return encodeOperation(publicationToWire(publication));
-  }
-
-  private mayBe(command: Command): void {
-    const refusal = this.refuse?.(command);
-    if (refusal) throw refusal;
   }
 
   private checkSize(): void {
@@ -198,11 +175,6 @@ class PacketReader {
         { field: 'operations' },
       );
   }
-}
-
-function putOf(key: Buffer, value: Buffer, lease: string): Command {
-  const options = { prevKv: false, ignoreValue: false, ignoreLease: false };
-  return { kind: 'put', key: keyOf(key), value, lease: lease as LeaseId, ...options };
 }
 
 function publicationOf(change: ConfigChange): ConfigPublishCommand {

@@ -3,7 +3,6 @@
 import { assert } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import { QuorateError, reasons } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { prepareOperations } from '../../config/bulk-changes.js';
 import { needsPreparing } from '../../config/prepare.js';
@@ -17,7 +16,7 @@ import type { Handlers } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import type { Conversation } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
-import { type BulkPacket, type Refuse, readPacket, type Substitute } from './bulk-packet.js';
+import { type BulkPacket, readPacket, type Substitute } from './bulk-packet.js';
 
 /** Requests are read by hand, from their bytes. */
 const asBytes: Message<object, Buffer> = {
@@ -62,7 +61,7 @@ class BulkConversation implements Conversation<Buffer> {
   }
 
   private read(request: Buffer, substitute: Substitute): BulkPacket {
-    return readPacket(request, Date.now(), this.call.replica.isFull ? this.refuse : undefined, substitute);
+    return readPacket(request, Date.now(), substitute);
   }
 
   private prepareAndSend(request: Buffer, changes: ReadonlyMap<number, ConfigChange>): void {
@@ -85,13 +84,6 @@ class BulkConversation implements Conversation<Buffer> {
     this.waiting.push(waiting);
     this.holdInput();
   }
-
-  /** The answer becomes part of the state, so it says nothing that members of an older version do not know. */
-  private readonly refuse: Refuse = (command) => {
-    const refusal = this.call.replica.refusalOf(command);
-    if (!refusal || this.call.machine.level >= since.noSpace) return refusal;
-    return new QuorateError('OVERLOADED', refusal.message);
-  };
 
   onHalfClose(): void {
     this.halfClosed = true;

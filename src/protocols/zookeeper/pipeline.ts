@@ -154,13 +154,13 @@ export class Pipeline {
   }
 
   /** Where the outcome is not known the connection ends, which is how the protocol says so. */
-  private write(writes: readonly Request<Write>[]): void {
+  private write(writes: readonly Request<Write>[], later: readonly Request<Write>[] = []): void {
     const { caller, link } = this;
     const { id: session, epoch, timeoutMs } = this.client.session;
     const transactions = writes.map(({ body }) => body.operations);
     const identities = this.client.credentials.identitiesFor(transactions);
     const command: ZnodeWriteCommand = { kind: 'znodeWrite', session, epoch, identities, transactions };
-    this.outstanding = writes.length;
+    this.outstanding = writes.length + later.length;
     link.suspend();
     this.waiting = caller.replicate(command, '', performance.now() + timeoutMs, (error, outcome) =>
       link.resume(() => {
@@ -168,7 +168,10 @@ export class Pipeline {
         this.waiting = undefined;
         if (outcome) this.onWritten(writes, outcome.result);
         else if (error?.reason !== 'NO_SPACE') throw error;
+        // Together they exceed the quota, but some may fit or be deletes: try them one by one.
+        else if (writes.length > 1) return this.write(writes.slice(0, 1), writes.slice(1));
         else for (const write of writes) this.refuse(write, ZnodeCode.quotaExceeded);
+        if (later.length > 0) this.write(later.slice(0, 1), later.slice(1));
       }),
     );
   }
