@@ -7,12 +7,13 @@ import { instanceFromVersion, isUsable } from '../../model/instance.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { ReadFilter } from '../../model/read-filter.js';
 import { type Host, hostOf } from '../endpoints.js';
+import { TagSet } from './tag-set.js';
 
 export interface ConsulEndpoint {
   readonly service: string;
   /** To be told of it. */
   readonly need: Need;
-  readonly tags: readonly string[];
+  readonly tags: TagSet;
   /** Undefined: it is known by its address alone. */
   readonly node: string | undefined;
   /** It has an address of its own, and not that of its node. */
@@ -55,7 +56,7 @@ export class ConsulDirectory {
     const endpoint: ConsulEndpoint = {
       service: name,
       need: toRead,
-      tags: (agent?.tags ?? []).map((tag) => tag.toLowerCase()),
+      tags: new TagSet(agent?.tags ?? []),
       node: agent?.node,
       hasOwnAddress: !agent || agent.address !== undefined,
       host: hostOf(instance.address),
@@ -87,7 +88,7 @@ export class ConsulDirectory {
   /** Instances that may be called. */
   find(service: string, tag: string | undefined, filter: ReadFilter): readonly ConsulEndpoint[] {
     const all = [...(this.services.get(service)?.values() ?? [])].filter((each) => filter.shows(each.need));
-    return tag === undefined ? all : all.filter(({ tags }) => tags.includes(tag));
+    return tag === undefined ? all : all.filter(({ tags }) => tags.has(tag));
   }
 
   servicesAt(address: string, filter: ReadFilter): readonly string[] {
