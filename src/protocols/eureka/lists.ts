@@ -2,9 +2,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { constants, gzip } from 'node:zlib';
+import { asBuffer } from '../../base/bytes.js';
 import { RecentMap } from '../../base/recent-map.js';
 import { Serial } from '../../base/serial.js';
 import { SharedWork } from '../../base/shared-work.js';
+import { owned } from '../../machine/values.js';
 import { need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
@@ -35,7 +37,7 @@ const compress = promisify(gzip);
 
 export class Lists {
   private readonly kept = new RecentMap<string, Kept>(keptLists);
-  private readonly texts = { json: new WeakMap<Listing, string>(), xml: new WeakMap<Listing, string>() };
+  private readonly texts = { json: new WeakMap<Listing, Buffer>(), xml: new WeakMap<Listing, Buffer>() };
   private readonly rightsIds = new WeakMap<Rights, number>();
   private lastRightsId = 0;
   /** zlib shares its threads with the syncs of the log. */
@@ -87,14 +89,17 @@ export class Lists {
   }
 
   /** By application, in the same order on every member. */
-  private async write(listings: Listing[], format: Format): Promise<string[]> {
+  private async write(listings: Listing[], format: Format): Promise<Buffer[]> {
     const texts = format === json ? this.texts.json : this.texts.xml;
-    const apps = new Map<string, string[]>();
+    const apps = new Map<string, Buffer[]>();
     let written = 0;
     for (const listing of listings.sort((a, b) => (a.key < b.key ? -1 : 1))) {
       let text = texts.get(listing);
       if (text === undefined) {
-        text = format.instance(instanceInfo(listing, { sid: this.sid, actionType: listing.actionType }));
+        // A slice of Node's buffer pool would keep its neighbors in memory.
+        text = asBuffer(
+          owned(format.instance(instanceInfo(listing, { sid: this.sid, actionType: listing.actionType }))),
+        );
         texts.set(listing, text);
         if (++written % instancesPerTurn === 0) await nextTurn();
       }
@@ -114,9 +119,9 @@ function matches({ details }: Listing, { kind, name }: Question): boolean {
   return kind === 'app' ? details.app === name : (details.verbatim[kind]?.split(',').includes(name) ?? false);
 }
 
-async function encoded(text: string, { format, acceptsGzip }: Question): Promise<HttpAnswer> {
+async function encoded(text: Buffer, { format, acceptsGzip }: Question): Promise<HttpAnswer> {
   const headers = { 'content-type': format.contentType, vary: 'accept, accept-encoding' };
-  if (!acceptsGzip) return new ReadyAnswer(200, headers, Buffer.from(text));
+  if (!acceptsGzip) return new ReadyAnswer(200, headers, text);
   const body = await compress(text, { level: constants.Z_BEST_SPEED });
   return new ReadyAnswer(200, { ...headers, 'content-encoding': 'gzip' }, body);
 }
