@@ -16,6 +16,8 @@ export interface Growth {
   readonly bytes: number;
   /** For large records (surcharge.ts). Negative if they shrink. */
   readonly surcharge: number;
+  /** `bytes` is for new versions of existing documents, which may exceed the quota as old versions of keys may. */
+  readonly isVersions?: boolean;
 }
 
 /** For commands that write one key with a short name. */

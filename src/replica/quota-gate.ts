@@ -34,18 +34,18 @@ export interface Rejection {
   readonly principal: Principal | undefined;
 }
 
+/** An upper bound for the growth of an encoded command, without looking at its keys. */
+export function maxGrowthOf(machine: Machine, kind: Command['kind'], bytes: Uint8Array): number {
+  if (kind === 'znodeSession') return Number.POSITIVE_INFINITY;
+  if ((kind !== 'put' && kind !== 'bulk') || machine.znodes.isActive) return maxBytesPerByte * bytes.length;
+  return maxBytesPerWrite * writesOf(bytes) + maxNameCopies * bytes.length;
+}
+
 export class QuotaGate {
   constructor(
     private readonly quota: Quota,
     private readonly machine: () => Machine,
   ) {}
-
-  /** An upper bound for the growth of an encoded command, without looking at its keys. */
-  maxGrowthOf(kind: Command['kind'], bytes: Uint8Array): number {
-    if (kind === 'znodeSession') return Number.POSITIVE_INFINITY;
-    if ((kind !== 'put' && kind !== 'bulk') || this.machine().znodes.isActive) return maxBytesPerByte * bytes.length;
-    return maxBytesPerWrite * writesOf(bytes) + maxNameCopies * bytes.length;
-  }
 
   /** The fast path: far from the quota an upper bound is enough. Half of the window is left for commands that check() has estimated. */
   isFarFromQuota(maxGrowth: number): boolean {

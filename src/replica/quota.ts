@@ -150,7 +150,7 @@ export class Quota {
     const hasRoomForVersions = this.total + before < (1 + historyShare) * quota;
     if (used >= quota && (kind === 'new' || (kind === 'change' && !hasRoomForVersions)))
       return this.noSpace(this.sentence);
-    if (bytes > smallBytes && used + bytes >= quota) return this.tooLarge(bytes, quota - used);
+    if (bytes > smallBytes && !growth.isVersions && used + bytes >= quota) return this.tooLarge(bytes, quota - used);
     if (surcharge <= 0) return undefined;
     const free = this.limitForLargeRecords - this.usage - before;
     if (bytes + surcharge <= free) return undefined;

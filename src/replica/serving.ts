@@ -33,7 +33,7 @@ import { Peers } from './peers.js';
 import { Persister } from './persister.js';
 import { Proposals } from './proposals.js';
 import { Quota, type Space } from './quota.js';
-import { QuotaGate, type Rejection } from './quota-gate.js';
+import { maxGrowthOf, QuotaGate, type Rejection } from './quota-gate.js';
 import { createRaft } from './raft-setup.js';
 import { type ReadCallback, Reads } from './reads.js';
 import { behind, RecoveryWatch } from './recovery-watch.js';
@@ -86,7 +86,6 @@ export abstract class ServingReplica implements Replica {
   /** Callers' callbacks run inside the loop, where an exception would stop the member. */
   private readonly callbacks: Boundary;
   protected readonly quota: Quota;
-  private readonly gate: QuotaGate;
   protected readonly contents: Contents;
   protected readonly retention: Retention | undefined;
   protected readonly sender: SnapshotSender;
@@ -118,7 +117,7 @@ export abstract class ServingReplica implements Replica {
     const wall = (): number => options.scheduler.wall();
     const { quotaBytes, mostBytes: maxBytes } = options;
     this.quota = new Quota(identity.memberId, { log, wall, maxBytes }, quotaBytes, this.warnings, nameOf);
-    this.gate = new QuotaGate(this.quota, () => this.machine);
+    const gate = new QuotaGate(this.quota, () => this.machine);
     this.electionMs = options.electionTicks * options.tickMs;
     this.recovery = new RecoveryWatch({
       log,
@@ -132,7 +131,7 @@ export abstract class ServingReplica implements Replica {
       bounds,
       () => this.now(),
       (waitMs) => this.stages.queue.record(waitMs),
-      { gate: this.gate, onRejected: (pending, rejection) => this.onRejected(pending, rejection) },
+      { gate, onRejected: (pending, rejection) => this.onRejected(pending, rejection) },
     );
     this.reads = Reads.ofRun(options.incarnation);
     this.leadership = new Leadership(this.electionMs, bounds.inflightBytes, wall, this.stages);
@@ -237,7 +236,7 @@ export abstract class ServingReplica implements Replica {
   ): Waiting {
     const named = this.machine.level >= since.users ? principal : ANONYMOUS;
     const bytes = encodeCommand(command, requestId, named);
-    return this.propose(bytes, deadlineMs, done, queue, this.gate.maxGrowthOf(command.kind, bytes));
+    return this.propose(bytes, deadlineMs, done, queue, maxGrowthOf(this.machine, command.kind, bytes));
   }
 
   get isFull(): boolean {
@@ -245,7 +244,7 @@ export abstract class ServingReplica implements Replica {
   }
 
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting {
-    return this.propose(command, deadlineMs, done, queue, this.gate.maxGrowthOf('bulk', command));
+    return this.propose(command, deadlineMs, done, queue, maxGrowthOf(this.machine, 'bulk', command));
   }
 
   private onRejected(pending: Pending, { error, requestId, principal }: Rejection): void {

@@ -7,7 +7,8 @@ import { clusterTime, index, type MemberId, NO_LEASE, term } from '../../src/bas
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import type { Command } from '../../src/machine/commands/all.js';
 import { Machine } from '../../src/machine/machine.js';
-import { OPEN_ACL } from '../../src/model/znode-acl.js';
+import { type Acl, OPEN_ACL } from '../../src/model/znode-acl.js';
+import { decodeCommand, encodeCommand } from '../../src/replica/command-codec.js';
 import { Driver, WALL } from './driver.js';
 import { compact, del, document, grant, key, leaseId, publish, put, revoke } from './words.js';
 
@@ -40,15 +41,28 @@ const register = (i: number, service: string): Command => ({
 });
 const session = leaseId('1');
 const openSession: Command = { kind: 'znodeSession', id: session, epoch: 0, ttlMs: 1, passwordHash: '' };
-const createZnodes = (...paths: string[]): Command => ({
+const createZnode = (path: string, acl: Acl = OPEN_ACL): Command => ({
   kind: 'znodeWrite',
   session,
   epoch: 1,
   identities: [],
-  transactions: [
-    paths.map((path) => ({ kind: 'create', path: key(path), data: null, acl: OPEN_ACL, flags: 0, ttlMs: 1 })),
-  ],
+  transactions: [[{ kind: 'create', path: key(path), data: null, acl, flags: 0, ttlMs: 1 }]],
 });
+const largeAcl = (i: number): Acl =>
+  Array.from({ length: 64 }, (_, k) => ({ permissions: 31, scheme: 'digest', id: `${i}-${k}:`.padEnd(100, 'x') }));
+const largeRole = (i: number): Command => {
+  const grants = Array.from({ length: 100 }, (_, k) => key(`${i}-${k}`.padEnd(200, 'k')));
+  return {
+    kind: 'changeAuth',
+    change: {
+      action: 'addRole',
+      role: `r${i}`,
+      grants: grants.map((name) => ({ kind: 'key', verb: 'read', key: name })),
+    },
+  };
+};
+/** For large records a few are enough. */
+const few = (i: number, command: () => Command): Command[] => (i % 40 === 1 ? [command()] : []);
 const workloads: Record<string, (i: number) => readonly Command[]> = {
   'short keys': (i) => [put(spread(i), '')],
   'long keys': (i) => [put(spread(i).padEnd(300, 'k'), '')],
@@ -61,7 +75,10 @@ const workloads: Record<string, (i: number) => readonly Command[]> = {
     grant(`${i + 1}`, 60_000),
     put(spread(i), 'v', { lease: leaseId(`${i + 1}`) }),
   ],
-  znodes: (i) => [i === 0 ? openSession : createZnodes(i % 2 ? `/${spread(i)}` : `/${spread(i - 1)}/child`)],
+  znodes: (i) => [i === 0 ? openSession : createZnode(i % 2 ? `/${spread(i)}` : `/${spread(i - 1)}/child`)],
+  'znodes with long paths': (i) => (i === 0 ? [openSession] : few(i, () => createZnode(`/${i}`.padEnd(15_000, 'p')))),
+  'znodes with large ACLs': (i) => (i === 0 ? [openSession] : few(i, () => createZnode(`/${i}`, largeAcl(i)))),
+  'roles with many grants': (i) => few(i, () => largeRole(i)),
   instances: (i) => [register(i, `s${i % 50}`)],
   'instances of services of their own': (i) => [register(i, `service-${i}`)],
   documents: (i) => [publish([document(`prod/apps/${spread(i)}`, 'v')])],
@@ -85,7 +102,7 @@ test.each(Object.entries(workloads))('%s', (_name, commandsOf) => {
   for (let i = 0; i < count; ) {
     const requests = [];
     for (const end = i + 200; i < end; i++)
-      for (const command of commandsOf(i)) requests.push({ command, requestId: '' });
+      for (const command of commandsOf(i)) requests.push(decodeCommand(encodeCommand(command, '')));
     const run = { member: 1 as MemberId, incarnation: 1, firstSequence: sequence, requests };
     sequence += requests.length;
     const at = index(machine.appliedIndex + 1);
@@ -96,10 +113,11 @@ test.each(Object.entries(workloads))('%s', (_name, commandsOf) => {
     machine.persisted(at);
   }
   const taken = heapBytes() - before;
-  expect(taken).toBeLessThan(machine.memoryBytes);
+  const charged = machine.memoryBytes + machine.surchargeBytes;
+  expect(taken).toBeLessThan(charged);
   // Nor is it reckoned far too high.
-  expect(machine.memoryBytes).toBeLessThan(taken * 8);
-  if (process.env.SHOW_BYTES) process.stdout.write(`${_name} ${taken / count} ${machine.memoryBytes / count}\n`);
+  expect(charged).toBeLessThan(taken * 8);
+  if (process.env.SHOW_BYTES) process.stdout.write(`${_name} ${taken / count} ${charged / count}\n`);
 });
 
 test('a deletion takes no room, and a compaction gives back what it held', () => {

@@ -82,7 +82,7 @@ function visible(machine: Machine): unknown {
     old: machine.range({ ...whole, revision: machine.compactedRevision }),
     leases: machine.leaseIds().map((id) => machine.lease(id)),
     status: machine.status(),
-    memory: [machine.memoryBytes, machine.historyBytes],
+    memory: [machine.memoryBytes, machine.historyBytes, machine.surchargeBytes],
     service: machine.service('prod', 'web'),
     origins: [1, 2, 3].map((member) => machine.originState(member as MemberId)),
     documents: ['url', 'db/url', 'x'].map((name) => [

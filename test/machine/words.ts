@@ -1,6 +1,6 @@
 /** Short ways to write commands in tests. */
 import { type Key, keyOfText, type LeaseId, NO_LEASE, type Revision, revision } from '../../src/base/ids.js';
-import type { Command } from '../../src/machine/commands/all.js';
+import type { Command, SingleCommand } from '../../src/machine/commands/all.js';
 import type { BulkOperation } from '../../src/machine/commands/bulk.js';
 import type { ConfigPublishCommand } from '../../src/machine/commands/config-publish.js';
 import type { DeleteRangeCommand } from '../../src/machine/commands/delete-range.js';
@@ -85,12 +85,12 @@ export function rollback(name: string, toVersion: number, ifVersion?: number): C
   return { kind: 'configRollback', namespace, key: rest.join('/'), toVersion, ifVersion, ...label };
 }
 
-export function register(instance: string, json: object, lease: string, ttlMs = 5000): Command {
+export function register(instance: string, json: object, lease: string, ttlMs = 5000): SingleCommand {
   const named = { namespace: 'prod', service: 'web', instance };
   return { kind: 'register', ...named, json: bytes(JSON.stringify(json)), lease: leaseId(lease), ttlMs };
 }
 
-export function deregister(instance: string, lease = ''): Command {
+export function deregister(instance: string, lease = ''): SingleCommand {
   return { kind: 'deregister', namespace: 'prod', service: 'web', instance, lease: leaseId(lease) };
 }
 
@@ -109,7 +109,7 @@ export function setHealth(instance: string, health: 'PASSING' | 'FAILING', lease
   return { kind: 'setHealth', ...named, health, reason, atMs: 8, lease: leaseId(lease) };
 }
 
-export function putService(settings: object, ifVersion?: number): Command {
+export function putService(settings: object, ifVersion?: number): SingleCommand {
   return { kind: 'putService', namespace: 'prod', service: 'web', json: bytes(JSON.stringify(settings)), ifVersion };
 }
 

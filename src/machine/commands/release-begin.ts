@@ -32,10 +32,10 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
   },
   lacks: (rights, command) => needsOf(command).find((each) => !rights.allows(each)),
   growth(parts, command) {
-    const { kind, bytes, surcharge } = growthOfPublication(parts, command);
+    const growth = growthOfPublication(parts, command);
     const { changes, plan } = command;
     const record = Buffer.from(JSON.stringify([plan, changes.map(({ key }) => key)]));
     const ofRecord = surchargeOf(RELEASE_ROOT as Key, record);
-    return { kind: kind === 'new' ? 'new' : 'change', bytes, surcharge: surcharge + ofRecord };
+    return { ...growth, kind: growth.kind === 'new' ? 'new' : 'change', surcharge: growth.surcharge + ofRecord };
   },
 };

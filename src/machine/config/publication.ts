@@ -68,7 +68,7 @@ export function growthOfPublication(parts: Parts, { changes }: Publication): Gro
     bytes += layers.bytes;
     surcharge += layers.surcharge;
   }
-  return { kind: documents > 0 ? 'new' : 'change', bytes, surcharge };
+  return { kind: documents > 0 ? 'new' : 'change', bytes, surcharge, isVersions: documents <= 0 };
 }
 
 function checkNames({ changes }: Publication): ErrorResult | undefined {

@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
+import { QuorateError } from '../../base/errors.js';
 import { type LeaseId, MEMBER } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { PASSWORD_BYTES } from '../../jute/records.js';
@@ -64,8 +65,15 @@ export class Session {
   }
 
   /** Makes a local session known to the cluster. */
-  establish(): Promise<void> {
-    return this.replicate(0, this.timeoutMs + this.slackMs);
+  async establish(): Promise<void> {
+    try {
+      await this.replicate(0, this.timeoutMs + this.slackMs);
+    } catch (error) {
+      if (!(error instanceof QuorateError) || error.reason !== 'NO_SPACE' || this.replica.machine.znodes.isActive)
+        throw error;
+      const why = "the cluster's first ZooKeeper session builds an index of all keys that are paths";
+      throw new QuorateError(error.reason, `${why}; ${error.message}`, error.metadata);
+    }
   }
 
   /** Takes it from the connection that had it; this member must have caught up. Resolves with false if it is gone, or the password is wrong. */
