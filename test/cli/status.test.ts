@@ -49,17 +49,19 @@ const unstarted: MemberView = { address: '', name: undefined, status: undefined 
 const down = (name: string): MemberView => ({ address: '127.0.0.1:9', name, status: undefined });
 
 it('is noted from 80 % on how much of the memory the data take, until an alarm says more', () => {
-  const filled = (dataBytes: number): MemberView => {
+  const filled = (dataBytes: number, alarms: MemberStatus['alarms'] = []): MemberView => {
     const view = member('n1', 'n1');
-    const space = { dataBytes, quotaBytes: 100 * 1024 * 1024, quotaMember: 'n2' };
+    const space = { dataBytes, alarms, quotaBytes: 100 * 1024 * 1024, quotaMember: 'n2' };
     return { ...view, status: view.status && { ...view.status, ...space } };
   };
-  const notes = [70, 85, 100].map((share) => spaceNote([filled(share * 1024 * 1024), member('n3', 'n1')]));
+  const notes = [70, 85, 120].map((share) => spaceNote([filled(share * 1024 * 1024), member('n3', 'n1')]));
   expect(notes).toEqual([
     [],
     ['The data take 85 % of the memory that n2 has for them (100 MiB). At 100 % nothing new is taken.'],
-    [],
+    [expect.stringContaining('Large records bring the data to 120 % of the quota of n2')],
   ]);
+  const alarm = { kind: 'nospace', member: 'n2', memberId: 2, sinceMs: 0, message: 'full' };
+  expect(spaceNote([filled(100 * 1024 * 1024, [alarm])])).toEqual([]);
 });
 
 describe('the leader of a cluster', () => {

@@ -183,8 +183,13 @@ export function spaceNote(members: readonly MemberView[]): readonly string[] {
   const [tightest] = answered.filter(({ quotaBytes }) => quotaBytes > 0).sort((a, b) => a.quotaBytes - b.quotaBytes);
   if (!tightest) return [];
   const { dataBytes, quotaBytes, quotaMember } = tightest;
-  if (dataBytes < 0.8 * quotaBytes || dataBytes >= quotaBytes) return [];
+  const isFull = answered.some(({ alarms }) => alarms.some(({ kind }) => kind === 'nospace'));
+  if (dataBytes < 0.8 * quotaBytes || isFull) return [];
   const share = Math.floor((100 * dataBytes) / quotaBytes);
+  if (share >= 100)
+    return [
+      `Large records bring the data to ${share} % of the quota of ${quotaMember} (${size(quotaBytes)}). More of them may be rejected; other writes are accepted.`,
+    ];
   return [
     `The data take ${share} % of the memory that ${quotaMember} has for them (${size(quotaBytes)}). At 100 % nothing new is taken.`,
   ];
