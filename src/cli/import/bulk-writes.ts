@@ -4,6 +4,7 @@ import type { KeyValue } from '../../proto/etcd.js';
 import { CommandError } from '../exit-codes.js';
 import { shown } from './key-range.js';
 import type { Leases } from './leases.js';
+import { quotaError } from './quota-error.js';
 
 export class BulkWrites {
   private readonly bulk: BulkWriter;
@@ -22,6 +23,8 @@ export class BulkWrites {
 
   /** False: its lease has ended, and so will the key. */
   async put({ key, value, lease: source }: KeyValue): Promise<boolean> {
+    // Reports the rejection now instead of at the end of the page.
+    if (this.refused) await this.flush();
     const lease = await this.leases.idFor(source);
     if (lease === undefined) return false;
     await this.bulk.put(
@@ -45,6 +48,7 @@ export class BulkWrites {
       throw new CommandError(
         'a lease ended in the cluster while its keys were copied: run the import again; --follow keeps leases alive',
       );
+    if (refused.error.reason === 'NO_SPACE' && refused.key) throw quotaError(shown(refused.key), refused.error.message);
     const name = refused.key === undefined ? '' : ` ${shown(refused.key)}`;
     throw new CommandError(`the cluster refuses the key${name}: ${refused.error.message}`);
   }

@@ -4,6 +4,7 @@ import { type BulkFlushed, type BulkRefusal, type BulkWriter, QuorateError } fro
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { shown } from '../import/key-range.js';
 import { ProgressBar } from '../import/progress.js';
+import { quotaError } from '../import/quota-error.js';
 import type { Session } from '../session.js';
 import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
@@ -26,18 +27,20 @@ export async function importLines(
   terminal: Terminal,
 ): Promise<void> {
   const refusals: BulkRefusal[] = [];
+  let noSpace: BulkRefusal | undefined;
   const bar = new ProgressBar(terminal, format !== undefined);
   const bulk = client.bulk({
     ...label,
     timeoutMs,
     onRefused: (refusal) => {
-      if (refusals.length < mostExamples) refusals.push(refusal);
+      if (refusal.error.reason === 'NO_SPACE') noSpace ??= refusal;
+      else if (refusals.length < mostExamples) refusals.push(refusal);
     },
     onAcknowledged: ({ number }) => bar.show(number, 0),
   });
   let done: BulkFlushed;
   try {
-    await writeLines(bulk, file, terminal);
+    await writeLines(bulk, file, terminal, () => noSpace !== undefined);
     done = await bulk.end();
   } catch (error) {
     bulk.close();
@@ -56,12 +59,14 @@ export async function importLines(
   if (refused === 0) return;
   for (const refusal of refusals)
     terminal.complain(escapeControls(`refused: ${nameOf(refusal)}: ${refusal.error.message}`));
+  if (noSpace) throw quotaError(nameOf(noSpace), noSpace.error.message);
   throw new CommandError(`the cluster refused ${refused} of ${number} lines`);
 }
 
-async function writeLines(bulk: BulkWriter, file: string, terminal: Terminal): Promise<void> {
+async function writeLines(bulk: BulkWriter, file: string, terminal: Terminal, isFull: () => boolean): Promise<void> {
   let number = 0;
   for await (const text of readLines(file, terminal)) {
+    if (isFull()) return;
     number++;
     if (text.trim() === '') continue;
     let line: Line | SecretLine;

@@ -13,5 +13,7 @@ export function failureAnswer({ reason, message, metadata }: Failure): HttpAnswe
   const headers = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' };
   if (isDenial(reason)) return { status: 403, headers, body: 'Permission denied' };
   if (reason === 'OVERLOADED' && metadata.limit !== undefined) return { status: 429, headers, body: text };
+  // Consul has no status for this, and our importer must not retry it.
+  if (reason === 'NO_SPACE') return { status: 500, headers: { ...headers, 'x-quorate-reason': reason }, body: text };
   return { status: Number(metadata.status ?? 500), headers, body: text };
 }

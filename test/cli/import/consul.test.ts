@@ -81,3 +81,10 @@ it('keeps up with changes until it is interrupted', async () => {
   await running;
   expect(JSON.parse(terminal.output)).toMatchObject({ same: true, keys: 1 });
 });
+
+it('stops at the quota and says so, without retrying', async () => {
+  for (let n = 0; n < 150; n++) await consul.put(`kv/many/${n}`, String(n));
+  cluster.api.replica.quotaBytes = 30_000;
+  await expect(run()).rejects.toThrow(/^the import stopped at txn because of the cluster's quota \(NO_SPACE\)/);
+  expect(cluster.api.replica.space.usedBytes).toBeLessThan(30_000);
+});

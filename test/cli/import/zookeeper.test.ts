@@ -76,3 +76,12 @@ test('what cannot be imported is named', async () => {
   source.replica.apply(put('/large', 'x'.repeat(1 << 20)));
   expect(await importing()).toEqual({ code: 1, said: expect.stringContaining('past a limit: "/large"') });
 });
+
+test('stops at the quota and says so', async () => {
+  const { target, importing } = await setUp();
+  target.replica.quotaBytes = target.replica.space.usedBytes;
+  expect(await importing()).toEqual({
+    code: CommandExit.FAILED,
+    said: expect.stringContaining("because of the cluster's quota (NO_SPACE)"),
+  });
+});

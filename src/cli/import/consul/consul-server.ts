@@ -5,6 +5,7 @@ import { Secret } from '../../../client/credentials.js';
 import type { Servers } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { pause } from '../etcd-server.js';
+import { quotaError } from '../quota-error.js';
 
 const pauseMs = 200;
 /** A read that waits for news may take this much longer than it was told. */
@@ -126,7 +127,9 @@ export class ConsulServer {
         response.on('error', reject);
         response.on('end', () => {
           const index = Number(response.headers['x-consul-index'] ?? 0);
-          resolve({ status: response.statusCode ?? 0, index, text: Buffer.concat(chunks).toString() });
+          const text = Buffer.concat(chunks).toString();
+          if (response.headers['x-quorate-reason'] === 'NO_SPACE') reject(quotaError(path, text));
+          else resolve({ status: response.statusCode ?? 0, index, text });
         });
       };
       const url = `${endpoint}/v1/${path}`;

@@ -14,6 +14,7 @@ import { childPrefix } from '../../../model/znode-path.js';
 import type { Servers } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { pause } from '../etcd-server.js';
+import { quotaError } from '../quota-error.js';
 
 const pauseMs = 200;
 const handshakeMs = 5_000;
@@ -85,6 +86,8 @@ export class ZooKeeperServer {
     if (code === ZnodeCode.noAuth) throw this.denied(path);
     if (code === ZnodeCode.unimplemented)
       throw new CommandError('--endpoints must name client ports of the cluster', CommandExit.USAGE);
+    if (code === ZnodeCode.quotaExceeded && this.role !== 'ZooKeeper')
+      throw quotaError(shownPath(path), 'delete what is not needed or raise the quota, then run the command again');
     const [name = `error ${code}`] = Object.entries(ZnodeCode).find(([, known]) => known === code) ?? [];
     throw new CommandError(`${this.role} refuses ${shownPath(path)}: ${name}`);
   }
@@ -153,7 +156,10 @@ export class ZooKeeperServer {
   private unreachable(error: unknown): CommandError {
     const why = error instanceof Error ? error.message : String(error);
     const where = this.servers.endpoints.join(', ');
-    return new CommandError(`${this.role} cannot be reached at ${where}: ${why}`, CommandExit.UNAVAILABLE);
+    // The protocol has no way to give a reason for a rejected session.
+    const isRejected = this.role !== 'ZooKeeper' && why.includes('closed');
+    const hint = isRejected ? "; if it rejected the session, for example at its quota, the member's log says why" : '';
+    return new CommandError(`${this.role} cannot be reached at ${where}: ${why}${hint}`, CommandExit.UNAVAILABLE);
   }
 }
 
