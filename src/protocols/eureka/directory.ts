@@ -15,6 +15,9 @@ export interface Listing extends Entry {
   readonly atMs: number;
 }
 
+/** Thousands of removed instances stay in the delta, outside the quota. Clients need only their names, so metadata longer than this is dropped. */
+const maxRemovedMetadataLength = 2_048;
+
 export class Directory implements InstanceSubscriber {
   readonly task = 'eureka-registry';
   /** Another one whenever a list or the delta may be another. */
@@ -90,7 +93,11 @@ export class Directory implements InstanceSubscriber {
     const before = this.listings.get(key);
     if (!before) return;
     this.listings.delete(key);
-    this.note(this.removed, { ...before, actionType: 'DELETED', atMs: performance.now() }, before);
+    this.note(
+      this.removed,
+      { ...withoutLargeMetadata(before), actionType: 'DELETED', atMs: performance.now() },
+      before,
+    );
   }
 
   private note(changes: Map<Key, Listing>, now: Listing, before: Listing | undefined): void {
@@ -100,4 +107,11 @@ export class Directory implements InstanceSubscriber {
     this.generation++;
     for (const listener of this.listeners) listener(now, before);
   }
+}
+
+function withoutLargeMetadata(entry: Entry): Entry {
+  const { instance, details } = entry;
+  const { name, metadata } = details.dataCenterInfo;
+  if (JSON.stringify([instance.metadata, metadata]).length <= maxRemovedMetadataLength) return entry;
+  return { ...entry, instance: { ...instance, metadata: {} }, details: { ...details, dataCenterInfo: { name } } };
 }

@@ -71,6 +71,15 @@ it('a delta has each recent change once, and the hash of everything', async () =
   expect(Number(later.versions__delta)).toBeGreaterThan(Number(version));
 });
 
+it('the delta does not keep the large metadata of a removed instance', async () => {
+  const { rest } = await startMember();
+  await rest.register('WEB', 'a', { metadata: { text: 'x'.repeat(10_000) } });
+  await rest.applications();
+  await rest.must('DELETE apps/WEB/a');
+  expect(await delta(rest)).toEqual(['DELETED a']);
+  expect(JSON.stringify(await rest.applications('apps/delta'))).not.toContain('xxx');
+});
+
 it('a client that comes to a member which has not seen a removal learns of it by the hash', async () => {
   const first = await startMember();
   await first.rest.register('WEB', 'a');
