@@ -7,7 +7,7 @@ import { instanceNeed } from '../../model/instance-need.js';
 import { ReadFilter } from '../../model/read-filter.js';
 import { parseInstanceKey } from '../../model/registry-keys.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
-import { placeOf, type ReportedChecks, removeCheck } from './checks.js';
+import { deregisterService, placeOf, type ReportedChecks, removeCheck } from './checks.js';
 import { checkBody, checkRecord, checksOfService, serviceBody, serviceDefinition, statusOf } from './definitions.js';
 import { filterIn } from './filter.js';
 import { filteredHeader } from './filtered.js';
@@ -23,7 +23,6 @@ import {
   type Registration,
   registerService,
   registrationOf,
-  removeService,
 } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
@@ -106,15 +105,8 @@ function onDeregister(request: ConsulRequest): void {
     call,
     (txn) => {
       const registration = serviceIn(txn, request);
-      const { node, checks = [] } = registration.json.agent;
       new ServiceRights(request, txn).remove(registration);
-      removeService(txn, registration);
-      endSessionsOn(
-        txn,
-        node,
-        checks.map(({ id }) => id),
-        (ms) => newLease(call, ms),
-      );
+      deregisterService(txn, registration, (ms) => newLease(call, ms));
     },
     () => request.done(),
   );

@@ -15,10 +15,12 @@ import {
   forgetCheck,
   nodeIn,
   ownerOfInvalidCheck,
+  pointsTo,
   putChecks,
   putNode,
   type Registration,
   registrationAt,
+  removeService,
 } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import { ServiceRights, someService } from './service-rights.js';
@@ -78,6 +80,18 @@ export function removeCheck(txn: RecordTxn, place: Place, now: number): void {
   const others = checksAt(place).filter(({ id }) => id !== place.check.id);
   putChecksAt(txn, place, others, now);
   forgetCheck(txn, place.node, place.check, 'registration' in place ? place.registration.key : '');
+}
+
+/**
+ * Deletes a service, and ends the sessions that depend on its checks.
+ * @param grant returns a new lease, for the lock delay of a session that ends
+ */
+export function deregisterService(txn: RecordTxn, registration: Registration, grant: (ttlMs: number) => LeaseId): void {
+  const { node, checks = [] } = registration.json.agent;
+  // Another service may have taken the ID of a check.
+  const owned = checks.map(({ id }) => id).filter((id) => pointsTo(txn, checkKey(node, id), registration.key));
+  removeService(txn, registration);
+  endSessionsOn(txn, node, owned, grant);
 }
 
 function putChecksAt(

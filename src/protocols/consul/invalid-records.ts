@@ -1,7 +1,5 @@
 /** Finds and deletes invalid Consul records, which release 0.2.0 could store. */
-
-import type { Key, LeaseId } from '../../base/ids.js';
-import { NO_LEASE } from '../../base/ids.js';
+import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { nodeRecordOf, nodeRoot } from '../../model/agent-record.js';
 import { readAgentInstance } from '../../model/agent-record-reader.js';
 import { checkRoot, consulRoot, sessionRoot } from '../../model/consul-keys.js';
@@ -10,11 +8,12 @@ import { parseInstanceKey, REGISTRY_ROOT } from '../../model/registry-keys.js';
 import { StoredFields } from '../../model/stored-fields.js';
 import type { RecordRules } from '../../server/record-scan.js';
 import type { RecordTxn } from '../../server/record-txn.js';
+import { deregisterService } from './checks.js';
 import { parseEvent } from './event-record.js';
 import { deleteIndex, indexTarget } from './index-records.js';
 import { parseItemRecord } from './items.js';
 import { eventRoot, itemRoot, serviceRoot } from './names.js';
-import { registrationAt, removeNodeRecord, removeService } from './registrations.js';
+import { registrationAt, removeNodeRecord } from './registrations.js';
 import { endSession, endSessionsOn, mostDelayMs, newLease, parseSession } from './sessions.js';
 
 export const consulRecordRules: RecordRules = {
@@ -53,22 +52,20 @@ export function deleteConsulRecord(txn: RecordTxn, key: Key, grant: (ttlMs: numb
   const version = txn.get(key);
   if (!version) return;
   const registration = key.startsWith(REGISTRY_ROOT) ? registrationAt(txn, key) : undefined;
-  if (registration) {
-    const { node, checks = [] } = registration.json.agent;
-    removeService(txn, registration);
-    endSessionsOn(txn, node, checks.map(idOf), grant);
-  } else if (key.startsWith(nodeRoot)) {
+  if (registration) deregisterService(txn, registration, grant);
+  else if (key.startsWith(nodeRoot)) {
     const { name, checks = [] } = nodeRecordOf(version);
     removeNodeRecord(txn, name, Date.now());
-    endSessionsOn(txn, name, checks.map(idOf), grant);
+    endSessionsOn(
+      txn,
+      name,
+      checks.map(({ id }) => id),
+      grant,
+    );
   } else if (key.startsWith(sessionRoot)) {
     const session = parseSession(version);
     const delayMs = Math.min(session.lockDelayMs, mostDelayMs);
     endSession(txn, session, delayMs > 0 ? grant(delayMs) : NO_LEASE);
   } else if (key.startsWith(checkRoot)) deleteIndex(txn, key);
   txn.delete(key);
-}
-
-function idOf({ id }: { readonly id: string }): string {
-  return id;
 }

@@ -62,6 +62,12 @@ export function instanceId(node: string, id: string): string {
   return whole.split(between).length === 2 ? takenName(whole) : takenName(JSON.stringify([id, node]));
 }
 
+/** Whether instanceId can have produced the last part of this key. */
+export function mayBeConsulInstance(key: Key): boolean {
+  const id = key.slice(key.lastIndexOf('/') + 1);
+  return id.includes(between) || id !== takenName(id);
+}
+
 /** A machine that is known by its address alone. */
 export function nodeOfAddress(address: string): string {
   if (isIP(address) === 0) return address;

@@ -19,6 +19,7 @@ import {
   nodeRecordOf,
 } from '../../model/agent-record.js';
 import { problemOutput, readAgentInstance } from '../../model/agent-record-reader.js';
+import type { KeyVersion } from '../../model/key-version.js';
 import { instanceKey, markKey } from '../../model/registry-keys.js';
 import { StoredFields } from '../../model/stored-fields.js';
 import type { RecordTxn } from '../../server/record-txn.js';
@@ -61,8 +62,12 @@ export function findRegistration(txn: RecordTxn, node: string, id: string): Regi
 /** Returns undefined if there is no such instance, or another protocol registered it. */
 export function registrationAt(txn: RecordTxn, key: Key | ''): Registration | undefined {
   const version = key === '' ? undefined : txn.get(key);
-  const stored = version && parseObject(version.value);
-  if (!version || !stored) return undefined;
+  return version && parseRegistration(version);
+}
+
+export function parseRegistration(version: KeyVersion): Registration | undefined {
+  const stored = parseObject(version.value);
+  if (!stored) return undefined;
   const fields = new StoredFields(stored);
   const validated = readAgentInstance(fields);
   return validated && { key: version.key, json: { ...stored, ...validated }, isValid: fields.problems.length === 0 };
@@ -205,7 +210,7 @@ function point(txn: RecordTxn, from: Key, to: Key): void {
   if (!pointsTo(txn, from, to)) txn.put(from, to);
 }
 
-function pointsTo(txn: RecordTxn, index: Key, owner: Key | ''): boolean {
+export function pointsTo(txn: RecordTxn, index: Key, owner: Key | ''): boolean {
   const version = txn.get(index);
   return version !== undefined && indexTarget(version) === owner;
 }

@@ -75,6 +75,7 @@ export class AgentChecks implements InstanceSubscriber {
 
   onGone(key: Key): void {
     this.settle(key, '', []);
+    this.writer.cleanUpAfter(key);
   }
 
   private startWatch(): void {

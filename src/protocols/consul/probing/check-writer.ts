@@ -1,17 +1,18 @@
 import { QuorateError } from '../../../base/errors.js';
 import type { Boundary } from '../../../base/faults.js';
-import type { LeaseId } from '../../../base/ids.js';
-import { MEMBER } from '../../../base/ids.js';
+import { type Key, type LeaseId, MEMBER } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import type { Log } from '../../../base/log.js';
 import type { Clock } from '../../../health/clock.js';
+import { current, previous } from '../../../instances/range-query.js';
 import type { CheckRecord, CheckStatus } from '../../../model/agent-record.js';
 import type { CommandQueue } from '../../../replica/command-queue.js';
 import type { Replica } from '../../../replica/types.js';
 import { type RecordTxn, transactAlone } from '../../../server/record-txn.js';
-import { outputEveryMs, type Place, placeOn, replaceCheck, reported } from '../checks.js';
-import { ttlKey } from '../names.js';
-import { removeService } from '../registrations.js';
+import { deregisterService, outputEveryMs, type Place, placeOn, replaceCheck, reported } from '../checks.js';
+import { indexKeysOf, indexTarget } from '../index-records.js';
+import { mayBeConsulInstance, serviceKey, ttlKey } from '../names.js';
+import { parseRegistration } from '../registrations.js';
 import { endSessionsOn, leaseGrant } from '../sessions.js';
 
 /** Writes what this member finds of checks, as far as it is still true when it is written. */
@@ -49,11 +50,30 @@ export class CheckWriter {
     this.change(node, id, nothing, (txn, place) => {
       const { status, changedAtMs } = place.check;
       if (!('registration' in place) || status !== 'critical' || this.clock.wallMs() - changedAtMs < afterMs) return;
-      removeService(txn, place.registration);
+      deregisterService(txn, place.registration, (ms) => this.newLease(ms));
       this.log.info(
         { node, service: place.registration.json.agent.id, check: id },
         'a service was critical for too long and is deregistered',
       );
+    });
+  }
+
+  /**
+   * Another protocol may have deleted a Consul service without its index records and the sessions that depend on it.
+   * Every member tries this, so it is done even if one of them fails.
+   */
+  cleanUpAfter(key: Key): void {
+    const { machine } = this.replica;
+    if (!mayBeConsulInstance(key)) return;
+    const version = previous(machine, key, machine.lastDeletion(key));
+    const registration = version && parseRegistration(version);
+    if (!registration) return;
+    const { node, id } = registration.json.agent;
+    const index = current(machine, serviceKey(node, id));
+    const isIndexed = registration.isValid ? index && indexTarget(index) === key : indexKeysOf(machine, key).length > 0;
+    if (!isIndexed) return;
+    this.transact(`cleaning up after ${key}`, nothing, (txn) => {
+      if (!txn.get(key)) deregisterService(txn, registration, (ms) => this.newLease(ms));
     });
   }
 
@@ -70,21 +90,19 @@ export class CheckWriter {
   }
 
   private change(node: string, id: string, done: () => void, act: (txn: RecordTxn, place: Place) => void): void {
-    transactAlone(
-      this.replica,
-      this.queue,
-      (txn) => {
-        const place = placeOn(txn, node, id);
-        if (place) act(txn, place);
-      },
-      (error) => {
-        // It is found again with the next look.
-        if (error instanceof QuorateError)
-          this.log.debug({ node, check: id, err: error }, 'the state of a check was not written');
-        else if (error) this.boundary.report(`writing check ${id} of node ${node}`, error);
-        done();
-      },
-    );
+    this.transact(`writing check ${id} of node ${node}`, done, (txn) => {
+      const place = placeOn(txn, node, id);
+      if (place) act(txn, place);
+    });
+  }
+
+  private transact(subject: string, done: () => void, plan: (txn: RecordTxn) => void): void {
+    transactAlone(this.replica, this.queue, plan, (error) => {
+      // The next probe finds the same result again.
+      if (error instanceof QuorateError) this.log.debug({ subject, err: error }, 'a change to a check was not written');
+      else if (error) this.boundary.report(subject, error);
+      done();
+    });
   }
 }
 
