@@ -3,7 +3,7 @@ import { type Revision, revision } from '../../../src/base/ids.js';
 import { Rights } from '../../../src/model/rights.js';
 import type { Look } from '../../../src/protocols/consul/blocking.js';
 import { keyNamed } from '../../../src/protocols/consul/names.js';
-import { type Asker, SharedAnswers } from '../../../src/protocols/consul/shared-answers.js';
+import { type Asker, maxCachedBytes, SharedAnswers } from '../../../src/protocols/consul/shared-answers.js';
 import { SharedWatches, wokenInTurn } from '../../../src/protocols/consul/shared-watches.js';
 import type { Waiting } from '../../../src/replica/types.js';
 import { until } from '../../support/until.js';
@@ -66,6 +66,17 @@ describe('reads that wait for the same', () => {
     await until('they wait again', () => watches() === 1);
     await consul.put('kv/k', '2');
     for (const { answer } of all) expect(await answer).toBe('200 2');
+  });
+
+  it('tell large answers apart by their digest', async () => {
+    const large = 'x'.repeat(5_000);
+    await consul.put('kv/k', large);
+    index = consul.api.replica.machine.revision;
+    const { answer } = await waiting();
+    await consul.put('kv/k?flags=7', large);
+    await until('it waits again', () => watches() === 1);
+    await consul.put('kv/k', `${large}y`);
+    expect(await answer).toBe(`200 ${large}y`);
   });
 
   it('leave no watch behind', async () => {
@@ -148,4 +159,18 @@ describe('a look that takes some turns', () => {
     expect(end()).toEqual([1, 1, 1]);
     expect(askers.map(({ call }) => call.fail.mock.calls.length)).toEqual([0, 1, 0]);
   });
+});
+
+it('shared answers are forgotten when too many questions are asked at one revision', () => {
+  const answers = new SharedAnswers();
+  const body = 'x'.repeat(maxCachedBytes / 4);
+  const askers = Array.from({ length: 20 }, (_, n): Asker => {
+    const call = { over: false, wait() {}, fail() {} };
+    const look: Look = (_machine, found) => found({ index: 1, body });
+    return { call, rights: Rights.all, question: `k?${n}`, look, onAnswer() {}, wake() {} };
+  });
+  for (const asker of askers) answers.find(asker, consul.api.replica.machine);
+  const kept = askers.filter((asker) => answers.found(asker, index));
+  expect(kept.length).toBeLessThan(4);
+  expect(kept).toContain(askers.at(-1));
 });
