@@ -78,6 +78,9 @@ dns:
   # How long resolvers may keep an answer, 0s to 5s. Default: 1s
   ttl: 1s
 
+# Each of etcd, consul, zookeeper, eureka, prometheus and console can be switched off with `enabled: false` in a section of its name, such as
+# `zookeeper: { enabled: false }` (docs/protocols.md). Version 0.2.0 rejects that field. Default: all are enabled
+
 etcd:
   # How long a watch of etcd's API with progress_notify is silent before it is told the revision. Kubernetes wants 5s. Default: 10m
   progress: 10m

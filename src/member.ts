@@ -24,6 +24,7 @@ import { type Joining, openJoining, openOwn, type Start } from './open-member.js
 import { ClientPort } from './protocols/client-port.js';
 import { AgentChecks } from './protocols/consul/probing/agent-checks.js';
 import { censusOf } from './protocols/quorate/inquiry/census.js';
+import { ConsulCheckers } from './protocols/quorate/inquiry/consul-checkers.js';
 import { Inquirer } from './protocols/quorate/inquiry/inquirer.js';
 import { OtherHistory } from './raft/accepted-loss.js';
 import { boundsFor } from './replica/bounds.js';
@@ -119,6 +120,7 @@ export class Member {
       tls: tls?.clientPort,
       probes: self.probesAddress && boundAddress(self.probesAddress, settings),
       zookeeper: self.zookeeperAddress && boundAddress(self.zookeeperAddress, settings),
+      enabled: settings.enabled,
       etcd: settings.etcd,
       consul: settings.consul,
       instances,
@@ -133,7 +135,8 @@ export class Member {
     });
     const reset = new ResetListener(self.dataDirectory, api.calls, log);
     const [dns, consulDns] = this.dnsServers(replica, instances, connections, api);
-    const agentChecks = new AgentChecks({ replica, instances, isConnected, log, probes });
+    const checkers = new ConsulCheckers(replica, isConnected);
+    const agentChecks = new AgentChecks({ replica, instances, isConnected: checkers.includes, log, probes });
     const releaseGuard = new ReleaseGuard({
       replica,
       census: censusOf(replica),
@@ -146,7 +149,7 @@ export class Member {
     await replica.start();
     audit.start();
     checks.start();
-    agentChecks.start();
+    if (settings.enabled.consul) agentChecks.start();
     const ticker = new Ticker(tickMs, heartbeatTicks, performance.now());
     const ticks = setInterval(() => {
       for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
@@ -287,7 +290,7 @@ export class Member {
       replica,
       instances,
       ...settings.dns,
-      consul,
+      consul: { ...consul, enabled: settings.enabled.consul },
       random: Math.random,
       log,
       connections,

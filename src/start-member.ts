@@ -1,10 +1,12 @@
 /** Starts a member with as little of the program as can be, and turns the way it ended into an exit code. */
+
 import { firstEndSignal } from './base/end-signals.js';
 import { ExitCode, FatalError } from './base/errors.js';
 import type { Log } from './base/log.js';
 import { createLog, type ProcessLog } from './log/log.js';
 import type { Member } from './member.js';
 import type { Joining } from './open-member.js';
+import { withoutDisabledProtocols } from './settings/disabled-protocols.js';
 import { joinSettings } from './settings/join.js';
 import { listeningOn } from './settings/listening.js';
 import { loadSettings, type Settings } from './settings/settings.js';
@@ -37,7 +39,10 @@ export async function runMember(options: RunOptions): Promise<ExitCode> {
   try {
     const joining = 'newcomer' in options ? options : undefined;
     const found = 'newcomer' in options ? joinSettings(options.newcomer) : loadSettings(options.settingsPath);
-    const settings = { ...listeningOn(options.listenHost, found), quotaBytes: options.quotaBytes ?? found.quotaBytes };
+    const settings = {
+      ...withoutDisabledProtocols(listeningOn(options.listenHost, found)),
+      quotaBytes: options.quotaBytes ?? found.quotaBytes,
+    };
     const wanted = 'newcomer' in options ? options.newcomer.name : options.name;
     const self = settings.members.find(({ name }) => name === wanted);
     if (!self) throw unknownMember(wanted, settings);

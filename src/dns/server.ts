@@ -42,7 +42,7 @@ export interface DnsServerOptions {
   /** Of services in names that have none. */
   readonly namespace: string;
   /** What the names of the zone `consul` say; its nodes are those of agents, and the members. */
-  readonly consul: { readonly datacenter: string; readonly namespace: string };
+  readonly consul: { readonly datacenter: string; readonly namespace: string; readonly enabled?: boolean };
   /** How long resolvers may keep an answer. */
   readonly ttlSeconds: number;
   readonly random: Random;
@@ -133,11 +133,14 @@ export class DnsServer {
     const answer = answerTo(query, way, {
       filter,
       directory: replica.differsFromMajority ? undefined : this.follower.directory,
-      consul: {
-        directory: this.follower.consul,
-        datacenter: this.options.consul.datacenter,
-        nodeOf: (name) => this.nodeOf(name, filter),
-      },
+      consul:
+        this.options.consul.enabled === false
+          ? undefined
+          : {
+              directory: this.follower.consul,
+              datacenter: this.options.consul.datacenter,
+              nodeOf: (name) => this.nodeOf(name, filter),
+            },
       ttlSeconds,
       random,
       serial: replica.machine.revision % 2 ** 32,

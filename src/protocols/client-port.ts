@@ -3,9 +3,11 @@ import type { Audit } from '../audit/audit.js';
 import { Authenticator } from '../auth/authenticator.js';
 import type { PasswordHasher } from '../auth/password-hasher.js';
 import { type ConfiguredLimits, callerLimits } from '../base/caller-limits.js';
+import { Complaints } from '../base/complaints.js';
 import type { FatalError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
+import type { EnabledProtocols, OptionalProtocol } from '../base/optional-protocols.js';
 import { Connections, type Slot } from '../connections/connections.js';
 import { GrpcServer } from '../grpc/server.js';
 import type { HealthChecks } from '../health/health-checks.js';
@@ -29,6 +31,7 @@ import { serveConsole } from './console/console.js';
 import { type ConsulSettings, serveConsul } from './consul/consul.js';
 import { consulRecordRules } from './consul/invalid-records.js';
 import { OwnPort } from './consul/own-port.js';
+import { rejectBelow, rejectConsole, rejectEtcdGateway, rejectingEtcd, rejectZooKeeper } from './disabled.js';
 import { serveAuth } from './etcd/auth.js';
 import { serveEtcdCluster } from './etcd/cluster.js';
 import { etcdDialect } from './etcd/dialect.js';
@@ -45,7 +48,7 @@ import { addPeerMetrics, type TrafficByPeer } from './etcd/peer-metrics.js';
 import { serveWatch, type WatchTiming } from './etcd/watch.js';
 import type { Eureka, EurekaSettings } from './eureka/eureka.js';
 import { ProbePort } from './probe-port.js';
-import { servePrometheus } from './prometheus/prometheus.js';
+import { prometheusPath, servePrometheus } from './prometheus/prometheus.js';
 import { serveAudit } from './quorate/audit.js';
 import { serveUsers } from './quorate/auth.js';
 import { serveBulk } from './quorate/bulk.js';
@@ -76,6 +79,8 @@ export interface ClientPortOptions {
   readonly hosts?: readonly string[];
   /** Undefined: nothing is encrypted. */
   readonly tls?: PortTls | undefined;
+  /** By default all are. The ports and peers of a disabled one must not be given. */
+  readonly enabled?: Partial<EnabledProtocols>;
   readonly etcd?: Partial<WatchTiming> & { readonly origins?: readonly string[]; readonly timesCalls?: boolean };
   readonly consul?: ConsulSettings & {
     /** host:port that the members of this machine share; undefined: there is none. */
@@ -145,6 +150,7 @@ export class ClientPort {
   readonly calls: Calls;
   private readonly health: HealthService;
   private readonly records: RecordScan;
+  private readonly complaints: Complaints;
   private serving = true;
   /** Who waits for the start of a member waits for its first leader. */
   private hasServed = false;
@@ -152,6 +158,7 @@ export class ClientPort {
 
   constructor(private readonly options: ClientPortOptions) {
     const { replica, address, hosts = [], connections = Connections.unbounded(), tls, log } = options;
+    this.complaints = new Complaints(log);
     this.server = new GrpcServer({
       messageBytes: limits.clientMessageBytes,
       memoryOf: (socket) => grpcMemory(this.calls.budgets, socket),
@@ -187,22 +194,13 @@ export class ClientPort {
     serveSecrets(table);
     serveAudit(table, this.calls.audit);
     serveUsers(table, this.calls.anonymous);
-    serveEtcd(new LeaderRequired(new HandlerTable(this.server, this.calls, etcdDialect)), options);
-    serveEtcd(
-      new LeaderRequired(
-        new JsonGateway(
-          this.http,
-          this.calls,
-          { ...etcdDialect, answerBytes: this.calls.limits.gatewayResponseBytes },
-          options.etcd?.origins,
-        ),
-      ),
-      options,
-    );
-    serveConsole(this.http, log);
+    this.addEtcd();
+    if (this.isEnabled('console')) serveConsole(this.http, log);
+    else rejectConsole(this.http);
     serveStatusPaths(this.http, this.calls, () => this.isServing());
-    servePrometheus(this.http, this.calls);
-    answerInquiries(this.calls, options.checks);
+    if (this.isEnabled('prometheus')) servePrometheus(this.http, this.calls);
+    else rejectBelow(this.http, prometheusPath, 'prometheus');
+    answerInquiries(this.calls, options.checks, !this.isEnabled('consul'));
     this.http.routeLater('/api/v1/', async () => {
       const { serveHttpApi } = await import('./quorate/http/http-api.js');
       serveHttpApi(this.http, this.calls, options.instances ?? new InstanceMirror(replica), options.clusterName ?? '');
@@ -238,8 +236,10 @@ export class ClientPort {
         security,
         log,
       });
-    serveConsul(this.consul ? [this.http, this.consul.side] : [this.http], this.calls, consul);
-    if (!options.eureka?.peers.length) this.http.routeLater('/eureka/', () => this.startEureka());
+    if (!this.isEnabled('consul')) rejectBelow(this.http, '/v1/', 'consul');
+    else serveConsul(this.consul ? [this.http, this.consul.side] : [this.http], this.calls, consul);
+    if (!this.isEnabled('eureka')) rejectBelow(this.http, '/eureka/', 'eureka');
+    else if (!options.eureka?.peers.length) this.http.routeLater('/eureka/', () => this.startEureka());
     this.listener = new Listener(address, connections, (accepted, slot) =>
       security.take(accepted, (socket, protocol) => {
         if (protocol === 'http2') this.server.accept(socket, (connection) => slot.ask(connection));
@@ -288,6 +288,20 @@ export class ClientPort {
     return this.stopped;
   }
 
+  private isEnabled(protocol: OptionalProtocol): boolean {
+    return this.options.enabled?.[protocol] ?? true;
+  }
+
+  private addEtcd(): void {
+    const { calls, http, options } = this;
+    const isEnabled = this.isEnabled('etcd');
+    const server = isEnabled ? this.server : rejectingEtcd(this.server);
+    serveEtcd(new LeaderRequired(new HandlerTable(server, calls, etcdDialect)), options);
+    const dialect = { ...etcdDialect, answerBytes: calls.limits.gatewayResponseBytes };
+    if (isEnabled) serveEtcd(new LeaderRequired(new JsonGateway(http, calls, dialect, options.etcd?.origins)), options);
+    else rejectEtcdGateway(http);
+  }
+
   private async startEureka(): Promise<void> {
     const { replica, log, eureka = eurekaDefaults, instances = new InstanceMirror(replica) } = this.options;
     const { Eureka } = await import('./eureka/eureka.js');
@@ -296,6 +310,10 @@ export class ClientPort {
   }
 
   private acceptZooKeeper(socket: Socket, slot: Slot, isClientPort: boolean): void {
+    if (!this.isEnabled('zookeeper')) {
+      rejectZooKeeper(socket, this.complaints);
+      return;
+    }
     this.zookeeper ??= import('./zookeeper/zookeeper.js').then(
       ({ ZooKeeper }) => new ZooKeeper(this.calls, this.options.log, () => this.isServing()),
       (error: unknown) => {

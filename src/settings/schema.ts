@@ -195,13 +195,17 @@ const origin = z
   .refine((text) => !text.includes('*'), 'must name one origin: with "*" any web page could write to the cluster')
   .refine((text) => /^https?:/.test(text) && URL.canParse(text) && new URL(text).origin === text, originHelp);
 
+const enabled = z.boolean({ error: 'must be true or false' }).default(true);
+
 const etcd = section({
+  enabled,
   progress: duration('100ms', '1d').default(limits.etcdProgressMs),
   origins: z.array(origin, { error: 'must be a list of origins' }).default([]),
   metrics: z.enum(['basic', 'extensive'], { error: 'must be basic or extensive' }).default('basic'),
 });
 
 const consul = section({
+  enabled,
   address: loopbackAddress.optional(),
   dns: loopbackAddress.optional(),
   datacenter: z
@@ -219,6 +223,7 @@ const serviceUrl = z.url({
 });
 
 const eureka = section({
+  enabled,
   namespace: name.default('default'),
   peers: z
     .array(
@@ -285,6 +290,9 @@ export const settingsSchema = section({
   etcd: etcd.prefault({}),
   consul: consul.prefault({}),
   eureka: eureka.prefault({}),
+  zookeeper: section({ enabled }).prefault({}),
+  prometheus: section({ enabled }).prefault({}),
+  console: section({ enabled }).prefault({}),
   log: log.prefault({}),
   audit: audit.prefault({}),
   secrets: secrets.prefault({}),

@@ -1,4 +1,5 @@
 /** cluster.yml as the parts want it: checked, with every default filled in. */
+
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type Document, LineCounter, parseDocument, visit } from 'yaml';
@@ -7,6 +8,7 @@ import { formatAddress } from '../base/address.js';
 import type { ConfiguredLimits } from '../base/caller-limits.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { ClusterId, MemberId } from '../base/ids.js';
+import type { EnabledProtocols } from '../base/optional-protocols.js';
 import { isInUse, type PeoplePath, readPeoplePath } from '../base/people-path.js';
 import { readPeopleText } from '../base/people-text.js';
 import type { TlsSettings } from '../tls/member-tls.js';
@@ -80,6 +82,7 @@ export interface Settings {
     /** How long resolvers may keep an answer, whole seconds. */
     readonly ttlSeconds: number;
   };
+  readonly enabled: EnabledProtocols;
   readonly etcd: {
     /** How long a watch with progress_notify is silent. */
     readonly progressMs: number;
@@ -98,7 +101,7 @@ export interface Settings {
     /** That one address may have open there. */
     readonly connections: number;
   };
-  readonly eureka: SettingsFile['eureka'];
+  readonly eureka: Omit<SettingsFile['eureka'], 'enabled'>;
   readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
     /** Absolute path of the directory that holds one for each member; undefined: each has it in its data directory. */
     readonly directory: string | undefined;
@@ -245,7 +248,9 @@ function unlessAuto(value: number | 'auto'): number | undefined {
 }
 
 function resolved(settings: SettingsFile, file: string, { path: data, note }: PeoplePath): Settings {
-  const { consul, limits, snapshots } = settings;
+  const { limits, snapshots } = settings;
+  const { enabled: isConsulEnabled, ...consul } = settings.consul;
+  const { enabled: isEurekaEnabled, ...eureka } = settings.eureka;
   const { size, directory, ...audit } = settings.audit;
   return {
     file,
@@ -281,17 +286,25 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
     },
     http: settings.http,
     dns: { namespace: settings.dns.namespace, ttlSeconds: settings.dns.ttl / 1_000 },
+    enabled: {
+      etcd: settings.etcd.enabled,
+      consul: isConsulEnabled,
+      zookeeper: settings.zookeeper.enabled,
+      eureka: isEurekaEnabled,
+      prometheus: settings.prometheus.enabled,
+      console: settings.console.enabled,
+    },
     etcd: {
       progressMs: settings.etcd.progress,
       origins: settings.etcd.origins,
       timesCalls: settings.etcd.metrics === 'extensive',
     },
     consul: {
-      ...settings.consul,
+      ...consul,
       address: consul.address && formatAddress(consul.address),
       dnsAddress: consul.dns && formatAddress(consul.dns),
     },
-    eureka: settings.eureka,
+    eureka,
     audit: { ...audit, directory, fileBytes: size },
     snapshots: snapshots && { directory: snapshots.directory, everyMs: snapshots.every, keep: snapshots.keep },
     keyFile: settings.secrets.keys,

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { exportHeader } from '../../base/optional-protocols.js';
 import { connect } from '../../client/index.js';
 import { callCommand, callSettings } from '../call.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
@@ -51,7 +52,7 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
       'an export is lines of JSON; "quorate config list --values -o yaml" prints documents as YAML',
       CommandExit.USAGE,
     );
-  const cluster = new EtcdServer('the cluster', servers, timeoutMs);
+  const cluster = new EtcdServer('the cluster', servers, timeoutMs, undefined, { [exportHeader]: 'true' });
   const client = connect({ ...servers, timeoutMs });
   const withKeys = prefix !== undefined || documents === undefined;
   const withDocuments = documents !== undefined || prefix === undefined;

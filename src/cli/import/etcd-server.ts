@@ -56,12 +56,14 @@ export class EtcdServer {
    * @param role what people call it: "the etcd", "the cluster"
    * @param timeoutMs how long a call is tried
    * @param loginOptions by which people say who they are there
+   * @param headers sent with every call
    */
   constructor(
     readonly role: string,
     { endpoints, tls, ...credentials }: Servers,
     private readonly timeoutMs: number,
     private readonly loginOptions = '--user or --token-file',
+    private readonly headers: Readonly<Record<string, string>> = {},
   ) {
     this.user = credentials.user;
     this.secret = Secret.of(credentials);
@@ -129,15 +131,19 @@ export class EtcdServer {
 
   private loggedIn(deadline: number): Promise<Metadata> {
     this.login ??= this.token(deadline).then(
-      (token) => Metadata.fromHttp2Headers(token ? { token } : {}),
+      (token) => this.metadata(token),
       (error: unknown) => {
         this.login = undefined;
         const { message } = refusal(error);
-        if (message === 'etcdserver: authentication is not enabled') return new Metadata();
+        if (message === 'etcdserver: authentication is not enabled') return this.metadata();
         throw isRefusedForGood.test(message) ? this.denied(message) : error;
       },
     );
     return this.login;
+  }
+
+  private metadata(token?: string): Metadata {
+    return Metadata.fromHttp2Headers({ ...this.headers, ...(token ? { token } : {}) });
   }
 
   private async token(deadline: number): Promise<string | undefined> {
@@ -146,7 +152,7 @@ export class EtcdServer {
     if (user === undefined) return secret?.reveal();
     const { authenticate } = authService;
     const request = authenticate.request.encode({ name: user, password: secret?.reveal() });
-    return (await this.attempt(authenticate, request, new Metadata(), deadline)).token;
+    return (await this.attempt(authenticate, request, this.metadata(), deadline)).token;
   }
 
   private denied(text: string): CommandError {

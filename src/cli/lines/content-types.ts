@@ -1,8 +1,9 @@
 /** The content types of documents that were read as raw keys: their histories have them. */
+import { Code } from '../../base/errors.js';
 import { type ConfigClient, QuorateError } from '../../client/index.js';
 import { type KeyValue, kVService } from '../../proto/etcd.js';
 import { CommandExit, exitCodeOf } from '../exit-codes.js';
-import type { EtcdServer } from '../import/etcd-server.js';
+import { type EtcdServer, Refused } from '../import/etcd-server.js';
 import { rangeOf } from '../import/key-range.js';
 
 export const documentsRoot = '/quorate/config/';
@@ -15,7 +16,7 @@ export function documentNameOf({ key }: KeyValue): string {
 }
 
 export class ContentTypes {
-  /** One call for a whole page, but for administrators only. */
+  /** One call for a whole page, but for administrators only, and only while etcd's API is enabled. */
   private readsRaw = true;
 
   constructor(
@@ -39,7 +40,8 @@ export class ContentTypes {
       const { responses } = await this.cluster.call(kVService.txn, { success });
       return responses.map(({ response_range }) => response_range?.kvs[0]);
     } catch (error) {
-      if (exitCodeOf(error) !== CommandExit.DENIED) throw error;
+      const isEtcdDisabled = error instanceof Refused && error.code === Code.UNIMPLEMENTED;
+      if (!isEtcdDisabled && exitCodeOf(error) !== CommandExit.DENIED) throw error;
       this.readsRaw = false;
       return [];
     }

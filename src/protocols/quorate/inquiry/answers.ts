@@ -10,11 +10,15 @@ import { type Answers, encodeJson, type Inquiry, type Questions, type Topic } fr
 type Answerers = { readonly [T in Topic]: (question: Questions[T]) => Answers[T] | Promise<Answers[T]> };
 
 /** From now on this member answers the others, and itself. */
-export function answerInquiries(calls: Calls, checks: Pick<HealthChecks, 'lastProbes'> | undefined): void {
+export function answerInquiries(
+  calls: Calls,
+  checks: Pick<HealthChecks, 'lastProbes'> | undefined,
+  consulDisabled = false,
+): void {
   const { replica, audit } = calls;
   const status = new OwnStatus(calls);
   const answerers: Answerers = {
-    status: () => status.read(),
+    status: async () => ({ ...(await status.read()), consulDisabled }),
     subscribers: (question) => ownSubscribers(replica, question),
     subscriberCounts: () => ownSubscriberCounts(replica),
     uptake: (query) => ownUptake(replica, query),

@@ -32,6 +32,8 @@ export interface Answers {
     alarms: Cluster['alarms'];
     /** Another one when a subscriber has come, gone or moved on. */
     subscribersTags: Record<Subject['kind'], string>;
+    /** Members of 0.2.0 leave it out. */
+    consulDisabled?: boolean;
   };
   subscribers: Omit<Subscribers, 'silent'>;
   /** By `namespace/service`, and `namespace/` for those that follow all its services. */

@@ -1,0 +1,22 @@
+/** What a member serves beside its native API, unless cluster.yml says `<name>: { enabled: false }`. */
+const titles = {
+  etcd: "etcd's API",
+  consul: "Consul's API",
+  zookeeper: "ZooKeeper's protocol",
+  eureka: "Eureka's API",
+  prometheus: 'Prometheus service discovery',
+  console: 'the console',
+} as const;
+
+export type OptionalProtocol = keyof typeof titles;
+export type EnabledProtocols = Readonly<Record<OptionalProtocol, boolean>>;
+
+export function disabledMessage(protocol: OptionalProtocol): string {
+  return `${titles[protocol]} is disabled on this member (${protocol}.enabled is false in its settings)`;
+}
+
+/**
+ * `quorate export` reads keys with etcd's Range, and marks its requests with this gRPC header so that it also works while etcd's API is disabled. The header
+ * grants nothing: permissions apply as usual, and `/api/v1/keys` shows the same keys.
+ */
+export const exportHeader = 'quorate-export';

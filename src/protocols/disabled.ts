@@ -1,0 +1,68 @@
+/** What callers of a disabled protocol get. The HTTP status is 501, because to Consul's and Eureka's clients a 404 means that a key or an instance is gone. */
+import type { Socket } from 'node:net';
+import type { Complaints } from '../base/complaints.js';
+import { limits } from '../base/limits.js';
+import { disabledMessage, exportHeader, type OptionalProtocol } from '../base/optional-protocols.js';
+import type { Method } from '../grpc/call.js';
+import type { GrpcServer } from '../grpc/server.js';
+import { UNIMPLEMENTED } from '../grpc/status.js';
+import { authService, kVService } from '../proto/etcd.js';
+import type { HttpSide } from '../server/http/http-side.js';
+import { sendText } from '../server/http/responses.js';
+import { consolePaths } from './console/console.js';
+import { sendFailure } from './etcd/json/failures.js';
+import { gatewayPrefixes } from './etcd/json/gateway-paths.js';
+
+const etcdStatus = { code: UNIMPLEMENTED, details: disabledMessage('etcd') };
+const exportPaths = [kVService.range.path, authService.authenticate.path];
+
+export function rejectBelow(side: HttpSide, prefix: string, protocol: OptionalProtocol): void {
+  side.routeUnknown(prefix, (response) => sendText(response, 501, `${disabledMessage(protocol)}\n`));
+}
+
+export function rejectConsole(side: HttpSide): void {
+  for (const path of consolePaths)
+    for (const method of ['GET', 'HEAD'] as const)
+      side.route(method, path, (_request, response) => sendText(response, 501, `${disabledMessage('console')}\n`));
+}
+
+export function rejectEtcdGateway(side: HttpSide): void {
+  for (const prefix of gatewayPrefixes) side.routeUnknown(prefix, (response) => sendFailure(response, etcdStatus));
+}
+
+/** A server that registers a rejection in place of each method of etcd's API. See exportHeader for the exception. */
+export function rejectingEtcd(server: GrpcServer): Pick<GrpcServer, 'register'> {
+  return {
+    register(path, method) {
+      if (method.kind !== 'unary' || !exportPaths.includes(path)) {
+        server.register(path, rejection);
+        return;
+      }
+      server.register(path, {
+        kind: 'unary',
+        onCall: (request, call) =>
+          call.metadata.get(exportHeader).length > 0 ? method.onCall(request, call) : call.respond(etcdStatus),
+      });
+    },
+  };
+}
+
+/** A bidirectional method can answer before the request has arrived. */
+const rejection: Method = {
+  kind: 'bidi',
+  onCall(call) {
+    call.end(etcdStatus);
+    return { onMessage() {}, onEnd() {} };
+  },
+};
+
+/** A four-letter word gets the reason as its reply. The handshake has no error response, so the reason is logged. */
+export function rejectZooKeeper(socket: Socket, complaints: Complaints): void {
+  const message = disabledMessage('zookeeper');
+  const first: unknown = socket.read();
+  const isHandshake = Buffer.isBuffer(first) && first[0] === 0;
+  if (isHandshake) complaints.tell('zookeeper', { caller: socket.remoteAddress }, `rejected a connection: ${message}`);
+  socket.resume().end(isHandshake ? '' : `${message}\n`);
+  const timer = setTimeout(() => socket.destroy(), limits.firstBytesMs).unref();
+  socket.on('close', () => clearTimeout(timer));
+}
