@@ -13,6 +13,7 @@ import { cli } from './groups/cli.js';
 import { client } from './groups/client.js';
 import { data } from './groups/data.js';
 import { publicInterface } from './groups/interface.js';
+import { poisoned } from './groups/poisoned.js';
 import { protocol, protoFilesStay } from './groups/protocol.js';
 import { rolling } from './groups/rolling.js';
 import { state } from './groups/state.js';
@@ -39,6 +40,7 @@ const groups: Readonly<Record<string, Entry>> = {
   cli: { play: cli, only: 'recorded', short: 'none' },
   data: { play: data, only: 'recorded' },
   protocol: { play: protocol, only: 'recorded' },
+  poisoned: { play: poisoned, only: 'live' },
   settings: { play: settingsFiles },
   proto: { play: protoFilesStay },
 };
