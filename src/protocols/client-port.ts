@@ -180,7 +180,7 @@ export class ClientPort {
       new CallCounts(options.etcd?.timesCalls),
       callerLimits(options.limits),
     );
-    this.http = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback), this.calls.budgets.calls);
+    this.http = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback), this.calls);
     const table = new HandlerTable(this.server, this.calls);
     serveConfigRules(table);
     serveConfig(table);
@@ -231,7 +231,7 @@ export class ClientPort {
         address: consul.address,
         hosts,
         connections,
-        memory: this.calls.budgets.calls,
+        calls: this.calls,
         mostConnections: consul.connections ?? limits.consulConnections,
         security,
         log,

@@ -21,7 +21,7 @@ export class ProbePort {
   private readonly listener: Listener;
 
   constructor({ address, hosts, connections, serveMetrics }: ProbePortOptions, calls: Calls, isServing: () => boolean) {
-    this.side = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback), calls.budgets.calls);
+    this.side = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback), calls);
     serveProbes(this.side, calls, isServing);
     serveMetrics(this.side);
     this.listener = new Listener(address, connections, (socket, slot) => this.side.accept(socket, slot));

@@ -235,7 +235,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   onOver(): void {
     if (this.finished) return;
     this.finish();
-    this.waiting?.cancel();
+    this.calls.requests.guard(this.path, () => this.waiting?.cancel());
   }
 
   private admitAgain(step: () => void): void {
@@ -272,8 +272,12 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 
   private failWith(failure: Failure): void {
     this.finish();
-    this.noteFailure(failure);
-    this.sendFailure(failure);
+    const isSent = this.calls.requests.guard(this.path, () => {
+      this.noteFailure(failure);
+      this.sendFailure(failure);
+    });
+    // Otherwise the caller would wait for a response forever.
+    if (!isSent) this.caller.socket.destroy();
   }
 }
 

@@ -103,8 +103,11 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   /** onOver() follows when the status is sent. */
   stop(error: QuorateError): void {
     this.stopped = true;
-    this.running?.cancel();
-    this.end(error);
+    const hasEnded = this.calls.requests.guard(this.path, () => {
+      this.running?.cancel();
+      this.end(error);
+    });
+    if (!hasEnded) this.caller.socket.destroy();
   }
 
   onOver(): void {
@@ -114,7 +117,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     this.release();
     this.output.close();
     this.input.close?.();
-    this.running?.cancel();
+    this.calls.requests.guard(this.path, () => this.running?.cancel());
   }
 
   // ---- messages ----
@@ -124,7 +127,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   }
 
   onDrain(callback: () => void): void {
-    this.output.onDrain(callback);
+    this.output.onDrain(() => this.attempt(callback));
   }
 
   end(error?: QuorateError): void {

@@ -8,7 +8,7 @@ import { fitted } from '../live/text-width.js';
 import { inOrder, leaderOf, type MemberView, memberViews, probeMs } from '../member-views.js';
 import { loggedIn } from '../one-login.js';
 import { causeIn } from '../session.js';
-import { type Cell, size, table, time } from '../table.js';
+import { type Cell, escapeControls, size, table, time } from '../table.js';
 import type { Terminal } from '../terminal.js';
 
 const watchEveryMs = 1_000;
@@ -173,7 +173,7 @@ export function alarmsOf(members: readonly MemberView[]): AlarmView[] {
 
 /** A line for each matter. */
 export function alarmLines(alarms: readonly AlarmView[]): string[] {
-  return [...new Set(alarms.map(({ message }) => `alarm: ${message}`))];
+  return [...new Set(alarms.map(({ message }) => `alarm: ${escapeControls(message)}`))];
 }
 
 /** Where the data come near to what the members can hold. */

@@ -37,7 +37,7 @@ export function serveConsole(http: HttpSide, log: Log, directory = packageFile('
   let files: ReturnType<typeof readConsole> | undefined;
   const handler: HttpHandler = (request, response, { file: name = page }) => {
     files ??= readConsole(directory);
-    files.then(
+    return files.then(
       (all) => {
         const file = all.get(name);
         if (file) send(request, response, file, name === page ? 'no-cache' : 'public, max-age=31536000, immutable');

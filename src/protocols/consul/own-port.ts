@@ -6,8 +6,8 @@
 import type { Socket } from 'node:net';
 import { FatalError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
-import type { CallMemory } from '../../connections/call-memory.js';
 import type { Connections } from '../../connections/connections.js';
+import type { Calls } from '../../server/calls.js';
 import { HttpSide } from '../../server/http/http-side.js';
 import { PageGuard } from '../../server/http/page-guard.js';
 import { Listener } from '../../server/listener.js';
@@ -22,7 +22,7 @@ export interface OwnPortOptions {
   /** Names by which it is reached beside its address. */
   readonly hosts: readonly string[];
   readonly connections: Connections;
-  readonly memory: CallMemory;
+  readonly calls: Calls;
   /** Of one address. */
   readonly mostConnections: number;
   readonly security: PortSecurity;
@@ -39,7 +39,7 @@ export class OwnPort {
 
   constructor(private readonly options: OwnPortOptions) {
     const { address, hosts } = options;
-    this.side = new HttpSide(new PageGuard(address, hosts, () => this.listener?.onLoopback ?? true), options.memory);
+    this.side = new HttpSide(new PageGuard(address, hosts, () => this.listener?.onLoopback ?? true), options.calls);
   }
 
   /** Listens now or as soon as it can. */

@@ -1,9 +1,9 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
-import type { CallMemory } from '../../connections/call-memory.js';
 import type { Slot } from '../../connections/connections.js';
 import { SerialConnection } from '../../connections/serial-connection.js';
+import { type Calls, internalError } from '../calls.js';
 import { answerPreflight, Cors, shareAnswer } from './cors.js';
 import type { PageGuard } from './page-guard.js';
 import { RequestQueue } from './request-queue.js';
@@ -13,8 +13,11 @@ import { targetOf } from './target.js';
 import { upgradingIf } from './upgrades.js';
 
 export type HttpMethod = 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE' | 'PATCH' | 'OPTIONS';
-/** @param values what the path says, where it has values (Routes) */
-export type HttpHandler = (request: IncomingMessage, response: ServerResponse, values: Values) => void;
+/**
+ * An exception, or a rejection of the promise that it returns, fails the request with status 500.
+ * @param values what the path says, where it has values (Routes)
+ */
+export type HttpHandler = (request: IncomingMessage, response: ServerResponse, values: Values) => unknown;
 /** Takes over the connection. @param head what was read behind the request */
 type WebSocketHandler = (request: IncomingMessage, head: Buffer) => Promise<void>;
 
@@ -35,13 +38,15 @@ export class HttpSide {
 
   constructor(
     readonly guard: PageGuard,
-    private readonly memory: CallMemory,
+    private readonly calls: Pick<Calls, 'budgets' | 'requests'>,
   ) {
     // A request that streams, such as a watch, ends when its caller wants: who reads a whole body has a bound of its own.
     const options = { headersTimeout: limits.httpHeadMs, requestTimeout: 0, keepAliveTimeout: limits.httpIdleMs };
     this.server = createServer({ ...options, IncomingMessage: upgradingIf((request) => this.takesUpgrade(request)) });
     this.server.on('request', (request, response) => this.queues.get(request.socket)?.add(request, response));
-    this.server.on('upgrade', (request, _socket, head) => this.onUpgrade(request, head));
+    this.server.on('upgrade', (request, socket, head) => {
+      if (!calls.requests.guard('a WebSocket upgrade', () => this.onUpgrade(request, head))) socket.destroy();
+    });
     // Starts what enforces headersTimeout, and what knows the connections that are idle: node does so when a server begins to listen.
     this.server.emit('listening');
   }
@@ -72,7 +77,9 @@ export class HttpSide {
   /** Serves a connection from the first byte that was not read yet. */
   accept(socket: Socket, slot: Slot): void {
     this.connections.set(socket, new SerialConnection(slot, () => void socket.destroy()));
-    const queue = new RequestQueue(this.memory.accountOf(socket), this.onRequest);
+    const queue = new RequestQueue(this.calls.budgets.calls.accountOf(socket), (request, response) =>
+      this.attempt(response, () => this.onRequest(request, response)),
+    );
     this.queues.set(socket, queue);
     socket.once('close', () => queue.clear());
     // The only sign that the caller of a quiet stream is gone without a word.
@@ -86,7 +93,22 @@ export class HttpSide {
     this.server.close();
   }
 
-  private readonly onRequest = (request: IncomingMessage, response: ServerResponse): void => {
+  /** The error boundary of a request. */
+  private attempt(response: ServerResponse, handle: () => unknown): void {
+    const fail = (thrown: unknown): void => {
+      this.calls.requests.report('an HTTP request', thrown);
+      if (response.headersSent) response.destroy();
+      else sendText(response, 500, `${internalError().message}\n`);
+    };
+    try {
+      const result = handle();
+      if (result instanceof Promise) result.catch(fail);
+    } catch (thrown) {
+      fail(thrown);
+    }
+  }
+
+  private onRequest(request: IncomingMessage, response: ServerResponse): unknown {
     if (this.closing) response.setHeader('connection', 'close');
     const connection = this.connections.get(request.socket);
     response.once('close', () => connection?.end());
@@ -102,9 +124,9 @@ export class HttpSide {
       sendText(response, 403, `${refusal}\n`);
       return;
     }
-    if (isShared && request.method === 'OPTIONS') answerPreflight(request, response);
-    else this.dispatch(request, response);
-  };
+    if (isShared && request.method === 'OPTIONS') return answerPreflight(request, response);
+    return this.dispatch(request, response);
+  }
 
   /** One that is not taken is answered, or refused, as an ordinary request. */
   private takesUpgrade(request: IncomingMessage): boolean {
@@ -124,19 +146,18 @@ export class HttpSide {
     else this.webSockets.get(targetOf(request).path)?.(request, head).catch(refuse);
   }
 
-  private dispatch(request: IncomingMessage, response: ServerResponse): void {
+  private dispatch(request: IncomingMessage, response: ServerResponse): unknown {
     const { path } = targetOf(request);
     for (const [prefix, add] of this.later) {
       if (!path.startsWith(prefix)) continue;
-      add().then(
+      return add().then(
         () => this.dispatch(request, response),
         () => sendText(response, 503, 'this member cannot load its own files, as after an update: restart it\n'),
       );
-      return;
     }
     const found = this.routes.find(request.method ?? '', path);
-    if (found.kind === 'handler') found.handler(request, response, found.values);
-    else if (found.kind === 'otherMethods') {
+    if (found.kind === 'handler') return found.handler(request, response, found.values);
+    if (found.kind === 'otherMethods') {
       response.setHeader('allow', found.methods.join(', '));
       sendText(response, 405, 'Method Not Allowed\n');
     } else this.sendNotFound(path, response);

@@ -17,7 +17,7 @@ type Checks = Readonly<Record<string, (response: ServerResponse) => Problem | Pr
 export function serveStatusPaths(side: HttpSide, calls: Calls, isServing: () => boolean): void {
   const versions = { etcdserver: etcdVersion, etcdcluster: etcdClusterVersion, storage: etcdClusterVersion };
   side.route('GET', '/version', (_request, response) => sendJson(response, 200, JSON.stringify(versions)));
-  side.route('GET', '/health', (request, response) => void onHealth(calls, request, response));
+  side.route('GET', '/health', (request, response) => onHealth(calls, request, response));
   serveProbes(side, calls, isServing);
 }
 
@@ -44,10 +44,10 @@ function serveChecks(side: HttpSide, root: string, checks: Checks, waived: () =>
   const all = Object.entries(checks);
   side.route('GET', root, (request, response) => {
     const excluded = [...queryOf(request).getAll('exclude'), ...waived()];
-    void runChecks(request, response, Object.fromEntries(all.filter(([name]) => !excluded.includes(name))));
+    return runChecks(request, response, Object.fromEntries(all.filter(([name]) => !excluded.includes(name))));
   });
   for (const [name, check] of all)
-    side.route('GET', `${root}/${name}`, (request, response) => void runChecks(request, response, { [name]: check }));
+    side.route('GET', `${root}/${name}`, (request, response) => runChecks(request, response, { [name]: check }));
 }
 
 /** Answers `ok`, or each check on a line of its own when one failed or `?verbose` asks for them. */

@@ -82,5 +82,5 @@ function bind<Name extends RouteName>(side: HttpSide, calls: Calls, name: Name, 
       caller.refuse(calls.errorOf(thrown, path));
     }
   };
-  side.route(method, path, (...asked) => void serve(...asked));
+  side.route(method, path, serve);
 }

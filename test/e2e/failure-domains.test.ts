@@ -1,0 +1,165 @@
+import { Resolver } from 'node:dns/promises';
+import { describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
+import { ExitCode } from '../../src/base/errors.js';
+import { taskNames } from '../../src/base/faults.js';
+import { TestCluster } from '../support/cluster.js';
+import { quorate } from '../support/command.js';
+import { freePort } from '../support/ports.js';
+import { until } from '../support/until.js';
+import { Client } from '../zookeeper/client.js';
+
+/** For each task, a method that it depends on. */
+const background = {
+  dns: 'dns/follower#RegistryFollower.onInstance',
+  'health-checks': 'health/tcp-probe#TcpProbe.run',
+  'consul-checks': 'protocols/consul/probing/url-probe#UrlProbe.run',
+  'eureka-registry': 'protocols/eureka/directory#Directory.onInstance',
+  'eureka-peers': 'protocols/eureka/peers/peer-link#PeerLink.replicate',
+  'service-catalog': 'protocols/quorate/http/catalog#Catalog.list',
+  'zookeeper-sessions': 'protocols/zookeeper/zookeeper#ZooKeeper.check',
+  'canary-analysis': 'config/releases/guard#ReleaseGuard.look',
+  'scheduled-proposals': 'config/proposal-schedule#ProposalSchedule.needsClocks',
+  'grpc-health': 'server/health-service#HealthService.check',
+  authorization: 'server/calls#Calls.expireTokens',
+};
+const atStart = {
+  'instance-mirror': 'instances/mirror#InstanceMirror.readPage',
+  'record-scan': 'server/record-scan#RecordScan.changedKeys',
+  audit: 'audit/heads#Heads.commit',
+};
+const serving = {
+  requests: 'server/http/http-side#HttpSide.sendNotFound',
+  watches: 'instances/mirror#InstanceMirror.onChanges',
+  'event-feed': 'protocols/quorate/http/event-feed#EventFeed.tell',
+};
+const dnsQuery = 'dns/server#DnsServer.nameServers';
+const snapshots = 'snapshot/schedule#SnapshotSchedule.save';
+const applying = 'machine/machine#Machine.apply';
+const unguardedTimer = 'replica/ticker#Ticker.due';
+
+async function member(methods: string[], { settings = '', failing = [] as string[] } = {}) {
+  const cluster = await TestCluster.prepare({ members: 1, dns: true, settings, faults: methods });
+  onTestFinished(() => cluster.stop());
+  onTestFailed(() => console.error(cluster.output('n1')));
+  await cluster.injectFaults(failing);
+  cluster.boot('n1');
+  await cluster.leader();
+  const client = cluster.client();
+  const address = cluster.member('n1').client;
+  const http = (path: string, init?: RequestInit) => fetch(`http://${address}${path}`, init);
+  const resolver = new Resolver({ timeout: 1_000, tries: 2 });
+  resolver.setServers([cluster.member('n1').dns ?? '']);
+  const failingTasks = async () => {
+    const { alarms } = await client.cluster.status();
+    const message = alarms.find(({ kind }) => kind === 'fault')?.message ?? '';
+    return / in: ([^.]*)\./.exec(message)?.[1]?.split(', ').sort() ?? [];
+  };
+  return {
+    cluster,
+    client,
+    address,
+    http,
+    resolver,
+    resolves: (service: string) =>
+      resolver.resolve4(`${service}.default.service.quorate`).then(
+        () => true,
+        () => false,
+      ),
+    register: (service: string, more = {}) =>
+      client.registry.grant(
+        { namespace: 'default', service, id: 'a', address: '127.0.0.1', port: Number(address.split(':')[1]), ...more },
+        { ttlMs: 600_000 },
+      ),
+    untilFailing: (tasks: string[]) =>
+      until(`the alarm names exactly: ${tasks}`, async () => `${await failingTasks()}` === `${tasks.toSorted()}`),
+  };
+}
+
+it('has a fault to inject for every task', () => {
+  expect(Object.keys({ ...background, ...atStart, ...serving }).sort()).toEqual([...taskNames].sort());
+});
+
+describe('an exception at the edge', () => {
+  it('in a background task leaves the member serving, and is reported until the task recovers', async () => {
+    const settings = `eureka: { peers: [http://127.0.0.1:${await freePort()}/eureka/] }`;
+    const { cluster, client, address, http, resolves, register, untilFailing } = await member(
+      Object.values(background),
+      { settings },
+    );
+    await client.config.put('prod/a', '1');
+    await client.config.release('prod/a', '2', { steps: [{ count: 1, forMs: 600_000 }] });
+    await client.config.proposals.propose([{ name: 'prod/b', put: '1' }], { at: '+1h' });
+    const session = await Client.openPatiently(address, { timeoutMs: 120_000 });
+    await cluster.injectFaults(Object.values(background));
+    await register('web', { checks: [{ kind: 'tcp', intervalMs: 500, timeoutMs: 500, rise: 1 }] });
+    const check = { HTTP: `http://${address}/livez`, Interval: '1s' };
+    await http('/v1/agent/service/register', { method: 'PUT', body: JSON.stringify({ Name: 'shop', Check: check }) });
+    expect((await http('/api/v1/services')).status).toBe(200);
+
+    const tasks = Object.keys(background);
+    await untilFailing(tasks);
+    expect((await http('/readyz')).status).toBe(200);
+    await client.config.put('prod/c', 'written meanwhile');
+    await session.must('create', '/written-meanwhile');
+    const metrics = await (await http('/metrics')).text();
+    expect(metrics).toContain('quorate_alarm{kind="fault",member="n1"} 1');
+    const [status, doctor] = await Promise.all([quorate(cluster, 'status'), quorate(cluster, 'doctor')]);
+    expect(doctor.code).toBe(4);
+    const shownInConsole = await (await http('/api/v1/cluster')).text();
+    for (const task of tasks) {
+      expect(metrics).toMatch(new RegExp(`quorate_faults_total\\{task="${task}"\\} [1-9]`));
+      for (const text of [status.output + status.errors, doctor.output, shownInConsole]) expect(text).toContain(task);
+    }
+    expect(cluster.output('n1')).toContain('"task":"dns","subject":"/quorate/registry/default/web/a"');
+
+    await cluster.injectFaults([]);
+    await untilFailing([]);
+    await until('DNS has the instance, which passes its check', () => resolves('web'));
+    expect(await (await http('/eureka/apps')).text()).toContain('WEB');
+    expect(await (await http('/api/v1/services')).text()).toContain('"web"');
+    await until("Consul's check passes", async () =>
+      (await (await http('/v1/health/checks/shop')).text()).includes('passing'),
+    );
+  });
+
+  it('while the member starts is retried', async () => {
+    const failing = [...Object.values(atStart), snapshots];
+    const settings = 'snapshots: { directory: backups, every: 1h, keep: 1 }';
+    const { cluster, client, resolves, register, untilFailing } = await member(failing, { settings, failing });
+    await register('web');
+    await untilFailing(Object.keys(atStart));
+    await until('the alarm names the snapshots', async () =>
+      (await client.cluster.status()).alarms.some(({ message }) => message.includes('scheduled snapshots of n1 fail')),
+    );
+    await cluster.injectFaults([atStart.audit]);
+    await untilFailing(['audit']);
+    await until('DNS has the instance', () => resolves('web'));
+  });
+
+  it('fails one request, query or stream', async () => {
+    const methods = [...Object.values(serving), dnsQuery];
+    const { cluster, http, resolver, resolves, register, untilFailing } = await member(methods);
+    await register('first');
+    await until('DNS answers', () => resolves('first'));
+    await cluster.injectFaults(methods);
+    expect((await http('/no-such-page')).status).toBe(500);
+    await expect(resolver.resolveNs('quorate')).rejects.toMatchObject({ code: 'ESERVFAIL' });
+    expect(await (await http('/api/v1/events')).text()).toContain('BUG');
+    await register('second');
+    await until('the instance mirror has started over', () => resolves('second'));
+    await untilFailing([...Object.keys(serving), 'dns']);
+    await cluster.injectFaults([]);
+    expect((await http('/no-such-page')).status).toBe(404);
+  });
+});
+
+it.each([
+  ['while applying the log', applying],
+  ['that no boundary catches', unguardedTimer],
+])('an exception %s stops the member', async (_where, method) => {
+  const { cluster, client } = await member([method]);
+  await cluster.injectFaults([method]);
+  client.config.put('prod/a', '1').catch(() => {});
+  expect(await cluster.exitCode('n1')).toBe(ExitCode.BUG);
+  expect(cluster.output('n1')).toContain(`injected into ${method}`);
+});
