@@ -41,11 +41,22 @@ export interface Case {
 /** Numbers below this are shared between cases. */
 export const sharedNumbers = 8;
 
-/** One source of cases for each field of each operation and each kind of mutation, so that every round tries them all. */
-export function sweepOf(chosen: readonly Operation[]): fc.Arbitrary<Case>[] {
-  return chosen.flatMap((operation) =>
-    fieldMutations(operation.sample).map((source) => source.map((mutation) => ({ operation, mutations: [mutation] }))),
-  );
+/** Many operations share fields, such as `namespace`. A round mutates each field of a protocol in this many of them. */
+const sitesOfField = 2;
+
+/** Gives every field of every protocol a wrong type and an odd value. */
+export function sweepOf(chosen: readonly Operation[]): fc.Arbitrary<Case[]> {
+  const sites = new Map<string, fc.Arbitrary<Case>[]>();
+  for (const operation of chosen)
+    for (const { kind, source } of fieldMutations(operation.sample)) {
+      const key = `${operation.name.split(' ')[0]} ${kind}`;
+      sites.set(key, [...(sites.get(key) ?? []), source.map((mutation) => ({ operation, mutations: [mutation] }))]);
+    }
+  const picks = [...sites.values()].map((sources) => {
+    const length = Math.min(sitesOfField, sources.length);
+    return fc.subarray(sources, { minLength: length, maxLength: length }).chain((picked) => fc.tuple(...picked));
+  });
+  return fc.tuple(...picks).map((cases) => cases.flat());
 }
 
 /** Several mutations at once, corrupted bytes, other callers, and records that other cases use too. */

@@ -27,16 +27,23 @@ const { rounds = options.minutes ? Number.POSITIVE_INFINITY : 2 } = options;
 const chosen = operations.filter(({ name }) => name.includes(only ?? ''));
 if (chosen.length === 0) program.error(`no operation has "${only}" in its name`);
 
+const interrupt = new AbortController();
+for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interrupt.abort());
+const { signal } = interrupt;
+
 let played = 0;
 for (; played < rounds && performance.now() < minutes * 60_000; played++) {
   const seed = firstSeed + played;
   const begun = performance.now();
-  const { counts, journal, failure } = await playRound(seed, chosen);
-  const seconds = Math.round((performance.now() - begun) / 1_000);
-  console.log(
-    `seed ${seed}, authentication ${usesAuthentication(seed) ? 'on' : 'off'}: ${counts.accepted} requests accepted, ` +
-      `${counts.rejected} rejected, ${counts.withheld} withheld; ${counts.replies} mock replies; ${counts.reads} reads; ${seconds} s`,
+  const tell = (text: string) =>
+    console.log(`${((performance.now() - begun) / 1_000).toFixed(1).padStart(6)} s  ${text}`);
+  console.log(`seed ${seed}, authentication ${usesAuthentication(seed) ? 'on' : 'off'}`);
+  const { counts, journal, failure } = await playRound({ seed, operations: chosen, signal, onPhase: tell });
+  tell(
+    `${counts.accepted} requests accepted, ` +
+      `${counts.rejected} rejected, ${counts.withheld} withheld; ${counts.replies} mock replies; ${counts.reads} reads`,
   );
+  if (signal.aborted) process.exit(130);
   if (!failure) continue;
   const file = path.join(await mkdtemp(path.join(tmpdir(), 'quorate-fuzz-')), 'journal.txt');
   await writeFile(file, journal.join('\n'));

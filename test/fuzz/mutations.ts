@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { oddNumber, oddText, oddVariantOf, wrongTypeFor } from './odd-values.js';
 import { isTargetField, safeTarget } from './targets.js';
-import { isFields, isList, nodesOf, type Path, replaceAt, type Value } from './value.js';
+import { isFields, isList, nodesOf, type Path, replaceAt, toJson, type Value } from './value.js';
 
 export interface Mutation {
   readonly path: Path;
@@ -31,11 +31,21 @@ export function corrupt(bytes: Buffer, damage: Corruption | undefined): Buffer {
   return Buffer.concat([bytes.subarray(0, at), Buffer.of(damage.byte), rest]);
 }
 
+export interface FieldMutation {
+  /** Equal for the same mutation of the same field in different samples. */
+  readonly kind: string;
+  readonly source: fc.Arbitrary<Mutation>;
+}
+
 /** For each field of `sample`, two sources of mutations: a wrong type, and an odd value of the right type. */
-export function fieldMutations(sample: Value): fc.Arbitrary<Mutation>[] {
-  return nodesOf(sample).flatMap(({ path, value: valid }) =>
-    [wrongTypeFor(valid), oddValueFor(valid, path)].map((values) => values.map((value) => ({ path, value }))),
-  );
+export function fieldMutations(sample: Value): FieldMutation[] {
+  return nodesOf(sample).flatMap(({ path, value: valid }) => {
+    const field = `${path.findLast((key) => !/^\d+$/.test(key))} ${isList(valid) ? 'list' : typeof valid}`;
+    return [
+      { kind: `type of ${field}`, source: wrongTypeFor(valid).map((value) => ({ path, value })) },
+      { kind: `value of ${field}`, source: oddValueFor(valid, path).map((value) => ({ path, value })) },
+    ];
+  });
 }
 
 /** Up to `most` mutations of any kind, missing fields among them. */
@@ -43,7 +53,7 @@ export function mutationsOf(sample: Value, most: number): fc.Arbitrary<Mutation[
   const nodes = nodesOf(sample);
   if (nodes.length === 0) return fc.constant([]);
   const removal = fc.constantFrom(...nodes).map(({ path }) => ({ path, value: undefined }));
-  const change = fc.oneof(...fieldMutations(sample));
+  const change = fc.oneof(...fieldMutations(sample).map(({ source }) => source));
   return fc.array(fc.oneof({ weight: 3, arbitrary: change }, { weight: 1, arbitrary: removal }), { maxLength: most });
 }
 
@@ -58,8 +68,11 @@ function oddValueFor(valid: Value, path: Path): fc.Arbitrary<Value> {
     return /^\$\w+$/.test(valid) ? fc.oneof(oddVariantOf(valid), oddNumber) : oddVariantOf(valid);
   }
   if (typeof valid === 'boolean') return fc.constant(!valid);
-  if (isList(valid))
-    return fc.constantFrom(0, 2, 3, 130).map((copies) => Array.from({ length: copies }, () => valid).flat());
+  if (isList(valid)) {
+    // Each large item may cost a round of consensus, which on a busy host would look like a hang.
+    const many = toJson(valid).length < 200 ? 130 : 10;
+    return fc.constantFrom(0, 2, 3, many).map((copies) => Array.from({ length: copies }, () => valid).flat());
+  }
   if (!isFields(valid)) return oddNumber;
   const [first = 'x'] = Object.values(valid);
   return fc.oneof(

@@ -79,5 +79,9 @@ export function wrongTypeFor(valid: Value): fc.Arbitrary<Value> {
     null: fc.constant(null),
   };
   const own = Array.isArray(valid) ? 'list' : typeof valid;
-  return fc.oneof(...Object.entries(byType).flatMap(([type, values]) => (type === own ? [] : [values])));
+  const others = Object.entries(byType).filter(([type]) => type !== own);
+  // Most code treats null and false as absent, so they find the least.
+  return fc.oneof(
+    ...others.map(([type, arbitrary]) => ({ arbitrary, weight: /^(?:null|boolean)$/.test(type) ? 1 : 3 })),
+  );
 }

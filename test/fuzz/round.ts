@@ -34,11 +34,13 @@ export function usesAuthentication(seed: number): boolean {
 
 /** The sweep over all fields, with one random case for every three of it, in random order. */
 function casesOf(seed: number, operations: readonly Operation[]): Case[] {
-  const sweep = sweepOf(operations);
-  const random = Array<fc.Arbitrary<Case>>(Math.ceil(sweep.length / 3)).fill(randomCaseOf(operations));
-  const ranked = [...sweep, ...random].map((source) => fc.tuple(fc.nat(), source));
-  const [drawn = []] = fc.sample(fc.tuple(...ranked), { seed, numRuns: 1, unbiased: true });
-  return drawn.sort(([one], [other]) => one - other).map(([, sent]) => sent);
+  const random = randomCaseOf(operations);
+  const all = sweepOf(operations).chain((sweep) => {
+    const length = Math.ceil(sweep.length / 3);
+    return fc.array(random, { minLength: length, maxLength: length }).map((more) => [...sweep, ...more]);
+  });
+  const shuffled = all.chain((cases) => fc.shuffledSubarray(cases, { minLength: cases.length }));
+  return fc.sample(shuffled, { seed, numRuns: 1, unbiased: true }).flat();
 }
 
 async function enableAuthentication({ cluster }: Members): Promise<Scene['tokens']> {
@@ -58,7 +60,15 @@ async function enableAuthentication({ cluster }: Members): Promise<Scene['tokens
   return { root: root.session, limited: limited.session, forged: root.session.slice(0, -4) };
 }
 
-export async function playRound(seed: number, operations: readonly Operation[]): Promise<RoundResult> {
+export interface RoundOptions {
+  readonly seed: number;
+  readonly operations: readonly Operation[];
+  /** Ends the round early, with its members stopped. */
+  readonly signal: AbortSignal;
+  readonly onPhase: (phase: string) => void;
+}
+
+export async function playRound({ seed, operations, signal, onPhase }: RoundOptions): Promise<RoundResult> {
   const counts = { accepted: 0, rejected: 0, withheld: 0, replies: 0, reads: 0 };
   const journal: string[] = [];
   const onReply = (reply: string) => {
@@ -89,6 +99,7 @@ export async function playRound(seed: number, operations: readonly Operation[]):
     const enter = (next: string) => {
       if (isOver) throw new Error('the round is over');
       phase = next;
+      onPhase(phase);
     };
     const read = async (turn: number) => {
       await awaitSentinel(`sentinel-${turn}`, readers, feeds);
@@ -124,7 +135,7 @@ export async function playRound(seed: number, operations: readonly Operation[]):
 
   const problem = () => members.problem() ?? feeds.find((feed) => feed.problem)?.problem;
   const watch = async () => {
-    while (!isOver && !problem()) await delay(20);
+    while (!isOver && !signal.aborted && !problem()) await delay(20);
     return undefined;
   };
   const thrown = await Promise.race([play(), watch()]).catch((error: unknown) =>

@@ -7,7 +7,7 @@ export function scriptedChecks(replies: number): Operation[] {
     httpOperation('consul', 'PUT /v1/agent/service/register', {
       body: { Name: 'scripted', ID: 'scripted-$n', Check: { ...check, Interval: '10s', Timeout: '1s' } },
     });
-  const timing = { intervalMs: 1_000, timeoutMs: 500, rise: 1, fall: 1 };
+  const timing = { intervalMs: 2_000, timeoutMs: 500, rise: 1, fall: 1 };
   const native = grpcOperation('native', 'quorate.v1.RegistryService/Register', {
     lease: lease.toString(16),
     instance: {

@@ -5,7 +5,7 @@ const call = httpOperation.bind(undefined, 'consul');
 const text = { contentType: 'text/plain', write: toText };
 
 const thresholds = { SuccessBeforePassing: 1, FailuresBeforeWarning: 1, FailuresBeforeCritical: 2 };
-const timing = { Interval: '5s', Timeout: '1s' };
+const timing = { Interval: '10s', Timeout: '1s' };
 const ttlCheck = { CheckID: 'ttl-$n', Name: 'alive', TTL: '60s', Status: 'passing', Notes: 'a note' };
 const checks: readonly Fields[] = [
   {

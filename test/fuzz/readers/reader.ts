@@ -44,7 +44,7 @@ export async function inParallel<T>(items: readonly T[], work: (item: T, at: num
   const worker = async () => {
     for (const [at, item] of queue) await work(item, at);
   };
-  await Promise.all(Array.from({ length: 16 }, worker));
+  await Promise.all(Array.from({ length: 32 }, worker));
 }
 
 /** Whether a client can put the name into a path. Longer ones exceed the limit on request heads. */

@@ -1,0 +1,69 @@
+/** The fuzzer's requests against one member in this process. It runs no health checks, so nothing is probed. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import fc from 'fast-check';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { KNOWN_LEVEL } from '../../src/base/levels.js';
+import { silentLog } from '../../src/base/log.js';
+import { decodeCommand, encodeCommand } from '../../src/replica/command-codec.js';
+import { startApi } from '../server/api-client.js';
+import { freePort } from '../support/ports.js';
+import { operations, prepare, randomCaseOf, runCase, type Scene, sharedNumbers } from './cases.js';
+import { writeKeyFile } from './key-file.js';
+import { Link } from './link.js';
+import { placeholdersFor, TargetGuard } from './targets.js';
+
+async function startMember() {
+  const directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
+  const errors: unknown[] = [];
+  const log = { ...silentLog, error: (fields: object, message: string) => void errors.push({ message, ...fields }) };
+  const api = await startApi(log, { keyFile: await writeKeyFile(directory) });
+  const link = new Link(`127.0.0.1:${api.server.port}`);
+  onTestFinished(async () => {
+    link.disconnect();
+    await api.stop();
+    await rm(directory, { recursive: true });
+  });
+  // Its other members never answer, and a master key can only be used once all have it.
+  Object.assign(api.replica, { members: api.replica.members.slice(0, 1) });
+  api.replica.level = KNOWN_LEVEL;
+  api.replica.advance(1);
+  const port = await freePort();
+  const scene: Scene = { link, guard: new TargetGuard([port]), tokens: {}, mocks: placeholdersFor(port, port) };
+  await prepare(scene);
+  return { replica: api.replica, scene, errors };
+}
+
+it('starts from requests that are valid', async () => {
+  const { scene, errors } = await startMember();
+  const rejected: string[] = [];
+  for (const [n, operation] of operations.entries()) {
+    const { kind, text } = await runCase({ operation, mutations: [] }, n, scene);
+    if (kind !== 'accepted') rejected.push(`${operation.name}: ${kind} ${text}`);
+  }
+  expect({ rejected, errors }).toEqual({ rejected: [], errors: [] });
+});
+
+it('applies every command that an entrance accepts without throwing', async () => {
+  const { replica, scene, errors } = await startMember();
+  const apply = vi.spyOn(replica.machine, 'apply');
+  const writes = operations.filter(({ name }) => !/^dns | GET |Watch|watch|bserve/.test(name));
+  const seed = Number(process.env.FUZZ_SEED ?? 1);
+  // The cases build on each other's records, so a failing one is reported as it is and not shrunk.
+  const steps = fc.sample(fc.tuple(randomCaseOf(writes), fc.nat(500)), { seed, numRuns: 1_500, unbiased: true });
+  let commands = 0;
+  for (const [at, [sent, elapsedMs]] of steps.entries()) {
+    const onSend = vi.fn();
+    await runCase(sent, sharedNumbers + at, { ...scene, onSend });
+    // Expires leases, sessions and TTL nodes.
+    replica.advance(elapsedMs);
+    // Real members apply what they decode from the log.
+    for (const command of replica.submitted) decodeCommand(encodeCommand(command, ''));
+    commands += replica.submitted.splice(0).length;
+    const thrown = apply.mock.results.filter(({ type }) => type === 'throw');
+    expect({ thrown, errors }, String(onSend.mock.lastCall)).toEqual({ thrown: [], errors: [] });
+    apply.mockClear();
+  }
+  expect(commands).toBeGreaterThan(steps.length / 2);
+});
