@@ -11,11 +11,14 @@ export class ConsulCall extends HttpCall {
   /** Hears that rights have changed, unless that has ended the call. */
   rightsListener: { onRights(): void } | undefined;
   readonly maxRecordBytes: number;
+  /** The instances that one response may be made of. */
+  readonly maxListBytes: number;
   private provisional: Need | undefined;
 
   constructor(calls: Calls, request: IncomingMessage, response: ServerResponse, path: string) {
     super(calls, request, response, path, {}, failureAnswer);
     this.maxRecordBytes = calls.limits.consulRecordBytes;
+    this.maxListBytes = calls.limits.watchMemoryBytes;
   }
 
   /** Turns strangers away before records are looked at. What is required later must imply it, and takes its place. */

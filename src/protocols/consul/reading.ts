@@ -1,6 +1,7 @@
 /** Goes through the instances that an answer is made of, and says when they last changed. */
 
 import { parseAddress } from '../../base/address.js';
+import { QuorateError } from '../../base/errors.js';
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import { scan } from '../../instances/scan.js';
@@ -94,6 +95,14 @@ function toList({ namespace }: ConsulRequest): Need {
   return need.some(need.services('read', namespace));
 }
 
+/** The quota keeps the catalog small enough to list, unless version 0.2.0 has filled it with large records. */
+function tooManyInstances(): QuorateError {
+  return new QuorateError(
+    'ANSWER_TOO_LARGE',
+    'these services take more memory than limits.watchMemory allows one request: ask for one service at a time, deregister large ones, or give the member a larger heap',
+  );
+}
+
 function readServices(
   request: ConsulRequest,
   machine: Machine,
@@ -106,11 +115,14 @@ function readServices(
   const changed = machine.lastChange(prefixRange(prefix));
   const showsAll = readable.rights.allows(need.services('read', request.namespace));
   const floor = machine.compactedRevision;
+  let bytes = 0;
   scan(
     request.call,
     prefix,
     (version) => {
       if (!showsAll && !readable.shows(instanceNeed('read', version.key))) return true;
+      bytes += version.value.length;
+      if (bytes > request.call.maxListBytes) throw tooManyInstances();
       const service = serviceOf(version);
       const { node: name } = service.agent;
       const node = nodes.get(name) ?? nodeOf(request.call.machine, service);
