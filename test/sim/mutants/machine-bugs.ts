@@ -263,7 +263,7 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/serving.ts',
-        find: '    const take = (): Waiting =>',
+        find: '    const bytes = encodeCommand(command, requestId, named);',
         replace: `    if (command.kind === 'leaseKeepAlive' && this.raftStatus.role === 'leader' && !this.stopped) {
       const ttlsMs = command.ids.map((id) => this.machine.lease(id)?.ttlMs ?? 0);
       const renewal = this.proposals.add(encodeCommand(command, requestId), deadlineMs, () => {}, queue);
@@ -271,7 +271,7 @@ export const machineBugs: readonly Mutant[] = [
       this.options.scheduler.defer(() => done(undefined, { result: { kind: 'leaseKeepAlive', ttlsMs }, revision: this.machine.revision }));
       return renewal;
     }
-    const take = (): Waiting =>`,
+    const bytes = encodeCommand(command, requestId, named);`,
       },
     ],
     seeds: 300,
