@@ -1,5 +1,6 @@
 /** The real members of a round, fenced in and watched. */
 import { TestCluster } from '../support/cluster.js';
+import { until } from '../support/until.js';
 import { abridged, Failure } from './failure.js';
 import { writeKeyFile } from './key-file.js';
 import { Link } from './link.js';
@@ -36,7 +37,13 @@ export class Members {
     const preload = new URL(`fence.mjs?${[...this.mockPorts, this.dns.port, ...peerPorts]}`, import.meta.url);
     for (const { name } of cluster.members) cluster.boot(name, { preload });
     this.shouldRun = true;
-    await cluster.leader();
+    const isReady = (link: Link) =>
+      link.http({ method: 'GET', path: '/readyz' }, undefined).then(
+        ({ status }) => status === 200,
+        () => false,
+      );
+    for (const link of this.links)
+      await until(`${link.address} is ready`, () => !this.shouldRun || isReady(link), 60_000, 100);
   }
 
   /** Ends one member gracefully and kills the others, so that both ways to start again are tried. */
