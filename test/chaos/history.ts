@@ -5,6 +5,7 @@ import { createReadStream, createWriteStream, type WriteStream } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { RawCall, RawFinal, RawWatched } from './etcd-history.js';
+import type { LockHold, RegisterCall } from './protocol-history.js';
 
 /** One version of a document. */
 export interface Version {
@@ -203,6 +204,8 @@ export interface History {
   readonly etcdWatched: RawWatched[];
   /** All raw keys, as read when all was over. */
   readonly etcdFinals: RawFinal[];
+  readonly registerCalls: RegisterCall[];
+  readonly lockHolds: LockHold[];
 }
 export type ListName = keyof History;
 
@@ -222,6 +225,8 @@ export function emptyHistory(): History {
     etcdCalls: [],
     etcdWatched: [],
     etcdFinals: [],
+    registerCalls: [],
+    lockHolds: [],
   };
 }
 

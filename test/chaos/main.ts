@@ -147,7 +147,7 @@ async function judge(directory: string, problems: readonly string[]): Promise<bo
     for (const [name, validate] of Object.entries(validators)) {
       const finding = validate(history);
       const checked = Object.entries(finding.checked).map(([what, count]) => `${count} ${what}`);
-      console.log(`  ${name.padEnd(8)} ${finding.violations.length} violations; checked ${checked.join(', ')}`);
+      console.log(`  ${name.padEnd(9)} ${finding.violations.length} violations; checked ${checked.join(', ')}`);
       for (const sentence of finding.violations.slice(0, mostTold)) console.log(`    VIOLATION ${sentence}`);
       violations += finding.violations.length;
     }

@@ -22,6 +22,18 @@ export interface TrafficOptions {
   readonly signal: AbortSignal;
 }
 
+/** Runs `step` until the traffic ends, with pauses of up to `pauseMs`. */
+export async function repeat(
+  { signal, random }: TrafficOptions,
+  pauseMs: number,
+  step: () => Promise<unknown>,
+): Promise<void> {
+  while (!signal.aborted) {
+    await step();
+    await delay(random() * pauseMs, undefined, { signal }).catch(() => undefined);
+  }
+}
+
 export class Caller {
   constructor(
     readonly name: string,
@@ -29,13 +41,8 @@ export class Caller {
     readonly options: TrafficOptions,
   ) {}
 
-  /** Does this again and again, with pauses of up to so many milliseconds. */
-  async repeat(pauseMs: number, step: () => Promise<unknown>): Promise<void> {
-    const { signal, random } = this.options;
-    while (!signal.aborted) {
-      await step();
-      await delay(random() * pauseMs, undefined, { signal }).catch(() => undefined);
-    }
+  repeat(pauseMs: number, step: () => Promise<unknown>): Promise<void> {
+    return repeat(this.options, pauseMs, step);
   }
 
   async call(request: Request, answer: () => Promise<Answer>): Promise<Answer | undefined> {

@@ -7,6 +7,7 @@ import type { World } from '../world.js';
 import { Caller, type TrafficOptions } from './caller.js';
 import { DocumentCalls, Keys, namespace, versionOf } from './documents.js';
 import { EtcdTraffic } from './etcd.js';
+import { ProtocolTraffic } from './protocols/traffic.js';
 import { changeStatus, InstanceWatcher, keepRegistrations, listInstances, registerBriefly } from './registrations.js';
 import { consume, cutOff, fleet, flock, rollOut } from './services.js';
 import { DocumentWatcher } from './watches.js';
@@ -31,12 +32,14 @@ export class Traffic {
   private readonly owners: QuorateClient[] = [];
   private readonly endWatches = new AbortController();
   private readonly etcd: EtcdTraffic;
+  private readonly protocols: ProtocolTraffic;
 
   constructor(
     private readonly world: World,
     private readonly options: TrafficOptions,
   ) {
     this.etcd = new EtcdTraffic(world, options);
+    this.protocols = new ProtocolTraffic(world, options);
   }
 
   async start(): Promise<void> {
@@ -54,6 +57,7 @@ export class Traffic {
     this.watch('slower', [ofAll()], 2 * napMs);
     this.watching.push(new InstanceWatcher('all', ofAll(), options).run(this.endWatches.signal));
     this.etcd.start();
+    this.protocols.start();
     const admin = new Caller('admin', ofAll(), options);
     const any = new Caller('any', ofAll(), options);
     this.running.push(registerBriefly(any), registerBriefly(new Caller('some', ofAll(), options)), listInstances(any));
@@ -115,7 +119,7 @@ export class Traffic {
 
   /** Waits for the last calls, which the signal of the options ends. Nothing is written after this. */
   async finish(): Promise<void> {
-    await Promise.all([...this.running, this.etcd.finish()]);
+    await Promise.all([...this.running, this.etcd.finish(), this.protocols.finish()]);
     await Promise.all([this.keeper, ...this.owners].map((client) => client?.close()));
   }
 
@@ -137,6 +141,7 @@ export class Traffic {
       settleMs,
     ).catch(() => undefined);
     await this.etcd.settle();
+    await this.protocols.settle();
   }
 
   async stopWatches(): Promise<void> {

@@ -5,6 +5,7 @@ import { validateEtcd } from './etcd.js';
 import type { Finding } from './finding.js';
 import { validateLeases } from './leases.js';
 import { validateMembers } from './members.js';
+import { validateProtocol } from './protocols.js';
 import { validateReads } from './reads.js';
 import { validateRegistry } from './registry.js';
 import { validateServices } from './services.js';
@@ -20,4 +21,7 @@ export const validators: Readonly<Record<string, (history: History) => Finding>>
   services: validateServices,
   members: validateMembers,
   etcd: validateEtcd,
+  consul: (history) => validateProtocol(history, 'consul'),
+  eureka: (history) => validateProtocol(history, 'eureka'),
+  zookeeper: (history) => validateProtocol(history, 'zookeeper'),
 };

@@ -11,6 +11,7 @@ import type {
   WatchedRegistry,
 } from '../history.js';
 import { etcdSample } from './etcd-sample.js';
+import { protocolSample } from './protocol-sample.js';
 
 const version = (key: string, number: number, revision: number, value: string): Version => ({
   key,
@@ -192,5 +193,6 @@ export function sampleHistory(): History {
       { member: 'n2', index: 9, hash: 'aa' },
     ],
     ...etcdSample(),
+    ...protocolSample(),
   };
 }

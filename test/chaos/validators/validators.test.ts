@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Call, History, Version, Watched, WatchedRegistry } from '../history.js';
 import { etcdDoctored } from './etcd-sample.js';
 import { validators } from './index.js';
+import { protocolDoctored } from './protocol-sample.js';
 import { sampleHistory } from './sample.js';
 
 /** Changes the lines of a list that a test picks. */
@@ -429,6 +430,9 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
     ['states are unknown', ({ finals }) => finals.splice(0), /the states of 0 members are known/],
   ],
   etcd: etcdDoctored,
+  consul: protocolDoctored('consul'),
+  eureka: protocolDoctored('eureka'),
+  zookeeper: protocolDoctored('zookeeper'),
 };
 
 function fail(): never {

@@ -1,0 +1,60 @@
+/** Through Consul, Eureka and ZooKeeper, reads and writes are linearizable, acknowledged writes survive, and locks exclude. */
+import type { History } from '../history.js';
+import { checkHistory } from '../linearizability/checker.js';
+import type { Operation } from '../linearizability/model.js';
+import { type RegisterInput, register } from '../linearizability/register.js';
+import type { LockHold, Protocol, RegisterCall } from '../protocol-history.js';
+import type { Finding } from './finding.js';
+
+export function validateProtocol({ registerCalls, lockHolds }: History, protocol: Protocol): Finding {
+  const calls = registerCalls.filter((call) => call.protocol === protocol);
+  const holds = lockHolds.filter((hold) => hold.protocol === protocol);
+  const names = new Set(calls.map((call) => call.register));
+  const violations = [
+    ...[...names].flatMap((name) =>
+      checkRegister(
+        name,
+        calls.filter((call) => call.register === name),
+      ),
+    ),
+    ...checkExclusion(holds),
+  ];
+  const count = (kind: RegisterCall['kind']) => calls.filter((call) => call.kind === kind && call.acknowledged).length;
+  if (count('write') === 0) violations.push(`no write through ${protocol} was acknowledged`);
+  const checked = { writes: count('write'), reads: count('read') };
+  return { violations, checked: protocol === 'eureka' ? checked : { ...checked, locks: holds.length } };
+}
+
+/** The final read makes a lost write show as a stale read. */
+function checkRegister(name: string, calls: readonly RegisterCall[]): string[] {
+  if (!calls.some(({ final }) => final)) return [`${name} could not be read at the end`];
+  const verdict = checkHistory(
+    register,
+    calls.flatMap((call) => operationsOf(call, calls)),
+  );
+  if (verdict.kind === 'linearizable') return [];
+  return [`${name} ${verdict.kind === 'violation' ? 'is not linearizable' : 'cannot be checked'}: ${verdict.problem}`];
+}
+
+/** Values are unique, so the reads tell whether a write that was not acknowledged took effect, and by when. */
+function operationsOf(call: RegisterCall, all: readonly RegisterCall[]): Operation<RegisterInput, true>[] {
+  const { kind, value, begin } = call;
+  const until = (end: number, input: RegisterInput = { kind, value }) => [
+    { input, output: true as const, call: begin, return: Math.max(begin, end) },
+  ];
+  if (call.acknowledged) return until(call.end);
+  if (value === '') return until(begin, { kind: 'pending deletion', value });
+  const reads = all.filter((other) => other.kind === 'read' && other.value === value);
+  return reads.length === 0 ? [] : until(Math.min(...reads.map(({ end }) => end)));
+}
+
+function checkExclusion(holds: readonly LockHold[]): string[] {
+  const violations: string[] = [];
+  let longest: LockHold | undefined;
+  for (const hold of [...holds].sort((a, b) => a.begin - b.begin)) {
+    if (longest && hold.begin < longest.end)
+      violations.push(`${hold.holder} got the lock at ${Math.round(hold.begin)} ms while ${longest.holder} held it`);
+    if (!longest || hold.end > longest.end) longest = hold;
+  }
+  return violations;
+}
