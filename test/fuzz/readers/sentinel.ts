@@ -2,10 +2,11 @@
 import { present } from '../../../src/base/assert.js';
 import { until } from '../../support/until.js';
 import { Failure } from '../failure.js';
-import { hangMs } from '../wire/http.js';
 import type { EventFeed } from './event-feed.js';
 import type { Reader } from './reader.js';
 import { withSession } from './zookeeper.js';
+
+const frozenMs = 30_000;
 
 export async function awaitSentinel(name: string, readers: readonly Reader[], feeds: readonly EventFeed[]) {
   const writer = present(readers[0], 'there is a member');
@@ -17,7 +18,7 @@ export async function awaitSentinel(name: string, readers: readonly Reader[], fe
   const checks = readers.flatMap((reader, at) => {
     const views = { ...viewsOf(reader, name), 'the event feed': async () => (feeds[at]?.revision ?? 0) >= revision };
     return Object.entries(views).map(async ([view, shows]) => {
-      const end = performance.now() + hangMs;
+      const end = performance.now() + frozenMs;
       const isShown = async () => {
         if (performance.now() > end) throw new Failure(`${view} at ${reader.link.address} does not show ${name}`);
         return shows();

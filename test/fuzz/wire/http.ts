@@ -1,10 +1,11 @@
 /** HTTP/1.1 requests whose replies must be well-formed. */
 import { type Agent, request } from 'node:http';
 import { parseXml } from '@rgrove/parse-xml';
+import { limits } from '../../../src/base/limits.js';
 import { abridged, Failure } from '../failure.js';
 
-/** A member that is silent for so long hangs, however busy the host is. */
-export const hangMs = 30_000;
+/** A member answers by its own deadline however busy the host is, so a longer silence is a hang. */
+export const hangMs = limits.defaultDeadlineMs + 10_000;
 /** How long the fuzzer stays with a request that may block. */
 export const lingerMs = 100;
 
