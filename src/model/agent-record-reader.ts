@@ -12,7 +12,8 @@ import { printableId, StoredFields } from './stored-fields.js';
 export const maxDurationMs = 2 ** 63 / 1e6;
 export const minIntervalMs = 1_000;
 export const defaultTimeoutMs = 10_000;
-const maxUint16 = 65_535;
+/** The weight of a DNS SRV record has 16 bits. */
+const maxWeight = 65_535;
 
 /** The fields of an instance's JSON that come from a Consul request, or follow from one. */
 export interface AgentInstance {
@@ -36,7 +37,7 @@ export function readAgentInstance(instance: StoredFields): AgentInstance | undef
     agent,
     address: typeof address === 'string' ? (instance.text('address') ?? '') : '',
     // Computed from the agent's weights, whose problems are already recorded.
-    weight: new StoredFields({ weight: instance.raw('weight') }).integer('weight', maxUint16),
+    weight: new StoredFields({ weight: instance.raw('weight') }).integer('weight', 0, maxWeight),
     metadata: instance.textMap('metadata'),
     ...(problem !== undefined && { health: 'FAILING' }),
     healthReason: problem === undefined ? instance.text('healthReason') : problemOutput(problem),
@@ -58,11 +59,11 @@ function readAgent(fields: StoredFields, addressProblem: string | undefined): Ag
     tags: fields.texts('tags'),
     taggedAddresses: fields.map('taggedAddresses', (entries, tag) => {
       const entry = entries.object(tag);
-      return entry && { address: entry.text('address') ?? '', port: entry.integer('port', maxUint16) ?? 0 };
+      return entry && { address: entry.text('address') ?? '', port: entry.integer('port') ?? 0 };
     }),
     weights: weights && {
-      passing: weights.integer('passing', maxUint16) ?? 1,
-      warning: weights.integer('warning', maxUint16) ?? 1,
+      passing: weights.integer('passing', 0, maxWeight) ?? 1,
+      warning: weights.integer('warning', 0, maxWeight) ?? 1,
     },
     enableTagOverride: fields.flag('enableTagOverride'),
     kind: fields.text('kind'),

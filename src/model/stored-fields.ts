@@ -69,11 +69,11 @@ export class StoredFields {
   }
 
   /** Other numbers are rounded and clamped. */
-  integer(name: string, max: number): number | undefined {
+  integer(name: string, min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER): number | undefined {
     const value = this.number(name);
     if (value === undefined) return undefined;
-    const integer = Math.min(max, Math.max(0, Math.round(value)));
-    if (integer !== value) this.report(name, `an integer from 0 to ${max}`);
+    const integer = Math.min(max, Math.max(min, Math.round(value)));
+    if (integer !== value) this.report(name, `an integer from ${min} to ${max}`);
     return integer;
   }
 

@@ -73,7 +73,7 @@ export function serviceDefinition(node: string, body: ServiceBody): ServiceDefin
   const { Name: name = '', Address: address = '', Port: port = 0, Meta: meta = {}, Weights: weights } = body;
   if (name === '') throw refusal(400, 'Missing service name');
   if (address === '0.0.0.0' || address === '::' || address === '[::]') throw refusal(400, 'Invalid service address');
-  checkPort(port);
+  if (port < 0 || port > 65_535) throw refusal(400, `Invalid port ${port}`);
   const { Passing = 1, Warning = 1 } = weights ?? {};
   if (Passing < 1 || Warning < 0)
     throw refusal(400, 'Invalid Weights: Passing must be greater than 0 and Warning greater or equal than 0');
@@ -82,7 +82,6 @@ export function serviceDefinition(node: string, body: ServiceBody): ServiceDefin
   checkMeta(meta);
   const tagged = Object.entries(body.TaggedAddresses ?? {}).map(([tag, one]) => {
     const found = { address: one.Address ?? '', port: one.Port ?? 0 };
-    checkPort(found.port);
     return [tag, found] as const;
   });
   return {
@@ -100,10 +99,6 @@ export function serviceDefinition(node: string, body: ServiceBody): ServiceDefin
       ...(body.Kind && { kind: body.Kind }),
     },
   };
-}
-
-function checkPort(port: number): void {
-  if (port < 0 || port > 65_535) throw refusal(400, `Invalid port ${port}`);
 }
 
 function checkMeta(meta: Readonly<Record<string, string>>): void {

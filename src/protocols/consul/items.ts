@@ -47,7 +47,7 @@ export function parseItemRecord({ value }: KeyVersion, problems: string[] = []):
   const flags = fields.text('flags') ?? '0';
   const isValid = isUint64(flags);
   if (!isValid) fields.report('flags', 'an unsigned 64-bit integer');
-  return { flags: isValid ? flags : '0', lockIndex: fields.integer('lockIndex', Number.MAX_SAFE_INTEGER) ?? 0 };
+  return { flags: isValid ? flags : '0', lockIndex: fields.integer('lockIndex', 0) ?? 0 };
 }
 
 type Get = (key: Key) => KeyVersion | undefined;

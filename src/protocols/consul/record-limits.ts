@@ -22,6 +22,10 @@ export function checkCheckCount(count: number): void {
 
 /** The part of a service or node that its caller defines. */
 export interface Sized {
+  readonly name: string;
+  readonly node?: string;
+  readonly id?: string;
+  readonly tags?: readonly string[];
   readonly checks?: readonly CheckRecord[];
   readonly meta?: unknown;
   readonly nodeFault?: string;
@@ -35,10 +39,18 @@ export function checkGrowth(kind: 'service' | 'node', before: Sized | undefined,
   if (bytes > maxBytes && bytes > (before ? definedBytes(before) : 0)) checkRecordSize(kind, bytes, maxBytes);
 }
 
-/** Leaves out the results of checks, so that a result never makes a later registration fail. */
+/**
+ * Leaves out the results of checks, so that a result never makes a later registration fail. Responses repeat the names
+ * and tags of a service in each of its checks, so those count once per check.
+ */
 function definedBytes({ checks = [], nodeFault: _, ...rest }: Sized): number {
   const defined = checks.map(({ id, name, notes, definition, output }) => [id, name, notes, definition ?? output]);
-  return Buffer.byteLength(JSON.stringify([rest, defined]));
+  const repeated = jsonBytes([rest.node, rest.id, rest.name, rest.tags]);
+  return jsonBytes([rest, defined]) + Math.max(0, checks.length - 1) * repeated;
+}
+
+function jsonBytes(value: unknown): number {
+  return Buffer.byteLength(JSON.stringify(value));
 }
 
 /** Truncates the output of a check, as Consul does. A result is never rejected for its size. */

@@ -3,6 +3,7 @@
  * lead to it by records of their own. A registration has no end, so it hangs on no lease.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { asBuffer } from '../../base/bytes.js';
 import type { Key, LeaseId } from '../../base/ids.js';
 import { wellFormed } from '../../base/well-formed.js';
@@ -196,7 +197,13 @@ function putInstance(
   };
   const text = JSON.stringify({ ...rest, ...told, agent });
   const before = txn.get(key);
-  if (!before || asBuffer(before.value).toString() !== text) txn.put(key, text);
+  if (!before || !isSameJson(before.value, text)) txn.put(key, text);
+}
+
+/** Ignores the order of fields, which validation may have changed. */
+function isSameJson(stored: Uint8Array, text: string): boolean {
+  if (stored.length !== Buffer.byteLength(text)) return false;
+  return asBuffer(stored).toString() === text || isDeepStrictEqual(parseObject(stored), JSON.parse(text));
 }
 
 /** What the first critical check says; undefined: there is none. */

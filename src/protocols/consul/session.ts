@@ -60,7 +60,8 @@ const defaultDelayMs = 15_000;
 function onCreate(request: ConsulRequest): void {
   request.call.require(need.session);
   const wanted = request.body.length === 0 ? {} : request.json(createBody);
-  const { Name: name = '', Behavior: behavior = 'release', TTL: ttl = '' } = wanted;
+  const { Name: name = '', TTL: ttl = '' } = wanted;
+  const behavior = wanted.Behavior || 'release';
   if (behavior !== 'release' && behavior !== 'delete') throw refusal(500, `Invalid Behavior setting '${behavior}'`);
   const ttlMs = ttlOf(ttl);
   const lockDelayMs = delayOf(wanted.LockDelay);

@@ -29,7 +29,10 @@ const maxResultBytes = 64 * 1024 * 1024;
 /** What one result adds to its key and value. */
 const resultOverheadBytes = 100;
 
-const indexField = z.int('expected an index').nonnegative('expected an index');
+/** Not z.int: an index is a uint64, and may exceed the safe integers. */
+const indexField = z
+  .number('expected an index')
+  .refine((index) => Number.isInteger(index) && index >= 0, 'expected an index');
 const kvOperation = struct({
   Verb: text,
   Key: text,

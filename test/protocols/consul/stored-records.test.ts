@@ -181,6 +181,16 @@ describe('the records of a poisoned cluster', () => {
   });
 });
 
+it('registering a service again writes nothing if only the order of its stored fields would change', async () => {
+  const service = { Name: 'web', Check: ttl };
+  await ok('agent/service/register', service);
+  await ok('agent/check/pass/service:web?note=fine');
+  await ok('agent/service/register', service);
+  const { revision } = replica.machine;
+  await ok('agent/service/register', { Name: 'web' });
+  expect(replica.machine.revision).toBe(revision);
+});
+
 it('a node check that cannot be run makes the services of the node fail in every protocol', async () => {
   await ok('agent/service/register', { Name: 'web' });
   await ok('agent/check/register', { Name: 'port', ...ttl });

@@ -87,7 +87,6 @@ describe('a field of the wrong type', () => {
 
 it('rejects numbers out of range and invalid percent-encoding', async () => {
   await expectRejected(register, { Name: 'a', Port: -1 }, 400, 'Invalid port');
-  await expectRejected(register, { Name: 'a', TaggedAddresses: { lan: { Port: 70_000 } } }, 400, 'Invalid port');
   await expectRejected(`kv/k?flags=${2n ** 64n}`, 'v', 400, 'Invalid flags');
   await expectRejected('kv/%E0%A4%A', 'v', 404, 'not found');
   expect((await consul.get(`kv/k?index=1&wait=${'9'.repeat(400)}h`)).status).toBe(400);
@@ -150,6 +149,10 @@ describe('the size limit', () => {
     await expectRejected(register, { Name: 'a', Tags: [half] }, 413, limit);
     const Check = { Node: 'localhost', CheckID: 'service:a', Status: 'passing', Notes: half };
     await expectRejected('txn', [{ Check: { Verb: 'set', Check } }], 413, limit);
+  });
+
+  it('counts tags once per check, because responses repeat them', async () => {
+    await expectRejected(register, { Name: 'a', Tags: [half], Checks: [ttl, ttl] }, 413, limit);
   });
 
   it('allows as many checks as can be deregistered at once', async () => {
