@@ -37,7 +37,7 @@ quota: auto
 # limits:
 #   # Partly received requests, in all protocols together. Default: auto (a quarter of V8's heap, at most 256MiB)
 #   requestBuffers: auto
-#   # Responses that callers have not read yet. Default: auto (a quarter of V8's heap, at least 256MiB)
+#   # Responses that callers have not read yet. Default: auto (a quarter of V8's heap)
 #   responseBuffers: auto
 #   # The largest response of etcd's JSON gateway. Default: auto (1/32 of V8's heap, at most 256MiB)
 #   gatewayResponse: auto

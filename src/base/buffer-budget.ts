@@ -29,24 +29,38 @@ export class Reservation {
     if (this.bytes > 0) this.budget.moveToEnd(this);
   }
 
+  /** Adds a buffer that others may hold too; it is counted once. The holder must drop() it, also when it is evicted. */
+  retain(buffer: Uint8Array): void {
+    this.budget.retain(this, buffer);
+  }
+
+  drop(buffer: Uint8Array): void {
+    this.budget.drop(buffer);
+  }
+
   release(): void {
     this.resize(0);
   }
 }
 
+export interface EvictionPolicy {
+  /** How long a buffer is safe from eviction after its last progress. */
+  readonly stalledMs: number;
+  /** Small buffers also evict those that have not stalled. */
+  readonly favorsSmall?: boolean;
+  /** Above this total, no buffer is safe. */
+  readonly ceilingBytes?: number;
+}
+
 export class BufferBudget {
+  private readonly holders = new WeakMap<Uint8Array, number>();
   bytes = 0;
   private oldest: Reservation | undefined;
   private newest: Reservation | undefined;
 
-  /**
-   * @param stalledMs how long a buffer is safe from eviction after its last progress
-   * @param favorsSmall small buffers also evict those that have not stalled
-   */
   constructor(
     readonly maxBytes: number,
-    private readonly stalledMs: number,
-    private readonly favorsSmall = false,
+    private readonly policy: EvictionPolicy,
     private readonly now = () => performance.now(),
   ) {}
 
@@ -57,7 +71,7 @@ export class BufferBudget {
 
   /** Evicts stalled buffers while the budget is exceeded. @returns whether it is kept now */
   makeRoom(): boolean {
-    return this.evict(undefined, this.stalledMs);
+    return this.evict(undefined);
   }
 
   /** See Reservation.resize. */
@@ -69,7 +83,22 @@ export class BufferBudget {
     reservation.bytes = bytes;
     this.bytes += bytes - before;
     if (bytes < before) return true;
-    return this.evict(reservation, this.favorsSmall && bytes <= smallBufferBytes ? 0 : this.stalledMs);
+    return this.evict(reservation, this.policy.favorsSmall && bytes <= smallBufferBytes);
+  }
+
+  /** See Reservation.retain. */
+  retain(reservation: Reservation, buffer: Uint8Array): void {
+    const holders = this.holders.get(buffer) ?? 0;
+    this.holders.set(buffer, holders + 1);
+    if (holders > 0) return;
+    this.bytes += buffer.length;
+    this.evict(reservation);
+  }
+
+  drop(buffer: Uint8Array): void {
+    const holders = (this.holders.get(buffer) ?? 0) - 1;
+    if (holders > 0) this.holders.set(buffer, holders);
+    else if (this.holders.delete(buffer)) this.bytes -= buffer.length;
   }
 
   moveToEnd(reservation: Reservation): void {
@@ -77,10 +106,12 @@ export class BufferBudget {
     this.append(reservation);
   }
 
-  private evict(spared: Reservation | undefined, stalledMs: number): boolean {
+  private evict(spared: Reservation | undefined, isUrgent = false): boolean {
+    const { stalledMs, ceilingBytes = Number.POSITIVE_INFINITY } = this.policy;
     while (this.bytes > this.maxBytes) {
       const victim = this.oldest === spared ? spared?.newer : this.oldest;
-      if (!victim || this.now() - victim.progressAt < stalledMs) return false;
+      if (!victim) return false;
+      if (!isUrgent && this.bytes <= ceilingBytes && this.now() - victim.progressAt < stalledMs) return false;
       victim.release();
       victim.onEvicted();
     }

@@ -30,7 +30,7 @@ export function callerLimits(
   const heapShare = (divisor: number) => Math.floor(heapBytes / divisor / MiB) * MiB;
   return {
     requestBufferBytes: configured.requestBufferBytes ?? Math.min(256 * MiB, heapShare(4)),
-    responseBufferBytes: configured.responseBufferBytes ?? Math.max(256 * MiB, heapShare(4)),
+    responseBufferBytes: configured.responseBufferBytes ?? heapShare(4),
     gatewayResponseBytes: configured.gatewayResponseBytes ?? Math.min(256 * MiB, heapShare(32)),
     requestElements: configured.requestElements ?? 50_000,
     watchMemoryBytes: configured.watchMemoryBytes ?? heapShare(4),

@@ -317,6 +317,8 @@ export const limits = {
   keepAliveGatherMs: 50,
   keepAlivesPerStream: 1_000,
   keepAliveDeadlineMs: 5_000,
+  /** With this many unanswered keep-alives on all streams together, each stream gets one at a time. */
+  pendingKeepAlives: 20_000,
   /** Health checks: probes of a member at once, head and body that an instance may answer with, how long it may take to end a body that nobody reads. */
   healthProbesAtOnce: 256,
   healthHeadBytes: 16 * KiB,

@@ -24,7 +24,7 @@ interface Resources {
   readonly files?: number;
 }
 
-/** An idle connection takes about 5 KiB, so all of them together take a fifth of the heap at most. */
+/** An idle connection takes about 6 KiB, so all of them together take a quarter of the heap at most. */
 const heapPerConnection = 24 * 1024;
 
 /** Shares out what there is, and warns when that is little for a server. */

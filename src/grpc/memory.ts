@@ -6,6 +6,9 @@ export interface BufferShare {
   /** @returns false if it grew and the budget is exceeded */
   resize(bytes: number): boolean;
   noteProgress(): void;
+  /** Adds a buffer that others may hold too; it is counted once. */
+  retain(buffer: Buffer): void;
+  drop(buffer: Buffer): void;
 }
 
 export interface ConnectionMemory {
@@ -20,7 +23,7 @@ export interface ConnectionMemory {
   statusOf(full: 'input' | 'calls'): CallStatus;
 }
 
-const unlimitedShare: BufferShare = { resize: () => true, noteProgress() {} };
+const unlimitedShare: BufferShare = { resize: () => true, noteProgress() {}, retain() {}, drop() {} };
 
 export const unlimitedMemory: ConnectionMemory = {
   reserveInput: () => unlimitedShare,

@@ -41,7 +41,11 @@ export function sendFrame(host: SendingHost, stream: SendingStream, queue: SendQ
 }
 
 /** A message of no more is copied behind its prefix, so that it needs one frame. */
-const joinedBytes = 4 * 1024;
+export const joinedBytes = 4 * 1024;
+
+/** Behind this many parts, small messages share blocks: a buffer for each would take several times their size on the heap. */
+const longQueueParts = 16;
+const blockBytes = 16 * 1024;
 
 /** Messages that wait for a window, as the bytes that will be sent. */
 export class SendQueue {
@@ -49,16 +53,39 @@ export class SendQueue {
   /** Those before are gone. */
   private at = 0;
   bytes = 0;
+  /** Where small messages are copied to once the queue is long, and how much of it is used. */
+  private block = nothing;
+  private blockUsed = 0;
 
   push(message: Buffer): void {
     const joined = message.length <= joinedBytes;
-    const prefix = Buffer.allocUnsafeSlow(joined ? 5 + message.length : 5);
+    const prefix = this.append(joined ? 5 + message.length : 5);
     prefix[0] = 0;
     prefix.writeUInt32BE(message.length, 1);
-    this.parts.push(prefix);
     if (joined) message.copy(prefix, 5);
     else this.parts.push(message);
     this.bytes += 5 + message.length;
+  }
+
+  /** Adds so many bytes to the queue, for the caller to fill. */
+  private append(bytes: number): Buffer {
+    const { parts } = this;
+    if (parts.length - this.at < longQueueParts) {
+      const own = Buffer.allocUnsafeSlow(bytes);
+      parts.push(own);
+      return own;
+    }
+    if (this.blockUsed + bytes > this.block.length) {
+      this.block = Buffer.allocUnsafeSlow(blockBytes);
+      this.blockUsed = 0;
+    }
+    const { block, blockUsed: start } = this;
+    this.blockUsed += bytes;
+    const last = parts.at(-1);
+    const isAdjacent = last?.buffer === block.buffer && last.byteOffset + last.length === start;
+    if (isAdjacent) parts[parts.length - 1] = block.subarray(last.byteOffset, this.blockUsed);
+    else parts.push(block.subarray(start, this.blockUsed));
+    return block.subarray(start, this.blockUsed);
   }
 
   /** The next bytes, so many at most; none only when nothing waits. */
@@ -81,6 +108,7 @@ export class SendQueue {
     this.parts[this.at++] = nothing;
     if (this.at * 2 < this.parts.length) return;
     this.parts = this.parts.slice(this.at);
+    if (this.parts.length === 0) this.block = nothing;
     this.at = 0;
   }
 }

@@ -7,6 +7,7 @@ import { ErrorCode, Flag, maxWindow } from './frames.js';
 import type { CallMetadata, RequestHead } from './head.js';
 import type { BufferShare, ConnectionMemory } from './memory.js';
 import { MessageError, MessageReader } from './message-reader.js';
+import { OutputCharge } from './output-charge.js';
 import { type SendingHost, type SendingStream, SendQueue, sendFrame, sendWhole } from './send-queue.js';
 import type { Sender } from './send-scheduler.js';
 import { type CallStatus, DEADLINE_EXCEEDED, INTERNAL, OK, UNIMPLEMENTED } from './status.js';
@@ -51,9 +52,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   private paused = false;
   private reading = false;
   private input: BufferShare | undefined;
-  private output: BufferShare | undefined;
-  /** Sent since the last time that counted as progress. */
-  private sentBytes = 0;
+  private output: OutputCharge | undefined;
   /** What the call is charged for until it is over. */
   private takenBytes = 0;
   private remoteEnded = false;
@@ -306,28 +305,14 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     if (!this.headersSent) this.begin(messagesFollow);
     if (this.waitingBytes === 0 && sendWhole(this.host, this, message)) return;
     this.queue ??= new SendQueue();
+    const before = this.queue.bytes;
     this.queue.push(message);
-    this.wantTurn();
-    this.chargeOutput();
-  }
-
-  /** A caller that is evicted does not read, so it would never get a status. */
-  private chargeOutput(): void {
-    if (!this.output && this.waitingBytes === 0) return;
-    this.output ??= this.host.memory.reserveOutput(this.method.kind !== 'unary', () =>
-      this.reset(ErrorCode.ENHANCE_YOUR_CALM),
+    // A caller that is evicted does not read, so it would never get a status.
+    this.output ??= new OutputCharge(
+      this.host.memory.reserveOutput(this.method.kind !== 'unary', () => this.reset(ErrorCode.ENHANCE_YOUR_CALM)),
     );
-    this.output.resize(this.waitingBytes);
-  }
-
-  /** A caller that takes a byte now and then still counts as stalled. */
-  private noteSent(bytes: number): void {
-    this.sentBytes += bytes;
-    if (this.sentBytes >= this.host.peerFrameBytes) {
-      this.sentBytes = 0;
-      this.output?.noteProgress();
-    }
-    this.output?.resize(this.waitingBytes);
+    this.output.onQueued(message, this.queue.bytes - before);
+    this.wantTurn();
   }
 
   private wantTurn(): void {
@@ -363,7 +348,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     if (!queue || queue.bytes === 0) return;
     const before = queue.bytes;
     if (!sendFrame(host, this, queue)) return;
-    this.noteSent(before - queue.bytes);
+    this.output?.onSent(before - queue.bytes);
     if (!this.trailers) this.tellSent();
     else if (queue.bytes === 0) this.sendTrailers(this.trailers);
     this.wantTurn();
@@ -382,7 +367,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     this.queue = undefined;
     clearTimeout(this.timer);
     this.dropInput();
-    this.output?.resize(0);
+    this.output?.clear();
     this.host.memory.release(this.takenBytes);
     this.takenBytes = 0;
     this.host.remove(this);

@@ -11,14 +11,17 @@ const stalledResponseMs = 5_000;
 export class Budgets {
   readonly requests: BufferBudget;
   readonly responses: BufferBudget;
-  /** Apart from responses: watches share their messages, so these are overcounted and must not get responses rejected. */
+  /** Apart from responses: a message cannot be rejected, so the only remedy is to drop its stream. */
   readonly streams: BufferBudget;
   readonly calls: CallMemory;
 
   constructor(limits: CallerLimits) {
-    this.requests = new BufferBudget(limits.requestBufferBytes, stalledRequestMs, true);
-    this.responses = new BufferBudget(limits.responseBufferBytes, stalledResponseMs);
-    this.streams = new BufferBudget(limits.responseBufferBytes, stalledResponseMs);
+    this.requests = new BufferBudget(limits.requestBufferBytes, { stalledMs: stalledRequestMs, favorsSmall: true });
+    this.responses = new BufferBudget(limits.responseBufferBytes, { stalledMs: stalledResponseMs });
+    this.streams = new BufferBudget(limits.responseBufferBytes, {
+      stalledMs: stalledResponseMs,
+      ceilingBytes: 2 * limits.responseBufferBytes,
+    });
     this.calls = new CallMemory(limits.watchMemoryBytes);
   }
 

@@ -42,13 +42,21 @@ interface Renewing<Req = unknown> {
  */
 export class KeepAliveBatcher {
   private waiting: Renewal[] = [];
+  /** Those that wait here or for their command. */
+  private pending = 0;
   private flushedAt = Number.NEGATIVE_INFINITY;
   /** No client's writes come before them. */
   private readonly queue = new CommandQueue(true);
 
   constructor(private readonly replica: Replica) {}
 
+  /** Streams should not add more until one of theirs is answered. */
+  get isBacklogged(): boolean {
+    return this.pending >= limits.pendingKeepAlives;
+  }
+
   add(renewal: Renewal): void {
+    this.pending++;
     if (this.waiting.length === 0) this.schedule();
     this.waiting.push(renewal);
     if (this.waiting.length === limits.keepAlivesPerCommand) this.flush();
@@ -80,6 +88,7 @@ export class KeepAliveBatcher {
     const deadline = performance.now() + limits.keepAliveDeadlineMs;
     // Not cancelled when a stream closes: the others of the batch wait too.
     const onOutcome: OutcomeCallback = (error, outcome) => {
+      this.pending -= batch.length;
       if (outcome?.result.kind === 'leaseKeepAlive') this.answer(batch, outcome, outcome.result.ttlsMs);
       else for (const { owner } of batch) owner.fail(error ?? refusal(outcome));
     };
@@ -170,7 +179,7 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
 
   /** Reads no further while too much is unanswered, or the answers are not read. */
   private holdInput(): void {
-    const hold = !this.room || this.unanswered.length >= limits.keepAlivesPerStream;
+    const hold = !this.room || this.unanswered.length >= (this.batcher.isBacklogged ? 1 : limits.keepAlivesPerStream);
     if (hold === this.paused) return;
     this.paused = hold;
     if (hold) this.call.pause();

@@ -262,7 +262,7 @@ describe('requests', () => {
     server.stop();
     const budgets = new Budgets(callerLimits());
     // Its clock stands still, so no message counts as stalled.
-    const requests = new BufferBudget(3_000_000, 1, false, () => 0);
+    const requests = new BufferBudget(3_000_000, { stalledMs: 1 }, () => 0);
     server = await TestGrpcServer.start({
       memoryOf: (socket) => ({
         ...grpcMemory(budgets, socket),

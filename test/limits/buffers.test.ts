@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { BufferBudget } from '../../src/base/buffer-budget.js';
 import { Code } from '../../src/base/errors.js';
 import { ErrorCode } from '../../src/grpc/frames.js';
-import { kVService } from '../../src/proto/etcd.js';
+import { kVService, watchService } from '../../src/proto/etcd.js';
 import { headers, request, word } from '../grpc/raw-client.js';
 import { get, post } from '../server/http/http-client.js';
 import { until } from '../support/until.js';
@@ -107,11 +107,44 @@ describe('unread responses', () => {
   });
 });
 
+describe('unread messages of watches', () => {
+  async function stalledWatches(keyOf: (i: number) => Buffer) {
+    const member = await limitedMember({ responseBufferBytes: 2 * MiB });
+    const deaf = await rawGrpc(member.port);
+    for (let i = 0; i < 20; i++) {
+      const create = watchService.watch.request.encode({ create_request: { key: keyOf(i) } });
+      deaf.send(headers(2 * i + 1, watchService.watch.path), ...dataFrames(2 * i + 1, create));
+    }
+    await until('all are watching', () => member.replica.hub.size === 20);
+    return { ...member, deaf };
+  }
+
+  test('get their streams dropped at twice the limit', async () => {
+    const keyOf = (i: number) => Buffer.from(`k${i}`);
+    const { client, budgets, deaf } = await stalledWatches(keyOf);
+    for (let i = 0; i < 20; i++) {
+      await client.call(kVService.put, { key: keyOf(i), value: Buffer.alloc(MiB) });
+      expect(budgets.streams.bytes).toBeLessThanOrEqual(4 * MiB);
+    }
+    expect(await deaf.reset(1)).toBe(ErrorCode.ENHANCE_YOUR_CALM);
+    deaf.close();
+    await until('the budget is free', () => budgets.streams.bytes === 0);
+  });
+
+  test('count once if the streams share them', async () => {
+    const key = Buffer.from('k');
+    const { client, budgets, replica } = await stalledWatches(() => key);
+    await client.call(kVService.put, { key, value: Buffer.alloc(MiB) });
+    await until('the event waits', () => budgets.streams.bytes > MiB);
+    expect([budgets.streams.bytes < 1.1 * MiB, replica.hub.size]).toEqual([true, 20]);
+  });
+});
+
 describe('a buffer budget', () => {
   function budgetOf(maxBytes: number) {
     const clock = { now: 0 };
     const evicted: string[] = [];
-    const budget = new BufferBudget(maxBytes, 1_000, true, () => clock.now);
+    const budget = new BufferBudget(maxBytes, { stalledMs: 1_000, favorsSmall: true }, () => clock.now);
     const add = (name: string, bytes: number) => {
       const reservation = budget.reserve(() => evicted.push(name));
       return Object.assign(reservation, { fits: reservation.resize(bytes) });

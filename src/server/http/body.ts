@@ -6,6 +6,9 @@ import { limits } from '../../base/limits.js';
 /** 'no room': see requestBuffersFull(). */
 export type BodyProblem = 'too large' | 'too slow' | 'no room';
 
+/** Smaller chunks are joined: each costs an object, and a caller can send one byte at a time. Larger ones are kept without a copy. */
+const minPartBytes = 8 * 1024;
+
 /** Reads a whole request body and calls `done` with it, or with the problem. `done` is not called if the caller disconnects first. */
 export function readBody(
   request: IncomingMessage,
@@ -13,16 +16,22 @@ export function readBody(
   done: (problem: BodyProblem | undefined, body: Buffer) => void,
   maxBytes: number = limits.httpBodyBytes,
 ): void {
-  const body = new ByteQueue();
+  const parts: Buffer[] = [];
+  const tail = new ByteQueue();
+  let bytes = 0;
   const reservation = budget.reserve(() => fail('no room'));
   const onData = (chunk: Buffer): void => {
-    const bytes = body.length + chunk.length;
+    bytes += chunk.length;
     if (bytes > maxBytes) fail('too large');
-    else if (reservation.resize(bytes)) body.push(chunk);
+    else if (reservation.resize(bytes)) keep(chunk);
     else fail('no room');
   };
+  const keep = (chunk: Buffer): void => {
+    tail.push(chunk);
+    if (tail.length >= minPartBytes) parts.push(tail.take());
+  };
   const onEnd = (): void => {
-    const whole = body.take();
+    const whole = Buffer.concat([...parts, tail.take()], bytes);
     leave();
     done(undefined, whole);
   };
@@ -34,7 +43,8 @@ export function readBody(
   };
   const leave = (): void => {
     clearTimeout(timer);
-    body.skip();
+    parts.length = 0;
+    tail.skip();
     reservation.release();
     request.off('data', onData).off('end', onEnd).off('close', leave);
   };

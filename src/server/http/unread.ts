@@ -22,10 +22,15 @@ export function chargeResponse(budget: BufferBudget, response: ServerResponse, b
   reservation.resize(bytes);
 }
 
+/** The heap that Node takes for a write that waits, which is more than a small message itself. */
+const writeBytes = 1_024;
+
 /** For a streaming response. @returns what to call after each write */
 export function chargeStream(budget: BufferBudget, socket: Socket): () => void {
   const reservation = budget.reserve(() => socket.destroy());
+  let writes = 0;
   const release = () => {
+    writes = 0;
     reservation.release();
     socket.off('drain', release).off('close', release);
   };
@@ -33,6 +38,6 @@ export function chargeStream(budget: BufferBudget, socket: Socket): () => void {
     // Without backpressure there would be no 'drain', and little is waiting.
     if (!socket.writableNeedDrain) return;
     if (reservation.bytes === 0) socket.on('drain', release).on('close', release);
-    reservation.resize(Math.max(1, socket.writableLength));
+    reservation.resize(socket.writableLength + ++writes * writeBytes);
   };
 }

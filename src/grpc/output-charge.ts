@@ -1,0 +1,52 @@
+import { defaultFrameBytes } from './frames.js';
+import type { BufferShare } from './memory.js';
+import { joinedBytes } from './send-queue.js';
+
+/** Keeps the charge for a stream's SendQueue up to date. Large messages are queued without a copy, and watches share them, so they are charged by identity. */
+export class OutputCharge {
+  /** `end` is the value of `sent` at which the message has left. */
+  private readonly large: { readonly message: Buffer; readonly end: number }[] = [];
+  private largeBytes = 0;
+  private queued = 0;
+  private sent = 0;
+  private progressAt = 0;
+
+  constructor(private readonly share: BufferShare) {}
+
+  /** @param bytes by which the queue has grown */
+  onQueued(message: Buffer, bytes: number): void {
+    this.queued += bytes;
+    const isLarge = message.length > joinedBytes;
+    if (isLarge) {
+      this.large.push({ message, end: this.queued });
+      this.largeBytes += message.length;
+    }
+    this.update();
+    if (isLarge) this.share.retain(message);
+  }
+
+  onSent(bytes: number): void {
+    this.sent += bytes;
+    // A caller that takes a byte now and then still counts as stalled.
+    if (this.sent - this.progressAt >= defaultFrameBytes) {
+      this.progressAt = this.sent;
+      this.share.noteProgress();
+    }
+    for (let first = this.large[0]; first && first.end <= this.sent; first = this.large[0]) {
+      this.large.shift();
+      this.largeBytes -= first.message.length;
+      this.share.drop(first.message);
+    }
+    this.update();
+  }
+
+  clear(): void {
+    this.onSent(this.queued - this.sent);
+  }
+
+  private update(): void {
+    const waiting = this.queued - this.sent;
+    // A share of 0 bytes could not be evicted.
+    this.share.resize(waiting === 0 ? 0 : Math.max(1, waiting - this.largeBytes));
+  }
+}
