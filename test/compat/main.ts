@@ -15,6 +15,7 @@ import { data } from './groups/data.js';
 import { publicInterface } from './groups/interface.js';
 import { poisoned } from './groups/poisoned.js';
 import { protocol, protoFilesStay } from './groups/protocol.js';
+import { quota } from './groups/quota.js';
 import { rolling } from './groups/rolling.js';
 import { state } from './groups/state.js';
 import { takeRecordedPorts } from './ports.js';
@@ -41,6 +42,7 @@ const groups: Readonly<Record<string, Entry>> = {
   data: { play: data, only: 'recorded' },
   protocol: { play: protocol, only: 'recorded' },
   poisoned: { play: poisoned, only: 'live' },
+  quota: { play: quota, only: 'live' },
   settings: { play: settingsFiles },
   proto: { play: protoFilesStay },
 };
