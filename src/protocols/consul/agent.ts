@@ -11,7 +11,7 @@ import { deregisterService, placeOf, type ReportedChecks, removeCheck } from './
 import { checkBody, checkRecord, checksOfService, serviceBody, serviceDefinition, statusOf } from './definitions.js';
 import { filterIn } from './filter.js';
 import { filteredHeader } from './filtered.js';
-import { indexedInstance, nodesWithId, recordsIn } from './index-records.js';
+import { indexedInstance, onlyWithId, recordsIn } from './index-records.js';
 import { struct, text } from './json-body.js';
 import { allServices, checkKey, servicesOf, ttlKey } from './names.js';
 import { refusal } from './refusal.js';
@@ -91,10 +91,8 @@ function serviceIn(txn: RecordTxn, request: ConsulRequest): Registration {
   const { name: id, machine } = request;
   const own = findRegistration(txn, machine.node, id);
   if (own) return own;
-  const [only, ...more] = nodesWithId(txn.machine, allServices, id).flatMap(
-    (node) => registrationOf(txn, node, id) ?? [],
-  );
-  if (only && more.length === 0) return only;
+  const only = onlyWithId(txn.machine, allServices, id, (node) => registrationOf(txn, node, id));
+  if (only) return only;
   throw refusal(404, `Unknown service ID "${id}". Ensure that the service ID is passed, not the service name.`);
 }
 

@@ -3,7 +3,7 @@
 import type * as z from 'zod';
 import type { CheckRecord, NodeRecord } from '../../model/agent-record.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
-import { placeOn, removeCheck } from './checks.js';
+import { findPlaceOn, removeCheck } from './checks.js';
 import { checkFields, lastOfEachId, serviceDefinition, serviceFields, statusOf } from './definitions.js';
 import { flag, listOf, struct, text, textMap } from './json-body.js';
 import { checkKey } from './names.js';
@@ -176,7 +176,7 @@ function onDeregister(request: ConsulRequest): void {
       };
       if (serviceId !== '') remove(findRegistration(txn, node, serviceId));
       else if (checkId !== '') {
-        const place = placeOn(txn, node, checkId);
+        const place = findPlaceOn(txn, node, checkId);
         if (!place) return;
         rights.changeCheck(node, checkId);
         removeCheck(txn, place, now);

@@ -7,7 +7,7 @@ import type { CheckRecord, CheckStatus, NodeRecord } from '../../model/agent-rec
 import { instanceNeed } from '../../model/instance-need.js';
 import type { KeepAliveBatcher } from '../../server/keep-alive.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
-import { indexedInstance, indexTarget, nodesWithId } from './index-records.js';
+import { indexedInstance, indexTarget, onlyWithId } from './index-records.js';
 import { allChecks, checkKey, ttlKey } from './names.js';
 import { truncateOutput } from './record-limits.js';
 import { refusal } from './refusal.js';
@@ -43,17 +43,23 @@ export type Place = { readonly node: string; readonly check: CheckRecord } & (
 
 /** The check of this id of a node; of another one, if it is the only one that has such a check. */
 export function placeOf(txn: RecordTxn, node: string, id: string): Place | undefined {
-  const found = placeOn(txn, node, id);
-  if (found) return found;
-  const [only, ...more] = nodesWithId(txn.machine, allChecks, id).flatMap((other) => placeOn(txn, other, id) ?? []);
-  return more.length === 0 ? only : undefined;
+  return findPlaceOn(txn, node, id) ?? onlyWithId(txn.machine, allChecks, id, (other) => placeOn(txn, other, id));
 }
 
 /** The same of this node alone. */
 export function placeOn(txn: RecordTxn, node: string, id: string): Place | undefined {
   const index = txn.get(checkKey(node, id));
+  return index && placeAt(txn, node, id, indexTarget(index));
+}
+
+/** Like placeOn, but also finds an invalid check that has no index record, by reading all services of the node. */
+export function findPlaceOn(txn: RecordTxn, node: string, id: string): Place | undefined {
+  const index = txn.get(checkKey(node, id));
   const owner = index ? indexTarget(index) : ownerOfInvalidCheck(txn.machine, node, id);
-  if (owner === undefined) return undefined;
+  return owner === undefined ? undefined : placeAt(txn, node, id, owner);
+}
+
+function placeAt(txn: RecordTxn, node: string, id: string, owner: Key | ''): Place | undefined {
   const isIt = (check: CheckRecord) => check.id === id;
   if (owner !== '') {
     const registration = registrationAt(txn, owner);

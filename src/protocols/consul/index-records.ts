@@ -41,10 +41,25 @@ export function indexedAgents(machine: Machine, range: Range): readonly (readonl
   });
 }
 
-/** The nodes that have an index record with this ID, stale or not. */
-export function nodesWithId(machine: Machine, range: Range, id: string): readonly string[] {
+/**
+ * Looks for an ID on every node. Returns undefined unless exactly one node has it.
+ * @param find returns undefined if the node's index record is stale
+ */
+export function onlyWithId<T>(
+  machine: Machine,
+  range: Range,
+  id: string,
+  find: (node: string) => T | undefined,
+): T | undefined {
   const { keys } = machine.keysAt({ ...range, revision: machine.revision, limit: Number.MAX_SAFE_INTEGER });
-  return keys.map(nodeAndId).flatMap(([node, other]) => (other === id ? [node] : []));
+  let only: T | undefined;
+  for (const [node, other] of keys.map(nodeAndId)) {
+    const found = other === id ? find(node) : undefined;
+    // Stop at the second: every record that a transaction reads adds a comparison to it.
+    if (found !== undefined && only !== undefined) return undefined;
+    only ??= found;
+  }
+  return only;
 }
 
 /** Finds the index records of an instance without relying on the IDs in it. This reads the whole index. */

@@ -59,7 +59,7 @@ export class ServiceRights {
   }
 
   readCheck(node: string, id: string): void {
-    const owner = this.findOwner(node, id);
+    const owner = this.ownerOf(node, id);
     if (owner !== undefined) this.request.call.require(owner ? instanceNeed('read', owner) : this.toReadNode(node));
   }
 
@@ -111,7 +111,7 @@ export class ServiceRights {
     return key && !this.txn.get(key) ? undefined : key;
   }
 
-  /** Like ownerOf, but also finds an invalid check that has no index record, as placeOn does. */
+  /** Like ownerOf, but also finds an invalid check that has no index record, as findPlaceOn does. */
   private findOwner(node: string, id: string): Key | '' | undefined {
     return this.ownerOf(node, id) ?? ownerOfInvalidCheck(this.txn.machine, node, id);
   }

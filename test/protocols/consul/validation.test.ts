@@ -170,6 +170,13 @@ describe('the size limit', () => {
   });
 });
 
+it('responds with 404 to an ID that hundreds of other nodes have', async () => {
+  const rest = { Address: '10.0.0.1', Service: { Service: 'web' }, Check: { CheckID: 'c', ServiceID: 'web' } };
+  for (let n = 0; n < 520; n++) await consul.put('catalog/register', { Node: `n${n}`, ...rest });
+  await expectRejected('agent/service/deregister/web', '', 404, 'Unknown service ID');
+  await expectRejected('agent/check/pass/c', '', 404, 'Unknown check ID');
+});
+
 it('rejects regular expressions that expand to huge programs', async () => {
   const pattern = `(?:${'a.'.repeat(100)}){1000}`;
   const filter = (text: string) => consul.get(`agent/services?filter=${encodeURIComponent(`ID matches "${text}"`)}`);

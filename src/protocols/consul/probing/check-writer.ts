@@ -9,7 +9,7 @@ import type { CheckRecord, CheckStatus } from '../../../model/agent-record.js';
 import type { CommandQueue } from '../../../replica/command-queue.js';
 import type { Replica } from '../../../replica/types.js';
 import { type RecordTxn, transactAlone } from '../../../server/record-txn.js';
-import { deregisterService, outputEveryMs, type Place, placeOn, replaceCheck, reported } from '../checks.js';
+import { deregisterService, findPlaceOn, outputEveryMs, type Place, replaceCheck, reported } from '../checks.js';
 import { indexKeysOf, indexTarget } from '../index-records.js';
 import { mayBeConsulInstance, serviceKey, ttlKey } from '../names.js';
 import { parseRegistration } from '../registrations.js';
@@ -91,7 +91,7 @@ export class CheckWriter {
 
   private change(node: string, id: string, done: () => void, act: (txn: RecordTxn, place: Place) => void): void {
     this.transact(`writing check ${id} of node ${node}`, done, (txn) => {
-      const place = placeOn(txn, node, id);
+      const place = findPlaceOn(txn, node, id);
       if (place) act(txn, place);
     });
   }
