@@ -3,6 +3,8 @@ import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { RecentMap } from '../../base/recent-map.js';
 import type { InstanceMirror, InstanceSubscriber } from '../../instances/mirror.js';
+import { keepable } from '../../machine/values.js';
+import { instanceFromVersion } from '../../model/instance.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { namespacePrefix } from '../../model/registry-keys.js';
 import { type Entry, entryOf } from './entry.js';
@@ -17,6 +19,9 @@ export interface Listing extends Entry {
 
 /** Thousands of removed instances stay in the delta, outside the quota. Clients need only their names, so metadata longer than this is dropped. */
 const maxRemovedMetadataLength = 2_048;
+
+/** The metadata of a larger instance stays in its stored form, outside V8's heap. It is read only when the instance is encoded. */
+const maxParsedBytes = 2_048;
 
 export class Directory implements InstanceSubscriber {
   readonly task = 'eureka-registry';
@@ -84,7 +89,11 @@ export class Directory implements InstanceSubscriber {
     const { key } = version;
     const before = this.listings.get(key);
     if (!key.startsWith(this.prefix) || before?.instance.revision === version.modRevision) return;
-    const now: Listing = { ...entryOf(version), actionType: before ? 'MODIFIED' : 'ADDED', atMs: performance.now() };
+    const now: Listing = {
+      ...compactEntryOf(version),
+      actionType: before ? 'MODIFIED' : 'ADDED',
+      atMs: performance.now(),
+    };
     this.listings.set(key, now);
     this.note(this.changed, now, before);
   }
@@ -107,6 +116,21 @@ export class Directory implements InstanceSubscriber {
     this.generation++;
     for (const listener of this.listeners) listener(now, before);
   }
+}
+
+function compactEntryOf(version: KeyVersion): Entry {
+  const entry = entryOf(version);
+  if (version.value.length <= maxParsedBytes) return entry;
+  const stored = keepable(version);
+  return {
+    ...entry,
+    instance: {
+      ...entry.instance,
+      get metadata() {
+        return instanceFromVersion(stored).metadata;
+      },
+    },
+  };
 }
 
 function withoutLargeMetadata(entry: Entry): Entry {

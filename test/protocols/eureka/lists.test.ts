@@ -74,7 +74,7 @@ it('a delta has each recent change once, and the hash of everything', async () =
 it('the delta does not keep the large metadata of a removed instance', async () => {
   const { rest } = await startMember();
   await rest.register('WEB', 'a', { metadata: { text: 'x'.repeat(10_000) } });
-  await rest.applications();
+  expect(JSON.stringify(await rest.applications())).toContain('x'.repeat(10_000));
   await rest.must('DELETE apps/WEB/a');
   expect(await delta(rest)).toEqual(['DELETED a']);
   expect(JSON.stringify(await rest.applications('apps/delta'))).not.toContain('xxx');
