@@ -112,6 +112,12 @@ it('an HTTP check sends a Host header, and ignores a negative timeout', async ()
   expect(await resultOf(check)).toMatchObject({ Timeout: '10s' });
 });
 
+it('an HTTPS check does not send an IP address as the server name', async () => {
+  await resultOf({ HTTP: `https://${address}/ok`, TLSServerName: 'web.example' });
+  await resultOf({ HTTP: `https://${address}/ok`, TLSServerName: '127.0.0.9' });
+  expect(requests).toEqual([expect.stringContaining('web.example'), expect.not.stringContaining('127.0.0.9')]);
+});
+
 it('an HTTP check closes the connection of a redirect whose body never ends', async () => {
   expect(await resultOf({ HTTP: `http://${address}/endless-redirect` }, 'critical')).toMatchObject({
     Status: 'passing',

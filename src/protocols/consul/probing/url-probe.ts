@@ -1,5 +1,7 @@
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { request as secureRequest } from 'node:https';
+import { isIP } from 'node:net';
+import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import { sharedLookup } from '../../../base/host-lookup.js';
 import { limits } from '../../../base/limits.js';
 import { type Guard, resultOf, unguarded } from '../../../health/probe.js';
@@ -89,7 +91,7 @@ export class UrlProbe implements AgentProbe {
     return secureRequest(target, {
       ...options,
       rejectUnauthorized: !tlsSkipVerify,
-      ...(tlsServerName && { servername: tlsServerName }),
+      ...(tlsServerName && identityOptions(tlsServerName)),
     });
   }
 
@@ -114,6 +116,12 @@ export class UrlProbe implements AgentProbe {
     };
     response.on('data', guard(onData)).on('end', end).on('error', end);
   }
+}
+
+/** An IP address is verified against the certificate, but must not be sent as the server name (RFC 6066). */
+function identityOptions(name: string): Pick<ConnectionOptions, 'servername' | 'checkServerIdentity'> {
+  if (isIP(name) === 0) return { servername: name };
+  return { servername: '', checkServerIdentity: (_host, certificate) => checkServerIdentity(name, certificate) };
 }
 
 function critical(output: string): Finding {
