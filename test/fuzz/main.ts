@@ -51,7 +51,7 @@ for (; played < rounds && performance.now() < minutes * 60_000; played++) {
   if (failure.phase.startsWith('mutated'))
     console.error(
       `Sent last:\n${journal
-  .slice(-20)
+        .slice(-20)
         .map((line) => `  ${abridged(line, 400)}\n`)
         .join('')}`,
     );

@@ -20,15 +20,15 @@ function both(method: string, sample: Fields = {}, traits: Traits = {}): [Operat
 /** A path, so that ZooKeeper's clients see it too. */
 const key = '/etcd/$n';
 const range = { key, rangeEnd: '/etcd/$n~' };
-const put = both('etcdserverpb.KV/Put', { key, value: 'value', lease }, { yields: { revision: /"revision":"(\d+)"/ } });
+const written = { yields: { revision: /"revision":"(\d+)"/ } };
+const put = both('etcdserverpb.KV/Put', { key, value: 'value', lease }, written);
 const ofKey = { needs: [put[0]] };
 const grant = both('etcdserverpb.Lease/LeaseGrant', { TTL: 60 }, { yields: { granted: /"ID":"(\d+)"/ } });
 const ofLease = { needs: [grant[0]] };
 const election = { name: 'election/$n', lease, value: 'me' };
-const elected = { yields: { leaderRevision: /"rev":"(\d+)"/ } };
-const campaign = both('v3electionpb.Election/Campaign', election, { ...elected, blocks: true });
-const ofLeader = { needs: [rpc('v3electionpb.Election/Campaign', election, elected)] };
-const leader = { name: election.name, key: `election/$n/${lease.toString(16)}`, rev: '$leaderRevision', lease };
+const leader = { name: election.name, key: `election/$n/${lease.toString(16)}`, rev: '$revision', lease };
+/** Writes the key that a campaign would, since a campaign may have to wait for another case's leader. */
+const ofLeader = { needs: [rpc('etcdserverpb.KV/Put', { key: leader.key, lease }, written)] };
 const addRole = both('etcdserverpb.Auth/RoleAdd', { name: 'etcd-$n' });
 const addUser = both('etcdserverpb.Auth/UserAdd', { name: 'etcd-$n', options: { noPassword: true } });
 const permit = both(
@@ -64,7 +64,7 @@ export const etcdOperations: readonly Operation[] = [
   ...both('etcdserverpb.Lease/LeaseRevoke', { ID: '$granted' }, ofLease),
   ...both('v3lockpb.Lock/Lock', { name: 'lock/$n', lease }, { blocks: true }),
   ...both('v3lockpb.Lock/Unlock', { key }, ofKey),
-  ...campaign,
+  ...both('v3electionpb.Election/Campaign', election, { blocks: true }),
   ...both('v3electionpb.Election/Proclaim', { leader, value: 'news' }, ofLeader),
   ...both('v3electionpb.Election/Leader', { name: election.name }, ofLeader),
   ...both('v3electionpb.Election/Observe', { name: election.name }, ofLeader),

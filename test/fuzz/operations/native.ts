@@ -169,4 +169,5 @@ export const nativeOperations: readonly Operation[] = [
   rpc('AuthService/WhoCan', { grant: 'key read app/a' }),
   rpc('AuditService/List', { what: 'ns*', limit: 5 }),
   rpc('ClusterService/Status'),
+  rpc('ClusterService/DeleteInvalidRecord', { key: '/quorate/registry/default/native-$n/one' }, ofInstance),
 ];

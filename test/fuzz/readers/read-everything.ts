@@ -38,6 +38,9 @@ async function readPrometheus(reader: Reader): Promise<void> {
 async function checkAlarms(reader: Reader): Promise<void> {
   const fault = /^quorate_faults_total(?:\{.*\})? [1-9].*/m.exec((await reader.get('/metrics')) ?? '');
   if (fault) throw new Failure(`${reader.link.address} has caught exceptions: ${fault[0]}`);
+  // The alarm follows a scan that may not have run yet, and does not name the records.
+  const invalid = await reader.call('quorate.v1.ClusterService/ListInvalidRecords');
+  if (invalid.includes('"records"')) throw new Failure(`invalid records were stored: ${abridged(invalid)}`);
   const alarm = /\{"kind":"(?:fault|record)".*?\}/.exec(await reader.call('quorate.v1.ClusterService/Status'));
   if (alarm) throw new Failure(`${reader.link.address} has an alarm: ${abridged(alarm[0])}`);
 }

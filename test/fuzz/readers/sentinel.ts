@@ -32,7 +32,12 @@ export async function awaitSentinel(name: string, readers: readonly Reader[], fe
 function viewsOf(reader: Reader, name: string): Record<string, () => Promise<boolean>> {
   const { address, client } = present(reader.link.dns, 'members answer DNS');
   const holds = (read: () => Promise<string | undefined>) => async () => (await read())?.includes(name) ?? false;
-  const page = (path: string, accept = '*/*') => holds(() => reader.get(path, { accept }));
+  // A member that is still catching up may answer with an error; one that goes on doing so never shows the sentinel.
+  const page = (path: string, accept = '*/*') =>
+    holds(async () => {
+      const { status, text } = await reader.send({ method: 'GET', path, headers: { accept } });
+      return status === 200 ? text : undefined;
+    });
   const resolves = (zone: string) => async () =>
     (await client.ask(address, 'udp', `${name}.service.${zone}`, 'A')).answers?.length === 1;
   return {
