@@ -20,7 +20,7 @@ export class Dialer {
     const { endpoints, tls } = this.cluster;
     const [host, port] = (endpoints[Math.floor(this.random() * endpoints.length)] ?? '').split(':');
     const to = { host, port: Number(port) };
-    const socket = tls ? connectTls({ ...to, ca: tls.ca }) : connect(to);
+    const socket = tls?.ca ? connectTls({ ...to, ca: Buffer.from(tls.ca) }) : connect(to);
     return socket.setTimeout(silenceMs, () => socket.destroy(new Error('the member is silent')));
   }
 
