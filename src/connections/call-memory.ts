@@ -1,16 +1,16 @@
 /** The heap that watches and open requests take, by estimate, shared out so that no connection and no address can use all of it. */
+
 import type { Socket } from 'node:net';
 import { watchMemoryFull } from '../base/limit-errors.js';
+import { AddressCounts, addressShare } from './address-counts.js';
 
 const connectionShare = 1 / 2;
-const addressShare = 3 / 4;
 /** The rest of each share is kept for short requests, which must still work when watches have taken all they can. */
 const longLivedShare = 7 / 8;
 
 export class CallMemory {
   bytes = 0;
-  /** Only addresses that hold something. */
-  readonly byAddress = new Map<string, number>();
+  readonly byAddress = new AddressCounts();
   private readonly accounts = new WeakMap<Socket, MemoryAccount>();
 
   constructor(readonly maxBytes: number) {}
@@ -43,7 +43,7 @@ export class MemoryAccount {
     const max = isLongLived ? all.maxBytes * longLivedShare : all.maxBytes;
     const fits =
       this.bytes + bytes <= max * connectionShare &&
-      (all.byAddress.get(address) ?? 0) + bytes <= max * addressShare &&
+      all.byAddress.of(address) + bytes <= max * addressShare &&
       all.bytes + bytes <= max;
     if (fits) this.add(bytes);
     return fits;
@@ -62,8 +62,6 @@ export class MemoryAccount {
     const { all, address } = this;
     this.bytes += bytes;
     all.bytes += bytes;
-    const ofAddress = (all.byAddress.get(address) ?? 0) + bytes;
-    if (ofAddress > 0) all.byAddress.set(address, ofAddress);
-    else all.byAddress.delete(address);
+    all.byAddress.add(address, bytes);
   }
 }

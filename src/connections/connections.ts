@@ -5,11 +5,13 @@
  * A new one is inactive until it asks for something. When there are too many of those the first that came is the first to go: however many connect and say
  * nothing, none that works is closed for them. One that asks becomes active; when there is no room, the one that has rested longest makes way.
  */
+
 import type { Socket } from 'node:net';
 import { Complaints } from '../base/complaints.js';
 import { limits } from '../base/limits.js';
 import { type Log, silentLog } from '../base/log.js';
 import { moreFiles } from '../base/open-files.js';
+import { AddressCounts, addressShare } from './address-counts.js';
 
 /** One over which something was asked for. */
 export interface ActiveConnection {
@@ -38,9 +40,6 @@ export interface ConnectionsOptions {
   readonly log: Log;
 }
 
-/** Most of the room, since many clients can share an address: behind NAT or a proxy, or on loopback. */
-const addressShare = 3 / 4;
-
 export class Connections {
   readonly room: number;
   /** Those that made way: they had asked for nothing, had rested longest, or came when all others worked. */
@@ -50,7 +49,7 @@ export class Connections {
     Socket,
     { readonly connection: ActiveConnection; readonly address: string | undefined }
   >();
-  private readonly activeByAddress = new Map<string, number>();
+  private readonly activeByAddress = new AddressCounts();
   readonly perAddress: number;
   /** Of the room, what active ones never take, except for those of other members. */
   private readonly inactiveRoom: number;
@@ -83,7 +82,7 @@ export class Connections {
     return {
       ask: (connection) => this.activate(socket, connection, fromMember),
       rejection: () =>
-        this.activeFrom(socket.remoteAddress ?? '') >= this.perAddress
+        this.activeByAddress.of(socket.remoteAddress ?? '') >= this.perAddress
           ? `too many connections are in use here: ${this.addressLimitText}`
           : 'too many connections are in use here: ask another member, or again later',
     };
@@ -97,7 +96,7 @@ export class Connections {
   private activate(socket: Socket, connection: ActiveConnection, fromMember: boolean): boolean {
     // Members are not counted: on one host they share the address of its clients.
     const address = fromMember ? undefined : socket.remoteAddress;
-    if (address !== undefined && this.activeFrom(address) >= this.perAddress && !this.makeRoom(address)) {
+    if (address !== undefined && this.activeByAddress.of(address) >= this.perAddress && !this.makeRoom(address)) {
       this.tellOfAddress('refused', address);
       return false;
     }
@@ -110,23 +109,16 @@ export class Connections {
     // It may have made way with its request unread.
     if (!socket.destroyed) {
       this.active.set(socket, { connection, address });
-      if (address !== undefined) this.activeByAddress.set(address, this.activeFrom(address) + 1);
+      if (address !== undefined) this.activeByAddress.add(address, 1);
     }
     this.closeInactive();
     return true;
   }
 
-  private activeFrom(address: string): number {
-    return this.activeByAddress.get(address) ?? 0;
-  }
-
   private deactivate(socket: Socket): void {
     const address = this.active.get(socket)?.address;
     this.active.delete(socket);
-    if (address === undefined) return;
-    const left = this.activeFrom(address) - 1;
-    if (left > 0) this.activeByAddress.set(address, left);
-    else this.activeByAddress.delete(address);
+    if (address !== undefined) this.activeByAddress.add(address, -1);
   }
 
   /**

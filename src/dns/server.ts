@@ -17,6 +17,7 @@ import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { portError } from '../base/port-error.js';
 import type { Random } from '../base/random.js';
+import { AddressCounts, addressShare } from '../connections/address-counts.js';
 import { Connections } from '../connections/connections.js';
 import { SerialConnection } from '../connections/serial-connection.js';
 import { InstanceMirror } from '../instances/mirror.js';
@@ -68,7 +69,12 @@ export class DnsServer {
     const { replica, instances = new InstanceMirror(replica), connections = Connections.unbounded() } = options;
     this.follower = new RegistryFollower(replica, instances, options.namespace, options.consul.namespace);
     this.boundary = replica.faults.boundary('dns', options.log);
+    const callers = new AddressCounts();
     this.tcp = createServer((socket) => {
+      if (!callers.admit(socket, limits.dnsConnections * addressShare)) {
+        socket.destroy();
+        return;
+      }
       const connection = new SerialConnection(connections.enter(socket), () => void socket.destroy());
       const conversation = new TcpConversation(socket, (query) => {
         const answer = connection.begin() ? this.answer(query, 'tcp', socket.remoteAddress) : undefined;

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { MessageReader } from '../../src/grpc/message-reader.js';
 import { JuteClient } from '../../src/jute/client.js';
 import { watchService } from '../../src/proto/etcd.js';
+import { queryFor } from '../dns/knowledge.js';
 import { message } from '../grpc/raw-client.js';
 import { head, MiB, Peer } from '../limits/fixture.js';
 import { get, post } from '../server/http/http-client.js';
@@ -16,7 +17,7 @@ let port: number;
 beforeAll(async () => {
   vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=256');
   try {
-    cluster = await TestCluster.start({ members: 1, openFiles: 1_024, timers: 'default' });
+    cluster = await TestCluster.start({ members: 1, dns: true, openFiles: 1_024, timers: 'default' });
   } finally {
     vi.unstubAllEnvs();
   }
@@ -74,6 +75,15 @@ test('of 262,000 etcd watches on one stream, those beyond the limit are canceled
   expect(response.decode(answers.at(-1) ?? Buffer.alloc(0)).cancel_reason).toContain('limits.watchMemory');
   expect(await metric('quorate_watchers')).toBeGreaterThan(30_000);
   await expectServing();
+});
+
+test('one address gets three quarters of the TCP connections to the DNS port', async () => {
+  const dnsPort = Number(cluster.member('n1').dns?.split(':')[1]);
+  const peers = Array.from({ length: 256 }, () => new Peer(dnsPort, '127.0.0.2'));
+  await until('the surplus is closed', () => peers.filter(({ socket }) => socket.destroyed).length >= 64);
+  const query = queryFor('a.service.quorate', 'A');
+  const other = new Peer(dnsPort, '127.0.0.3').send(Buffer.of(0, query.length), query);
+  expect(await until('it is answered', () => other.received || undefined)).toContain('quorate');
 });
 
 test('idle ZooKeeper sessions from one address leave connections for other addresses', async () => {

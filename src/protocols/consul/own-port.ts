@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net';
 import { FatalError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
+import { AddressCounts } from '../../connections/address-counts.js';
 import type { Connections } from '../../connections/connections.js';
 import type { Calls } from '../../server/calls.js';
 import { HttpSide } from '../../server/http/http-side.js';
@@ -31,7 +32,7 @@ export interface OwnPortOptions {
 
 export class OwnPort {
   readonly side: HttpSide;
-  private readonly callers = new Map<string, number>();
+  private readonly callers = new AddressCounts();
   private listener: Listener | undefined;
   private timer: NodeJS.Timeout | undefined;
   private closed = false;
@@ -86,22 +87,12 @@ export class OwnPort {
 
   /** False: it has too many connections, and hears so as from Consul. */
   private enter(socket: Socket): boolean {
-    const { remoteAddress = '' } = socket;
-    const open = this.callers.get(remoteAddress) ?? 0;
-    if (open >= this.options.mostConnections) {
-      const sentence = 'Your IP is issuing too many concurrent connections, please rate limit your calls\n';
-      const length = `Content-Length: ${sentence.length}`;
-      socket.end(
-        `HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\nContent-Type: text/plain\r\n${length}\r\n\r\n${sentence}`,
-      );
-      return false;
-    }
-    this.callers.set(remoteAddress, open + 1);
-    socket.once('close', () => {
-      const left = (this.callers.get(remoteAddress) ?? 1) - 1;
-      if (left > 0) this.callers.set(remoteAddress, left);
-      else this.callers.delete(remoteAddress);
-    });
-    return true;
+    if (this.callers.admit(socket, this.options.mostConnections)) return true;
+    const sentence = 'Your IP is issuing too many concurrent connections, please rate limit your calls\n';
+    const length = `Content-Length: ${sentence.length}`;
+    socket.end(
+      `HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\nContent-Type: text/plain\r\n${length}\r\n\r\n${sentence}`,
+    );
+    return false;
   }
 }

@@ -37,7 +37,8 @@ export function chargeStream(budget: BufferBudget, socket: Socket): () => void {
   return () => {
     // Without backpressure there would be no 'drain', and little is waiting.
     if (!socket.writableNeedDrain) return;
-    if (reservation.bytes === 0) socket.on('drain', release).on('close', release);
+    // Before other listeners, which write again.
+    if (reservation.bytes === 0) socket.prependListener('drain', release).on('close', release);
     reservation.resize(socket.writableLength + ++writes * writeBytes);
   };
 }
