@@ -138,8 +138,8 @@ export class ClientConnection extends Session implements CallHost {
     this.scheduler.run(this.hasRoom);
   }
 
-  protected onGoAway(lastStream: number): void {
-    this.giveUp(lastStream, 'the other side takes no more calls');
+  protected onGoAway(lastStream: number, reason: string): void {
+    this.giveUp(lastStream, reason);
   }
 
   protected onClosed(why: string): void {

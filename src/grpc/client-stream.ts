@@ -167,8 +167,8 @@ export class ClientStream extends Session {
   }
 
   /** A call that was taken goes on. */
-  protected onGoAway(lastStream: number): void {
-    if (lastStream < id) this.finish(ownEnd(UNAVAILABLE, 'the other side takes no more calls'));
+  protected onGoAway(lastStream: number, reason: string): void {
+    if (lastStream < id) this.finish(ownEnd(UNAVAILABLE, reason));
   }
 
   protected onClosed(why: string): void {

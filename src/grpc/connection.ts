@@ -54,6 +54,7 @@ export class Connection extends Session implements StreamHost {
     private readonly methods: ReadonlyMap<string, Method>,
     private readonly options: ConnectionOptions,
     private readonly admit: (connection: Connection) => boolean = () => true,
+    private readonly rejection: () => string = () => '',
   ) {
     super(socket, 'server', options, [[Setting.MAX_CONCURRENT_STREAMS, options.streams]]);
     this.windowBytes = options.windowBytes;
@@ -80,10 +81,10 @@ export class Connection extends Session implements StreamHost {
   }
 
   /** No new calls; the connection ends with the last one under way. */
-  drain(): void {
+  drain(reason = ''): void {
     if (this.draining || this.closed) return;
     this.draining = true;
-    this.output.goAway(this.lastTaken, ErrorCode.NO_ERROR, '');
+    this.output.goAway(this.lastTaken, ErrorCode.NO_ERROR, reason);
     this.endWhenIdle();
   }
 
@@ -141,7 +142,7 @@ export class Connection extends Session implements StreamHost {
     }
     const head = this.headOf(block);
     if (this.lastStream === 0 && !this.admit(this)) {
-      this.drain();
+      this.drain(this.rejection());
       return;
     }
     this.lastStream = id;

@@ -32,9 +32,10 @@ export class GrpcServer {
   /**
    * Serves a connection from its first byte on; what was read of it is put back.
    * @param admit is asked with its first call. False: that is refused so that it may be made elsewhere, and the connection ends
+   * @param rejection why `admit` has returned false, for the client
    */
-  accept(socket: Socket, admit?: (connection: Connection) => boolean): void {
-    const connection = new Connection(socket, this.methods, this.options, admit);
+  accept(socket: Socket, admit?: (connection: Connection) => boolean, rejection?: () => string): void {
+    const connection = new Connection(socket, this.methods, this.options, admit, rejection);
     this.connections.add(connection);
     socket.on('close', () => this.connections.delete(connection));
     if (this.draining) connection.drain();

@@ -99,7 +99,7 @@ export abstract class Session {
   /** There may be room to send. */
   protected abstract onRoom(): void;
   /** The other side goes; it still answers the streams up to this one. */
-  protected abstract onGoAway(lastStream: number): void;
+  protected abstract onGoAway(lastStream: number, reason: string): void;
   /** Nothing more comes, and nothing more can be sent. */
   protected abstract onClosed(why: string): void;
   /** Settings have come. */
@@ -212,7 +212,7 @@ export abstract class Session {
       case FrameType.GOAWAY:
         if (stream !== 0) throw protocolError('a stream does not go away');
         if (payload.length < 8) throw sizeError('a goodbye');
-        this.onGoAway(payload.readUInt32BE(0) & maxWindow);
+        this.onGoAway(payload.readUInt32BE(0) & maxWindow, goAwayReason(payload));
         return;
       // Others are passed over (RFC 9113 §5.5).
       default:
@@ -318,4 +318,10 @@ function sizeError(what: string): ConnectionError {
 
 export function protocolError(why: string): ConnectionError {
   return new ConnectionError(ErrorCode.PROTOCOL_ERROR, why);
+}
+
+/** With the frame's debug data, in which a member says why it rejects a connection. */
+function goAwayReason(payload: Buffer): string {
+  const debugData = payload.toString('utf8', 8, 8 + 256);
+  return `the other side takes no more calls${debugData && `: ${debugData}`}`;
 }

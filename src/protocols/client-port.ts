@@ -242,7 +242,12 @@ export class ClientPort {
     else if (!options.eureka?.peers.length) this.http.routeLater('/eureka/', () => this.startEureka());
     this.listener = new Listener(address, connections, (accepted, slot) =>
       security.take(accepted, (socket, protocol) => {
-        if (protocol === 'http2') this.server.accept(socket, (connection) => slot.ask(connection));
+        if (protocol === 'http2')
+          this.server.accept(
+            socket,
+            (connection) => slot.ask(connection),
+            () => slot.rejection(),
+          );
         else if (protocol === 'http1') this.http.accept(socket, slot);
         else this.acceptZooKeeper(socket, slot, true);
       }),

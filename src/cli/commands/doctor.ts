@@ -4,7 +4,7 @@ import { loadSettings, parseSettings, type Settings } from '../../settings/setti
 import { certificatesIn, endOf } from '../../tls/credentials.js';
 import { answer, type CallSettings, callCommand, callSettings } from '../call.js';
 import { paintRows } from '../colours.js';
-import { examineCluster } from '../doctor/cluster.js';
+import { examineCluster, isOutOfConnections } from '../doctor/cluster.js';
 import { type Finding, finding, judgeCertificate } from '../doctor/findings.js';
 import { examineMachine, membersHere, thisMachine } from '../doctor/machine.js';
 import { examineRecords } from '../doctor/records.js';
@@ -47,7 +47,12 @@ async function examine(call: CallSettings): Promise<Finding[]> {
   const cluster = [...examineCluster(members), ...(await examineRecords(servers, members, call.timeoutMs))];
   const here = settings ? await membersHere(settings) : [];
   if (!settings || here.length === 0) return cluster;
-  const stopped = here.filter(({ name }) => !members.some(({ status }) => status?.name === name));
+  const stopped = here.filter(
+    ({ name, clientAddress }) =>
+      !members.some(
+        (view) => view.status?.name === name || (view.address === clientAddress && isOutOfConnections(view)),
+      ),
+  );
   const machine = await examineMachine(settings, stopped);
   const isUnstarted = members.every(({ failure }) => failure?.includes('ECONNREFUSED'));
   if (!isUnstarted) return [...machine, ...cluster];

@@ -58,7 +58,13 @@ function judgeVersions(members: readonly MemberView[], answering: readonly Membe
   ];
 }
 
-function judgeSilent({ name, address, failure }: MemberView): Finding {
+/** The member is running, but has rejected this connection. */
+export function isOutOfConnections({ failure = '' }: MemberView): boolean {
+  return /too many connections|connectionsPerAddress/.test(failure);
+}
+
+function judgeSilent(view: MemberView): Finding {
+  const { name, address, failure } = view;
   if (address === '')
     return finding(
       'members',
@@ -68,6 +74,14 @@ function judgeSilent({ name, address, failure }: MemberView): Finding {
       'start it, or "quorate cluster remove" it',
     );
   const cause = causeIn(failure ?? '');
+  if (isOutOfConnections(view))
+    return finding(
+      'ports',
+      name ?? address,
+      'failure',
+      cause,
+      'close unused connections, or raise the limit (docs/limits.md)',
+    );
   if (/certificate|SSL|TLS/.test(cause))
     return finding(
       'certificates',
