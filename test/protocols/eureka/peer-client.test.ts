@@ -79,7 +79,6 @@ it.each<[string, Reply, string]>([
   ['a redirect', (response) => response.writeHead(302, { location: 'https://:8443/' }).end(), 'with 302'],
   ['HTML', plain('<html>'), 'not a JSON object'],
   ['a list of the wrong type', plain('{"applications":5}'), 'applications has the wrong type'],
-  ['an application of the wrong type', plain('{"applications":{"application":[5]}}'), 'application has the wrong type'],
 ])('fails on %s, and then recovers', async (_what, reply, message) => {
   limit('eurekaPeerAnswerBytes', 2_000_000);
   limit('eurekaPeerAnswerValues', 200_000);
@@ -98,6 +97,13 @@ it.each<[string, Reply]>([
   const { peer, connections } = await clientOf((_request, response) => reply(response));
   await expect(peer.instances()).rejects.toThrow('does not answer in time');
   await until('the connection is closed', () => connections.closed === connections.opened);
+});
+
+it('skips invalid applications in a list', async () => {
+  const { peer } = await clientOf((_request, response) =>
+    response.end(JSON.stringify({ applications: { application: [null, 5, { instance: instances[0] }] } })),
+  );
+  expect(await peer.instances()).toEqual([instances[0]]);
 });
 
 it('ends the request in flight when it is aborted', async () => {

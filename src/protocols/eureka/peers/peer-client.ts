@@ -5,7 +5,7 @@ import { unescape as decoded } from 'node:querystring';
 import * as z from 'zod';
 import { sharedLookup } from '../../../base/host-lookup.js';
 import { limits } from '../../../base/limits.js';
-import type { JsonObject } from '../../../machine/json-object.js';
+import { isObject, type JsonObject } from '../../../machine/json-object.js';
 import { replicationHeader } from '../eureka-call.js';
 import { json } from '../formats.js';
 import { read } from '../registration.js';
@@ -15,7 +15,6 @@ import { readPeerResponse } from './peer-response.js';
 /** Lists are checked element by element: zod would collect an issue for each of a million wrong ones. */
 const list = z.unknown().optional().transform(listOf);
 const registry = z.object({ applications: z.object({ application: list }) });
-const application = z.object({ instance: list });
 const taskResponse = z.object({ statusCode: z.number(), responseEntity: z.unknown().optional() });
 
 /** An idle connection is closed before the peer is likely to close it, which would fail the next request. */
@@ -47,9 +46,8 @@ export class PeerClient {
   /** Not checked yet. */
   async instances(): Promise<readonly unknown[]> {
     const { applications } = read(registry, await this.ask('apps/'), 'answer');
-    return applications.application.flatMap(
-      (each) => read(application, each, 'answer.applications.application').instance,
-    );
+    // An invalid application costs only itself, like an invalid instance.
+    return applications.application.flatMap((each) => (isObject(each) ? listOf(each.instance) : []));
   }
 
   /** @returns a response for each task */
