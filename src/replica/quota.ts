@@ -169,9 +169,9 @@ export class Quota {
   private tooLarge(bytes: number, free: number): QuorateError {
     const { name } = this;
     const needed = `this request needs ${Math.ceil(bytes / 1024)} KiB of memory`;
-    const left = `${Math.floor(Math.max(0, free) / 1024)} KiB of the quota of ${name} (${this.size}) are free`;
+    const left = `${Math.floor(Math.max(0, free) / 1024)} KiB of the quota of ${name} (${this.size}) is free`;
     return this.noSpace(
-      `${needed}, and ${left}: delete what is not needed, or give ${name} more memory or a higher quota`,
+      `${needed}, but only ${left}: delete what is not needed, or give ${name} more memory or a higher quota`,
     );
   }
 

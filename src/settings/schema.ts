@@ -100,7 +100,9 @@ function size(least: string, most: string) {
 function sizeOrAuto(least: string, most: string) {
   return z.union([z.literal('auto'), size(least, most)], {
     error: (issue) =>
-      issue.input === undefined ? undefined : `must be auto, or between ${least} and ${most}: ${sizeHelp}`,
+      issue.input === undefined
+        ? undefined
+        : `must be auto, or between ${least} and ${most}: a number and its unit, such as ${least}`,
   });
 }
 

@@ -2,5 +2,7 @@ import { CommandError } from '../exit-codes.js';
 
 /** Ends an import that the cluster has no room for. @param where the first item that was rejected */
 export function quotaError(where: string, details: string): CommandError {
-  return new CommandError(`the import stopped at ${where} because of the cluster's quota (NO_SPACE): ${details}`);
+  return new CommandError(
+    `the import stopped at ${where} because of the cluster's quota (NO_SPACE): ${details}. Some later items may have been written, so repeat the whole import once there is room`,
+  );
 }
