@@ -52,8 +52,8 @@ export interface NewMember {
 }
 
 export interface InvalidRecords {
-  /** The first 1,000, in key order. */
-  readonly records: readonly { readonly key: string; readonly problem: string }[];
+  /** The first 1,000, the unusable ones first. The others are still served, with the invalid field converted or ignored. */
+  readonly records: readonly { readonly key: string; readonly problem: string; readonly unusable: boolean }[];
   readonly total: number;
 }
 
@@ -266,7 +266,7 @@ const procedures = {
   invalidRecords: {
     method: clusterService.listInvalidRecords,
     convert: ({ records, total }: ListInvalidRecordsResponse): InvalidRecords => ({
-      records: records.map(({ key, problem }) => ({ key, problem })),
+      records: records.map(({ key, problem, unusable }) => ({ key, problem, unusable })),
       total,
     }),
   },

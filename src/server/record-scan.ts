@@ -22,6 +22,8 @@ export interface RecordRules {
   readonly prefixes: readonly string[];
   /** Returns why the record is invalid, or undefined if it is valid. Never throws. */
   problemOf(version: KeyVersion): string | undefined;
+  /** Whether an invalid record cannot work. Otherwise readers convert or ignore the invalid field. Never throws. */
+  isUnusable(version: KeyVersion): boolean;
   /** Deletes the record and the records that belong to it. */
   remove(txn: RecordTxn, key: Key, call: Access): void;
 }
@@ -29,6 +31,7 @@ export interface RecordRules {
 export interface InvalidRecord {
   readonly key: Key;
   readonly problem: string;
+  readonly unusable: boolean;
 }
 
 /** How often the invalid records are checked for having been replaced or deleted. */
@@ -68,10 +71,12 @@ export class RecordScan {
     clearInterval(this.timer);
   }
 
-  /** The invalid records in this member's current state, in key order. */
+  /** The invalid records in this member's current state: the unusable ones first, then in key order. */
   async list(): Promise<InvalidRecord[]> {
     await this.scans.result();
-    return [...this.invalid.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
+    return [...this.invalid.values()].sort(
+      (a, b) => Number(b.unusable) - Number(a.unusable) || (a.key < b.key ? -1 : 1),
+    );
   }
 
   /** Deletes a record if it is invalid. Returns false if it is valid or does not exist. */
@@ -147,7 +152,7 @@ export class RecordScan {
       return;
     }
     if (!this.invalid.has(key)) this.log.warn({ key, problem }, 'a stored record is invalid');
-    this.invalid.set(key, { key, problem, revision: version.modRevision });
+    this.invalid.set(key, { key, problem, unusable: this.rules.isUnusable(version), revision: version.modRevision });
   }
 
   private inTurns(onError: (error: unknown) => void): InTurns {
@@ -168,10 +173,11 @@ export class RecordScan {
   }
 
   private updateAlarm(): void {
-    this.alarmSince = this.invalid.size > 0 ? (this.alarmSince ?? Date.now()) : undefined;
+    const hasUnusable = [...this.invalid.values()].some(({ unusable }) => unusable);
+    this.alarmSince = hasUnusable ? (this.alarmSince ?? Date.now()) : undefined;
     const { alarmSince: since } = this;
     const message =
-      'the cluster holds invalid records that an older version stored. An administrator can list them with "quorate doctor", then register them again correctly or delete them with "quorate cluster invalid-records --delete"';
+      'the cluster holds unusable records that an older version stored. An administrator can list them with "quorate doctor", then register them again correctly or delete them with "quorate cluster invalid-records --delete"';
     const member = this.calls.replica.memberId;
     this.alarms?.set('record', since === undefined ? [] : [{ kind: 'record', member, since, message }]);
   }

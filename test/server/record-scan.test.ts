@@ -18,9 +18,9 @@ async function poisoned(...names: string[]) {
   const replica = new FakeReplica();
   Object.assign(replica, { level: KNOWN_LEVEL, members: replica.members.slice(0, 1) });
   replica.advance(0);
-  const storeNode = (name: string, address: unknown) => {
+  const storeNode = (name: string, address: unknown, meta = {}) => {
     const txn = new RecordTxn(replica.machine);
-    txn.put(nodeKey(name), JSON.stringify({ name, address, external: true }), NO_LEASE);
+    txn.put(nodeKey(name), JSON.stringify({ name, address, meta, external: true }), NO_LEASE);
     replica.apply(txn.command(true));
   };
   for (const name of names) storeNode(name, 5);
@@ -50,7 +50,10 @@ it('raises an alarm for invalid records, which ends when they have been replaced
 
 it('lists them in doctor, including those stored after the first scan', async () => {
   const { storeNode, quorate, listed } = await poisoned('db2');
-  expect(await listed()).toEqual({ records: [{ key: nodeKey('db2'), problem: 'address is not a string' }], total: 1 });
+  expect(await listed()).toEqual({
+    records: [{ key: nodeKey('db2'), problem: 'address is not a string', unusable: true }],
+    total: 1,
+  });
   storeNode('db1', ['x']);
   const { code, output } = await quorate('doctor');
   expect(code).toBe(4);
@@ -68,6 +71,17 @@ it('deletes invalid records, and never a valid one', async () => {
   expect(await listed()).toEqual({ records: [], total: 0 });
   expect(replica.alarms).toEqual([]);
   expect(current(replica.machine, nodeKey('good'))).toBeDefined();
+});
+
+it('warns of a record that is still served, and deletes it only by its key', async () => {
+  const { replica, storeNode, quorate, listed } = await poisoned('db2');
+  storeNode('db1', '10.0.0.2', { rack: 1 });
+  expect((await listed()).records).toMatchObject([{ key: nodeKey('db2') }, { key: nodeKey('db1'), unusable: false }]);
+  expect((await quorate('cluster', 'invalid-records', '--delete')).output).toContain('node/db2\ndeleted 1 invalid');
+  expect(replica.alarms).toEqual([]);
+  expect((await quorate('doctor')).output).toMatch(/warning +records .*node\/db1: meta .* \(still served\)/);
+  await quorate('cluster', 'invalid-records', '--delete', nodeKey('db1'));
+  expect((await listed()).total).toBe(0);
 });
 
 it('lists the first 1,000 and deletes them all', async () => {

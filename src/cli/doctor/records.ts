@@ -3,7 +3,9 @@ import type { Servers } from '../call.js';
 import { leaderOf, type MemberView, withConnection } from '../member-views.js';
 import { type Finding, finding } from './findings.js';
 
-const advice = 'register them again correctly, or delete them with "quorate cluster invalid-records --delete"';
+const unusableAdvice =
+  'register unusable records again, or delete them with "quorate cluster invalid-records --delete"';
+const servedAdvice = 'records that are still served need no action; the next write repairs them';
 
 /** Lists the invalid records. Callers who are not administrators see only the members' alarm. */
 export async function examineRecords(
@@ -21,9 +23,13 @@ export async function examineRecords(
       cluster.invalidRecords({ timeoutMs }),
     );
     if (total === 0) return [finding('records', 'cluster', 'ok', 'no invalid records')];
-    const found = records.map(({ key, problem }) => `${key}: ${problem}`);
-    if (total > records.length) found.push(`${total - records.length} more are invalid`);
-    return found.map((each) => finding('records', 'cluster', 'failure', each, advice));
+    const findings = records.map(({ key, problem, unusable }) =>
+      unusable
+        ? finding('records', 'cluster', 'failure', `${key}: ${problem}`, unusableAdvice)
+        : finding('records', 'cluster', 'warning', `${key}: ${problem} (still served)`, servedAdvice),
+    );
+    const more = total - records.length;
+    return more > 0 ? [...findings, finding('records', 'cluster', 'warning', `${more} more are invalid`)] : findings;
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     if (isDenial(error.reason)) return [];

@@ -1,6 +1,6 @@
 /** Finds and deletes invalid Consul records, which release 0.2.0 could store. */
 import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
-import { nodeRecordOf, nodeRoot } from '../../model/agent-record.js';
+import { agentOfVersion, nodeRecordOf, nodeRoot } from '../../model/agent-record.js';
 import { readAgentInstance } from '../../model/agent-record-reader.js';
 import { checkRoot, consulRoot, sessionRoot } from '../../model/consul-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
@@ -19,6 +19,7 @@ import { endSession, endSessionsOn, mostDelayMs, newLease, parseSession } from '
 export const consulRecordRules: RecordRules = {
   prefixes: [consulRoot, REGISTRY_ROOT],
   problemOf: consulRecordProblem,
+  isUnusable,
   remove: (txn, key, call) => deleteConsulRecord(txn, key, (ttlMs) => newLease(call, ttlMs)),
 };
 
@@ -41,6 +42,15 @@ export function consulRecordProblem(version: KeyVersion): string | undefined {
     if (!isValid) problems.push('the value is not the key of an instance');
   }
   return problems[0];
+}
+
+/** An invalid session, key or event is still read. An invalid index record leads nowhere. */
+function isUnusable(version: KeyVersion): boolean {
+  const { key } = version;
+  if (key.startsWith(serviceRoot) || key.startsWith(checkRoot)) return true;
+  if (key.startsWith(consulRoot) && !key.startsWith(nodeRoot)) return false;
+  const record = key.startsWith(nodeRoot) ? nodeRecordOf(version) : agentOfVersion(version);
+  return !record || [record, ...(record.checks ?? [])].some(({ problem }) => problem !== undefined);
 }
 
 /**

@@ -16,7 +16,9 @@ export function serveInvalidRecords(table: Handlers, scan: RecordScan): void {
       call.after(scan.list(), (records) =>
         call.reply({
           header: headerOf(call.replica, call.revision),
-          records: records.slice(0, maxListed).map(({ key, problem }) => ({ key: keyBytes(key).toString(), problem })),
+          records: records
+            .slice(0, maxListed)
+            .map(({ key, problem, unusable }) => ({ key: keyBytes(key).toString(), problem, unusable })),
           total: records.length,
         }),
       ),

@@ -83,6 +83,11 @@ export const poisoned: Group = async ({ versions, checks }) => {
     await checks.check('the invalid records can be deleted', async () => {
       await put('agent/service/deregister/number-tcp');
       expectEqual((await quorate('cluster', 'invalid-records', '--delete')).code, 0, 'the exit code');
+      for (const { name, isCritical } of poisonedServices)
+        expectEqual(await passes(name), !isCritical, `${name} is kept`);
+      const listed = JSON.parse((await quorate('cluster', 'invalid-records', '-o', 'json')).output);
+      const keys = listed.records.map(({ key }: { key: string }) => key);
+      expectEqual((await quorate('cluster', 'invalid-records', '--delete', ...keys)).code, 0, 'the exit code');
       const services = Object.keys(JSON.parse(await request('v1/catalog/services')));
       expectEqual(services, ['consul', 'good', 'large', 'redirected'], 'the remaining services');
     });

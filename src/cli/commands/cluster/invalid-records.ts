@@ -3,17 +3,21 @@ import type { QuorateClient } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { type Session, withClient } from '../../session.js';
-import { counted, table } from '../../table.js';
+import { counted, escapeControls, table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
 export function invalidRecordsCommand(terminal: Terminal): Command {
   return callCommand('invalid-records', 'list or delete invalid records that an older version stored')
-    .option('--delete [keys...]', 'delete the records with these keys, or all invalid records')
+    .option('--delete [keys...]', 'delete the records with these keys, or all unusable records')
     .addHelpText(
       'after',
       `
-Version 0.2.0 stored Consul registrations without checking their types. Members work around such records. Registering
-the service or node again replaces its record. --delete never deletes a valid record. For administrators only.
+Version 0.2.0 stored Consul registrations without checking their types. A record is either unusable, such as a service
+whose check cannot run, or still served with the invalid field converted or ignored. Registering the service or node again
+repairs it. For administrators only.
+
+Deleting a service ends the sessions that depend on its checks. Deleting a node deletes its checks and metadata but keeps
+its services, so they may become healthy. Deleting a session releases its locks.
 
 Examples:
   quorate cluster invalid-records
@@ -30,8 +34,8 @@ async function list({ client, answer }: Session): Promise<void> {
   answer({ records, total }, () => {
     if (total === 0) return 'no invalid records';
     const rows = table(
-      ['KEY', 'PROBLEM'],
-      records.map(({ key, problem }) => [key, problem]),
+      ['KEY', 'STATE', 'PROBLEM'],
+      records.map(({ key, problem, unusable }) => [key, unusable ? 'unusable' : 'served', problem]),
     );
     return total > records.length ? `${rows}\nand ${total - records.length} more` : rows;
   });
@@ -44,18 +48,20 @@ async function remove({ client, answer }: Session, keys: true | readonly string[
     if (unknown !== undefined && total === records.length)
       throw new CommandError(`${unknown} is not an invalid record; nothing was deleted`, CommandExit.NOT_FOUND);
   }
-  const deleted = keys === true ? await deleteAll(client) : await deleteEach(client, keys);
-  answer({ deleted }, () => `deleted ${counted(deleted.length, 'invalid record')}`);
+  const deleted = keys === true ? await deleteUnusable(client) : await deleteEach(client, keys);
+  answer({ deleted }, () =>
+    [...deleted.map(escapeControls), `deleted ${counted(deleted.length, 'invalid record')}`].join('\n'),
+  );
 }
 
 /** A list is limited in length, so this repeats until one has nothing more to delete. */
-async function deleteAll(client: QuorateClient): Promise<string[]> {
+async function deleteUnusable(client: QuorateClient): Promise<string[]> {
   const all: string[] = [];
   for (;;) {
     const { records } = await client.cluster.invalidRecords();
     const deleted = await deleteEach(
       client,
-      records.map(({ key }) => key),
+      records.filter(({ unusable }) => unusable).map(({ key }) => key),
     );
     if (deleted.length === 0) return all;
     all.push(...deleted);
