@@ -48,6 +48,12 @@ export const since = {
   secrets: 8,
   /** ZooKeeper's nodes and sessions. */
   znodes: 9,
+  /** Aborted versions are pruned separately from stable ones, temporary changes of layers are always undone, and deleted documents can be purged. */
+  stableHistory: 10,
+  /** Releases choose their canaries and judge them more accurately. */
+  canaryAccuracy: 10,
+  /** Layers can be merged by Spring's rules. */
+  springMerge: 10,
 } as const;
 
 /** The highest level that this version knows. */
