@@ -11,12 +11,15 @@ import { isSecret } from '../model/secret.js';
 import type { Access } from '../server/access.js';
 import type { WishedContent } from './wish.js';
 
+/** The part of a call that merging and checking need. Background tasks have no call, and supply their own. */
+export type Preparer = Pick<Access, 'machine' | 'rights' | 'denialOf' | 'waitUntil'>;
+
 /** Gathers what one job of the content thread needs, up to a limit, and runs it. */
 export class ContentJob {
   bytes = 0;
   private readonly schemas = new Map<string, JobSchema>();
 
-  constructor(private readonly call: Access) {}
+  constructor(private readonly call: Preparer) {}
 
   document(name: DocumentName, content: WishedContent): JobDocument {
     const { namespace, key } = name;
@@ -62,7 +65,7 @@ export class ContentJob {
 }
 
 /** Whether a stored secret fits a schema tells something of it, and enough schemas tell all. */
-export function checkMayValidate(call: Access, { namespace, key }: DocumentName, content: WishedContent): void {
+export function checkMayValidate(call: Preparer, { namespace, key }: DocumentName, content: WishedContent): void {
   const denial = isSecret(content) && call.denialOf([need.document('secrets', namespace, key)]);
   if (denial) throw denial;
 }

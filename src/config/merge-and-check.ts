@@ -8,8 +8,7 @@ import type { Machine } from '../machine/machine.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../model/config-keys.js';
 import { need } from '../model/grant.js';
 import type { Layer } from '../model/layers.js';
-import type { Access } from '../server/access.js';
-import { ContentJob, checkMayValidate } from './content-job.js';
+import { ContentJob, checkMayValidate, type Preparer } from './content-job.js';
 import { LayerGraph } from './layer-graph.js';
 import { checkSize, type WishedChange, type WishedContent } from './wish.js';
 
@@ -25,7 +24,7 @@ export interface Checked {
 }
 
 /** All of the state is read before the first wait, and so at one revision. */
-export async function mergeAndCheck(call: Access, wished: readonly WishedChange[]): Promise<Checked> {
+export async function mergeAndCheck(call: Preparer, wished: readonly WishedChange[]): Promise<Checked> {
   const { machine } = call;
   for (const change of wished) checkRights(call, change);
   const graph = new LayerGraph(machine.rules, wished);
@@ -41,7 +40,7 @@ export async function mergeAndCheck(call: Access, wished: readonly WishedChange[
 }
 
 /** Beyond the right to write it: the result shows what its layers have. */
-function checkRights(call: Access, change: WishedChange): void {
+function checkRights(call: Preparer, change: WishedChange): void {
   const { content } = change;
   const { rules } = call.machine;
   if (content === 'delete') return;
@@ -77,7 +76,7 @@ class Plan {
   private readonly versions = new Map<string, number>();
   private readonly layers = new Map<string, Layer[]>();
 
-  constructor(call: Access, graph: LayerGraph, changes: readonly WishedChange[]) {
+  constructor(call: Preparer, graph: LayerGraph, changes: readonly WishedChange[]) {
     this.job = new ContentJob(call);
     this.machine = call.machine;
     for (const change of changes.toSorted((a, b) => graph.depthOf(a) - graph.depthOf(b)))
@@ -101,7 +100,7 @@ class Plan {
       name,
       layers.map((layer) => this.addLayer(layer)),
     );
-    this.versions.set(name, (machine.configHistory(namespace, key, 0, 1)[0]?.version ?? 0) + 1);
+    this.versions.set(name, machine.documents.nextVersion(namespace, key));
     this.candidates.set(name, {
       ...job.document(change, content),
       // An own part that names no type leaves the format of the result as it is.

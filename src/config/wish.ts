@@ -1,4 +1,5 @@
 /** A publication as its caller has asked for it: before layers are merged and schemas checked. */
+import { hash } from 'node:crypto';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { DocumentName } from '../model/config-keys.js';
@@ -19,6 +20,13 @@ export interface WishedChange extends ConfigChange {
 
 export interface Wish extends Publication {
   readonly changes: readonly WishedChange[];
+}
+
+/** Turns stored content into a new request. A layered document's own part is merged with its layers as they are now. */
+export function wishedAgain({ value, contentType, sha256, source }: ConfigContent): WishedContent {
+  if (!source) return { value, contentType, sha256, part: 'whole' };
+  const own = Buffer.from(source.own);
+  return { value: own, contentType, sha256: hash('sha256', own), part: 'own', layers: source.layers };
 }
 
 /** What protobuf adds to the texts and bytes of one change in a command, at most. */

@@ -161,6 +161,9 @@ export class Machine {
   get proposals(): Omit<ProposalTable, 'write' | 'writeContent' | 'load'> {
     return this.parts.proposals;
   }
+  get documents(): Pick<DocumentVersions, 'nextVersion'> {
+    return this.parts.documents;
+  }
   get rules(): Omit<ConfigRules, 'write' | 'load'> {
     return this.parts.rules;
   }

@@ -17,6 +17,10 @@ export class DocumentVersions {
     return this.last.get(`${namespace}/${key}`) ?? 0;
   }
 
+  nextVersion(namespace: string, key: string): number {
+    return this.lastVersion(namespace, key) + 1;
+  }
+
   /** It may be a deletion; 0: there never was one. */
   versionForAll(namespace: string, key: string): number {
     const name = `${namespace}/${key}`;

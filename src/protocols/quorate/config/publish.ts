@@ -4,10 +4,10 @@ import { hash } from 'node:crypto';
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import { type Submission, submitPublication } from '../../../config/pipeline.js';
-import { checkSize, type Wish, type WishedChange, type WishedContent } from '../../../config/wish.js';
+import { checkSize, type Wish, type WishedChange, type WishedContent, wishedAgain } from '../../../config/wish.js';
 import type { Machine } from '../../../machine/machine.js';
 import type { DocumentName } from '../../../model/config-keys.js';
-import type { ConfigChange, ConfigContent, Label } from '../../../model/publication.js';
+import type { ConfigChange, Label } from '../../../model/publication.js';
 import { type Insistence, insistenceOf } from '../../../model/publication.js';
 import {
   checkComment,
@@ -109,13 +109,6 @@ function restoring(machine: Machine, { namespace, key, toVersion, ifVersion }: R
   const target = machine.configVersion(namespace, key, toVersion);
   if (!target || target.deleted || target.forgotten) return [];
   return [{ namespace, key, content: wishedAgain(target), ifVersion }];
-}
-
-/** A layered content comes back as its own part over its layers as they are now. */
-export function wishedAgain({ value, contentType, sha256, source }: ConfigContent): WishedContent {
-  return source
-    ? { ...contentOf(Buffer.from(source.own), contentType, ''), part: 'own', layers: source.layers }
-    : { value, contentType, sha256, part: 'whole' };
 }
 
 interface Provenance {

@@ -1,7 +1,7 @@
 import { since } from '../../../../base/levels.js';
 import { submitPublication } from '../../../../config/pipeline.js';
 import { planRelease } from '../../../../config/releases/plan.js';
-import type { WishedChange } from '../../../../config/wish.js';
+import { type WishedChange, wishedAgain } from '../../../../config/wish.js';
 import type { ProposalMove } from '../../../../machine/commands/proposal-move.js';
 import { proposalEnded, proposalNotFound } from '../../../../machine/config/proposing.js';
 import { asError } from '../../../../machine/failure.js';
@@ -16,7 +16,7 @@ import { checkLabel, checkRequestId, invalidField } from '../../../../model/vali
 import type { ApproveRequest, ProposeRequest, WithdrawRequest } from '../../../../proto/proposal.js';
 import { atLevel } from '../../../../server/level.js';
 import { censusOf } from '../../inquiry/census.js';
-import { checkProvenance, labelOf, wishedAgain, wishOf } from '../publish.js';
+import { checkProvenance, labelOf, wishOf } from '../publish.js';
 import { rolloutOf } from '../releases/rollout.js';
 import { type ProposalCall, proposalOf, replyWith } from './reads.js';
 import { noTerms, termsOf } from './terms.js';
