@@ -72,6 +72,7 @@ function contentThread() {
     format: 'esm',
     platform: 'node',
     target: 'node20',
+    banner: { js: requireBanner },
     metafile: true,
     write: false,
   });

@@ -41,4 +41,18 @@ export const ifVersion = count.optional().describe('Only if this is the current 
 export const author = z.string().optional().describe('Who does it. A caller with a name needs none.');
 
 export const Written = z.object({ revision });
-export const Published = z.object({ revision, version: count });
+export const Merged = z.object({
+  name: z.string(),
+  removed: z.array(z.string()).describe('What a null has removed.'),
+  springDiffers: z
+    .array(z.string())
+    .optional()
+    .describe('Properties that Spring would read differently from the separate files.'),
+});
+export type Merged = z.infer<typeof Merged>;
+
+export const Published = z.object({
+  revision,
+  version: count,
+  merged: z.array(Merged).optional().describe('The layered documents that were published with it.'),
+});

@@ -8,6 +8,7 @@ import {
   Bytes,
   count,
   ifVersion,
+  Merged,
   nextPageToken,
   Published,
   paging,
@@ -18,7 +19,7 @@ import {
   Written,
   writing,
 } from './common.js';
-import { layering, Merged, NamespaceSettings, SchemaSummary, Source } from './config-rules.js';
+import { layering, NamespaceSettings, SchemaSummary, Source } from './config-rules.js';
 import { Document, DocumentChange, DocumentSummary } from './documents.js';
 import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';

@@ -24,13 +24,18 @@ export const limits = {
   misfitsListed: 5,
   layersPerDocument: 16,
   layerDepth: 8,
-  /** Values that a null has removed, as the answer to a publication lists them for each document. */
+  /** Values that a null has removed, and properties that Spring would read differently, as the answer to a publication lists them for each document. */
   removalsListed: 20,
   /** A document or schema that is parsed: how deep it is nested, and its size with the aliases of YAML written out. */
   contentDepth: 64,
   expandedCharacters: 2 * MiB,
+  /** The full names of a document's properties under Spring's merge rules, added up. */
+  propertyNameCharacters: 32 * MiB,
   /** One job of the thread that merges and checks: its time, its heap, and what it reads; and what all jobs that wait have read. */
   contentJobMs: 2_000,
+  /** Parsing YAML takes about a second per MiB, so a large job gets more time, up to a maximum. */
+  contentJobMsPerMiB: 4_000,
+  contentJobMaxMs: 10_000,
   contentHeapMiB: 256,
   contentJobBytes: 16 * MiB,
   contentWaitingBytes: 64 * MiB,

@@ -10,7 +10,7 @@ import { consumerOfCommand } from './consumer-option.js';
 import { escapeControls } from './table.js';
 import type { Terminal } from './terminal.js';
 
-export interface Session {
+export interface Session extends Pick<Terminal, 'complain'> {
   readonly client: QuorateClient;
   readonly format: Format;
   /** For authors and operators: who is logged in, or else the user of the system. */
@@ -36,6 +36,7 @@ export async function withClient<T>(
   try {
     return await work({
       tellCluster: tellOnce,
+      complain: (line) => terminal.complain(line),
       client,
       format,
       ownName: async () => (await loginName(client, settings)) ?? terminal.user(),

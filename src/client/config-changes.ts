@@ -6,7 +6,7 @@ import { content, list, wrong } from './checks.js';
 import type { InsistOptions, MutationOptions, PublishChange, PublishOptions, PutOptions } from './config.js';
 import type { Connection } from './connection.js';
 import { type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
-import { layeringMessage } from './layers.js';
+import { type LayerOptions, layeringMessage } from './layers.js';
 
 export function publishRequest(connection: Connection, changes: readonly PublishChange[], options?: PublishOptions) {
   return {
@@ -28,8 +28,13 @@ export function mutationFields(connection: Connection, options?: MutationOptions
 }
 
 /** A member that does not know these fields passes over them: it would store a secret in the open, and an own part as the whole. */
-export function needsNewMembers({ secret, layers, part }: Pick<PutOptions, 'secret' | 'layers' | 'part'>): boolean {
-  return Boolean(secret || layers?.length || part === 'own');
+export function needsNewMembers({
+  secret,
+  layers,
+  part,
+  merge,
+}: Pick<PutOptions, 'secret' | keyof LayerOptions>): boolean {
+  return Boolean(secret || layers?.length || part === 'own' || merge);
 }
 
 function changeMessage(change: PublishChange, i: number): ConfigChangeIn {

@@ -29,12 +29,14 @@ import { ConfigDocument, type DocumentName, parseDocumentName } from './document
 import type { ConfigChangesEvent, ConfigEvent, WatchOptions } from './events.js';
 import {
   check,
+  checkMergeRules,
   type DocumentSource,
   getSource,
   type LayerOptions,
   layeringMessage,
   type Merged,
   mergedOf,
+  mergeRulesNotKnown,
   type SourceOptions,
 } from './layers.js';
 import { getNamespace, type NamespaceSettings, putNamespace } from './namespace-settings.js';
@@ -208,9 +210,11 @@ export class ConfigClient {
 
   /** A check of secrets or layers passes only when all members know them, and from then on they always do. */
   private async requireNewMembers(changes: readonly PublishChange[], options?: CallOptions): Promise<void> {
-    if (this.hasNewMembers) return;
+    const usesSpring = changes.some((change) => 'put' in change && change.merge === 'spring');
+    if (this.hasNewMembers && !usesSpring) return;
     try {
-      await this.check(changes, options);
+      if (usesSpring) await this.connection.unary(checkMergeRules, publishRequest(this.connection, changes), options);
+      else await this.check(changes, options);
     } catch (error) {
       if (!(error instanceof QuorateError) || error.reason !== 'UNIMPLEMENTED') throw error;
       throw new QuorateError('LEVEL_NOT_KNOWN', 'secrets and layers need all members to know them: update all first');
@@ -283,11 +287,11 @@ export class ConfigClient {
     settings: Partial<NamespaceSettings>,
     options?: CallOptions,
   ): Promise<NamespaceSettings> {
-    return this.connection.unary(
-      putNamespace,
-      { namespace, settings, requestId: this.connection.nextRequestId() },
-      options,
-    );
+    const request = { namespace, settings, requestId: this.connection.nextRequestId() };
+    const stored = await this.connection.unary(putNamespace, request, options);
+    // An older member ignores the field.
+    if (settings?.merge === 'spring' && stored.merge !== 'spring') throw mergeRulesNotKnown();
+    return stored;
   }
 
   /** Those with documents or services that the caller may read, by name. */

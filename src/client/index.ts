@@ -1,6 +1,7 @@
 /** The TypeScript client of Quorate: what `import … from 'quorate'` gives. */
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
+export type { MergeRules } from '../base/merge-rules.js';
 export type { ConsumerCounts, Judgement, Release, ReleaseStep, RolloutOptions } from '../proto/plain-release.js';
 export type {
   AuditClient,

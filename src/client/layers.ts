@@ -1,4 +1,6 @@
 /** Documents that build on others. */
+import { QuorateError } from '../base/errors.js';
+import type { MergeRules } from '../base/merge-rules.js';
 import {
   type CheckConfigResponse,
   configRulesService,
@@ -15,6 +17,8 @@ export interface LayerOptions {
   readonly layers?: readonly DocumentName[];
   /** Needed for a document that has layers: the value is its own part, or the whole, which ends the layering. */
   readonly part?: 'own' | 'whole';
+  /** The merge rules from now on; the value is the own part. By default a layered document keeps its rules, and any other takes those of its namespace. */
+  readonly merge?: MergeRules;
 }
 
 /** A layered document that a publication has merged. */
@@ -22,6 +26,8 @@ export interface Merged {
   readonly name: string;
   /** JSON Pointers of the values that a null has removed; the first 20. */
   readonly removed: readonly string[];
+  /** Under the patch rules: properties that Spring would read differently from the separate files, if any; the first 20. */
+  readonly springDiffers?: readonly string[];
 }
 
 export interface SourceOptions extends ReadOptions {
@@ -45,6 +51,8 @@ export interface DocumentSource {
   readonly layers: readonly Layer[];
   /** What it lays over them. */
   readonly own: string;
+  /** Absent for `patch`. */
+  readonly merge?: MergeRules;
   /** Only if they were asked for. */
   readonly origins: readonly Origin[];
   /** Documents that name it as a layer. */
@@ -52,8 +60,9 @@ export interface DocumentSource {
 }
 
 export function layeringMessage(options: LayerOptions | undefined) {
-  const { part, layers } = options ?? {};
+  const { part, layers, merge } = options ?? {};
   return {
+    merge,
     part: part == null ? undefined : oneOf(parts, part, 'part'),
     layers:
       layers &&
@@ -63,7 +72,14 @@ export function layeringMessage(options: LayerOptions | undefined) {
 
 /** Nothing where no layers are concerned. */
 export function mergedOf(merged: readonly Merged[]): { readonly merged?: readonly Merged[] } {
-  return merged.length === 0 ? {} : { merged: merged.map(({ name, removed }) => ({ name, removed })) };
+  if (merged.length === 0) return {};
+  return {
+    merged: merged.map(({ name, removed, springDiffers = [] }) => ({
+      name,
+      removed,
+      ...(springDiffers.length > 0 && { springDiffers }),
+    })),
+  };
 }
 
 export const getSource = {
@@ -72,9 +88,21 @@ export const getSource = {
     version: source.version,
     layers: source.layers.map(({ namespace, key, version }) => ({ namespace, key, version })),
     own: source.own,
+    ...(source.merge === 'spring' && { merge: 'spring' }),
     origins: source.origins.map(({ path, value, name, version }) => ({ path, value, name, version })),
     dependents: source.dependents,
   }),
 };
 
 export const check = { method: schemaService.check, convert: ({ merged }: CheckConfigResponse) => mergedOf(merged) };
+
+export const checkMergeRules = {
+  method: schemaService.check,
+  convert({ knowsMergeRules }: CheckConfigResponse): void {
+    if (!knowsMergeRules) throw mergeRulesNotKnown();
+  },
+};
+
+export function mergeRulesNotKnown(): QuorateError {
+  return new QuorateError('LEVEL_NOT_KNOWN', "Spring's merge rules need all members to support them: update all first");
+}

@@ -1,3 +1,4 @@
+import type { MergeRules } from '../base/merge-rules.js';
 import { configRulesService, type NamespaceResponse } from '../proto/config-rules.js';
 
 /** What holds for all documents of a namespace. */
@@ -6,12 +7,15 @@ export interface NamespaceSettings {
   readonly checkForm: boolean;
   /** Above 0, documents change only by proposals that so many other people approve. */
   readonly approvals: number;
+  /** The merge rules of documents that get their first layers from now on. Absent for `patch`. */
+  readonly merge?: MergeRules;
 }
 
 function settingsOf({ settings }: NamespaceResponse): NamespaceSettings {
   return {
     checkForm: settings?.checkForm ?? false,
     approvals: settings?.approvals ?? 0,
+    ...(settings?.merge === 'spring' && { merge: 'spring' }),
   };
 }
 

@@ -17,6 +17,8 @@ export type Preparer = Pick<Access, 'machine' | 'rights' | 'denialOf' | 'waitUnt
 /** Gathers what one job of the content thread needs, up to a limit, and runs it. */
 export class ContentJob {
   bytes = 0;
+  /** An estimate of the merged text, which counts towards the time limit. */
+  resultBytes = 0;
   private readonly schemas = new Map<string, JobSchema>();
 
   constructor(private readonly call: Preparer) {}
@@ -28,7 +30,14 @@ export class ContentJob {
     const confidential =
       content.secret || isSecret(content) || !this.call.rights.allows(need.document('read', namespace, key));
     // Of a view, the whole buffer would be sent to the thread.
-    return { name: fullName(name), key, contentType, value: new Uint8Array(value), confidential };
+    return {
+      name: fullName(name),
+      key,
+      contentType,
+      value: new Uint8Array(value),
+      merge: content.source?.merge,
+      confidential,
+    };
   }
 
   /** Undefined: not even its form is checked. */
@@ -51,7 +60,7 @@ export class ContentJob {
 
   async run<Kind extends JobKind>(kind: Kind, input: JobInput<Kind>): Promise<JobOutput<Kind>> {
     const { contentWorker } = await import('./content-worker.js');
-    return contentWorker.run(kind, input, this.bytes, this.call.waitUntil);
+    return contentWorker.run(kind, input, this.bytes, this.call.waitUntil, this.resultBytes);
   }
 
   private count(bytes: number): void {

@@ -19,19 +19,21 @@ class ContentWorker {
   /**
    * @param bytes that the question holds while it waits
    * @param until after this time, by performance.now(), nobody waits for the answer
+   * @param resultBytes an estimate of the merged text that the job will write and check
    */
   async run<Kind extends JobKind>(
     kind: Kind,
     input: JobInput<Kind>,
     bytes: number,
     until: number,
+    resultBytes = 0,
   ): Promise<JobOutput<Kind>> {
     if (this.waitingBytes > limits.contentWaitingBytes) throw overloaded();
     this.waitingBytes += bytes;
     const answer = await this.line.run(() => {
       this.waitingBytes -= bytes;
       if (performance.now() > until) throw overloaded();
-      return this.ask({ kind, input });
+      return this.ask({ kind, input, timeoutMs: timeoutFor(bytes + resultBytes) });
     });
     if ('output' in answer) return answer.output;
     throw new QuorateError(answer.reason, answer.message, answer.metadata);
@@ -63,6 +65,12 @@ class ContentWorker {
     void this.thread?.terminate();
     this.thread = undefined;
   }
+}
+
+/** In whole seconds, as the error message states it. */
+function timeoutFor(bytes: number): number {
+  const extraMs = 1_000 * Math.floor((limits.contentJobMsPerMiB * bytes) / 2 ** 20 / 1_000);
+  return Math.min(limits.contentJobMs + extraMs, limits.contentJobMaxMs);
 }
 
 function overloaded(): QuorateError {

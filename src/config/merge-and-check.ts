@@ -3,11 +3,14 @@
 import { hash } from 'node:crypto';
 import { present } from '../base/assert.js';
 import { QuorateError } from '../base/errors.js';
+import { since } from '../base/levels.js';
+import type { MergeRules } from '../base/merge-rules.js';
 import type { Candidate, MergeResult } from '../content/jobs.js';
 import type { Machine } from '../machine/machine.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../model/config-keys.js';
 import { need } from '../model/grant.js';
 import type { Layer } from '../model/layers.js';
+import { levelNotKnown } from '../server/level.js';
 import { ContentJob, checkMayValidate, type Preparer } from './content-job.js';
 import { LayerGraph } from './layer-graph.js';
 import { checkSize, type WishedChange, type WishedContent } from './wish.js';
@@ -15,6 +18,7 @@ import { checkSize, type WishedChange, type WishedContent } from './wish.js';
 export interface Merged {
   readonly name: string;
   readonly removed: string[];
+  readonly springDiffers: string[];
 }
 
 export interface Checked {
@@ -35,7 +39,7 @@ export async function mergeAndCheck(call: Preparer, wished: readonly WishedChang
   const results = await plan.job.run('publication', candidates);
   const changes = all.map((change) => plan.finished(change, results.get(fullName(change))));
   checkSize(changes);
-  const merged = [...results].map(([name, { removed }]) => ({ name, removed }));
+  const merged = [...results].map(([name, { removed, springDiffers }]) => ({ name, removed, springDiffers }));
   return { changes, merged: merged.filter(({ name }) => !plan.candidates.get(name)?.confidential) };
 }
 
@@ -66,6 +70,14 @@ function stored(machine: Machine, { namespace, key }: DocumentName): ConfigVersi
   return found;
 }
 
+/** Returns undefined for `patch`. */
+function rulesOf(machine: Machine, { namespace, key }: DocumentName, content: WishedContent): MergeRules | undefined {
+  const { merge } = machine.config(namespace, key)?.source ?? machine.rules.settingsOf(namespace);
+  if ((content.merge ?? merge) !== 'spring') return undefined;
+  if (machine.level < since.springMerge) throw levelNotKnown();
+  return 'spring';
+}
+
 /** The job for some changes. */
 class Plan {
   readonly job: ContentJob;
@@ -86,8 +98,8 @@ class Plan {
   finished(change: WishedChange, result: MergeResult | undefined): WishedChange {
     if (!result) return change;
     const { value, own } = result;
-    const { contentType } = present(this.candidates.get(fullName(change)), 'a result has its candidate');
-    const source = { layers: this.layers.get(fullName(change)) ?? [], own };
+    const { contentType, merge } = present(this.candidates.get(fullName(change)), 'a result has its candidate');
+    const source = { layers: this.layers.get(fullName(change)) ?? [], own, merge };
     return { ...change, content: { value, contentType, sha256: hash('sha256', value), source } };
   }
 
@@ -96,6 +108,7 @@ class Plan {
     const { namespace, key } = change;
     const name = fullName(change);
     const isLayered = layers.length > 0;
+    if (isLayered) job.resultBytes += machine.config(namespace, key)?.value.length ?? 0;
     this.layers.set(
       name,
       layers.map((layer) => this.addLayer(layer)),
@@ -106,6 +119,7 @@ class Plan {
       // An own part that names no type leaves the format of the result as it is.
       contentType: content.contentType || (isLayered ? (machine.config(namespace, key)?.contentType ?? '') : ''),
       layers: isLayered ? layers.map(fullName) : undefined,
+      merge: isLayered ? rulesOf(machine, change, content) : undefined,
       schemas: job.schemasOf(change),
     });
   }

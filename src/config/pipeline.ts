@@ -4,7 +4,6 @@
  */
 
 import type { Revision } from '../base/ids.js';
-import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
@@ -12,7 +11,7 @@ import type { Publication } from '../model/publication.js';
 import type { Call, ResultKind, ResultOf } from '../server/call.js';
 import { atLevel } from '../server/level.js';
 import { needsPreparing, type Prepared, prepare } from './prepare.js';
-import type { Wish } from './wish.js';
+import { levelToMerge, type Wish } from './wish.js';
 
 export interface Submission<Kind extends ResultKind> {
   /** A function where it depends on the state, as that of a rollback does. */
@@ -54,6 +53,6 @@ export function submitPublication<Answer, Kind extends ResultKind>(
   const first = wishAt(call.machine);
   if (first.changes.some((change) => needsPreparing(call.machine, change))) {
     call.checkCommand(command(first), requestId);
-    atLevel(call, since.layers, prepareAndSend);
+    atLevel(call, levelToMerge(first.changes), prepareAndSend);
   } else send(first);
 }

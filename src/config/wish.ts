@@ -1,7 +1,10 @@
 /** A publication as its caller has asked for it: before layers are merged and schemas checked. */
+
 import { hash } from 'node:crypto';
 import { QuorateError } from '../base/errors.js';
+import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
+import type { MergeRules } from '../base/merge-rules.js';
 import type { DocumentName } from '../model/config-keys.js';
 import type { ConfigChange, ConfigContent, Publication } from '../model/publication.js';
 
@@ -12,6 +15,8 @@ export interface WishedContent extends ConfigContent {
   readonly part?: 'own' | 'whole' | undefined;
   /** With `own`: what it builds on from now on, the lowest first. Undefined: the same as before. */
   readonly layers?: readonly DocumentName[] | undefined;
+  /** With `own`: the merge rules from now on. Undefined keeps them, or takes those of the namespace for the first layers. */
+  readonly merge?: MergeRules | undefined;
 }
 
 export interface WishedChange extends ConfigChange {
@@ -26,7 +31,20 @@ export interface Wish extends Publication {
 export function wishedAgain({ value, contentType, sha256, source }: ConfigContent): WishedContent {
   if (!source) return { value, contentType, sha256, part: 'whole' };
   const own = Buffer.from(source.own);
-  return { value: own, contentType, sha256: hash('sha256', own), part: 'own', layers: source.layers };
+  return {
+    value: own,
+    contentType,
+    sha256: hash('sha256', own),
+    part: 'own',
+    layers: source.layers,
+    merge: source.merge ?? 'patch',
+  };
+}
+
+/** The feature level that merging needs. An older member would merge the dependents of a layer under the wrong rules. */
+export function levelToMerge(changes: readonly WishedChange[]): number {
+  const usesSpring = changes.some(({ content }) => content !== 'delete' && content.merge === 'spring');
+  return usesSpring ? since.springMerge : since.layers;
 }
 
 /** What protobuf adds to the texts and bytes of one change in a command, at most. */

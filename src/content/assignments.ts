@@ -12,12 +12,27 @@ const propertiesLine = /[#!][^\n]*|((?:[^\\ \t\f\n]|\\.)(?:[^\\\n]|\\.)*)/gs;
 const property = /^((?:[^\\=: \t\f]|\\.)*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s;
 const escapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
 
-export function readProperties(text: string): Assignment[] {
-  return [...withLineFeeds(text).matchAll(propertiesLine)].flatMap(([, written]) => {
-    if (written === undefined) return [];
-    const [, key = '', value = ''] = property.exec(written.replace(/\\\n[ \t\f]*/g, '')) ?? [];
-    return { key: unescaped(key), value: unescaped(value), written };
-  });
+/**
+ * Returns the sections that Spring Boot finds. It splits at an unindented `#---` or `!---`, unless a comment with the same prefix directly precedes that
+ * line, or any comment comes before the next assignment.
+ */
+export function readProperties(text: string): Assignment[][] {
+  const sections: Assignment[][] = [];
+  let splits = false;
+  let comment = { prefix: '', end: 0 };
+  for (const { 0: line, 1: written, index, input } of withLineFeeds(text).matchAll(propertiesLine)) {
+    if (written !== undefined) {
+      const [, key = '', value = ''] = property.exec(written.replace(/\\\n[ \t\f]*/g, '')) ?? [];
+      if (splits || sections.length === 0) sections.push([]);
+      sections.at(-1)?.push({ key: unescaped(key), value: unescaped(value), written });
+      splits = false;
+      continue;
+    }
+    const followsComment = comment.prefix === line[0] && comment.end + 1 === index;
+    splits = /^.---[ \t\f]*$/.test(line) && (index === 0 || input[index - 1] === '\n') && !followsComment;
+    if (!splits) comment = { prefix: line.charAt(0), end: index + line.length };
+  }
+  return sections;
 }
 
 function unescaped(text: string): string {

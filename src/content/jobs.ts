@@ -1,5 +1,6 @@
 /** What a member asks of the thread that parses, merges and validates, and what it is answered. */
 import type { Reason } from '../base/errors.js';
+import type { MergeRules } from '../base/merge-rules.js';
 
 export interface JobDocument {
   /** As messages call it. */
@@ -10,6 +11,8 @@ export interface JobDocument {
   readonly value: Uint8Array;
   /** Nothing of its content may stand in a message. */
   readonly confidential: boolean;
+  /** Of a layered document. Undefined means `patch`. */
+  readonly merge?: MergeRules | undefined;
 }
 
 export interface JobSchema {
@@ -28,6 +31,8 @@ export interface MergeResult {
   readonly value: Uint8Array;
   readonly own: string;
   readonly removed: string[];
+  /** Under the patch rules: the properties that Spring would read differently from the separate files. */
+  readonly springDiffers: string[];
 }
 
 /** A version with all that it was merged from. */
@@ -66,6 +71,7 @@ export type JobOutput<Kind extends JobKind> = ReturnType<Jobs[Kind]>;
 export interface Question<Kind extends JobKind> {
   readonly kind: Kind;
   readonly input: JobInput<Kind>;
+  readonly timeoutMs?: number;
 }
 
 export type Answer<Kind extends JobKind> = { readonly output: JobOutput<Kind> } | Refusal;

@@ -2,20 +2,32 @@
 
 import { declaredFormat, type Format } from '../base/content-type.js';
 import { QuorateError } from '../base/errors.js';
-import { limits } from '../base/limits.js';
 import type { JobDocument, MergeResult } from './jobs.js';
-import { assignmentsOf, blaming, formatOf, isStructured, textOf, treesOf } from './reading.js';
-import { writeJson, writeToml, writeYaml } from './structured.js';
-import { below, branchOf, cut, find, isBranch, Malformed, type Tree } from './tree.js';
+import { writeJson } from './json.js';
+import { mergePatches } from './merge-patch.js';
+import { isMapping, isScalar, type Node } from './node.js';
+import { blaming, formatOf, isStructured, keepParsed, nodesOf, textOf } from './reading.js';
+import { springDifferences } from './spring-differences.js';
+import { mergeForSpring } from './spring-merge.js';
+import { asSpringReads } from './spring-names.js';
+import { writeToml } from './toml.js';
+import { Malformed } from './tree.js';
+import { writeYaml } from './yaml-writer.js';
+
+type Outcome = Pick<MergeResult, 'removed' | 'springDiffers'> & { readonly text: string };
 
 /** @param layers the lowest first */
 export function merge(own: JobDocument, layers: readonly JobDocument[]): MergeResult {
   const parts = [...layers, own].filter((part) => !isBlank(part));
   const format = declaredFormat(own) ?? undeclaredFormat(parts.at(-1) ?? own);
   for (const part of parts) checkKin(own, format, part);
-  const removed: string[] = [];
-  const text = blaming(own, () => mergedText(parts, format, removed));
-  return { value: new TextEncoder().encode(text), own: textOf(own), removed };
+  for (const part of parts) keepParsed(part);
+  const { text, ...notes } = blaming(own, (): Outcome => {
+    if (format === 'text') return { text: parts.map(textOf).at(-1) ?? '', removed: [], springDiffers: [] };
+    if (own.merge !== 'spring' || format === 'env') return underPatchRules(parts, format);
+    return { text: written(springSections(parts, format), format), removed: [], springDiffers: [] };
+  });
+  return { value: new TextEncoder().encode(text), own: textOf(own), ...notes };
 }
 
 /** Such a part says nothing, in any format. */
@@ -35,39 +47,46 @@ function checkKin({ name }: JobDocument, format: Format, part: JobDocument): voi
   throw new QuorateError('LAYERS_INVALID', sentence, { document: name });
 }
 
-function mergedText(parts: readonly JobDocument[], format: Format, removed: string[]): string {
-  if (format === 'text') return parts.map(textOf).at(-1) ?? '';
-  if (format === 'properties' || format === 'env') {
-    const lines = parts.flatMap((part) => assignmentsOf(part, format));
-    return [...new Map(lines.map(({ key, written }) => [key, `${written}\n`])).values()].join('');
-  }
-  const [lowest = branchOf([]), ...others] = parts.flatMap((part) => mergeable(part, format));
-  const tree = others.reduce<Tree>((target, patch) => patched(target, patch, '', removed), lowest);
-  return { JSON: writeJson, YAML: writeYaml, TOML: writeToml }[format](tree);
+function underPatchRules(parts: readonly JobDocument[], format: Format): Outcome {
+  const removed: string[] = [];
+  const result = mergePatches(parts.flatMap(onlyDocumentOf), removed);
+  const text = written([result], format);
+  return { text, removed, springDiffers: format === 'env' ? [] : differences(result, parts, format) };
 }
 
-/** No tree for YAML that has only comments. */
-function mergeable(part: JobDocument, into: Format): Tree[] {
-  const trees = treesOf(part, formatOf(part), into).filter((tree) => tree !== null);
+function onlyDocumentOf(part: JobDocument): readonly Node[] {
+  const nodes = nodesOf(part);
   return blaming(part, () => {
-    if (trees.length > 1) throw new Malformed('has several documents of YAML, and only one can be merged');
-    const at = find(trees[0] ?? null, (value) => Number.isInteger(value) && !Number.isSafeInteger(value));
-    if (at !== undefined)
-      throw new Malformed('has a whole number beyond 2^53, which a merge would round', `put ${at} in quotes`);
-    return trees;
+    if (nodes.length > 1)
+      throw new Malformed("has several documents of YAML, which only Spring's merge rules accept (--merge spring)");
+    return nodes;
   });
 }
 
-/** JSON Merge Patch (RFC 7396). The target is changed. */
-function patched(target: Tree | undefined, patch: Tree, pointer: string, removed: string[]): Tree {
-  if (!isBranch(patch)) return patch;
-  const result = isBranch(target) ? target : branchOf([]);
-  for (const [key, value] of Object.entries(patch)) {
-    if (value !== null) result[key] = patched(result[key], value, below(pointer, key), removed);
-    else if (key in result) {
-      delete result[key];
-      if (removed.length < limits.removalsListed) removed.push(cut(below(pointer, key)));
-    }
+function differences(result: Node, parts: readonly JobDocument[], format: Format): string[] {
+  try {
+    return springDifferences(format === 'YAML' ? asSpringReads(result, true) : result, springSections(parts, format));
+  } catch (error) {
+    // A limit of Spring's rules must not reject a document that does not use them.
+    if (error instanceof Malformed) return [];
+    throw error;
   }
-  return result;
+}
+
+function springSections(parts: readonly JobDocument[], format: Format): Node[] {
+  const layers = parts.map((part) => nodesOf(part, 'spring').map((node) => asSpringReads(node, format === 'YAML')));
+  return mergeForSpring(layers);
+}
+
+function written(sections: readonly Node[], format: Format): string {
+  const [first = new Map(), ...others] = sections;
+  if (format === 'YAML') return writeYaml([first, ...others]);
+  if (!isStructured(format)) return sections.map(assignmentsText).join('#---\n');
+  if (others.length > 0) throw new Malformed(`would have several sections, which ${format} cannot hold: make it YAML`);
+  return format === 'JSON' ? writeJson(first) : writeToml(first);
+}
+
+function assignmentsText(section: Node): string {
+  const entries = isMapping(section) ? [...section.values()] : [];
+  return entries.map(({ value }) => (isScalar(value) ? `${value.source?.text}\n` : '')).join('');
 }

@@ -1,8 +1,10 @@
 /** Why a value does not fit a schema, in our own words: the validator's quote values, which may be secret. */
 import type { OutputUnit } from '@cfworker/json-schema';
+import { hasRounded, isRounded, standInsFor } from './exact-numbers.js';
 import { didYouMean } from './nearest.js';
-import type { CompiledSchema } from './schema.js';
-import { child, cut, isBranch, keysOf, preview, type Tree, valueAt } from './tree.js';
+import { doubleOf, type Node, treeOf } from './node.js';
+import { CompiledSchema } from './schema.js';
+import { child, cut, isBranch, keysOf, Malformed, preview, type Tree, valueAt } from './tree.js';
 
 export interface Misfit {
   /** JSON Pointer into the document; empty also where it must not be told. */
@@ -45,8 +47,33 @@ const sentences: Readonly<Record<string, (limit: string) => string>> = {
   oneOf: (limit) => `does not fit exactly one of ${limit}`,
 };
 
-/** @param confidential only what the schema says is told: the names in a document are content, too */
-export function misfitOf(schema: CompiledSchema, tree: Tree, confidential: boolean): Misfit | undefined {
+/**
+ * @param confidential only what the schema says is told: the names in a document are content, too
+ * @throws Malformed if a number cannot be checked exactly
+ */
+export function misfitOf(schema: CompiledSchema, node: Node, confidential: boolean): Misfit | undefined {
+  if (!schema.hasRounded && !hasRounded(node)) return firstMisfit(schema, treeOf(node), confidential, preview);
+  checkNoRoundedMultiples(schema, node);
+  const { numberOf, textOf } = standInsFor([schema.source, node]);
+  const exact = new CompiledSchema(schema.source, numberOf);
+  return firstMisfit(exact, treeOf(node, numberOf), confidential, (value) => preview(value, textOf));
+}
+
+/** Stand-ins do not preserve divisibility. A probe that is a multiple of nothing reveals where `multipleOf` applies to one. */
+function checkNoRoundedMultiples(schema: CompiledSchema, node: Node): void {
+  const probe = Math.PI * 1e6;
+  const tree = treeOf(node, (scalar) => (isRounded(scalar) ? probe : doubleOf(scalar)));
+  const at = schema
+    .errorsOf(tree, false)
+    .filter(({ keyword }) => keyword === 'multipleOf')
+    .map(({ instanceLocation }) => pointerOf(instanceLocation))
+    .find((pointer) => valueAt(tree, pointer) === probe);
+  if (at !== undefined) throw new Malformed('has a number with more digits than "multipleOf" can check', `at ${at}`);
+}
+
+type Show = (value: Tree | undefined) => string;
+
+function firstMisfit(schema: CompiledSchema, tree: Tree, confidential: boolean, show: Show): Misfit | undefined {
   const errors = schema.errorsOf(tree);
   const at = Math.max(
     0,
@@ -62,14 +89,23 @@ export function misfitOf(schema: CompiledSchema, tree: Tree, confidential: boole
       problem: confidential ? 'it has something that is not allowed' : forbidden(schema, pointer, errors[at - 1]),
     };
   const value = valueAt(tree, pointer);
-  const subject = confidential ? `the value for ${cut(pointerOf(error.keywordLocation))}` : preview(value);
-  return { path, problem: problemOf(error.keyword, child(schema.holderOf(error), error.keyword), subject, value) };
+  const subject = confidential ? `the value for ${cut(pointerOf(error.keywordLocation))}` : show(value);
+  return {
+    path,
+    problem: problemOf(error.keyword, child(schema.holderOf(error), error.keyword), subject, value, show),
+  };
 }
 
-function problemOf(keyword: string, limit: Tree | undefined, subject: string, value: Tree | undefined): string {
+function problemOf(
+  keyword: string,
+  limit: Tree | undefined,
+  subject: string,
+  value: Tree | undefined,
+  show: Show,
+): string {
   if (keyword === 'required' && Array.isArray(limit))
     return `${preview(limit.find((name) => child(value, String(name)) === undefined))} is missing`;
-  return `${subject} ${sentences[keyword]?.(preview(limit)) ?? `does not fit "${keyword}": ${preview(limit)}`}`;
+  return `${subject} ${sentences[keyword]?.(show(limit)) ?? `does not fit "${keyword}": ${show(limit)}`}`;
 }
 
 function forbidden(schema: CompiledSchema, pointer: string, outer: OutputUnit | undefined): string {

@@ -1,11 +1,15 @@
 /** Which format a document has, and what it says. */
 import { declaredFormat, type Format } from '../base/content-type.js';
 import { QuorateError } from '../base/errors.js';
+import type { MergeRules } from '../base/merge-rules.js';
 import { readPeopleText } from '../base/people-text.js';
-import { readEnv, readProperties } from './assignments.js';
+import { type Assignment, readEnv, readProperties } from './assignments.js';
 import type { JobDocument } from './jobs.js';
-import { readJson, readToml, readYaml } from './structured.js';
-import { branchOf, cut, Malformed, type Tree } from './tree.js';
+import { readJson } from './json.js';
+import { isMapping, isNull, type Mapping, type Node, stringOf } from './node.js';
+import { readToml } from './toml.js';
+import { cut, Malformed } from './tree.js';
+import { readYaml } from './yaml-reader.js';
 
 /** An object is JSON even if nothing says so: a forgotten content type must not get it past a schema's `properties`. */
 export function formatOf(document: JobDocument): Format {
@@ -22,24 +26,42 @@ export function textOf(document: JobDocument): string {
   return text;
 }
 
+/** A layer is parsed once, however many documents build on it. Documents that are only checked are not kept: a job may have thousands. */
+const parsedParts = new WeakMap<JobDocument, readonly Node[]>();
+
 /**
- * One tree, but for YAML, where a text has any number.
- * @param into the format in which it will be written again
+ * Returns one node, or one for each non-empty YAML document. Under Spring's rules a properties file has one for each section.
  * @throws QuorateError DOCUMENT_MALFORMED
  */
-export function treesOf(document: JobDocument, format = formatOf(document), into?: Format): Tree[] {
-  const text = textOf(document);
-  return blaming(document, () => {
-    if (format === 'JSON') return [readJson(text)];
-    if (format === 'YAML') return readYaml(text, into === format);
-    if (format === 'TOML') return [readToml(text, into === format)];
-    if (format === 'text') return [text];
-    return [branchOf(assignmentsOf(document, format).map(({ key, value }) => [key, value]))];
-  });
+export function nodesOf(document: JobDocument, rules?: MergeRules): readonly Node[] {
+  const nodes = parsedParts.get(document) ?? parse(document);
+  if (formatOf(document) !== 'properties' || rules === 'spring') return nodes;
+  return [new Map(nodes.flatMap((section) => (isMapping(section) ? [...section] : [])))];
 }
 
-export function assignmentsOf(document: JobDocument, format: 'properties' | 'env') {
-  return blaming(document, () => (format === 'env' ? readEnv : readProperties)(textOf(document)));
+export function keepParsed(part: JobDocument): void {
+  if (!parsedParts.has(part)) parsedParts.set(part, parse(part));
+}
+
+function parse(document: JobDocument): Node[] {
+  return blaming(document, () => read(textOf(document), formatOf(document)));
+}
+
+function read(text: string, format: Format): Node[] {
+  if (format === 'text') return [stringOf(text)];
+  if (format === 'env') return [mappingOf(readEnv(text), format)];
+  if (format === 'properties') return readProperties(text).map((section) => mappingOf(section, format));
+  if (format === 'TOML') return [readToml(text)];
+  return (format === 'JSON' ? [readJson(text)] : readYaml(text)).filter((node) => !isNull(node));
+}
+
+function mappingOf(assignments: readonly Assignment[], format: Format): Mapping {
+  return new Map(
+    assignments.map(({ key, value, written }) => [
+      key,
+      { value: { ...stringOf(value), source: { format, text: written } } },
+    ]),
+  );
 }
 
 /** Puts the document's name to what the step finds malformed. */

@@ -1,15 +1,19 @@
 /** A JSON Schema that was read and found sound. */
 import { dereference, type OutputUnit, type Schema, validate } from '@cfworker/json-schema';
 import { QuorateError } from '../base/errors.js';
+import { hasRounded } from './exact-numbers.js';
+import { readJson } from './json.js';
 import { type Draft, keywords } from './keywords.js';
 import { didYouMean } from './nearest.js';
-import { readJson } from './structured.js';
+import { doubleOf, type Node, treeOf } from './node.js';
 import { type Branch, below, child, cut, isBranch, keysOf, Malformed, preview, type Tree } from './tree.js';
 
 /** Their schemas apply to the same value, so a circle through them never ends. */
 const inPlace = new Set(['allOf', 'anyOf', 'oneOf', 'not', 'if', 'then', 'else', 'dependentSchemas', 'dependencies']);
 
 export class CompiledSchema {
+  /** Whether a double would round one of its numbers. */
+  readonly hasRounded: boolean;
   private readonly root: Tree;
   private readonly draft: Draft;
   private readonly lookup: ReturnType<typeof dereference>;
@@ -17,8 +21,16 @@ export class CompiledSchema {
   private readonly nodes = new Map<Branch, { readonly pointer: string; readonly applies: Tree[] }>();
 
   /** @throws QuorateError SCHEMA_INVALID */
-  constructor(text: string) {
-    this.root = parsed(text);
+  static of(text: string): CompiledSchema {
+    return new CompiledSchema(parsed(text));
+  }
+
+  constructor(
+    readonly source: Node,
+    numberOf = doubleOf,
+  ) {
+    this.root = treeOf(source, numberOf);
+    this.hasRounded = hasRounded(source);
     this.draft = draftOf(this.root);
     this.checkKeywords(this.root, '');
     this.lookup = lookupOf(this.root);
@@ -28,8 +40,8 @@ export class CompiledSchema {
   }
 
   /** From the outermost keyword that fails to the innermost; none: it fits. */
-  errorsOf(tree: Tree): OutputUnit[] {
-    return validate(tree, this.root as Schema, this.draft, this.lookup, true).errors;
+  errorsOf(tree: Tree, firstOnly = true): OutputUnit[] {
+    return validate(tree, this.root as Schema, this.draft, this.lookup, firstOnly).errors;
   }
 
   /** The subschema that has the keyword of an error. */
@@ -87,7 +99,7 @@ export class CompiledSchema {
   }
 }
 
-function parsed(text: string): Tree {
+function parsed(text: string): Node {
   try {
     return readJson(text.replace(/^\uFEFF/, ''));
   } catch (error) {

@@ -17,13 +17,14 @@ import type {
   Question,
   Refusal,
 } from './jobs.js';
+import { readJson } from './json.js';
 import { merge } from './merge.js';
 import { misfitOf } from './misfit.js';
+import { type Node, NULL, stringOf } from './node.js';
 import { origins } from './origins.js';
-import { formatOf, isStructured, treesOf } from './reading.js';
+import { blaming, formatOf, isStructured, keepParsed, nodesOf, textOf } from './reading.js';
 import { CompiledSchema } from './schema.js';
-import { readJson } from './structured.js';
-import type { Tree } from './tree.js';
+import { configurationsOf } from './spring-merge.js';
 
 /** By their texts. */
 const compiledSchemas = new RecentMap<string, CompiledSchema>(32);
@@ -79,6 +80,7 @@ const jobs: { readonly [Kind in JobKind]: (input: JobInput<Kind>) => JobOutput<K
 function publication(candidates: readonly Candidate[]): Map<string, MergeResult> {
   const finished = new Map<string, JobDocument>();
   const results = new Map<string, MergeResult>();
+  const isLayer = new Set(candidates.flatMap(({ layers = [] }) => layers));
   for (const candidate of candidates) {
     const { name, layers, schemas } = candidate;
     doing = `merging ${name}`;
@@ -94,6 +96,7 @@ function publication(candidates: readonly Candidate[]): Map<string, MergeResult>
         `${name} would have ${result.value.length} bytes with its layers, and may have ${limits.configValueBytes}`,
       );
     const document = { ...candidate, value: result?.value ?? candidate.value };
+    if (schemas && isLayer.has(name) && isChecked(document, schemas)) keepParsed(document);
     if (schemas) check(document, schemas);
     if (result) results.set(name, result);
     finished.set(name, document);
@@ -121,15 +124,19 @@ function refusals(candidates: ReadonlyMap<number, Candidate>): Map<number, Refus
   return found;
 }
 
+function isChecked(document: JobDocument, schemas: readonly JobSchema[]): boolean {
+  return schemas.length > 0 || isStructured(declaredFormat(document));
+}
+
 function check(document: JobDocument, schemas: readonly JobSchema[]): void {
-  if (schemas.length === 0 && !isStructured(declaredFormat(document))) return;
+  if (!isChecked(document, schemas)) return;
   const { name, confidential } = document;
   doing = `reading ${name}`;
   const values = valuesOf(document);
   for (const schema of schemas) {
     doing = `checking ${name} against the schema ${schema.name}`;
     for (const value of values) {
-      const misfit = misfitOf(compiled(schema), value, confidential);
+      const misfit = blaming(document, () => misfitOf(compiled(schema), value, confidential));
       if (!misfit) continue;
       const { path, problem } = misfit;
       const sentence = `${name}${path && ` at ${path}`}: ${problem} (schema ${schema.name})`;
@@ -139,23 +146,24 @@ function check(document: JobDocument, schemas: readonly JobSchema[]): void {
 }
 
 /** What schemas see. Text without a content type, such as `8080`, is JSON if it reads as that. */
-function valuesOf(document: JobDocument): Tree[] {
-  const format = formatOf(document);
-  const trees = treesOf(document, format).filter((tree) => tree !== null);
-  if (format === 'text' && document.contentType === '') return trees.map((text) => jsonOrText(String(text)));
-  return trees.length === 0 ? [null] : trees;
+function valuesOf(document: JobDocument): readonly Node[] {
+  if (formatOf(document) === 'text' && document.contentType === '') return [jsonOrText(textOf(document))];
+  const nodes = nodesOf(document, document.merge);
+  if (nodes.length === 0) return formatOf(document) === 'properties' ? [new Map()] : [NULL];
+  // A profile section is not a complete configuration by itself.
+  return document.merge === 'spring' ? blaming(document, () => [...configurationsOf(nodes)]) : nodes;
 }
 
-function jsonOrText(text: string): Tree {
+function jsonOrText(text: string): Node {
   try {
     return readJson(text);
   } catch {
-    return text;
+    return stringOf(text);
   }
 }
 
 function compiled({ text }: JobSchema): CompiledSchema {
-  const schema = compiledSchemas.get(text) ?? new CompiledSchema(text);
+  const schema = compiledSchemas.get(text) ?? CompiledSchema.of(text);
   compiledSchemas.set(text, schema);
   return schema;
 }

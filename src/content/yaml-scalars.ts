@@ -1,40 +1,32 @@
-/**
- * Readers of YAML disagree on unquoted scalars: to those of 1.1 `0755` is octal and `off` is false, and some keep `1.10` as text. A merge from YAML to YAML passes
- * them on as they were written, so each reader finds in the result what it would have found in the layer.
- */
-import * as yaml from 'js-yaml';
-import { KeptScalar } from './tree.js';
+/** The types of unquoted YAML scalars. The versions disagree: in YAML 1.1, which Spring reads, `0755` is octal and `off` is false. */
+import { decimalOf, NULL, type Scalar } from './node.js';
 
-/** With the patterns of both versions. */
-const typedTags = yaml.DUMP_SCHEMA.tags.filter((tag): tag is yaml.ScalarTagDefinition =>
-  /:(?:bool|int|float|timestamp)$/.test(tag.tagName),
-);
-const tagOf = (source: string) => typedTags.find((tag) => tag.checkPattern(source));
-
-const keptTag = yaml.defineScalarTag('tag:quorate:kept', {
-  implicit: true,
-  resolve: (source, isExplicit) => (!isExplicit && tagOf(source) ? new KeptScalar(source) : yaml.NOT_RESOLVED),
-  identify: () => false,
-});
-
-const asKey = (key: unknown) => (key instanceof KeptScalar ? key.value : key);
-
-const mapTag: typeof yaml.mapTag = {
-  ...yaml.mapTag,
-  addPair: (map, key, value) => yaml.mapTag.addPair(map, asKey(key), value),
-  has: (map, key) => yaml.mapTag.has(map, asKey(key)),
-};
-
-export function keepingScalars(schema: yaml.Schema): yaml.Schema {
-  // The first tag that takes a scalar has it.
-  return new yaml.Schema([keptTag, ...schema.withTags(mapTag).tags]);
+/** The core schema of YAML 1.2. Returns undefined for a string. */
+export function resolveYaml12(text: string): Scalar | undefined {
+  if (/^(?:true|True|TRUE|false|False|FALSE)$/.test(text)) return { type: 'boolean', text: text.toLowerCase() };
+  if (/^(?:0o[0-7]+|0x[\da-fA-F]+)$/.test(text)) return decimalOf(String(BigInt(text)));
+  if (/^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:[eE][-+]?\d+)?$/.test(text)) return decimalOf(text);
+  return resolveCommon(text);
 }
 
-/** Writes a kept scalar as one of the type that its text suggests, which then needs neither tag nor quotes. */
-export const yamlToWrite = yaml.DUMP_SCHEMA.withTags(
-  typedTags.map((tag) => ({
-    ...tag,
-    identify: (data: unknown) => (data instanceof KeptScalar ? tagOf(String(data.value)) === tag : tag.identify(data)),
-    represent: (data: unknown) => (data instanceof KeptScalar ? String(data.value) : tag.represent(data)),
-  })),
-);
+/** YAML 1.1 as Spring Boot configures SnakeYAML: `y`, `n` and timestamps are strings. Returns undefined for a string. */
+export function resolveYaml11(text: string): Scalar | undefined {
+  if (/^(?:true|True|TRUE|yes|Yes|YES|on|On|ON)$/.test(text)) return { type: 'boolean', text: 'true' };
+  if (/^(?:false|False|FALSE|no|No|NO|off|Off|OFF)$/.test(text)) return { type: 'boolean', text: 'false' };
+  if (!/^[-+]?(?:\d|\._*\d)/.test(text)) return resolveCommon(text);
+  const sign = text.startsWith('-') ? '-' : '';
+  const digits = text.replace(/^[-+]|_/g, '');
+  if (/^(?:0b[01]+|0x[\da-fA-F]+)$/.test(digits)) return decimalOf(sign + BigInt(digits));
+  if (/^0[0-7]+$/.test(digits)) return decimalOf(sign + BigInt(`0o${digits}`));
+  if (/^0\d+$/.test(digits)) return undefined;
+  if (/^(?:\.\d+|\d+(?:\.\d*)?)(?:[eE][-+]?\d+)?$/.test(digits)) return decimalOf(sign + digits);
+  const [, base60, fraction = ''] = /^(\d+(?::[0-5]?\d)+)(\.\d*)?$/.exec(digits) ?? [];
+  if (base60 === undefined || (base60.startsWith('0') && fraction === '')) return undefined;
+  return decimalOf(sign + base60.split(':').reduce((sum, part) => sum * 60n + BigInt(part), 0n) + fraction);
+}
+
+function resolveCommon(text: string): Scalar | undefined {
+  if (/^(?:|~|null|Null|NULL)$/.test(text)) return NULL;
+  if (/^[-+]?\.(?:inf|Inf|INF)$/.test(text)) return { type: 'float', text: text.startsWith('-') ? '-inf' : 'inf' };
+  return /^\.(?:nan|NaN|NAN)$/.test(text) ? { type: 'float', text: 'nan' } : undefined;
+}

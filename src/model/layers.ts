@@ -2,7 +2,9 @@
  * Layered documents. Each of their versions keeps its source in its history record; the layers of the version for all are also at
  * `/quorate/layers/{namespace}/{key}`, from which a member knows what builds on what.
  */
+
 import type { Key } from '../base/ids.js';
+import type { MergeRules } from '../base/merge-rules.js';
 
 export const LAYERS_ROOT = '/quorate/layers/';
 
@@ -19,6 +21,8 @@ export interface Source {
   readonly layers: readonly Layer[];
   /** What the document lays over them, as it was written. */
   readonly own: string;
+  /** Absent for `patch`, so that such records are the same as before the setting existed. */
+  readonly merge?: MergeRules | undefined;
 }
 
 export function layersKey(namespace: string, key: string): Key {

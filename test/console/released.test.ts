@@ -85,6 +85,7 @@ describeInBrowser('released configuration in the console', (visit) => {
     await follow(page, 'Layers');
     await press(page, 'Choose the layers');
     await page.getByRole('dialog').getByLabel('Builds on').fill('base/all.json');
+    await page.getByRole('dialog').getByLabel('Merge rules').selectOption('spring');
     await press(page, 'Publish version 3');
     await sees(page, 'Merged from base/all.json@1');
     await follow(page, /^Document/);
@@ -94,6 +95,7 @@ describeInBrowser('released configuration in the console', (visit) => {
     await press(page, 'Publish version 4');
     await sees(page, 'Version 4 changed');
     await follow(page, 'Layers');
+    await sees(page, 'Merge rules: Spring Boot');
     await sees(page.getByRole('row').filter({ hasText: markup }), 'base/all.json@1');
   });
 

@@ -69,6 +69,11 @@ describe('a document', () => {
     ['d.yaml', 'is not YAML in line 1', 'a: !mine 1'],
     ['d.yaml', 'when its aliases are written out', yamlBomb],
     ['d.yaml', 'is nested more than 64 deep', '&a [*a]'],
+    [
+      'd.yaml',
+      'is nested more than 64 deep',
+      `a: &a ${'['.repeat(40)}${']'.repeat(40)}\nb: ${'['.repeat(40)}*a${']'.repeat(40)}`,
+    ],
     ['d.toml', 'is not TOML in line 2', 'a = 1\na = 2'],
     ['d.env', 'has no NAME=value in line 2', 'A=1\nB'],
   ])('%s %s', (key, sentence, value) => expect(checked(true, key, value)).toContain(sentence));

@@ -1,15 +1,5 @@
 import { expect, it } from 'vitest';
-import { document, outcome, yamlBomb } from './jobs.js';
-
-/** The last is the own part. */
-function merged(parts: object): string {
-  const keys = Object.keys(parts);
-  return outcome(
-    Object.entries(parts).map(([key, text]) =>
-      document(key, text, key === keys.at(-1) ? { layers: keys.slice(0, -1) } : {}),
-    ),
-  );
-}
+import { merged, yamlBomb } from './jobs.js';
 
 it.each([
   ['{"a":{"b":1,"c":2}}', '{"a":{"b":null,"d":3}}', '{"a":{"c":2,"d":3}}'],
@@ -42,11 +32,7 @@ it.each(['0755', '0o17', '0xff', 'off', 'True', '1.10', '1e30', '1_000', '1:30',
 );
 
 it.each([
-  [
-    { 'l.json': '{"id": 9007199254740993}', 'd.json': '' },
-    'l.json has a whole number beyond 2^53, which a merge would round: put /id in quotes',
-  ],
-  [{ 'l.yaml': 'id: 9007199254740993', 'd.json': '' }, 'beyond 2^53'],
+  [{ 'l.yaml': 'id: 9223372036854775808', 'd.toml': '' }, 'beyond the 64 bits of TOML: at /id'],
   [{ 'l.yaml': 'a: 1\n---\na: 2', 'd.yaml': '' }, 'l.yaml has several documents'],
   [{ 'l.yaml': '1: a\n1: b', 'd.yaml': '' }, 'duplicated mapping key'],
   [{ 'l.yaml': yamlBomb.replaceAll('lol', '1'), 'd.yaml': '' }, 'when its aliases are written out'],

@@ -1,5 +1,6 @@
 /** `quorate export`: what the cluster holds at one revision, line by line. */
 
+import { reasonOf } from '../../client/errors.js';
 import type { ConfigClient } from '../../client/index.js';
 import { looksSealed } from '../../model/secret.js';
 import { kVService, type RangeResponse } from '../../proto/etcd.js';
@@ -49,6 +50,7 @@ export async function* exportDocuments(
 ): AsyncGenerator<string> {
   const contentTypes = new ContentTypes(cluster, config, revision);
   let range: KeyRange | undefined = rangeOf(documentsRoot + prefix);
+  let namespace = '';
   while (range) {
     const page: RangeResponse = await cluster.call(kVService.range, { ...range, revision, limit: pageDocuments });
     const { kvs, more } = page;
@@ -56,6 +58,10 @@ export async function* exportDocuments(
     for (const [i, document] of kvs.entries()) {
       exported.documents++;
       const name = documentNameOf(document);
+      if (!name.startsWith(`${namespace}/`)) {
+        namespace = name.slice(0, name.indexOf('/'));
+        yield* namespaceLines(config, namespace);
+      }
       if (looksSealed(document.value)) {
         exported.secrets++;
         yield formatLine({ kind: 'secret', name });
@@ -63,5 +69,15 @@ export async function* exportDocuments(
     }
     const last = kvs.at(-1);
     range = more && last ? rangeAfter(range, last.key) : undefined;
+  }
+}
+
+async function* namespaceLines(config: ConfigClient, namespace: string): AsyncGenerator<string> {
+  try {
+    const { merge } = await config.namespace(namespace);
+    if (merge) yield formatLine({ kind: 'namespace', namespace, merge });
+  } catch (error) {
+    // Version 0.1.0 has no namespace settings.
+    if (reasonOf(error) !== 'UNIMPLEMENTED') throw error;
   }
 }

@@ -3,12 +3,13 @@
 import { type BulkFlushed, type BulkRefusal, type BulkWriter, QuorateError } from '../../client/index.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { shown } from '../import/key-range.js';
+import { importMergeRules } from '../import/merge-rules.js';
 import { ProgressBar } from '../import/progress.js';
 import { quotaError } from '../import/quota-error.js';
 import type { Session } from '../session.js';
 import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
-import { type Line, parseLine, type SecretLine } from './line.js';
+import { type AnyLine, type Line, parseLine } from './line.js';
 import { readLines } from './read-lines.js';
 
 const mostExamples = 5;
@@ -20,12 +21,13 @@ export interface Label {
 
 /** @throws CommandError when a line is wrong, or the cluster refused some */
 export async function importLines(
-  { client, format, answer }: Session,
+  session: Session,
   file: string,
   label: Label,
   timeoutMs: number,
   terminal: Terminal,
 ): Promise<void> {
+  const { client, format, answer } = session;
   const refusals: BulkRefusal[] = [];
   let noSpace: BulkRefusal | undefined;
   const bar = new ProgressBar(terminal, format !== undefined);
@@ -40,7 +42,7 @@ export async function importLines(
   });
   let done: BulkFlushed;
   try {
-    await writeLines(bulk, file, terminal, () => noSpace !== undefined);
+    await writeLines(session, bulk, file, terminal, () => noSpace !== undefined);
     done = await bulk.end();
   } catch (error) {
     bulk.close();
@@ -63,13 +65,19 @@ export async function importLines(
   throw new CommandError(`the cluster refused ${refused} of ${number} lines`);
 }
 
-async function writeLines(bulk: BulkWriter, file: string, terminal: Terminal, isFull: () => boolean): Promise<void> {
+async function writeLines(
+  session: Session,
+  bulk: BulkWriter,
+  file: string,
+  terminal: Terminal,
+  isFull: () => boolean,
+): Promise<void> {
   let number = 0;
   for await (const text of readLines(file, terminal)) {
     if (isFull()) return;
     number++;
     if (text.trim() === '') continue;
-    let line: Line | SecretLine;
+    let line: AnyLine;
     try {
       line = parseLine(text);
     } catch (error) {
@@ -79,6 +87,7 @@ async function writeLines(bulk: BulkWriter, file: string, terminal: Terminal, is
     }
     if (line.kind === 'secret')
       terminal.complain(`left out: ${escapeControls(line.name)} is a secret, and an export has no value of it`);
+    else if (line.kind === 'namespace') await importMergeRules(line.namespace, line.merge, session);
     else await write(bulk, line);
   }
 }

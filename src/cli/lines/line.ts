@@ -2,6 +2,7 @@
  * The lines that `quorate export` writes and `quorate import` takes: one JSON object each (docs/export-format.md). Text that is valid UTF-8 stands as it
  * is; other bytes as base64, under a name that ends in 64.
  */
+import { type MergeRules, mergeRules } from '../../base/merge-rules.js';
 
 /** A raw key or a document, with its value; without one it is deleted. */
 export type Line =
@@ -19,9 +20,19 @@ export interface SecretLine {
   readonly name: string;
 }
 
+/** The merge rules of a namespace. */
+export interface NamespaceLine {
+  readonly kind: 'namespace';
+  readonly namespace: string;
+  readonly merge: MergeRules;
+}
+
+export type AnyLine = Line | SecretLine | NamespaceLine;
+
 const secretValue = '(secret)';
 
-export function formatLine(line: Line | SecretLine): string {
+export function formatLine(line: AnyLine): string {
+  if (line.kind === 'namespace') return JSON.stringify({ namespace: line.namespace, merge: line.merge });
   if (line.kind === 'secret') return JSON.stringify({ document: line.name, value: secretValue, secret: true });
   const { value } = line;
   const content = value === undefined ? { delete: true } : bytesField('value', value);
@@ -37,7 +48,7 @@ function bytesField(name: string, bytes: Buffer): Record<string, string> {
 }
 
 /** @throws Error with a sentence about what is wrong with it */
-export function parseLine(text: string): Line | SecretLine {
+export function parseLine(text: string): AnyLine {
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
@@ -46,6 +57,7 @@ export function parseLine(text: string): Line | SecretLine {
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) throw new Error('is no JSON object');
   const fields = new Map<string, unknown>(Object.entries(parsed));
+  if (fields.has('namespace') && fields.has('merge') && fields.size === 2) return namespaceLine(fields);
   for (const name of fields.keys())
     if (!known.has(name)) throw new Error(`has an unknown field ${JSON.stringify(name)}`);
   const value = contentOf(fields);
@@ -67,6 +79,14 @@ export function parseLine(text: string): Line | SecretLine {
 }
 
 const known = new Set(['key', 'key64', 'value', 'value64', 'document', 'contentType', 'delete', 'secret']);
+
+function namespaceLine(fields: ReadonlyMap<string, unknown>): NamespaceLine {
+  const namespace = fields.get('namespace');
+  const merge = mergeRules.find((rules) => rules === fields.get('merge'));
+  if (typeof namespace !== 'string') throw new Error('has a namespace that is not a string');
+  if (!merge) throw new Error(`has a merge that is not ${mergeRules.join(' or ')}`);
+  return { kind: 'namespace', namespace, merge };
+}
 
 function contentOf(fields: ReadonlyMap<string, unknown>): Buffer | undefined {
   const value = bytesOf(fields, 'value');

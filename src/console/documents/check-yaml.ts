@@ -1,10 +1,13 @@
-import { type Document, isScalar, parseAllDocuments, visit, type YAMLMap } from 'yaml';
+import { type Document, isScalar, visit, type YAMLMap } from 'yaml';
+import { parseYamlDocuments } from '../../base/yaml-documents.js';
 import type { Mistake } from './syntax.js';
 
 export function checkYaml(text: string): Mistake | undefined {
   try {
     // The parser's own search for repeated keys takes the square of their number.
-    return parseAllDocuments(text, { prettyErrors: false, uniqueKeys: false }).flatMap(mistakesOf)[0];
+    const { documents, offsetOf } = parseYamlDocuments(text, { uniqueKeys: false });
+    const [mistake] = documents.flatMap(mistakesOf);
+    return mistake && { ...mistake, offset: offsetOf(mistake.offset) };
   } catch {
     return { offset: 0, message: 'it is nested too deeply' };
   }

@@ -1,3 +1,4 @@
+import type { Merged } from '../../api/common.js';
 import { api } from '../data/api.js';
 import { changesNamespace } from '../data/under-way.js';
 import { useLive } from '../data/use-live.js';
@@ -27,6 +28,23 @@ export function MergeEffects({ name, merged }: { name: DocumentName; merged: Ret
     <>
       {others.length > 0 && <p class="hint breaks">What builds on it is published with it: {list(others)}.</p>}
       {removed.length > 0 && <p class="hint breaks">A null removes {list(removed)}.</p>}
+      <SpringWarnings merged={merged} />
+    </>
+  );
+}
+
+export function SpringWarnings({ merged }: { merged: readonly Merged[] }) {
+  return (
+    <>
+      {merged.map(
+        ({ name, springDiffers }) =>
+          springDiffers && (
+            <p key={name} class="hint breaks">
+              Warning: Spring would read {list(springDiffers)} differently from the separate files. To merge as Spring
+              does, change the merge rules of {name}.
+            </p>
+          ),
+      )}
     </>
   );
 }

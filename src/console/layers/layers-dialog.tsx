@@ -1,12 +1,18 @@
 import { useState } from 'preact/hooks';
 import type { Subscribers } from '../../api/subscribers.js';
 import { contentTypeFor } from '../../base/content-type.js';
+import type { MergeRules } from '../../base/merge-rules.js';
+import { api } from '../data/api.js';
+import { useLive } from '../data/use-live.js';
 import { noContent } from '../documents/content.js';
 import { publishingWords } from '../documents/delivery.js';
 import { ChangeDialog } from '../documents/dialogs.js';
 import { type DocumentName, fullName } from '../documents/names.js';
 import { audience } from '../documents/subscribers.js';
+import { SpringWarnings } from '../documents/trial.js';
 import { conditionOf, editable, type Versions } from '../documents/versions.js';
+import { MergeRulesField } from '../rules/merge-rules-field.js';
+import { useSettings } from '../rules/use-rules.js';
 import { hexOf } from '../text/bytes.js';
 import { TextField } from '../ui/text-field.js';
 
@@ -14,12 +20,17 @@ interface Props {
   readonly name: DocumentName;
   readonly versions: Versions;
   readonly subscribers: Subscribers | undefined;
+  /** Undefined if the document has no layers. */
+  readonly rules: MergeRules | undefined;
   readonly onClose: () => void;
 }
 
-export function LayersDialog({ name, versions: { newest, next }, subscribers, onClose }: Props) {
+export function LayersDialog({ name, versions: { newest, next }, subscribers, rules, onClose }: Props) {
   const before = newest?.layers?.map(fullName).join(', ') ?? '';
   const [typed, setTyped] = useState(before);
+  const [merge, setMerge] = useState<MergeRules>();
+  const namespaceRules = useSettings(name.namespace).data?.merge;
+  const rulesBefore = rules ?? namespaceRules ?? 'patch';
   const layers = typed.split(/[\s,]+/).filter(Boolean);
   const ends = layers.length === 0 && before !== '';
   const { bytes } = (ends ? newest : editable(newest))?.content ?? noContent;
@@ -27,8 +38,19 @@ export function LayersDialog({ name, versions: { newest, next }, subscribers, on
     value: { hex: hexOf(bytes) },
     contentType: newest?.contentType || contentTypeFor(name.key),
     ifVersion: conditionOf(newest),
-    ...(ends ? { part: 'whole' as const } : { layers }),
+    ...(ends ? { part: 'whole' as const } : { layers, merge }),
   };
+  const { value, contentType } = change;
+  // Publishing reports any error.
+  const trial = useLive(
+    async () =>
+      layers.length > 0 && layers.every((layer) => /\/./.test(layer))
+        ? api('POST /check/{namespace}/{key...}', { ...name, value, contentType, layers, merge })
+        : undefined,
+    [typed, merge],
+    () => false,
+  );
+  const changesRules = layers.length > 0 && (merge ?? rulesBefore) !== rulesBefore;
   return (
     <ChangeDialog
       name={name}
@@ -40,7 +62,7 @@ export function LayersDialog({ name, versions: { newest, next }, subscribers, on
           ? 'It keeps the values that it has now, and follows no layer.'
           : 'Its own text is laid over them. Whoever may write a layer then changes this document.'
       }
-      problem={layers.join(', ') === before ? 'Nothing is changed' : undefined}
+      problem={layers.join(', ') === before && !changesRules ? 'Nothing is changed' : undefined}
       onClose={onClose}
     >
       <TextField
@@ -49,6 +71,8 @@ export function LayersDialog({ name, versions: { newest, next }, subscribers, on
         onChange={setTyped}
         hint="Later ones win: base/defaults.yaml, env/eu.yaml"
       />
+      {!ends && <MergeRulesField label="Merge rules" value={merge ?? rulesBefore} onChange={setMerge} />}
+      {!trial.error && <SpringWarnings merged={trial.data?.merged ?? []} />}
     </ChangeDialog>
   );
 }

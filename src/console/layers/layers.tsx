@@ -10,6 +10,7 @@ import { type DocumentName, fullName, parseName } from '../documents/names.js';
 import { useMayPublish } from '../documents/rights.js';
 import { exists, type Versions } from '../documents/versions.js';
 import { setQuery } from '../frame/router.js';
+import { mergeRuleNames } from '../rules/merge-rules-field.js';
 import { Button } from '../ui/button.js';
 import { Empty, NoMatch } from '../ui/empty.js';
 import { matcher, TextFilter, useParameter } from '../ui/filters.js';
@@ -72,6 +73,7 @@ export function Layers({
         ) : (
           <p class="quiet">No other document. With layers it takes their values, and says only what differs.</p>
         )}
+        {layers && source.data && <p class="quiet">Merge rules: {mergeRuleNames[source.data.merge ?? 'patch']}.</p>}
         {mayPublish && (
           <p class="field">
             <Button writes onClick={() => setChanging(versions)}>
@@ -101,6 +103,7 @@ export function Layers({
         <LayersDialog
           name={name}
           versions={changing}
+          rules={layers && (source.data?.merge ?? 'patch')}
           subscribers={subscribers}
           onClose={() => setChanging(undefined)}
         />

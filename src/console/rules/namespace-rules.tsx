@@ -11,6 +11,7 @@ import { Fact } from '../ui/layout.js';
 import { Loading } from '../ui/loading.js';
 import { ReadFailure } from '../ui/notice.js';
 import { WriteDialog } from '../ui/write-dialog.js';
+import { MergeRulesField, mergeRuleNames } from './merge-rules-field.js';
 import { useSettings } from './use-rules.js';
 
 export function NamespaceRules({ namespace }: { namespace: string }) {
@@ -44,6 +45,9 @@ export function NamespaceRules({ namespace }: { namespace: string }) {
           <Fact name="Form">
             Broken JSON, YAML and TOML are refused{!settings.checkForm && ' only under a schema or with layers'}.
           </Fact>
+          <Fact name="Merge rules">
+            {mergeRuleNames[settings.merge ?? 'patch']}, for documents that get their first layers.
+          </Fact>
         </dl>
       ) : (
         !live.error && <Loading what="the settings" />
@@ -66,7 +70,7 @@ function SettingsDialog({
 }) {
   // Only what was touched is sent, so that the change of another stays.
   const [changed, setChanged] = useState<Partial<NamespaceSettings>>({});
-  const { approvals, checkForm } = { ...stored, ...changed };
+  const { approvals, checkForm, merge = 'patch' } = { ...stored, ...changed };
   return (
     <WriteDialog
       title={`Settings of ${namespace}`}
@@ -93,6 +97,11 @@ function SettingsDialog({
       <Checkbox checked={checkForm} onChange={(on) => setChanged({ ...changed, checkForm: on })}>
         Refuse broken JSON, YAML and TOML, also without a schema
       </Checkbox>
+      <MergeRulesField
+        label="Merge rules for newly layered documents"
+        value={merge}
+        onChange={(rules) => setChanged({ ...changed, merge: rules })}
+      />
     </WriteDialog>
   );
 }

@@ -29,6 +29,7 @@ export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
   growth: ({ keys }, { namespace }) => (isLive(keys, namespaceKey(namespace)) ? 'change' : 'new'),
 };
 
-export function levelFor({ approvals }: PutNamespaceCommand['change']): number {
+export function levelFor({ approvals, merge }: PutNamespaceCommand['change']): number {
+  if (merge !== undefined) return since.springMerge;
   return approvals === undefined ? since.schemas : since.proposals;
 }

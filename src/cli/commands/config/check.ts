@@ -5,7 +5,7 @@ import { type DocumentName, documentName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addContentOptions, type ContentOptions, givenContent } from './content-options.js';
-import { mergedText } from './layering.js';
+import { mergedText, warnOfSpringDifferences } from './layering.js';
 
 export function checkCommand(terminal: Terminal): Command {
   const command = callCommand('check', 'try a value against layers and schemas, and publish nothing');
@@ -23,6 +23,7 @@ Example:
       await withClient(self, terminal, async ({ client, answer }) => {
         const { merged } = await client.config.check([{ name, ...content }]);
         answer({ ...name, merged }, () => `${fullName(name)} would be taken${mergedText(name, merged)}`);
+        warnOfSpringDifferences(merged, terminal);
       });
     });
 }

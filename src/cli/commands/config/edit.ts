@@ -15,7 +15,7 @@ import { asMeant } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
-import { asWritten, mergedText } from './layering.js';
+import { asWritten, mergedText, warnOfSpringDifferences } from './layering.js';
 import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
 import { syntaxProblem } from './syntax.js';
 
@@ -131,4 +131,5 @@ async function publish(
     { ...name, ...published, changed: true },
     () => `${title}: version ${published.version}${mergedText(name, published.merged)}`,
   );
+  warnOfSpringDifferences(published.merged, session);
 }

@@ -1,6 +1,14 @@
 /** What the commands share that publish or show layered documents. */
 
-import type { ConfigDocument, Layer, Merged } from '../../../client/index.js';
+import { Option } from 'commander';
+import { mergeRules } from '../../../base/merge-rules.js';
+import {
+  type ConfigDocument,
+  type Layer,
+  type Merged,
+  type PublishChange,
+  QuorateError,
+} from '../../../client/index.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { DocumentName } from '../../parse.js';
 import { writeContent } from '../../printable.js';
@@ -21,6 +29,31 @@ export function mergedText({ namespace, key }: DocumentName, merged: readonly Me
         `\n${name}: merged${removed.length > 0 ? `; null removes ${escapeControls(removed.join(', '))}` : ''}`,
     )
     .join('');
+}
+
+export function mergeOption(description: string): Option {
+  return new Option('--merge <rules>', description).choices(mergeRules);
+}
+
+export function warnOfSpringDifferences(
+  merged: readonly Merged[] | undefined,
+  terminal: Pick<Terminal, 'complain'>,
+): void {
+  for (const { name, springDiffers } of merged ?? [])
+    if (springDiffers)
+      terminal.complain(
+        `warning: ${name}: Spring would read ${escapeControls(springDiffers.join(', '))} differently from the separate files; ` +
+          `to merge as Spring does, run "quorate config layers ${name} --merge spring"`,
+      );
+}
+
+/** For releases and proposals, whose responses do not list the merged documents. They report any error themselves. */
+export async function checkForSpringDifferences(changes: readonly PublishChange[], session: Session): Promise<void> {
+  try {
+    warnOfSpringDifferences((await session.client.config.check(changes)).merged, session);
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+  }
 }
 
 export interface SourceFlags {

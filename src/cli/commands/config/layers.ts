@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { contentTypeFor, declaredFormat } from '../../../base/content-type.js';
 import { checkHasValue } from '../../../client/document.js';
-import type { ConfigClient } from '../../../client/index.js';
+import type { ConfigClient, MergeRules } from '../../../client/index.js';
 import { fullName } from '../../../model/config-keys.js';
 import { callCommand } from '../../call.js';
 import { notFound } from '../../not-found.js';
@@ -9,11 +9,12 @@ import { type DocumentName, documentName } from '../../parse.js';
 import { type Session, withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
-import { asWritten, layersText, mergedText } from './layering.js';
+import { asWritten, layersText, mergedText, mergeOption, warnOfSpringDifferences } from './layering.js';
 import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
 
 interface LayersOptions extends ChangeOptions, TermOptions {
   readonly none?: boolean;
+  readonly merge?: MergeRules;
 }
 
 export function layersCommand(terminal: Terminal): Command {
@@ -23,7 +24,8 @@ export function layersCommand(terminal: Terminal): Command {
       ...before,
       documentName(text),
     ])
-    .option('--none', 'end the layering; the document keeps its value');
+    .option('--none', 'end the layering; the document keeps its value')
+    .addOption(mergeOption('merge by JSON Merge Patch, or as Spring ranks separate files').conflicts('none'));
   return addProposingOptions(addChangeOptions(command))
     .addHelpText(
       'after',
@@ -32,21 +34,26 @@ What the document had becomes its own part, which lies on top. It is merged anew
 
 Examples:
   quorate config layers prod/web/app.yaml base/defaults.yaml env/eu.yaml
+  quorate config layers prod/web/app.yaml --merge spring
   quorate config layers prod/web/app.yaml
   quorate config get prod/web/app.yaml --origins`,
     )
     .action((name: DocumentName, layers: DocumentName[], options: LayersOptions, self: Command) => {
       if (options.none && layers.length > 0) self.error('error: give either layers or --none, not both');
       return withClient(self, terminal, (session) =>
-        layers.length > 0 || options.none ? set(name, layers, options, session) : show(name, session),
+        layers.length > 0 || options.none || options.merge ? set(name, layers, options, session) : show(name, session),
       );
     });
 }
 
 async function show(name: DocumentName, { client, answer }: Session): Promise<void> {
-  const { version, layers, dependents } = await client.config.source(name);
-  answer({ ...name, version, layers, dependents }, () =>
-    [`builds on: ${layersText(layers) || 'nothing'}`, `layer of:  ${dependents.join(', ') || 'nothing'}`].join('\n'),
+  const { version, layers, merge, dependents } = await client.config.source(name);
+  answer({ ...name, version, layers, merge, dependents }, () =>
+    [
+      `builds on: ${layersText(layers) || 'nothing'}`,
+      `layer of:  ${dependents.join(', ') || 'nothing'}`,
+      ...(merge ? [`merge:     ${merge}`] : []),
+    ].join('\n'),
   );
 }
 
@@ -58,7 +65,7 @@ async function set(
 ): Promise<void> {
   const { config } = session.client;
   const before = await config.get(name, { forAll: true });
-  if (!before && options.none) throw notFound(name, undefined);
+  if (!before && layers.length === 0) throw notFound(name, undefined);
   if (before) checkHasValue(before);
   const value = (options.none ? before?.value : await asWritten(before, session)) ?? '';
   const change = {
@@ -66,6 +73,7 @@ async function set(
     contentType: before?.contentType || (await typeOf(name, layers.at(-1), config)),
     part: options.none ? 'whole' : 'own',
     layers,
+    merge: options.merge,
   } as const;
   if (hasTerms(options)) return propose(session, [{ name, put: value, ...change }], options);
   const published = await config.put(name, value, { ...(await changeOptions(options, session.ownName)), ...change });
@@ -74,6 +82,7 @@ async function set(
     { ...name, ...published },
     () => `${title}: version ${published.version}${mergedText(name, published.merged)}`,
   );
+  warnOfSpringDifferences(published.merged, session);
 }
 
 /** Only a document whose name tells no format takes that of its layer. */

@@ -5,6 +5,7 @@ import { count, namespaceName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
+import { mergeOption } from './layering.js';
 
 export function namespaceCommand(terminal: Terminal): Command {
   return callCommand('namespace', 'show or change what holds for all documents of a namespace')
@@ -12,6 +13,7 @@ export function namespaceCommand(terminal: Terminal): Command {
     .option('--check-form', 'refuse JSON, YAML and TOML that is not well-formed, also without a schema')
     .option('--no-check-form', 'take any bytes where no schema covers them')
     .option('--approvals <n>', 'every change needs the approval of so many other people; 0: of none', count)
+    .addOption(mergeOption('the merge rules of documents that get their first layers from now on'))
     .addHelpText(
       'after',
       `
@@ -20,6 +22,7 @@ Only administrators change the settings. Documents that are there stay as they a
 Examples:
   quorate config namespace staging --check-form
   quorate config namespace prod --approvals 1
+  quorate config namespace prod --merge spring
   quorate config namespace prod`,
     )
     .action((namespace: string, options: Partial<NamespaceSettings>, self: Command) =>
@@ -29,8 +32,15 @@ Examples:
           : config.namespace(namespace));
         answer({ namespace, ...settings }, () =>
           table(
-            ['NAMESPACE', 'CHECK FORM', 'APPROVALS'],
-            [[namespace, settings.checkForm ? 'yes' : 'no', settings.approvals]],
+            ['NAMESPACE', 'CHECK FORM', 'APPROVALS', ...(settings.merge ? ['MERGE'] : [])],
+            [
+              [
+                namespace,
+                settings.checkForm ? 'yes' : 'no',
+                settings.approvals,
+                ...(settings.merge ? [settings.merge] : []),
+              ],
+            ],
           ),
         );
       }),

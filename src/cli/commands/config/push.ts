@@ -20,6 +20,7 @@ import { type Session, withClient } from '../../session.js';
 import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { warnOfSpringDifferences } from './layering.js';
 import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
 import { warnOfSyntax } from './syntax.js';
 
@@ -166,7 +167,9 @@ async function publish(
   const said = await changeOptions(options, ownName);
   const batches = inBatches(due);
   for (const [i, batch] of batches.entries()) {
-    base.revision = (await client.config.publish(batch.map(publishChange), said)).revision;
+    const { revision, merged } = await client.config.publish(batch.map(publishChange), said);
+    base.revision = revision;
+    warnOfSpringDifferences(merged, terminal);
     for (const { name, value } of batch) agree(base, name, value && sha256(value));
     if (batches.length > 1)
       terminal.complain(`published part ${i + 1} of ${batches.length}, up to ${batch.at(-1)?.name}`);

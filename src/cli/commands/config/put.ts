@@ -6,7 +6,7 @@ import { hint, type Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { addContentOptions, type ContentOptions, givenContent } from './content-options.js';
 import { changeOf, surprisesOf } from './former-version.js';
-import { mergedText } from './layering.js';
+import { mergedText, warnOfSpringDifferences } from './layering.js';
 import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
 import { concludeWait, waitOption } from './uptake-text.js';
 
@@ -49,6 +49,7 @@ Examples:
           { ...name, ...published },
           () => `${name.namespace}/${name.key}: version ${published.version}${mergedText(name, published.merged)}`,
         );
+        warnOfSpringDifferences(published.merged, terminal);
         // It takes another call, which the plain put of a script is spared.
         if (published.version > 1 && (terminal.interactive || options.secret || published.uptake?.refused))
           for (const surprise of await surprisesOf(client.config, name, given, published.version))

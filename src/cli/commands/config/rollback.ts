@@ -4,7 +4,7 @@ import { type DocumentName, documentName, positive } from '../../parse.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
-import { mergedText } from './layering.js';
+import { mergedText, warnOfSpringDifferences } from './layering.js';
 import { concludeWait, waitOption } from './uptake-text.js';
 
 export function rollbackCommand(terminal: Terminal): Command {
@@ -27,6 +27,7 @@ Example:
           () =>
             `${name.namespace}/${name.key}: version ${published.version} with the content of version ${options.to}${mergedText(name, published.merged)}`,
         );
+        warnOfSpringDifferences(published.merged, terminal);
         concludeWait(published.uptake, format, terminal);
       }),
     );

@@ -1,5 +1,7 @@
 /** Layers in the messages of ConfigService. */
+
 import { limits } from '../../../base/limits.js';
+import { type MergeRules, mergeRules } from '../../../base/merge-rules.js';
 import type { WishedContent } from '../../../config/wish.js';
 import { type DocumentName, splitNamespace } from '../../../model/config-keys.js';
 import { checkAtMost, checkConfigKey, checkNamespace, invalidField, shown } from '../../../model/validate.js';
@@ -7,18 +9,27 @@ import { parts } from '../../../proto/config-rules.js';
 
 /** @param at is put before the names of fields in errors */
 export function layeringOf(
-  { part, layers }: { readonly part: number; readonly layers: readonly string[] },
+  { part, layers, merge: rules }: { readonly part: number; readonly layers: readonly string[]; readonly merge: string },
   at: string,
-): Pick<WishedContent, 'part' | 'layers'> | undefined {
-  if (part === 0 && layers.length === 0) return undefined;
+): Pick<WishedContent, 'part' | 'layers' | 'merge'> | undefined {
+  if (part === 0 && layers.length === 0 && rules === '') return undefined;
   if (part < 0 || part > parts.whole) throw invalidField(`${at}part`, `${part} must be OWN or WHOLE`);
-  if (layers.length === 0) return { part: part === parts.own ? 'own' : 'whole' };
+  const merge = rules === '' ? undefined : mergeRulesOf(rules, `${at}merge`);
+  if (merge && part === parts.whole)
+    throw invalidField(`${at}merge`, 'must be empty where the value is the whole document');
+  if (layers.length === 0) return part === parts.whole ? { part: 'whole' } : { part: 'own', merge };
   const field = `${at}layers`;
   if (part === parts.whole) throw invalidField(field, 'must be empty where the value is the whole document');
   checkAtMost(field, layers.length, 'entries', limits.layersPerDocument);
   const twice = layers.find((layer, i) => layers.indexOf(layer) !== i);
   if (twice !== undefined) throw invalidField(field, `names ${shown(twice)} more than once`);
-  return { part: 'own', layers: layers.map((layer, i) => layerOf(layer, `${field}[${i}]`)) };
+  return { part: 'own', merge, layers: layers.map((layer, i) => layerOf(layer, `${field}[${i}]`)) };
+}
+
+export function mergeRulesOf(text: string, field: string): MergeRules {
+  const rules = mergeRules.find((each) => each === text);
+  if (!rules) throw invalidField(field, `${shown(text)} must be ${mergeRules.join(' or ')}`);
+  return rules;
 }
 
 function layerOf(text: string, field: string): DocumentName {

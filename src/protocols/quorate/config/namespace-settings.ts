@@ -1,4 +1,5 @@
 /** GetNamespace and PutNamespace. */
+
 import { limits } from '../../../base/limits.js';
 import { levelFor } from '../../../machine/commands/put-namespace.js';
 import { need } from '../../../model/grant.js';
@@ -7,6 +8,7 @@ import type { GetNamespaceRequest, NamespaceResponseIn, PutNamespaceRequest } fr
 import { headerOf } from '../../../server/header.js';
 import { atLevel } from '../../../server/level.js';
 import type { UnaryCall } from '../../../server/unary-call.js';
+import { mergeRulesOf } from './layers.js';
 
 export function onGetNamespace({ namespace, read }: GetNamespaceRequest, call: UnaryCall<NamespaceResponseIn>): void {
   checkNamespace(namespace);
@@ -25,6 +27,7 @@ export function onPutNamespace(request: PutNamespaceRequest, call: UnaryCall<Nam
   const change = {
     ...(settings?.checkForm !== undefined && { checkForm: settings.checkForm }),
     ...(settings?.approvals !== undefined && { approvals: settings.approvals }),
+    ...(settings?.merge !== undefined && { merge: mergeRulesOf(settings.merge, 'merge') }),
   };
   atLevel(call, levelFor(change), () =>
     call.submit({ kind: 'putNamespace', namespace, change }, requestId, 'configPublish', (_, header, { rules }) => ({

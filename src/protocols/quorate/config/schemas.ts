@@ -7,6 +7,7 @@ import { limits } from '../../../base/limits.js';
 import { mergeAndCheck } from '../../../config/merge-and-check.js';
 import { markSecrets } from '../../../config/seal.js';
 import { setSchema } from '../../../config/set-schema.js';
+import { levelToMerge } from '../../../config/wish.js';
 import { current } from '../../../instances/range-query.js';
 import { schemaNotFound } from '../../../machine/commands/put-schema.js';
 import { asError } from '../../../machine/failure.js';
@@ -71,14 +72,14 @@ export function onCheck({ changes }: wire.CheckConfigRequest, call: UnaryCall<wi
   const wish = wishOf({ changes, preconditions: [] });
   call.require(...needsOf(wish));
   const check = (): void =>
-    call.readAt(undefined, ({ revision }) =>
+    call.readAt(undefined, ({ revision, level }) =>
       call.after(mergeAndCheck(call, markSecrets(call, wish.changes)), ({ merged }) =>
-        call.reply({ header: headerOf(call.replica, revision), merged }),
+        call.reply({ header: headerOf(call.replica, revision), merged, knowsMergeRules: level >= since.springMerge }),
       ),
     );
   // Clients conclude from the answer that no member will pass over either field.
   const isNew = wish.changes.some(({ content }) => content !== 'delete' && (content.secret || content.part === 'own'));
-  atLevel(call, isNew ? Math.max(since.layers, since.secrets) : since.first, check);
+  atLevel(call, isNew ? Math.max(levelToMerge(wish.changes), since.secrets) : since.first, check);
 }
 
 function checkName({ namespace, pattern }: SchemaName): void {

@@ -25,6 +25,7 @@ export function onGetSource(request: GetSourceRequest, call: UnaryCall<GetSource
       version: found.version,
       layers: found.source?.layers.slice(),
       own: found.source?.own,
+      merge: found.source?.merge,
       dependents: dependents.map(fullName).sort(),
     };
     if (!request.origins || !found.source) call.reply(answer);

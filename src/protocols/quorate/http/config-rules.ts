@@ -4,7 +4,7 @@ import { configRulesService, type NamespaceResponse, parts, schemaService } from
 import { onGetNamespace, onPutNamespace } from '../config/namespace-settings.js';
 import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from '../config/schemas.js';
 import { onGetSource } from '../config/source.js';
-import { bytesFrom, readOf, written } from './fields.js';
+import { bytesFrom, mergedJson, readOf, written } from './fields.js';
 import { native, type RouteHandlers } from './router.js';
 
 export const configRuleRoutes = {
@@ -23,12 +23,13 @@ export const configRuleRoutes = {
     ({ namespace, key, value, part, ...rest }) => ({
       changes: [{ namespace, key, put: { ...rest, value: bytesFrom(value, 'value'), part: part && parts[part] } }],
     }),
-    ({ merged }) => ({ merged: merged.map(({ name, removed }) => ({ name, removed })) }),
+    ({ merged }) => ({ merged: merged.map(mergedJson) }),
   ),
   'GET /source/{namespace}/{key...}': native(configRulesService.getSource, onGetSource, withRead, (source) => ({
     version: source.version,
     layers: source.layers.map(({ namespace, key, version }) => ({ namespace, key, version })),
     own: source.own,
+    merge: source.merge === 'spring' ? ('spring' as const) : undefined,
     origins: source.origins.map(({ path, value, name, version }) => ({ path, value, name, version })),
     dependents: source.dependents,
   })),
@@ -53,5 +54,6 @@ function settingsOf({ settings }: NamespaceResponse): NamespaceSettings {
   return {
     checkForm: settings?.checkForm ?? false,
     approvals: settings?.approvals ?? 0,
+    merge: settings?.merge === 'spring' ? 'spring' : undefined,
   };
 }

@@ -1,7 +1,7 @@
 /** Fields that many routes have, from and to JSON. */
 
 import { isUtf8 } from 'node:buffer';
-import type { Bytes } from '../../../api/common.js';
+import type { Bytes, Merged } from '../../../api/common.js';
 import type { Lease } from '../../../api/services.js';
 import { asBuffer } from '../../../base/bytes.js';
 import { QuorateError } from '../../../base/errors.js';
@@ -26,11 +26,15 @@ export function written({ header }: { readonly header: ResponseHeader | null }):
   return { revision: header?.revision ?? 0 };
 }
 
-export function published(response: Pick<PutConfigResponse, 'header' | 'version'>): {
+export function published(
+  response: Pick<PutConfigResponse, 'header' | 'version'> & Partial<Pick<PutConfigResponse, 'merged'>>,
+): {
   revision: number;
   version: number;
+  merged?: Merged[] | undefined;
 } {
-  return { ...written(response), version: response.version };
+  const merged = response.merged?.length ? response.merged.map(mergedJson) : undefined;
+  return { ...written(response), version: response.version, merged };
 }
 
 /** @param most text is cut between two characters */
@@ -74,4 +78,8 @@ export function placeOf(token: string | undefined): string {
   throw new QuorateError('INVALID_PAGE_TOKEN', 'pageToken is not the nextPageToken of this list', {
     field: 'pageToken',
   });
+}
+
+export function mergedJson({ name, removed, springDiffers }: Merged & { readonly springDiffers: string[] }): Merged {
+  return { name, removed, ...(springDiffers.length > 0 && { springDiffers }) };
 }

@@ -1,8 +1,10 @@
 /** The options that make a proposal of a change, in every command that has them. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ProposeOptions, PublishChange } from '../../../../client/index.js';
 import type { Session } from '../../../session.js';
 import { type ChangeOptions, changeOptions } from '../change-options.js';
+import { checkForSpringDifferences } from '../layering.js';
 import { proposalJson, proposalText } from './text.js';
 
 export interface TermOptions extends Pick<ProposeOptions, 'at' | 'until' | 'override'> {
@@ -35,10 +37,12 @@ export function hasTerms({ at, until, override, propose }: TermOptions): boolean
 }
 
 export async function propose(
-  { client, ownName, answer }: Session,
+  session: Session,
   changes: readonly PublishChange[],
   options: ProposeOptions & ChangeOptions & TermOptions,
 ): Promise<void> {
+  const { client, ownName, answer } = session;
+  await checkForSpringDifferences(changes, session);
   const proposal = await client.config.proposals.propose(
     changes.map((change) => ({ ifVersion: options.ifVersion, ...change })),
     { approvals: options.propose ? 1 : undefined, ...options, ...(await changeOptions(options, ownName)) },

@@ -9,6 +9,7 @@ import { hint, type Terminal } from '../../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from '../change-options.js';
 import { addContentOptions, type ContentOptions, givenContent } from '../content-options.js';
 import { changeOf } from '../former-version.js';
+import { checkForSpringDifferences } from '../layering.js';
 import { addRolloutOptions, rolloutOptions, type StepOptions } from './rollout-options.js';
 
 interface ReleaseOptions extends ContentOptions, StepOptions, ChangeOptions {
@@ -47,6 +48,7 @@ Examples:
         const { config } = session.client;
         const change = { ...(await changeOf(config, name, content)), ifVersion: options.ifVersion };
         const said = await changeOptions(options, session.ownName);
+        await checkForSpringDifferences([change], session);
         await tell(
           await config.releases.begin([change], { ...said, ...rolloutOptions(options) }),
           options,

@@ -1,0 +1,18 @@
+import { type MergeRules, QuorateError } from '../../client/index.js';
+import type { Session } from '../session.js';
+import { escapeControls } from '../table.js';
+
+/** Sets the merge rules of an imported namespace. Only administrators may, so a failure is a warning and the import continues. */
+export async function importMergeRules(namespace: string, merge: MergeRules, session: Session): Promise<void> {
+  const { config } = session.client;
+  try {
+    if (((await config.namespace(namespace)).merge ?? 'patch') !== merge)
+      await config.putNamespace(namespace, { merge });
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    const advice = `an administrator can run "quorate config namespace ${namespace} --merge ${merge}"`;
+    session.complain(
+      escapeControls(`warning: the merge rules of ${namespace} were not set (${error.message}); ${advice}`),
+    );
+  }
+}
