@@ -71,7 +71,17 @@ describe('an export of Nacos', () => {
     expect(await quorate(nacos)).toMatchObject(failure(4, 'the cluster differs in 1 document'));
     expect((await quorate(`${nacos} --force`)).output).toContain('129 documents published');
     expect((await quorate(nacos)).output).toContain('\n0 documents published');
-    expect(machine.revision).toBe(before + 2);
+    // One more revision sets the merge rules.
+    expect(machine.revision).toBe(before + 3);
+  });
+
+  it("gives its namespace Spring's merge rules, unless it is a dry run", async () => {
+    exported({ 'G/base.yaml': 'server.port: 8080\n', 'G/app.yaml': 'server: {port: 9090}\n' });
+    await quorate(`${nacos} --dry-run`);
+    expect(api().replica.machine.rules.settingsOf('prod').merge).toBeUndefined();
+    await quorate(nacos);
+    await quorate('config layers prod/G/app.yaml prod/G/base.yaml');
+    expect(stored('G/app.yaml')?.[1]).toBe('server:\n  port: 9090\n');
   });
 
   it('goes into the own part of a document that has got layers since', async () => {

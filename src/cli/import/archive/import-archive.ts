@@ -1,4 +1,5 @@
 /** `quorate import --from-apollo`, `--from-nacos`. A second run publishes only what is still missing. */
+
 import path from 'node:path';
 import type { ConfigClient, ConfigDocument, MutationOptions } from '../../../client/index.js';
 import { confirmed } from '../../auth/questions.js';
@@ -9,6 +10,7 @@ import { type Change, changeJson, changeLine, takesEffect } from '../../folder/c
 import type { Session } from '../../session.js';
 import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
+import { importMergeRules } from '../merge-rules.js';
 import type { Exported } from './exported.js';
 import type { ArchiveOptions } from './options.js';
 import { readArchive } from './read-archive.js';
@@ -37,6 +39,9 @@ export async function importArchive(
     if (!options.yes) await confirmed(`Publish ${documents}?`, terminal);
     const { author = await session.ownName(), comment = `imported from ${path.basename(file)}` } = options;
     await publish(config, due, { author, comment }, terminal);
+    // Nacos and Apollo serve Spring applications, which expect layers to rank as separate files do.
+    for (const namespace of new Set(due.map(({ name }) => name.slice(0, name.indexOf('/')))))
+      await importMergeRules(namespace, 'spring', session);
   }
   session.answer({ changes: changes.map(changeJson), applied }, () =>
     conflicts > 0 ? 'nothing published' : `${documents} ${applied ? 'published' : 'would be published'}`,
