@@ -11,7 +11,10 @@ export const ReleaseStep = z
     zones: texts,
     versions: texts,
     expressions: texts.describe('Over labels, such as `tier=beta`.'),
-    by: z.string().optional().describe('A label: consumers with the same value are chosen together.'),
+    by: z
+      .string()
+      .optional()
+      .describe('A label, `zone`, `version` or `instance`: consumers with the same value are chosen together.'),
     forMs: count.optional().describe('Good time before the guard goes on; 5 minutes by default.'),
   })
   .meta({ id: 'ReleaseStep' });
@@ -58,6 +61,7 @@ export const Release = z
         why: z.string(),
         chosen: ConsumerCounts,
         rest: ConsumerCounts,
+        before: ConsumerCounts.optional().describe('Without a control group: `chosen` as they were before the step.'),
         goodMs: count.describe('Good time of the current step so far.'),
         atMs: time,
       })
@@ -80,3 +84,33 @@ export const OpenRelease = Release.pick({
   .extend({ key: z.string().describe('Of its first document.'), documents: count })
   .meta({ id: 'OpenRelease' });
 export type OpenRelease = z.infer<typeof OpenRelease>;
+
+const PreviewedConsumer = z
+  .object({
+    name: z.string(),
+    processes: count,
+    instances: count.describe('The highest number of instances that it has registered in one service.'),
+  })
+  .meta({ id: 'PreviewedConsumer' });
+
+export const ReleasePreview = z
+  .object({
+    steps: z
+      .array(
+        z.object({
+          step: ReleaseStep,
+          chosen: count.describe('Processes of its audience that have the release after this step.'),
+          of: count,
+          consumers: z.array(PreviewedConsumer).readonly().describe('Those that this step adds; at most 1,000.'),
+          unlisted: count.describe('How many more it adds.'),
+        }),
+      )
+      .readonly(),
+    shared: z
+      .array(PreviewedConsumer)
+      .readonly()
+      .describe('Names that several processes share, and clients with several instances of one service.'),
+    silent: z.array(z.string()).readonly().describe('Members whose consumers are not counted.'),
+  })
+  .meta({ id: 'ReleasePreview' });
+export type ReleasePreview = z.infer<typeof ReleasePreview>;

@@ -24,7 +24,7 @@ import { Document, DocumentChange, DocumentSummary } from './documents.js';
 import { KeyDetails, KeyValue } from './keys.js';
 import { Change, Hit, Namespace } from './overview.js';
 import { Proposal, proposing } from './proposals.js';
-import { insisting, OpenRelease, Release, Rollout } from './releases.js';
+import { insisting, OpenRelease, Release, ReleasePreview, Rollout } from './releases.js';
 import { SecretsStatus } from './secrets.js';
 import {
   Check,
@@ -62,6 +62,15 @@ const wait = text.describe('Wait so long for something else than `If-None-Match`
 const publishing = { ifVersion, comment: text, author, ...insisting, ...writing };
 const marking = { reason: text, author, ...writing };
 const hex = flag.describe('The key or prefix is given as hex.');
+
+const releasing = {
+  changes: z.array(DocumentChange),
+  ...Rollout.partial().shape,
+  comment: text,
+  author,
+  ...insisting,
+  ...writing,
+};
 
 export const routes = {
   'GET /cluster': route('The state of all members; needs no majority', {}, Cluster),
@@ -232,8 +241,16 @@ export const routes = {
   ),
   'POST /releases/{namespace}': route(
     'Give changes to some consumers first',
-    { changes: z.array(DocumentChange), ...Rollout.partial().shape, comment: text, author, ...insisting, ...writing },
+    releasing,
     z.object({ release: Release, chosen: count, of: count, silent }),
+  ),
+  'POST /releases/{namespace}/preview': route(
+    'List who would get each step of a release',
+    {
+      ...releasing,
+      skipChecks: z.boolean().optional().describe('Do not check whether the changes would be accepted.'),
+    },
+    ReleasePreview,
   ),
   'GET /releases/{namespace}/{id}': route('A release with the last judgement of its guard', reading, Release),
   'POST /releases/{namespace}/{id}/move': route(

@@ -238,12 +238,14 @@ export const limits = {
   consumerLabels: 32,
   consumerBytes: 4 * KiB,
   consumerHolds: 100,
+  /** Registered instances of one client whose health counts in a release. */
+  consumerInstances: 256,
   /** Consumers of a release that are gathered; and how long a watch is remembered that ended during one. */
   censusConsumers: 20_000,
   endedWatchMs: 900_000,
   /** Reports after a change are spread over so much time for each watch of the member. */
   reportSpreadMs: 0.5,
-  /** During a guarded release programs report their calls so often, and those count for so long. */
+  /** Consumers report their calls so often, and those count for so long. */
   reportEveryMs: 10_000,
   reportedCallsMs: 30_000,
   /** A call waits for the consumers of documents so long at most, and asks the members so often. */
@@ -401,6 +403,11 @@ export const limits = {
   leastStepMs: 15_000,
   mostStepMs: 7 * 86_400_000,
   releasesPerPage: 100,
+  /** Consumers that the preview of a release lists for each step. */
+  previewedConsumers: 1_000,
+  /** Once a release record has this many admissions or pinned places, a step is refilled only if it has no canary left. */
+  releaseAdmissions: 200,
+  releasePins: 20_000,
   /** The leader counts the consumers of a release so often, and doubts its counts while it is younger than this. */
   judgeEveryMs: 5_000,
   youngLeaderMs: 10_000,

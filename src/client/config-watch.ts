@@ -78,7 +78,9 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
   }
 
   start(sink: WatchSink<ConfigEvent>, afterRevision: number | undefined): void {
-    this.stopListening = this.connection.consumer.onChange(() => this.follower.renew());
+    this.stopListening = this.connection.consumer.onChange((changed) =>
+      changed === 'facts' ? this.follower.renew() : this.reporter.sendSoon(),
+    );
     this.follower.start({ ...sink, onEvent: (event) => sink.onEvent(this.noted(event)) }, afterRevision);
   }
 

@@ -1,7 +1,8 @@
 /** Who a client says it is when it reads documents, and which releases it holds. */
+import { randomBytes } from 'node:crypto';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
-import type { ConsumerIn } from '../proto/consumer.js';
+import type { ConsumerIn, ConsumerInstance } from '../proto/consumer.js';
 import { wrong } from './checks.js';
 import type { ConfigDocument } from './document.js';
 import { messageOf } from './errors.js';
@@ -22,7 +23,9 @@ export class OwnConsumer {
   private facts: ConsumerOptions | undefined;
   private readonly isTold: boolean;
   private registration: { readonly state: string } | undefined;
-  private readonly listeners = new Set<() => void>();
+  private readonly registered = new Map<object, ConsumerInstance>();
+  private readonly clientId = randomBytes(8).toString('hex');
+  private readonly listeners = new Set<(changed: 'facts' | 'instances') => void>();
 
   /** @throws QuorateError INVALID_FIELD, TypeError */
   constructor(given: ConnectOptions['consumer'], environment: NodeJS.ProcessEnv) {
@@ -34,24 +37,45 @@ export class OwnConsumer {
 
   /** Undefined: it reads what is for all. */
   message(namespace: string, options: ForAllOption | undefined): ConsumerIn | undefined {
-    return this.facts && !options?.forAll ? { ...this.facts, holds: this.holds.of(namespace) } : undefined;
+    if (!this.facts || options?.forAll) return undefined;
+    return { ...this.facts, clientId: this.clientId, holds: this.holds.of(namespace) };
   }
 
-  /** The store has taken this instance. The first registration counts until it is closed. */
+  /** The open registrations of this client. A release can break any of them, so the health of all counts. */
+  get instances(): ConsumerInstance[] {
+    return this.facts ? [...this.registered.values()].slice(0, limits.consumerInstances) : [];
+  }
+
+  /** The store has taken this instance. The first registration names the consumer until it is closed. */
   onRegistered(registration: { readonly state: string }, instance: InstanceData): void {
+    if (!this.registered.has(registration)) {
+      this.registered.set(registration, {
+        service: `${instance.namespace}/${instance.service}`,
+        instance: instance.id,
+      });
+      this.notify('instances');
+    }
     if (this.isTold) return;
     if (!this.registration || this.registration.state === 'closed') this.registration = registration;
     if (this.registration !== registration) return;
     const facts = consumerOf(instance);
     if (JSON.stringify(facts) === JSON.stringify(this.facts)) return;
     this.facts = facts;
-    for (const listener of this.listeners) listener();
+    this.notify('facts');
   }
 
-  /** Calls the listener when the facts have changed. Returns what ends that. */
-  onChange(listener: () => void): () => void {
+  onClosed(registration: object): void {
+    if (this.registered.delete(registration)) this.notify('instances');
+  }
+
+  /** Returns a function that removes the listener. */
+  onChange(listener: (changed: 'facts' | 'instances') => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
+  }
+
+  private notify(changed: 'facts' | 'instances'): void {
+    for (const listener of this.listeners) listener(changed);
   }
 }
 

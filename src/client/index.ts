@@ -2,7 +2,16 @@
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
 export type { MergeRules } from '../base/merge-rules.js';
-export type { ConsumerCounts, Judgement, Release, ReleaseStep, RolloutOptions } from '../proto/plain-release.js';
+export type {
+  ConsumerCounts,
+  Judgement,
+  PreviewedConsumer,
+  Release,
+  ReleasePreview,
+  ReleaseStep,
+  RolloutOptions,
+  StepPreview,
+} from '../proto/plain-release.js';
 export type {
   AuditClient,
   AuditEntry,

@@ -182,6 +182,7 @@ export class Registration {
           log.warn({ namespace, service, id, error: messageOf(error) }, 'not deregistered: its lease will run out');
       }
     }
+    this.connection.consumer.onClosed(this);
     this.onClosed();
     this.tell('closed');
   }
@@ -217,6 +218,7 @@ export class Registration {
     this.endPause?.();
     const { namespace, service, id } = this.data;
     this.connection.ring.log.warn({ namespace, service, id }, 'a newer registration has taken the instance over');
+    this.connection.consumer.onClosed(this);
     this.onClosed();
     this.tell('closed');
     this.call(this.options?.onReplaced);

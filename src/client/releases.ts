@@ -2,8 +2,10 @@
 import { Code, QuorateError } from '../base/errors.js';
 import {
   moveNumbers,
+  plainPreview,
   plainRelease,
   type Release,
+  type ReleasePreview,
   type RolloutOptions,
   rolloutRequest,
 } from '../proto/plain-release.js';
@@ -28,7 +30,7 @@ export type ReleaseMove = (typeof releaseMoves)[number];
 export interface BeginReleaseOptions extends Omit<PublishOptions, 'waitMs'>, RolloutOptions {}
 
 export interface BegunRelease extends Release {
-  /** The first step has chosen so many of so many consumers. */
+  /** The first step reaches so many of so many processes. */
   readonly chosen: number;
   readonly of: number;
   /** Members whose consumers are not counted. */
@@ -59,9 +61,13 @@ export class ReleaseClient {
 
   /** Up to 128 changes of one namespace, which go out together. @throws QuorateError RELEASE_RUNNING, TAKEN_BACK, and as a publish */
   async begin(changes: readonly PublishChange[], options: BeginReleaseOptions = {}): Promise<BegunRelease> {
-    const request = { ...publishRequest(this.connection, changes, options), rollout: checkedRollout(options) };
-    const begun = await this.connection.unary(procedures.begin, request, options);
+    const begun = await this.connection.unary(procedures.begin, this.beginRequest(changes, options), options);
     return { ...begun, ended: (waiting) => this.ended(begun, waiting) };
+  }
+
+  /** A dry run of `begin`: throws as that would, or lists who would get each step. */
+  async preview(changes: readonly PublishChange[], options: BeginReleaseOptions = {}): Promise<ReleasePreview> {
+    return this.connection.unary(procedures.preview, { release: this.beginRequest(changes, options) }, options);
   }
 
   /** @throws QuorateError RELEASE_NOT_FOUND, RELEASE_MOVED */
@@ -100,6 +106,10 @@ export class ReleaseClient {
       await new Promise((resolve) => setTimeout(resolve, pollMs));
     }
   }
+
+  private beginRequest(changes: readonly PublishChange[], options: BeginReleaseOptions) {
+    return { ...publishRequest(this.connection, changes, options), rollout: checkedRollout(options) };
+  }
 }
 
 /** A step whose field is misspelt would be for everybody. @throws TypeError */
@@ -127,6 +137,7 @@ const procedures = {
       silent,
     }),
   },
+  preview: { method: releaseService.preview, convert: plainPreview },
   move: { method: releaseService.move, convert: releaseOf },
   get: { method: releaseService.get, convert: releaseOf },
   list: { method: releaseService.list, convert: (page: ListReleasesResponse) => page },

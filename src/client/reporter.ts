@@ -27,6 +27,8 @@ export class Reporter implements Feedback {
   private heldBack: HeldBack[] = [];
   private calls = 0;
   private errors = 0;
+  /** The part of the calls that was served before the program acted by the last change. */
+  private earlier: { readonly calls: number; readonly errors: number } | undefined;
   private soon: Timer | undefined;
   private counting: Timer | undefined;
 
@@ -65,6 +67,7 @@ export class Reporter implements Feedback {
   onActed(revision: number): void {
     if (this.acted >= this.news) return;
     this.acted = Math.min(revision, this.news);
+    this.earlier = { calls: this.calls, errors: this.errors };
     this.tookMs = Math.floor(performance.now() - this.behindSinceMs);
     this.sendSoon();
   }
@@ -73,7 +76,7 @@ export class Reporter implements Feedback {
     if (this.pace.everyMs === 0 || !this.endpoint) return;
     this.calls = Math.min(this.calls + calls, mostCounted);
     this.errors = Math.min(this.errors + errors, mostCounted);
-    this.counting ??= setLongTimeout(() => this.send(), this.pace.everyMs).unref();
+    this.sendCountsLater();
   }
 
   /** Best effort. Without it, the guard of a release takes the end of the watch for a crash. */
@@ -85,10 +88,14 @@ export class Reporter implements Feedback {
     this.onLost();
   }
 
-  private sendSoon(): void {
+  sendSoon(): void {
     if (this.soon || !this.endpoint) return;
     const { tuning, random } = this.connection.ring;
     this.soon = setLongTimeout(() => this.send(), tuning.acknowledgeMs + random() * this.pace.spreadMs).unref();
+  }
+
+  private sendCountsLater(): void {
+    this.counting ??= setLongTimeout(() => this.send(), this.pace.everyMs).unref();
   }
 
   private send(): void {
@@ -104,16 +111,21 @@ export class Reporter implements Feedback {
         else this.sendSoon();
       },
     );
+    if (this.calls > 0) this.sendCountsLater();
   }
 
   /** Calls are told once at most: a share does not change when some are lost. */
   private takeReport(): ReportRequestIn {
-    const { subscriber, acted, heldBack, calls, errors } = this;
-    this.calls = 0;
-    this.errors = 0;
+    const { subscriber, acted, heldBack } = this;
+    // The member counts them for the previous revision, so calls since a change wait for the next report.
+    const { calls, errors } = this.earlier ?? { calls: this.calls, errors: this.errors };
+    this.earlier = undefined;
+    this.calls -= calls;
+    this.errors -= errors;
     // Nothing has come between the last news and the revision that the watch resumed after.
     const revision = acted >= this.news ? Math.max(acted, this.resumedAfter) : acted;
-    return { subscriber, revision, heldBack, calls, errors, tookMs: Math.min(this.tookMs, mostCounted) };
+    const { instances } = this.connection.consumer;
+    return { subscriber, revision, heldBack, calls, errors, instances, tookMs: Math.min(this.tookMs, mostCounted) };
   }
 
   private stopTimers(): void {

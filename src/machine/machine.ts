@@ -19,6 +19,7 @@ import {
 import { since } from '../base/levels.js';
 import type { ConfigVersion } from '../model/config-keys.js';
 import type { KeyVersion } from '../model/key-version.js';
+import type { Publication } from '../model/publication.js';
 import { denialOf, nameOfUser } from './auth/permission.js';
 import { AuthTable } from './auth/table.js';
 import { type BoundsAt, boundsAt } from './bounds.js';
@@ -29,7 +30,9 @@ import { Compaction } from './compaction.js';
 import { configAt, configHistory, configVersion } from './config/config-view.js';
 import { DocumentVersions } from './config/document-versions.js';
 import { ProposalTable } from './config/proposal-table.js';
+import { checkPublication } from './config/publication.js';
 import { ReleaseTable } from './config/release-table.js';
+import { checkRelease } from './config/releasing.js';
 import { ConfigRules } from './config/rules.js';
 import { SecretView } from './config/secret-view.js';
 import { checkFreshPacket } from './config/staleness.js';
@@ -419,6 +422,11 @@ export class Machine {
   /** Whether a request of this id was applied, so that a repeat of it gets the first answer. */
   remembers(requestId: string, principal = ANONYMOUS): boolean {
     return this.deduplication.find(nameOfUser(this.auth, principal, requestId)) !== undefined;
+  }
+
+  /** Why a release of the publication would be rejected now; undefined: it would begin. */
+  checkRelease(publication: Publication): ErrorResult | undefined {
+    return checkPublication(this.parts, publication) ?? checkRelease(this.parts, publication);
   }
 
   /** Why the command would not be allowed if it were applied now; undefined: it would be. */

@@ -32,16 +32,28 @@ export interface Step {
   /** At most one of the two is not 0; with neither, the step is for its whole audience. */
   readonly count: number;
   readonly percent: number;
-  /** The label whose value gives a consumer its place; empty: its name does. */
+  /** The fact (see `factsOf`) that gives a consumer its place; empty: its name does. */
   readonly by: string;
   /** Good time after which the guard goes on; 0 without a guard. */
   readonly forMs: number;
 }
 
-/** From `revision` on, who is in the audience of the step and has a place up to `limit` is in the release. */
-export interface Admission {
-  readonly step: number;
+/** Changes to the canaries that a release lists by place. Unlike a limit, a list admits no consumer that starts later. */
+export interface Pins {
+  readonly added: readonly number[];
+  /** Canaries that left and were replaced. If one returns, it gets the stable version. */
+  readonly removed: readonly number[];
+}
+
+/** Selects the consumers in a step's audience whose place is pinned or at most `limit`. */
+export interface Selection {
   readonly limit: number;
+  readonly pins?: Pins | undefined;
+}
+
+/** A selection that is in force from `revision` on. */
+export interface Admission extends Selection {
+  readonly step: number;
   readonly revision: number;
 }
 
@@ -67,8 +79,10 @@ export interface Release {
   readonly id: number;
   readonly versions: readonly ReleasedVersion[];
   readonly steps: readonly Step[];
-  /** Only grows: by the next step, or a higher limit for the same one. */
+  /** Append-only: one for each step, and one each time that a step is refilled. */
   readonly admissions: readonly Admission[];
+  /** Set from level `canaryAccuracy` on. Older releases select by limits and labels only, and are analysed without a baseline. */
+  readonly pinned?: true;
   /** Part of every place, so that not always the same consumer is first. */
   readonly salt: string;
   /** Undefined: only people move it. */
@@ -150,24 +164,63 @@ function audienceFilter({ services, zones, versions, expressions }: Audience): (
     conditions.every((fulfilled) => fulfilled(factsOf(candidate)));
 }
 
-function factsOf({ zone, version, instance, labels }: Candidate): Metadata {
+/** The facts that expressions and `by` can refer to. */
+export function factsOf({ zone, version, instance, labels }: Candidate): Metadata {
   return { ...(zone && { zone }), ...(version && { version }), ...(instance && { instance }), ...labels };
 }
 
+export interface Membership {
+  /** The revision since which the consumer is in the release, or was until its end. */
+  readonly enteredAt?: number;
+  /** The revision in which it was replaced, unless it has been selected again. */
+  readonly removedAt?: number;
+}
+
 /**
- * The revision of the first step that chose the consumer, whether or not the release has ended since; undefined: none did. Who says that it holds a release
- * is in it, too: that is for the caller to add.
- * @param placeOf its place under the release's salt, by a label or (empty) by its name; undefined: it has none
+ * Replays the admissions for one consumer.
+ * @param placeOf its place under the release's salt, by a fact or (empty) by its name; undefined if it has none
  */
-export function chosenSince(
+export function membershipOf(
   { steps, admissions }: Release,
   candidate: Candidate,
   placeOf: (by: string) => number | undefined,
-): number | undefined {
-  return admissions.find((admission) => {
-    const step = steps[admission.step];
-    if (step === undefined || !inAudience(step.who, candidate)) return false;
-    const place = placeOf(step.by);
-    return place !== undefined && place <= admission.limit;
-  })?.revision;
+): Membership {
+  let membership: Membership = {};
+  let place: number | undefined;
+  let placedStep: Step | undefined;
+  for (const { step: index, limit, pins, revision } of admissions) {
+    if (membership.enteredAt !== undefined && !pins?.removed.length) continue;
+    const step = steps[index];
+    if (step !== placedStep) place = step && inAudience(step.who, candidate) ? placeOf(step.by) : undefined;
+    placedStep = step;
+    if (place === undefined) continue;
+    if (pins && has(pins.removed, place)) membership = { removedAt: revision };
+    else if (membership.enteredAt === undefined && (place <= limit || (pins && has(pins.added, place))))
+      membership = { enteredAt: revision };
+  }
+  return membership;
+}
+
+const placeSets = new WeakMap<readonly number[], ReadonlySet<number>>();
+
+function has(places: readonly number[], place: number): boolean {
+  const set = placeSets.get(places) ?? new Set(places);
+  placeSets.set(places, set);
+  return set.has(place);
+}
+
+export function hasReplacedCanaries({ admissions }: Release): boolean {
+  return admissions.some(({ pins }) => pins?.removed.length);
+}
+
+/** The places that are pinned by a step, or by earlier steps with the same audience and `by`. */
+export function pinnedPlaces({ steps, admissions }: Pick<Release, 'steps' | 'admissions'>, index: number): Set<number> {
+  const scopes = steps.map(({ who, by }) => JSON.stringify([who, by]));
+  const places = new Set<number>();
+  for (const { step, pins } of admissions) {
+    if (!pins || scopes[step] !== scopes[index]) continue;
+    for (const place of pins.removed) places.delete(place);
+    for (const place of pins.added) places.add(place);
+  }
+  return places;
 }

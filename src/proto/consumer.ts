@@ -1,6 +1,7 @@
 /** Messages of consumers (`proto/quorate/v1/consumer.proto`). */
 import { message } from './codec.js';
 import type * as ConsumerType from './gen/quorate/v1/Consumer.js';
+import type * as ConsumerInstanceType from './gen/quorate/v1/ConsumerInstance.js';
 import type * as ConsumerStateType from './gen/quorate/v1/ConsumerState.js';
 import type * as ConsumersRequestType from './gen/quorate/v1/ConsumersRequest.js';
 import type * as ConsumersResponseType from './gen/quorate/v1/ConsumersResponse.js';
@@ -11,6 +12,7 @@ import type * as ReportResponseType from './gen/quorate/v1/ReportResponse.js';
 import type * as UptakeType from './gen/quorate/v1/Uptake.js';
 
 export type ConsumerIn = ConsumerType.Consumer;
+export type ConsumerInstance = ConsumerInstanceType.ConsumerInstance__Output;
 export type ConsumerState = ConsumerStateType.ConsumerState__Output;
 export type HeldBack = HeldBackType.HeldBack__Output;
 export type ReportPace = ReportPaceType.ReportPace__Output;

@@ -2,6 +2,7 @@
 import { present } from '../base/assert.js';
 import { _quorate_v1_MoveReleaseRequest_Move as Move } from './gen/quorate/v1/MoveReleaseRequest.js';
 import {
+  type PreviewReleaseResponse,
   type Release as ReleaseMessage,
   type RolloutIn,
   type Rollout as RolloutMessage,
@@ -21,7 +22,7 @@ export interface ReleaseStep {
   readonly versions?: readonly string[];
   /** Over labels: `tier=beta`, `tier in (a, b)`, `!tier`. */
   readonly expressions?: readonly string[];
-  /** A label: consumers with the same value are chosen together. */
+  /** A label, `zone`, `version` or `instance`: consumers with the same value are chosen together. */
   readonly by?: string;
   /** Good time before the guard goes on; 5 minutes unless told. */
   readonly forMs?: number;
@@ -46,6 +47,8 @@ export interface Judgement {
   /** Those who have the release. */
   readonly chosen: ConsumerCounts;
   readonly rest: ConsumerCounts;
+  /** Set if there is no control group: `chosen` as they were before the step. */
+  readonly before?: ConsumerCounts;
   /** Good time of the current step so far. */
   readonly goodMs: number;
   readonly atMs: number;
@@ -70,6 +73,48 @@ export interface Release extends Required<RolloutOptions> {
   readonly why: string;
   /** The guard's last one. */
   readonly judgement?: Judgement;
+}
+
+export interface PreviewedConsumer {
+  readonly name: string;
+  readonly processes: number;
+  /** The highest number of instances that it has registered in one service. */
+  readonly instances: number;
+}
+
+export interface StepPreview {
+  readonly step: ReleaseStep;
+  /** After this step, so many of so many processes in its audience have the release. */
+  readonly chosen: number;
+  readonly of: number;
+  /** The consumers that this step adds; at most 1,000, and none unless the caller may read the documents. */
+  readonly consumers: readonly PreviewedConsumer[];
+  /** How many more it adds. */
+  readonly unlisted: number;
+}
+
+export interface ReleasePreview {
+  readonly steps: readonly StepPreview[];
+  /** Consumers that no step can split: names that several processes share, and clients with several instances of one service. */
+  readonly shared: readonly PreviewedConsumer[];
+  /** Members whose consumers are not counted. */
+  readonly silent: readonly string[];
+}
+
+export function plainPreview({ rollout, steps, shared, silent }: PreviewReleaseResponse): ReleasePreview {
+  const plain = ({ name, processes, instances }: PreviewedConsumer) => ({ name, processes, instances });
+  const asked = plainRollout(rollout).steps;
+  return {
+    steps: steps.map(({ chosen, of, consumers, unlisted }, i) => ({
+      step: asked[i] ?? {},
+      chosen,
+      of,
+      consumers: consumers.map(plain),
+      unlisted,
+    })),
+    shared: shared.map(plain),
+    silent,
+  };
 }
 
 export function plainRelease(message: ReleaseMessage | null): Release {
@@ -120,6 +165,7 @@ function plainJudgement({
   why,
   chosen,
   rest,
+  before,
   goodMs,
   atMs,
 }: NonNullable<ReleaseMessage['judgement']>): Judgement {
@@ -128,6 +174,7 @@ function plainJudgement({
     why,
     chosen: plainCounts(chosen),
     rest: plainCounts(rest),
+    ...(before && { before: plainCounts(before) }),
     goodMs,
     atMs,
   };

@@ -8,6 +8,8 @@ import type * as ListReleasesRequestType from './gen/quorate/v1/ListReleasesRequ
 import type * as ListReleasesResponseType from './gen/quorate/v1/ListReleasesResponse.js';
 import type * as MoveReleaseRequestType from './gen/quorate/v1/MoveReleaseRequest.js';
 import type * as MoveReleaseResponseType from './gen/quorate/v1/MoveReleaseResponse.js';
+import type * as PreviewReleaseRequestType from './gen/quorate/v1/PreviewReleaseRequest.js';
+import type * as PreviewReleaseResponseType from './gen/quorate/v1/PreviewReleaseResponse.js';
 import type * as ReleaseType from './gen/quorate/v1/Release.js';
 import type * as RolloutType from './gen/quorate/v1/Rollout.js';
 
@@ -27,6 +29,10 @@ export type MoveReleaseRequest = MoveReleaseRequestType.MoveReleaseRequest__Outp
 export type MoveReleaseRequestIn = MoveReleaseRequestType.MoveReleaseRequest;
 export type MoveReleaseResponse = MoveReleaseResponseType.MoveReleaseResponse__Output;
 export type MoveReleaseResponseIn = MoveReleaseResponseType.MoveReleaseResponse;
+export type PreviewReleaseRequest = PreviewReleaseRequestType.PreviewReleaseRequest__Output;
+export type PreviewReleaseRequestIn = PreviewReleaseRequestType.PreviewReleaseRequest;
+export type PreviewReleaseResponse = PreviewReleaseResponseType.PreviewReleaseResponse__Output;
+export type PreviewReleaseResponseIn = PreviewReleaseResponseType.PreviewReleaseResponse;
 export type Release = ReleaseType.Release__Output;
 export type ReleaseIn = ReleaseType.Release;
 export type Rollout = RolloutType.Rollout__Output;
@@ -40,6 +46,12 @@ export const releaseService = {
     'Begin',
     message<BeginReleaseRequestIn, BeginReleaseRequest>('quorate.v1.BeginReleaseRequest'),
     message<BeginReleaseResponseIn, BeginReleaseResponse>('quorate.v1.BeginReleaseResponse'),
+  ),
+  preview: method(
+    service,
+    'Preview',
+    message<PreviewReleaseRequestIn, PreviewReleaseRequest>('quorate.v1.PreviewReleaseRequest'),
+    message<PreviewReleaseResponseIn, PreviewReleaseResponse>('quorate.v1.PreviewReleaseResponse'),
   ),
   move: method(
     service,

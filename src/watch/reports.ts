@@ -1,5 +1,6 @@
 /** What the program behind a watch of documents has reported. Kept by the member that serves the watch, in memory only. */
 import { limits } from '../base/limits.js';
+import type { ConsumerInstance } from '../model/consumer.js';
 import type { HeldBack, ReportRequest } from '../proto/consumer.js';
 
 export interface CallCounts {
@@ -15,15 +16,21 @@ interface Period extends CallCounts {
 
 /** Reports that come faster than asked for are added up, so that they take no more memory. */
 const shortestPeriodMs = 1_000;
+const maxPeriods = 64;
 
 export class Reports {
   /** The program acts by everything up to here, except for what it holds back. */
   revision = 0;
   heldBack: readonly HeldBack[] = [];
   tookMs = 0;
+  /** The instances that its client has registered. */
+  instances: readonly ConsumerInstance[] = [];
   /** Its watch ends on purpose. */
   leaving = false;
   private periods: Period[] = [];
+
+  /** @param resumedAfter the revision that the program had when its watch moved to this member */
+  constructor(private readonly resumedAfter = 0) {}
 
   add(report: ReportRequest, nowMs: number): void {
     this.leaving ||= report.leaving;
@@ -33,6 +40,7 @@ export class Reports {
     this.revision = report.revision;
     this.heldBack = report.heldBack;
     this.tookMs = report.tookMs;
+    this.instances = report.instances.map(({ service, instance }) => ({ service, instance }));
   }
 
   /** The recent calls that it served while it acted by this revision or a later one. */
@@ -40,11 +48,19 @@ export class Reports {
     return sumOfCounts(this.recent(nowMs).filter(({ from }) => from >= revision));
   }
 
+  /** The recent calls that it served before it acted by this revision. */
+  countsBefore(revision: number, nowMs: number): CallCounts {
+    return sumOfCounts(this.recent(nowMs).filter(({ from }) => from < revision));
+  }
+
   private count({ calls, errors }: CallCounts, nowMs: number): void {
     this.periods = this.recent(nowMs);
     const last = this.periods.at(-1);
-    if (last && nowMs - last.endMs < shortestPeriodMs) Object.assign(last, sumOfCounts([last, { calls, errors }]));
-    else this.periods.push({ calls, errors, from: this.revision, endMs: nowMs });
+    const from = this.revision || this.resumedAfter;
+    const isApart = last?.from !== from && this.periods.length < maxPeriods;
+    if (last && !isApart && nowMs - last.endMs < shortestPeriodMs)
+      Object.assign(last, sumOfCounts([last, { calls, errors }]));
+    else this.periods.push({ calls, errors, from, endMs: nowMs });
   }
 
   private recent(nowMs: number): Period[] {

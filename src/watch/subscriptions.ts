@@ -74,8 +74,9 @@ export class Subscriptions implements Iterable<Subscription> {
     if (!subscription || (subscription.end && !report.leaving)) return false;
     const { subject } = subscription;
     if (subject.kind !== 'documents' || !subject.reports) return false;
+    // Periodic reports of calls change nothing that the console shows.
+    if (report.calls === 0 || report.revision !== subject.reports.revision) this.changes[subject.kind]++;
     subject.reports.add(report, this.now());
-    this.changes[subject.kind]++;
     return true;
   }
 

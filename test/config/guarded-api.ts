@@ -10,10 +10,10 @@ import { censusOf } from '../../src/protocols/quorate/inquiry/census.js';
 import { FakeTerminal } from '../cli/fake-terminal.js';
 import { startApi } from '../server/api-client.js';
 
-export async function guardedApi() {
+export async function guardedApi(level: number = KNOWN_LEVEL) {
   const api = await startApi();
   onTestFinished(() => api.stop());
-  const replica = Object.assign(api.replica, { level: KNOWN_LEVEL, leadsSinceMs: 0 });
+  const replica = Object.assign(api.replica, { level, leadsSinceMs: 0 });
   Object.assign(replica, { members: replica.members.filter(({ id }) => id === replica.memberId) });
   replica.advance(0);
   const endpoint = `127.0.0.1:${api.server.port}`;

@@ -38,6 +38,8 @@ describeInBrowser('released configuration in the console', (visit) => {
     await sees(page, 'shares from 1% to 100%');
     await page.getByLabel('Steps', { exact: true }).fill('1, 100%');
     await page.getByLabel('Only where').fill('zone in (eu, asia)');
+    await sees(page, '1 of 1 process. Adds eu.');
+    await expectAccessible(page);
     await page.getByLabel('Comment').fill(markup);
     await press(page, 'Begin the release');
     await sees(page, markup);

@@ -195,7 +195,7 @@ export class ConfigBinding<Value> {
 
   /**
    * Adds calls that the program has served, and how many of them failed. The guard of a release compares those who have it with the rest. Cheap enough for
-   * each call; nothing is sent unless a guarded release runs.
+   * each call; a consumer sends the sums every 10 s.
    */
   count(served: { readonly calls: number; readonly errors?: number }): void {
     const calls = wholeNumber(served.calls, 'calls');

@@ -6,8 +6,8 @@ import { historyKey, parseHistoryKey } from '../../model/config-keys.js';
 import type { Consumer } from '../../model/consumer.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { isOpen, parseRelease, RELEASE_ROOT, type Release } from '../../model/release.js';
-import { choose, concerns, type Given, type Reading, releasesOf } from './given.js';
-import { enteredAt } from './place.js';
+import { choose, concerns, type Given, type Reading } from './given.js';
+import { enteredAt, membership } from './place.js';
 
 /** Stands among the changes of a revision like a new history record, and so is conflated like one. */
 export interface GivenRecord extends KeyVersion {
@@ -42,18 +42,22 @@ export function withMoves(
   const felt = moves.all.filter(({ release }) => concerns(release, reading) && isFelt(release, consumer, revision));
   if (felt.length === 0) return changes;
   if (revision < machine.compactedRevision) return undefined;
-  const name = felt.map(({ release }) => release.id).join();
+  // One revision may give a release to one consumer and take it from another.
+  const name = felt.map(({ release }) => `${release.id} ${enteredAt(release, consumer) !== undefined}`).join();
   const result = moves.changes.get(name) ?? joined(changes, givenBy(felt, machine, reading, consumer));
   moves.changes.set(name, result);
   return result;
 }
 
-/** False: its facts have changed, and put it into a release that it was never sent. */
+/** False: its facts have changed, and put it into a release that it was never sent, or in the place of a replaced canary. */
 export function canResume(machine: Machine, reading: Reading, after: Revision): boolean {
   const { consumer } = reading;
   if (!consumer || after === 0) return true;
   if (after < machine.compactedRevision) return false;
-  return releasesOf(machine, reading, after).every(({ id }) => consumer.holds.includes(id));
+  return machine.releases
+    .openAt(reading.namespace, after)
+    .filter((release) => concerns(release, reading))
+    .every((release) => (enteredAt(release, consumer) !== undefined) === consumer.holds.includes(release.id));
 }
 
 function movesIn(changes: readonly Change[]): Moves {
@@ -71,8 +75,8 @@ function movesIn(changes: readonly Change[]): Moves {
 /** One that is for all comes as an ordinary publication. */
 function isFelt(release: Release, consumer: Consumer, revision: Revision): boolean {
   if (release.state === 'FOR_ALL') return false;
-  const entered = enteredAt(release, consumer);
-  return isOpen(release) ? entered === revision : entered !== undefined;
+  const { enteredAt: entered, removedAt } = membership(release, consumer);
+  return isOpen(release) ? (entered ?? removedAt) === revision : entered !== undefined;
 }
 
 /** By the key of the document: one release may take the place of another in the same revision. */

@@ -4,7 +4,7 @@ import type { Standing } from '../../machine/config/release-table.js';
 import type { Machine } from '../../machine/machine.js';
 import { type ConfigVersion, configKey } from '../../model/config-keys.js';
 import type { Consumer } from '../../model/consumer.js';
-import { isOpen, type Release } from '../../model/release.js';
+import { hasReplacedCanaries, isOpen, type Release } from '../../model/release.js';
 import { enteredAt } from './place.js';
 
 export interface Given extends ConfigVersion {
@@ -39,10 +39,10 @@ export function givenTo(
 
 /** `since` does not depend on which step chose the consumer, nor on whether it had what was taken back: with other facts it could fall then. */
 export function choose({ release, released, base, takenBackAt }: Standing, consumer: Consumer): Given {
-  if (isOpen(release) && enteredAt(release, consumer) !== undefined)
-    return { ...released, since: release.admissions.at(-1)?.revision };
+  const admittedAt = release.admissions.at(-1)?.revision ?? 0;
+  if (isOpen(release) && enteredAt(release, consumer) !== undefined) return { ...released, since: admittedAt };
   const forAll = base ?? neverPublished(released);
-  return { ...forAll, since: Math.max(forAll.revision, takenBackAt) };
+  return { ...forAll, since: Math.max(forAll.revision, takenBackAt, hasReplacedCanaries(release) ? admittedAt : 0) };
 }
 
 /** What takes a new document away again. */

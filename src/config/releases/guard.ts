@@ -1,6 +1,5 @@
 /** The leader's part in running releases: it counts their consumers and proposes the numbers. What follows from them is the machine's to decide. */
 
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Boundary } from '../../base/faults.js';
 import { MEMBER } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -8,12 +7,20 @@ import { JUDGED_GAP_MS } from '../../machine/bounds.js';
 import type { ReleaseJudgeCommand } from '../../machine/commands/release-judge.js';
 import type { Outcome } from '../../machine/types.js';
 import type { Evidence } from '../../model/judgement.js';
-import { currentLimit, currentStep, NO_PLACE, type Release } from '../../model/release.js';
+import {
+  currentLimit,
+  currentStep,
+  NO_PLACE,
+  pinnedPlaces,
+  type Release,
+  type Selection,
+} from '../../model/release.js';
+import { needsRefill, select } from '../../model/rollout.js';
 import { CommandQueue } from '../../replica/command-queue.js';
 import type { Replica } from '../../replica/types.js';
-import type { Census } from './census.js';
-import { Tally } from './evidence.js';
-import { limitOfStep } from './plan.js';
+import type { Census, Followers } from './census.js';
+import { forEachFollower, groupsOf, Tally } from './evidence.js';
+import { isComplete, selectStep } from './plan.js';
 
 export interface ReleaseGuardOptions {
   readonly replica: Pick<Replica, 'machine' | 'submit' | 'leadsSinceMs' | 'faults'>;
@@ -28,13 +35,14 @@ export interface ReleaseGuardOptions {
 
 /** Each asks all members. */
 const releasesAtOnce = 16;
-const consumersPerTurn = 256;
 
 export class ReleaseGuard {
   /** A bad release may be what overloads the cluster. */
   private readonly queue = new CommandQueue(true);
   private readonly times: NonNullable<ReleaseGuardOptions['times']>;
   private readonly boundary: Boundary;
+  /** The pinned places that were absent in the last round, by the release as it was then. */
+  private readonly absent = new WeakMap<Release, ReadonlySet<number>>();
   private dueAt = 0;
 
   constructor(private readonly options: ReleaseGuardOptions) {
@@ -66,28 +74,21 @@ export class ReleaseGuard {
 
   private async look(release: Release): Promise<void> {
     const { replica, census } = this.options;
-    const { namespace, id, movedAt, guard } = release;
+    const { namespace, id, movedAt, guard, pinned } = release;
+    const step = currentStep(release);
     const last = replica.machine.releases.judgementOf(release);
-    const evidence = await this.gather(release);
-    const limit = await this.higherLimit(release, evidence);
-    const command = { kind: 'releaseJudge', namespace, id, movedAt, round: last?.round ?? 0, limit } as const;
+    const found = await census.followers(namespace, id, pinned && step);
+    const tally = new Tally(release, this.doubt(found.silent));
+    await forEachFollower(found.followers, (follower) => tally.add(replica.machine, follower));
+    const { evidence } = tally;
+    const more = await (pinned ? this.refill(release, found, evidence) : this.higherLimit(release, evidence));
+    const refill = more && { ...more, hasCanaries: pinned && evidence.chosen.consumers > 0 };
+    const command = { kind: 'releaseJudge', namespace, id, movedAt, round: last?.round ?? 0, ...refill } as const;
     if (guard) {
-      const step = currentStep(release);
       const mayEnd = (last?.goodMs ?? 0) + JUDGED_GAP_MS >= (release.steps[step]?.forMs ?? 0);
-      const nextLimit = mayEnd ? await limitOfStep(census, release, step + 1) : undefined;
-      await this.propose({ ...command, evidence, nextLimit });
-    } else if (limit !== undefined) await this.propose(command);
-  }
-
-  private async gather(release: Release): Promise<Evidence> {
-    const { replica, census } = this.options;
-    const { followers, silent } = await census.followers(release.namespace, release.id);
-    const tally = new Tally(release, this.doubt(silent));
-    for (const [position, follower] of followers.entries()) {
-      if ((position + 1) % consumersPerTurn === 0) await nextTurn();
-      tally.add(replica.machine, follower);
-    }
-    return tally.evidence;
+      const next = mayEnd ? await selectStep(replica, census, release, step + 1) : undefined;
+      await this.propose({ ...command, evidence, nextLimit: next?.limit, nextPins: next?.pins });
+    } else if (refill) await this.propose(command);
   }
 
   /** After an election consumers move, and health checks change hands. */
@@ -100,12 +101,32 @@ export class ReleaseGuard {
     return ageMs < this.times.youngLeaderMs ? 'the leader is new' : '';
   }
 
-  /** For a step that found nobody, or all of whose consumers have been replaced. */
-  private async higherLimit(release: Release, { chosen, doubt }: Evidence): Promise<number | undefined> {
+  /** Brings a step back to its size after canaries have left, or consumers have been added. */
+  private async refill(release: Release, found: Followers, evidence: Evidence): Promise<Selection | undefined> {
+    const index = currentStep(release);
+    const step = release.steps[index];
+    const pinned = pinnedPlaces(release, index);
+    const wasAbsent = this.absent.get(release);
+    this.absent.delete(release);
+    // While consumers move between members, too few canaries may be seen.
+    const isEmpty = pinned.size === 0 && currentLimit(release) === NO_PLACE;
+    if (!step || (!isEmpty && this.doubt(found.silent) !== '')) return undefined;
+    if (evidence.chosen.consumers > 0 && isFull(release)) return undefined;
+    const groups = await groupsOf(this.options.replica.machine, release, found.followers);
+    if (!needsRefill(step, groups)) return undefined;
+    const selection = select(step, groups, pinned, isComplete(found));
+    const removed = selection.pins?.removed ?? [];
+    this.absent.set(release, new Set(removed));
+    // A canary gets one round to restart under its name.
+    return removed.length === 0 || removed.some((place) => wasAbsent?.has(place)) ? selection : undefined;
+  }
+
+  /** For a release that is not `pinned`, if its step found nobody or all of its consumers have been replaced. */
+  private async higherLimit(release: Release, { chosen, doubt }: Evidence): Promise<Selection | undefined> {
     const before = currentLimit(release);
     if (before !== NO_PLACE && (chosen.consumers > 0 || doubt !== '')) return undefined;
-    const limit = await limitOfStep(this.options.census, release, currentStep(release));
-    return limit > before ? limit : undefined;
+    const selection = await selectStep(this.options.replica, this.options.census, release, currentStep(release));
+    return selection.limit > before ? selection : undefined;
   }
 
   /** However that ends, the next round counts anew. */
@@ -120,4 +141,10 @@ export class ReleaseGuard {
     const release = replica.machine.releases.get(command.namespace, command.id);
     if (release?.movedAt === outcome.revision && release.movedAt > command.movedAt) this.options.onMoved?.(release);
   }
+}
+
+/** Every refill grows the record, which is rewritten with each move. */
+function isFull({ admissions }: Release): boolean {
+  const places = admissions.reduce((sum, { pins }) => sum + (pins ? pins.added.length + pins.removed.length : 0), 0);
+  return admissions.length >= limits.releaseAdmissions || places >= limits.releasePins;
 }

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import type { DocumentChange } from '../../api/documents.js';
 import { api } from '../data/api.js';
+import { ReleasePreview } from '../releases/preview.js';
 import { useSettings } from '../rules/use-rules.js';
 import { count } from '../text/words.js';
 import { Button } from '../ui/button.js';
@@ -53,6 +54,10 @@ export function useDelivery(name: DocumentName, chosen: Plan | undefined, onChan
       else await api('DELETE /documents/{namespace}/{key...}', { ...common, key, ifVersion, replace });
       return documentHref(name, { view: 'history' });
     });
+  const problem = Object.values(planProblems(plan)).find(Boolean);
+  // The consumers do not depend on the content, so the preview does not send it.
+  const preview = rollout &&
+    !problem && { namespace, changes: [{ key, delete: true as const }], ...rollout, skipChecks: true };
   const fields = (
     <>
       {chosen ? (
@@ -62,10 +67,11 @@ export function useDelivery(name: DocumentName, chosen: Plan | undefined, onChan
           <Button onClick={() => onChange(atOnce)}>Choose to whom and when</Button>
         </p>
       )}
+      {preview && <ReleasePreview request={preview} />}
       {boxes}
     </>
   );
-  return { fields, send, problem: Object.values(planProblems(plan)).find(Boolean), words: wordsOf(plan, approvals) };
+  return { fields, send, problem, words: wordsOf(plan, approvals) };
 }
 
 export function publishingWords(version: number, outlook: string): NonNullable<Delivery['words']> {

@@ -42,7 +42,7 @@ export function PlanFields({ name, plan, approvals, onChange }: Props) {
             {plan.guarded && <TextField label="Time of each step" {...text('stepTime')} problem={problems.stepTime} />}
             <TextField label="Only of the services" {...text('services')} hint="Such as prod/web" />
             <TextField label="Only where" {...text('where')} hint="Such as zone=eu-1, tier=beta" />
-            <TextField label="Together by the label" {...text('by')} hint="Such as host" />
+            <TextField label="Together by the label" {...text('by')} hint="Such as host or zone" />
           </div>
         </>
       )}

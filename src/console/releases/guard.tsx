@@ -37,7 +37,7 @@ export function Guard({ of: { judgement, state, steps, step } }: { of: Release }
         <p class="lead">It has not judged yet.</p>
       </Section>
     ) : null;
-  const { verdict, why, chosen, rest, goodMs, atMs } = judgement;
+  const { verdict, why, chosen, rest, before, goodMs, atMs } = judgement;
   const leftMs = (steps[step - 1]?.forMs ?? 0) - goodMs;
   const outlook = {
     GOOD: `If it stays so, the next step comes ${ahead(leftMs)}.`,
@@ -54,7 +54,7 @@ export function Guard({ of: { judgement, state, steps, step } }: { of: Release }
         columns={columns}
         rows={[
           { ...chosen, who: 'With it' },
-          { ...rest, who: 'The rest' },
+          before ? { ...before, who: 'Before the step' } : { ...rest, who: 'The rest' },
         ]}
         keyOf={({ who }) => who}
       />

@@ -2,10 +2,10 @@
 import { MEMBER, NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../model/grant.js';
-import { type Evidence, isRefused, type Judgement, judgementKey, weigh } from '../../model/judgement.js';
-import { currentStep, type Guard, type Release } from '../../model/release.js';
+import { type Evidence, isRefused, type Judgement, judgementKey, keepBaseline, weigh } from '../../model/judgement.js';
+import { currentStep, type Guard, type Pins, type Release } from '../../model/release.js';
 import { BAD_JUDGEMENTS, JUDGED_GAP_MS, UNSURE_MS } from '../bounds.js';
-import { goOn, hold, type Mover, raiseLimit, takeBack } from '../config/release-moves.js';
+import { goOn, hold, isRefill, type Mover, refill, takeBack } from '../config/release-moves.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { asJson, type CommandType } from './command-type.js';
@@ -20,10 +20,14 @@ export interface ReleaseJudgeCommand {
   readonly round: number;
   /** Undefined: the release has no guard. */
   readonly evidence?: Evidence | undefined;
-  /** A higher limit for the current step, which has nobody. */
+  /** A selection that refills the current step. */
   readonly limit?: number | undefined;
+  readonly pins?: Pins | undefined;
   /** That of the next step; undefined: not gathered, as it is not due. */
   readonly nextLimit?: number | undefined;
+  readonly nextPins?: Pins | undefined;
+  /** The step still has canaries, so a refill does not restart its time. */
+  readonly hasCanaries?: boolean | undefined;
 }
 
 export const releaseJudge: CommandType<'releaseJudge', ReleaseJudgeCommand> = {
@@ -35,7 +39,9 @@ export const releaseJudge: CommandType<'releaseJudge', ReleaseJudgeCommand> = {
     if (!release || !isCurrent(parts, release, command))
       return failure('RELEASE_MOVED', `release ${command.id} has moved since its consumers were counted`);
     const hasMoved = judge(parts, release, command);
-    if (!hasMoved && command.limit !== undefined) raiseLimit(parts, release, command.limit, byGuard('nobody had it'));
+    const { limit, pins, hasCanaries } = command;
+    if (!hasMoved && limit !== undefined)
+      refill(parts, release, { limit, pins }, byGuard(hasCanaries ? 'the step had too few canaries' : 'nobody had it'));
     parts.keys.commit();
     return { kind: 'configPublish', versions: [] };
   },
@@ -50,18 +56,23 @@ function isCurrent({ releases }: Parts, release: Release, { movedAt, round }: Re
 }
 
 /** @returns whether the release has moved */
-function judge(parts: Parts, release: Release, { evidence, nextLimit }: ReleaseJudgeCommand): boolean {
+function judge(parts: Parts, release: Release, command: ReleaseJudgeCommand): boolean {
+  const { evidence, limit, pins, nextLimit, nextPins, hasCanaries } = command;
   const { guard, steps } = release;
   if (!guard || !evidence) return false;
   const judgement = nextJudgement(parts, release, evidence, guard);
-  parts.keys.put(judgementKey(release), Buffer.from(JSON.stringify(judgement)), NO_LEASE);
   const { verdict, why, badInRow, goodMs, unsureMs } = judgement;
   const isOver = verdict === 'GOOD' && goodMs >= Math.max(steps[currentStep(release)]?.forMs ?? 0, evidence.leastMs);
-  if (badInRow >= BAD_JUDGEMENTS || isRefused(evidence, guard)) takeBack(parts, release, byGuard(why));
-  else if (unsureMs >= UNSURE_MS) hold(parts, release, byGuard(`the guard cannot tell: ${why}`));
-  else if (isOver && nextLimit !== undefined) goOn(parts, release, nextLimit, byGuard(why));
-  else return false;
-  return true;
+  let move: (() => void) | undefined;
+  if (badInRow >= BAD_JUDGEMENTS || isRefused(evidence, guard)) move = () => takeBack(parts, release, byGuard(why));
+  else if (unsureMs >= UNSURE_MS) move = () => hold(parts, release, byGuard(`the guard cannot tell: ${why}`));
+  else if (isOver && nextLimit !== undefined)
+    move = () => goOn(parts, release, { limit: nextLimit, pins: nextPins }, byGuard(why));
+  const keepsTime = !move && release.pinned && hasCanaries && limit !== undefined && isRefill(release, { limit, pins });
+  const record = keepsTime ? { ...judgement, movedAt: parts.keys.revision + 1 } : judgement;
+  parts.keys.put(judgementKey(release), Buffer.from(JSON.stringify(record)), NO_LEASE);
+  move?.();
+  return move !== undefined;
 }
 
 function nextJudgement(
@@ -72,7 +83,9 @@ function nextJudgement(
 ): Judgement {
   const last = releases.judgementOf(release);
   const timed = last?.movedAt === release.movedAt ? last : undefined;
-  const { verdict, why } = weigh(evidence, guard);
+  const baseline =
+    release.pinned && evidence.baseline && keepBaseline(last?.baseline, evidence.baseline, currentStep(release));
+  const { verdict, why } = weigh({ ...evidence, baseline }, guard);
   const passedMs = timed?.verdict === verdict ? Math.min(clock - timed.clock, JUDGED_GAP_MS) : 0;
   return {
     round: (last?.round ?? 0) + 1,
@@ -86,6 +99,7 @@ function nextJudgement(
     unsureMs: verdict === 'UNSURE' ? (timed?.unsureMs ?? 0) + passedMs : 0,
     clock,
     atMs: wallMs,
+    baseline,
   };
 }
 

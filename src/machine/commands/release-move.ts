@@ -1,5 +1,5 @@
 import { type Need, need } from '../../model/grant.js';
-import { currentStep, isOpen, type Release } from '../../model/release.js';
+import { currentStep, isOpen, type Pins, type Release } from '../../model/release.js';
 import type { Rights } from '../../model/rights.js';
 import { finish, goOn, hold, takeBack } from '../config/release-moves.js';
 import { failure } from '../failure.js';
@@ -16,19 +16,20 @@ export interface ReleaseMoveCommand {
   readonly ifStep: number;
   /** Of the next step. */
   readonly limit: number;
+  readonly pins?: Pins | undefined;
   readonly author: string;
   readonly comment: string;
 }
 
 export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
   ...asJson,
-  apply(parts, { namespace, id, move, ifStep, limit, author, comment }) {
+  apply(parts, { namespace, id, move, ifStep, limit, pins, author, comment }) {
     const release = parts.releases.get(namespace, id);
     if (!release) return releaseNotFound(namespace, id);
     const refused = checkMove(release, ifStep);
     if (refused) return refused;
     const mover = { movedBy: author, byGuard: false, why: comment };
-    if (move === 'NEXT') goOn(parts, release, limit, mover);
+    if (move === 'NEXT') goOn(parts, release, { limit, pins }, mover);
     else if (move === 'FINISH') finish(parts, release, mover);
     else if (move === 'BACK') takeBack(parts, release, mover);
     else hold(parts, release, mover);

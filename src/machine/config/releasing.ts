@@ -50,12 +50,14 @@ export function beginRelease(parts: Parts, publication: Publication, label: Labe
   takeBackReplaced(parts, publication, label);
   const id = parts.keys.revision + 1;
   const versions = publication.changes.map((change) => addReleased(parts, change, label, id));
+  const pinned = parts.level >= since.canaryAccuracy;
   parts.releases.write({
     namespace: present(publication.changes[0], 'a release has a change').namespace,
     id,
     versions,
     steps: plan.steps,
-    admissions: [{ step: 0, limit: plan.limit, revision: id }],
+    admissions: [{ step: 0, limit: plan.limit, revision: id, pins: pinned ? plan.pins : undefined }],
+    ...(pinned && { pinned }),
     salt: plan.salt,
     guard: plan.guard,
     author: label.author,

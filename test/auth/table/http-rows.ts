@@ -49,6 +49,10 @@ export const httpRows: readonly Row[] = [
   row('GET /releases', reads, {}, lists),
   row('GET /releases/{namespace}', reads, document),
   row('POST /releases/{namespace}', writes, { namespace: 'prod', changes: [{ key: document.key, delete: true }] }),
+  row('POST /releases/{namespace}/preview', writes, {
+    namespace: 'prod',
+    changes: [{ key: document.key, delete: true }],
+  }),
   row('GET /releases/{namespace}/{id}', reads, { namespace: 'prod', id: '1' }, noRelease),
   row('POST /releases/{namespace}/{id}/move', writes, { namespace: 'prod', id: '1', move: 'BACK' }, noRelease),
   row('GET /proposals', reads, { namespace: 'prod' }, { lists: true }),

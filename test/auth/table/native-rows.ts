@@ -71,6 +71,7 @@ export const nativeRows: readonly Row[] = [
   grpc(configService.delete, writes, document),
   grpc(configService.rollback, writes, { ...document, toVersion: 1 }),
   grpc(releaseService.begin, writes, { changes: [{ ...document, delete: true }] }),
+  grpc(releaseService.preview, writes, { release: { changes: [{ ...document, delete: true }] } }),
   grpc(releaseService.list, reads, document),
   grpc(releaseService.get, reads, { namespace: 'prod', id: 1 }, noRelease),
   grpc(releaseService.move, writes, { namespace: 'prod', id: 1, move: 3 }, noRelease),

@@ -133,6 +133,10 @@ export const nativeOperations: readonly Operation[] = [
   ...[1, 2, 3].map((move) =>
     rpc('ReleaseService/Move', { namespace, id: '$release', move, ifStep: 1 }, { needs: [begin] }),
   ),
+  rpc('ReleaseService/Preview', {
+    release: { changes: [change], rollout: { steps: [{ who: audience, count: 1, by: 'zone' }] } },
+    skipChecks: false,
+  }),
   rpc('ReleaseService/List', { namespace }),
   propose,
   rpc(

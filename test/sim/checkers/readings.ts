@@ -1,6 +1,6 @@
 /**
  * What a reader of documents holds after each message is exactly what is meant for it at that revision: no release in part, none that it is not in, and none
- * lost while it runs. `since` never falls. The rules are written down a second time here, over the bare records.
+ * lost while it runs, unless the reader was replaced. `since` never falls. The rules are written down a second time here, over the bare records.
  */
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -31,8 +31,8 @@ export class Readings {
   revision: Revision | undefined;
   private readonly held = new Map<string, string>();
   private readonly since = new Map<string, number>();
-  /** The releases that it has been in. */
-  private readonly entered = new Set<number>();
+  /** The releases that it was in at the last message. */
+  private entered = new Set<number>();
 
   constructor(
     private readonly world: World,
@@ -55,7 +55,7 @@ export class Readings {
       else this.held.set(key, value.toString());
     }
     if (!this.isRightAt(facts, revision)) wrong(`holds ${[...this.held]}, not ${[...this.meant(facts, revision)]}`);
-    for (const { id } of this.releasesOf(facts, revision)) this.entered.add(id);
+    this.entered = new Set(this.releasesOf(facts, revision).map(({ id }) => id));
     this.revision = revision;
   }
 
@@ -80,11 +80,19 @@ export class Readings {
 
   private releasesOf(facts: Facts | undefined, revision: Revision): Release[] {
     if (!facts) return [];
-    return openReleases(this.history, revision).filter((each) => this.entered.has(each.id) || chooses(each, facts));
+    return openReleases(this.history, revision).filter((each) => chooses(each, facts) ?? this.entered.has(each.id));
   }
 }
 
-function chooses({ salt, steps, admissions }: Release, { name, zone }: Facts): boolean {
-  const place = createHash('sha256').update(salt).update(Buffer.of(0)).update(name).digest().readUIntBE(0, 6);
-  return admissions.some(({ step, limit }) => place <= limit && steps[step]?.who.zones.includes(zone));
+export function placeOf(salt: string, name: string): number {
+  return createHash('sha256').update(salt).update(Buffer.of(0)).update(name).digest().readUIntBE(0, 6);
+}
+
+/** The last admission that concerns the reader decides. Undefined: none does. */
+function chooses({ salt, steps, admissions }: Release, { name, zone }: Facts): boolean | undefined {
+  const place = placeOf(salt, name);
+  const last = admissions
+    .filter(({ step }) => steps[step]?.who.zones.includes(zone))
+    .findLast(({ limit, pins }) => place <= limit || pins?.added.includes(place) || pins?.removed.includes(place));
+  return last && !last.pins?.removed.includes(place);
 }

@@ -8,7 +8,7 @@ export const readerBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/config/releases/place.ts',
-        find: '  if (consumer.holds.includes(release.id)) return release.id;\n',
+        find: '  if (!isSettled && consumer.holds.includes(release.id)) return { enteredAt: release.id };\n',
         replace: '',
       },
     ],
@@ -22,8 +22,8 @@ export const readerBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/config/releases/given.ts',
-        find: 'Math.max(forAll.revision, takenBackAt)',
-        replace: 'forAll.revision',
+        find: 'Math.max(forAll.revision, takenBackAt,',
+        replace: 'Math.max(forAll.revision,',
       },
     ],
     seeds: 40,

@@ -53,7 +53,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
     name: 'outage-blames-release',
     plants: 'A release is taken back although the others fail, too.',
     why: 'docs/configuration.md: the guard is unsure when a fifth of the rest fails.',
-    edits: [{ file: 'src/model/judgement.ts', find: '5 * rest.failing >= rest.consumers', replace: 'false' }],
+    edits: [{ file: 'src/model/judgement.ts', find: '5 * failing >= consumers', replace: 'false' }],
     seeds: 100,
     expect: ['judgements'],
   },

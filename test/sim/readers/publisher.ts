@@ -2,8 +2,8 @@
 import { since } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/machine/commands/all.js';
 import type { ConfigChange } from '../../../src/model/publication.js';
-import { LAST_PLACE, type Step } from '../../../src/model/release.js';
-import { keys, namespace, openReleases, zones } from '../checkers/readings.js';
+import { LAST_PLACE, type Pins, type Step } from '../../../src/model/release.js';
+import { keys, namespace, openReleases, placeOf, zones } from '../checkers/readings.js';
 import type { History } from '../history.js';
 import type { Surroundings } from '../traffic.js';
 import { Dice } from '../users/dice.js';
@@ -39,7 +39,16 @@ export class Publisher {
     const release = dice.any(openReleases(history, history.revision));
     if (release && dice.chance(0.6)) {
       const move = dice.pick(['NEXT', 'NEXT', 'NEXT', 'BACK', 'BACK', 'FINISH', 'HOLD'] as const);
-      return { kind: 'releaseMove', namespace, id: release.id, move, ifStep: 0, limit, ...label };
+      return {
+        kind: 'releaseMove',
+        namespace,
+        id: release.id,
+        move,
+        ifStep: 0,
+        limit,
+        pins: this.pins(release.salt),
+        ...label,
+      };
     }
     const publication = {
       changes: this.changes(tag),
@@ -50,7 +59,17 @@ export class Publisher {
     };
     if (dice.chance(0.25)) return { kind: 'configPublish', ...publication, author: tag };
     const steps = [this.step(), this.step(), this.step()];
-    return { kind: 'releaseBegin', ...publication, plan: { steps, guard: undefined, salt: tag, limit } };
+    return {
+      kind: 'releaseBegin',
+      ...publication,
+      plan: { steps, guard: undefined, salt: tag, limit, pins: this.pins(tag) },
+    };
+  }
+
+  /** Adds and removes some of the names that readers draw. */
+  private pins(salt: string): Pins {
+    const some = () => Array.from({ length: 20 }, () => placeOf(salt, `pod-${Math.floor(this.dice.random() * 100)}`));
+    return { added: some(), removed: some() };
   }
 
   private changes(tag: string): ConfigChange[] {

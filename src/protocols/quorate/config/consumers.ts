@@ -5,6 +5,7 @@ import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import { joinedUptake, lastMove, type UptakeQuery } from '../../../config/uptake.js';
 import type { DocumentName } from '../../../model/config-keys.js';
+import { checkInstances } from '../../../model/consumer.js';
 import { allNames, type Need, need } from '../../../model/grant.js';
 import {
   checkAtMost,
@@ -38,10 +39,11 @@ export function onReport(request: ReportRequest, call: UnaryCall<ReportResponseI
   call.reply({ header: headerOf(call.replica, call.revision), known });
 }
 
-function checkReport({ subscriber, revision, heldBack, calls, errors }: ReportRequest): void {
+function checkReport({ subscriber, revision, heldBack, calls, errors, instances }: ReportRequest): void {
   checkSubscriber(subscriber);
   checkNotNegative(revision, 'revision');
   checkLimit(errors, 'errors', 0, calls);
+  checkInstances(instances);
   checkAtMost('held_back', heldBack.length, 'entries', limits.heldBackDocuments);
   for (const { key, version, reason } of heldBack) {
     const field = 'held_back.reason';

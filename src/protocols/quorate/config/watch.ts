@@ -4,7 +4,7 @@ import type { Key, Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { canResume, type GivenRecord, withMoves } from '../../../config/releases/changes.js';
-import { concerns, type Given, givenTo, type Reading, withReleased } from '../../../config/releases/given.js';
+import { type Given, givenTo, type Reading, withReleased } from '../../../config/releases/given.js';
 import { followGrants } from '../../../config/reveal.js';
 import { KeyPages, type Span } from '../../../instances/key-pages.js';
 import type { Machine } from '../../../machine/machine.js';
@@ -50,7 +50,7 @@ export function watchConfig(request: WatchConfigRequest, call: StreamingCall): R
   const after = afterRevision === undefined ? undefined : checkRevision(afterRevision, 'after_revision');
   if (request.reports) checkSubscriber(subscriber);
   call.require(...selection.needs);
-  const reports = request.reports ? new Reports() : undefined;
+  const reports = request.reports ? new Reports(after) : undefined;
   const subject: Documents = { kind: 'documents', namespace, selects: selection.selects, consumer, reports };
   return subscribe(call, subscriber, subject, new WatchStream(call, new ConfigView(call, subject, selection)), after);
 }
@@ -68,7 +68,7 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
     private readonly subject: Documents,
     { name, documents, history }: ConfigSelection,
   ) {
-    this.selection = subject.reports ? `${name} with pace` : name;
+    this.selection = subject.reports ? `${name} with pace${subject.consumer ? ' of a consumer' : ''}` : name;
     this.seesMore = followGrants(call, subject.namespace);
     this.spans = documents;
     this.ranges = subject.consumer ? [...history, prefixRange(releasePrefix(subject.namespace))] : history;
@@ -145,10 +145,10 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
   private pace(): ReportPace | undefined {
     const { call, subject } = this;
     if (!subject.reports) return undefined;
-    const releases = subject.consumer ? call.machine.releases.open(subject.namespace) : [];
     return {
       spreadMs: Math.floor(call.replica.subscribers.all.size * limits.reportSpreadMs),
-      everyMs: releases.some((release) => release.guard && concerns(release, subject)) ? limits.reportEveryMs : 0,
+      // Also between releases: these calls are the baseline of a step that has no control group.
+      everyMs: subject.consumer ? limits.reportEveryMs : 0,
     };
   }
 }

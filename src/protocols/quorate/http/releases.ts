@@ -1,9 +1,11 @@
 import type { OpenRelease } from '../../../api/releases.js';
+import type { Input } from '../../../api/routes.js';
 import { namesBelow, need } from '../../../model/grant.js';
 import { currentStep, type Release } from '../../../model/release.js';
-import { moveNumbers, plainRelease, rolloutRequest } from '../../../proto/plain-release.js';
+import { moveNumbers, plainPreview, plainRelease, rolloutRequest } from '../../../proto/plain-release.js';
 import { releaseService } from '../../../proto/release.js';
 import type { Access } from '../../../server/access.js';
+import { onPreviewRelease } from '../config/releases/preview.js';
 import { onGetRelease, onListReleases, readable } from '../config/releases/reads.js';
 import { onBeginRelease, onMoveRelease } from '../config/releases/releases.js';
 import { changesFrom } from './documents.js';
@@ -36,13 +38,14 @@ export const releaseRoutes = {
   'POST /releases/{namespace}': native(
     releaseService.begin,
     onBeginRelease,
-    (input, call) => ({
-      ...input,
-      changes: changesFrom(input),
-      rollout: rolloutRequest(input),
-      author: authorOf(input, call),
-    }),
+    beginRequest,
     ({ release, chosen, of, silent }) => ({ release: plainRelease(release), chosen, of, silent }),
+  ),
+  'POST /releases/{namespace}/preview': native(
+    releaseService.preview,
+    onPreviewRelease,
+    (input, call) => ({ release: beginRequest(input, call), skipChecks: input.skipChecks }),
+    plainPreview,
   ),
   'GET /releases/{namespace}/{id}': native(
     releaseService.get,
@@ -57,6 +60,10 @@ export const releaseRoutes = {
     ({ release }) => plainRelease(release),
   ),
 } satisfies Partial<RouteHandlers>;
+
+function beginRequest(input: Input<'POST /releases/{namespace}'>, call: Access) {
+  return { ...input, changes: changesFrom(input), rollout: rolloutRequest(input), author: authorOf(input, call) };
+}
 
 /** Undefined: the caller may read none of its documents. */
 function summaryOf(call: Access, release: Release): OpenRelease | undefined {

@@ -1,5 +1,5 @@
 import { decodeJson } from '../../../base/bytes.js';
-import { ownPlaces, ownWatches } from '../../../config/releases/census.js';
+import { ownCandidates, ownPlaces, ownWatches } from '../../../config/releases/census.js';
 import { ownUptake } from '../../../config/uptake.js';
 import type { HealthChecks } from '../../../health/health-checks.js';
 import type { Calls } from '../../../server/calls.js';
@@ -23,9 +23,10 @@ export function answerInquiries(
     subscriberCounts: () => ownSubscriberCounts(replica),
     uptake: (query) => ownUptake(replica, query),
     places: (query) => ownPlaces(replica.subscribers.all, query),
-    releaseWatches: ({ namespace, id }) => {
+    candidates: (query) => ownCandidates(replica.subscribers.all, query),
+    releaseWatches: ({ namespace, id, step }) => {
       const release = replica.machine.releases.get(namespace, id);
-      return release ? ownWatches(replica.subscribers.all, release) : null;
+      return release ? ownWatches(replica.subscribers.all, release, step) : null;
     },
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],
     wallClock: () => Date.now(),

@@ -1,12 +1,20 @@
 import { limits } from '../../../base/limits.js';
-import { type Census, followersOf } from '../../../config/releases/census.js';
+import { type Followers, followersOf, type PlanningCensus } from '../../../config/releases/census.js';
 import type { Replica } from '../../../replica/types.js';
-import { Inquirer } from './inquirer.js';
+import { type Heard, Inquirer } from './inquirer.js';
 import { mayHaveClients } from './silence.js';
 
 /** Asks all members about their consumers. */
-export function censusOf(replica: Pick<Replica, 'members' | 'inquiries'>): Census {
+export function censusOf(replica: Pick<Replica, 'members' | 'inquiries'>): PlanningCensus {
   const isTooLong = (list: readonly unknown[]) => list.length > limits.censusConsumers;
+  const joined = ({ answers, silent }: Heard<'candidates' | 'releaseWatches'>): Followers => {
+    const parts = [...answers.values()];
+    return {
+      followers: followersOf(parts.flat()),
+      tooMany: parts.some(isTooLong),
+      silent: mayHaveClients(replica, silent),
+    };
+  };
   return {
     async places(query) {
       const { answers, silent } = await new Inquirer(replica, 'places').askEach(() => query);
@@ -19,14 +27,8 @@ export function censusOf(replica: Pick<Replica, 'members' | 'inquiries'>): Censu
         silent: mayHaveClients(replica, silent),
       };
     },
-    async followers(namespace, id) {
-      const { answers, silent } = await new Inquirer(replica, 'releaseWatches').askEach(() => ({ namespace, id }));
-      const parts = [...answers.values()];
-      return {
-        followers: followersOf(parts.flat()),
-        tooMany: parts.some(isTooLong),
-        silent: mayHaveClients(replica, silent),
-      };
-    },
+    candidates: async (query) => joined(await new Inquirer(replica, 'candidates').askEach(() => query)),
+    followers: async (namespace, id, step) =>
+      joined(await new Inquirer(replica, 'releaseWatches').askEach(() => ({ namespace, id, step }))),
   };
 }

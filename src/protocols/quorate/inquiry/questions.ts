@@ -19,7 +19,9 @@ export interface Questions {
   subscriberCounts: null;
   uptake: UptakeQuery;
   places: PlacesQuery;
-  releaseWatches: { namespace: string; id: number };
+  /** From level `canaryAccuracy` on, as is `step`. */
+  candidates: PlacesQuery;
+  releaseWatches: { namespace: string; id: number; step?: number | undefined };
   probes: Key;
   masterKeys: null;
   wallClock: null;
@@ -40,6 +42,7 @@ export interface Answers {
   subscriberCounts: [string, number][];
   uptake: Uptake;
   places: Places;
+  candidates: WatchRow[];
   /** Null: it lags, and does not know the release. That counts as silence. */
   releaseWatches: WatchRow[] | null;
   probes: (LastProbe | null)[];

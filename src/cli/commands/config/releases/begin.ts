@@ -1,5 +1,6 @@
 import { Argument, type Command, Option } from 'commander';
-import type { BegunRelease } from '../../../../client/index.js';
+import { reasonOf } from '../../../../client/errors.js';
+import type { BegunRelease, ReleasePreview } from '../../../../client/index.js';
 import { callCommand } from '../../../call.js';
 import { CommandError, CommandExit } from '../../../exit-codes.js';
 import { type DocumentName, documentName } from '../../../parse.js';
@@ -10,11 +11,13 @@ import { addChangeOptions, type ChangeOptions, changeOptions } from '../change-o
 import { addContentOptions, type ContentOptions, givenContent } from '../content-options.js';
 import { changeOf } from '../former-version.js';
 import { checkForSpringDifferences } from '../layering.js';
+import { previewText, warningsOf } from './preview.js';
 import { addRolloutOptions, rolloutOptions, type StepOptions } from './rollout-options.js';
 
 interface ReleaseOptions extends ContentOptions, StepOptions, ChangeOptions {
   readonly delete?: boolean;
   readonly follow?: boolean;
+  readonly dryRun?: boolean;
 }
 
 export function releaseCommand(terminal: Terminal): Command {
@@ -27,6 +30,7 @@ export function releaseCommand(terminal: Terminal): Command {
   );
   return addChangeOptions(addRolloutOptions(command))
     .option('--follow', 'wait for its end, and fail unless it is for all')
+    .option('--dry-run', 'list who would get each step, and release nothing')
     .addHelpText(
       'after',
       `
@@ -38,6 +42,7 @@ time or after approval.
 Examples:
   quorate config release prod/web/limits.json '{"limit": 5}'
   quorate config release prod/web/limits.json --file limits.json --to 2 --to 25% --for 10m --follow
+  quorate config release prod/web/limits.json --file limits.json --to 1 --by zone --dry-run
   quorate config release prod/web/banner.txt --delete --to 100% --where zone=eu-1 --by-hand`,
     )
     .action(async (name: DocumentName, value: string | undefined, options: ReleaseOptions, self: Command) => {
@@ -47,33 +52,48 @@ Examples:
       await withClient(self, terminal, async (session) => {
         const { config } = session.client;
         const change = { ...(await changeOf(config, name, content)), ifVersion: options.ifVersion };
-        const said = await changeOptions(options, session.ownName);
+        const terms = { ...(await changeOptions(options, session.ownName)), ...rolloutOptions(options) };
         await checkForSpringDifferences([change], session);
-        await tell(
-          await config.releases.begin([change], { ...said, ...rolloutOptions(options) }),
-          options,
-          session,
-          terminal,
-        );
+        const previewing = config.releases.preview([change], terms);
+        const preview = await (options.dryRun ? previewing : previewing.catch(unlessUnsupported));
+        for (const warning of preview ? warningsOf(preview) : []) terminal.complain(warning);
+        if (preview && options.dryRun) tellPreview(preview, session, terminal);
+        else await tell(await config.releases.begin([change], terms), options, session, terminal);
       });
     });
+}
+
+/** A cluster with members of 0.2.0 has releases, but no previews. */
+function unlessUnsupported(error: unknown): undefined {
+  const reason = reasonOf(error);
+  if (reason !== 'UNIMPLEMENTED' && reason !== 'LEVEL_NOT_KNOWN') throw error;
+}
+
+function tellPreview(preview: ReleasePreview, session: Session, terminal: Terminal): void {
+  warnOfReach(preview.silent, preview.steps[0]?.of ?? 0, session, terminal);
+  session.answer(preview, () => previewText(preview));
+}
+
+function warnOfReach(silent: readonly string[], audience: number, { format }: Session, terminal: Terminal): void {
+  if (silent.length > 0)
+    terminal.complain(
+      `warning: no answer from ${silent.join(', ')}: more may get it, and meanwhile the guard acts only on refusals`,
+    );
+  if (audience === 0 && !format)
+    hint(
+      terminal,
+      'no consumer fits: check the name, --where, --service and --by; "quorate config put" publishes to all at once',
+    );
 }
 
 async function tell(
   { ended, ...begun }: BegunRelease,
   { follow }: ReleaseOptions,
-  { answer, format }: Session,
+  session: Session,
   terminal: Terminal,
 ): Promise<void> {
-  if (begun.silent.length > 0)
-    terminal.complain(
-      `warning: no answer from ${begun.silent.join(', ')}: more may get it, and meanwhile the guard acts only on refusals`,
-    );
-  if (begun.of === 0 && !format)
-    hint(
-      terminal,
-      'no consumer fits: check the name, --where and --service; "quorate config put" publishes to all at once',
-    );
+  const { answer, format } = session;
+  warnOfReach(begun.silent, begun.of, session, terminal);
   if (!follow || !format) answer(begun, () => planText(begun));
   if (!follow) return;
   const release = await ended();

@@ -18,7 +18,7 @@ export function addRolloutOptions(command: Command): Command {
   return command
     .option(
       '--to <share>',
-      'a step: so many consumers, or a share such as 25% (may be repeated; default: 1, 25%)',
+      'a step: at most so many consumers, or a share such as 25% (may be repeated; default: 1, 25%)',
       shares,
     )
     .option('--for <duration>', 'good time after which the guard takes the next step (default: 5m)', duration)
@@ -28,7 +28,10 @@ export function addRolloutOptions(command: Command): Command {
       'only among those with such a label, zone, version or instance (may be repeated)',
       conditions,
     )
-    .option('--by <label>', 'consumers with the same value of this label are chosen together')
+    .option(
+      '--by <label>',
+      'choose consumers with the same value of this label, or the same zone, version or instance, together',
+    )
     .option('--accept-refusals <n>', 'so many consumers may find it invalid', count)
     .addOption(
       new Option('--by-hand', 'no guard: "config next", "finish" and "back" move it').conflicts([

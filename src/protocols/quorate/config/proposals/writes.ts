@@ -60,10 +60,10 @@ function propose(request: ProposeRequest, given: readonly WishedChange[] | undef
     });
   const rollout = request.rollout ? rolloutOf(request.rollout) : former?.terms.plan;
   if (!rollout) submit();
-  // The leader sets the limit when the release has begun, by the consumers that there are then.
+  // The leader selects the canaries when the release has begun, by the consumers that there are then.
   else
     call.after(planRelease(call, censusOf(call.replica), changes, rollout), ({ plan }) =>
-      submit({ ...plan, limit: NO_PLACE }),
+      submit({ ...plan, limit: NO_PLACE, pins: undefined }),
     );
 }
 

@@ -4,7 +4,7 @@ import { releaseNotFound } from '../../../../machine/commands/release-move.js';
 import { asError } from '../../../../machine/failure.js';
 import type { Machine } from '../../../../machine/machine.js';
 import { need } from '../../../../model/grant.js';
-import { withoutQuote } from '../../../../model/judgement.js';
+import { type Counts, type Judgement, withoutQuote } from '../../../../model/judgement.js';
 import { currentStep, isOpen, type Release, type ReleasedVersion } from '../../../../model/release.js';
 import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../../model/validate.js';
 import { _quorate_v1_Judgement_Verdict as Verdict } from '../../../../proto/gen/quorate/v1/Judgement.js';
@@ -96,10 +96,17 @@ export function releaseMessage(call: Access, release: Release): ReleaseIn {
     judgement: judgement && {
       ...judgement,
       why: told(judgement.why),
+      before: beforeOf(judgement),
       verdict: Verdict[judgement.verdict],
       goodMs: isOfThisStep ? judgement.goodMs : 0,
     },
   };
+}
+
+function beforeOf({ chosen, rest, baseline }: Judgement): Counts | undefined {
+  if (!baseline || rest.consumers > 0) return undefined;
+  const { chosenFailing: failing, calls, errors } = baseline;
+  return { consumers: chosen.consumers, failing, unchecked: 0, refused: 0, calls, errors };
 }
 
 export function readable({ rights }: Access, { namespace, versions }: Release): ReleasedVersion[] {

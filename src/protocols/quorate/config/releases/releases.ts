@@ -2,7 +2,7 @@
 import { QuorateError } from '../../../../base/errors.js';
 import { since } from '../../../../base/levels.js';
 import { submitPublication } from '../../../../config/pipeline.js';
-import { limitOfStep, type Planned, planRelease } from '../../../../config/releases/plan.js';
+import { type Planned, planRelease, selectStep } from '../../../../config/releases/plan.js';
 import type { ReleaseMoveCommand } from '../../../../machine/commands/release-move.js';
 import { need } from '../../../../model/grant.js';
 import { insistenceOf, needsOf } from '../../../../model/publication.js';
@@ -22,11 +22,13 @@ import { atLevel } from '../../../../server/level.js';
 import type { UnaryCall } from '../../../../server/unary-call.js';
 import { censusOf } from '../../inquiry/census.js';
 import { checkProvenance, labelOf, wishOf } from '../publish.js';
+import { onPreviewRelease } from './preview.js';
 import { keptRelease, onGetRelease, onListReleases, releaseMessage } from './reads.js';
 import { rolloutOf } from './rollout.js';
 
 export function serveReleases(table: Handlers): void {
   table.unary(releaseService.begin, onBeginRelease);
+  table.unary(releaseService.preview, onPreviewRelease);
   table.unary(releaseService.move, onMoveRelease);
   table.unary(releaseService.get, onGetRelease);
   table.unary(releaseService.list, onListReleases);
@@ -37,7 +39,7 @@ export function onBeginRelease(request: BeginReleaseRequest, call: UnaryCall<Beg
   const wish = { ...wishOf(request), ...insistenceOf(request) };
   const rollout = rolloutOf(request.rollout);
   call.require(...needsOf(wish));
-  const begin = ({ plan, ...reach }: Planned): void =>
+  const begin = ({ plan, chosen, of, silent }: Planned): void =>
     submitPublication(call, {
       wish,
       requestId: request.requestId,
@@ -45,7 +47,7 @@ export function onBeginRelease(request: BeginReleaseRequest, call: UnaryCall<Beg
       command: (publication) => ({ kind: 'releaseBegin', ...publication, ...labelOf(request), plan }),
       done(_result, id) {
         const release = keptRelease(call, wish.changes[0]?.namespace ?? '', id);
-        call.reply({ header: headerOf(call.replica, id), release: releaseMessage(call, release), ...reach });
+        call.reply({ header: headerOf(call.replica, id), release: releaseMessage(call, release), chosen, of, silent });
       },
     });
   atLevel(call, since.releaseGuard, () =>
@@ -65,12 +67,12 @@ export function onMoveRelease(request: MoveReleaseRequest, call: UnaryCall<MoveR
   // Where there is a release, the cluster has the level.
   call.readAt(undefined, () => {
     const release = keptRelease(call, namespace, id);
-    // A limit is that of one step: the guard may take that step first.
+    // A selection is that of one step: the guard may take that step first.
     const ifStep = command.ifStep || currentStep(release) + 1;
     if (command.move !== 'NEXT') submit(command);
     else
-      call.after(limitOfStep(censusOf(call.replica), release, ifStep), (limit) =>
-        submit({ ...command, ifStep, limit }),
+      call.after(selectStep(call, censusOf(call.replica), release, ifStep), (selection) =>
+        submit({ ...command, ifStep, ...selection }),
       );
   });
 }

@@ -2,18 +2,11 @@
 import { formatDuration } from '../../../../base/duration.js';
 import type { QuorateError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
+import { checkService } from '../../../../model/consumer.js';
 import { metadataFilter } from '../../../../model/expression.js';
 import type { Audience, Step } from '../../../../model/release.js';
 import type { Rollout } from '../../../../model/rollout.js';
-import {
-  checkAtMost,
-  checkLabel,
-  checkNamespace,
-  checkNotNegative,
-  checkServiceName,
-  invalidField,
-  shown,
-} from '../../../../model/validate.js';
+import { checkAtMost, checkLabel, checkNotNegative, invalidField } from '../../../../model/validate.js';
 import type { RolloutIn, Rollout as RolloutMessage } from '../../../../proto/release.js';
 
 type StepMessage = RolloutMessage['steps'][number];
@@ -84,13 +77,6 @@ function audienceOf(who: StepMessage['who'], field: string): Audience {
     versions: checked('versions', checkLabel),
     expressions: checked('expressions', metadataFilter),
   };
-}
-
-function checkService(name: string, field: string): void {
-  const slash = name.indexOf('/');
-  if (slash < 0) throw invalidField(field, `${shown(name)} must be namespace/service`);
-  checkNamespace(name.slice(0, slash), field);
-  checkServiceName(name.slice(slash + 1), field);
 }
 
 function needsGuard(field: string): QuorateError {

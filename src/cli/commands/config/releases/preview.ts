@@ -1,0 +1,33 @@
+/** The output of `config release --dry-run`, and the warnings that precede a release. */
+import type { PreviewedConsumer, ReleasePreview, StepPreview } from '../../../../client/index.js';
+import { share } from '../../../release-text.js';
+import { escapeControls } from '../../../table.js';
+
+const maxWarnings = 5;
+
+export function previewText({ steps }: ReleasePreview): string {
+  return [...steps.flatMap(stepLines), 'then to all', 'Dry run: nothing was released.'].join('\n');
+}
+
+function stepLines({ step, chosen, of, consumers, unlisted }: StepPreview, index: number): string[] {
+  const names = consumers.map(({ name, processes }) => name + (processes > 1 ? ` (${processes} processes)` : ''));
+  if (unlisted > 0) names.push(`${unlisted} not listed`);
+  return [
+    `step ${index + 1}, to ${share(step)}: ${chosen} of ${of} ${of === 1 ? 'process' : 'processes'}`,
+    ...(names.length > 0 ? names : ['adds nobody']).map((name) => `  ${escapeControls(name)}`),
+  ];
+}
+
+export function warningsOf({ steps: [first], shared }: ReleasePreview): string[] {
+  const warnings = shared.slice(0, maxWarnings).map(sharedText);
+  if (shared.length > maxWarnings) warnings.push(`${shared.length - maxWarnings} more consumer names are shared`);
+  if (first && first.of > 1 && first.chosen === first.of && (first.step.count || (first.step.percent ?? 100) < 100))
+    warnings.push(`the first step reaches all ${first.of} processes of its audience`);
+  return warnings.map((text) => `warning: ${escapeControls(text)}`);
+}
+
+function sharedText({ name, processes, instances }: PreviewedConsumer): string {
+  return processes > 1
+    ? `${processes} processes share the consumer name ${name} and get a release together: give each its own name`
+    : `the client ${name} has registered ${instances} instances of one service, which get a release together: give each its own client`;
+}

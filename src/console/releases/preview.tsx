@@ -1,0 +1,54 @@
+import type { ReleasePreview as Preview } from '../../api/releases.js';
+import type { Input } from '../../api/routes.js';
+import { api } from '../data/api.js';
+import { useLive } from '../data/use-live.js';
+import { count, list, number } from '../text/words.js';
+import { Step } from '../ui/layout.js';
+import { Notice } from '../ui/notice.js';
+
+type Request = Input<'POST /releases/{namespace}/preview'>;
+type Consumer = Preview['shared'][number];
+
+const maxNames = 50;
+
+/** Who would get each step of the release that the form describes. */
+export function ReleasePreview({ request }: { request: Request }) {
+  const { data, error } = useLive(
+    () => api('POST /releases/{namespace}/preview', request),
+    [JSON.stringify(request)],
+    (event) => event.name === 'subscribers' && event.data.documents,
+    { backsOff: true },
+  );
+  if (error) return <p class="quiet breaks">No preview: {error.message}</p>;
+  if (!data) return <p class="quiet">Loading the preview…</p>;
+  return (
+    <section aria-label="Preview of the release">
+      {data.shared.length > 0 && (
+        <Notice tone="warn">
+          A step cannot split {list(data.shared.map(nameOf))}. Give each process its own consumer name, and each
+          instance its own client.
+        </Notice>
+      )}
+      <ol class="steps rollout">
+        {data.steps.map(({ chosen, of, consumers, unlisted }, at) => {
+          const names = consumers.slice(0, maxNames).map(nameOf);
+          const more = consumers.length - names.length + unlisted;
+          return (
+            <Step key={at} title={`Step ${at + 1}`}>
+              <span class="breaks">
+                {number(chosen)} of {count(of, 'process', 'processes')}. Adds{' '}
+                {list(more > 0 ? [...names, count(more, 'unlisted consumer')] : names, maxNames + 1) || 'nobody'}.
+              </span>
+            </Step>
+          );
+        })}
+      </ol>
+      {data.silent.length > 0 && <p class="quiet">Consumers at {list(data.silent)} are not counted.</p>}
+    </section>
+  );
+}
+
+function nameOf({ name, processes, instances }: Consumer): string {
+  if (processes > 1) return `${name} (${number(processes)} processes)`;
+  return instances > 1 ? `${name} (${number(instances)} instances)` : name;
+}
