@@ -39,10 +39,11 @@ export class Shop {
   readonly quorate: QuorateClient;
   readonly orders = { served: 0, failed: 0 };
   private readonly servers: Server[] = [];
+  private readonly clients: QuorateClient[] = [];
   private readonly views = new Map<Service, RegistryView>();
   private customers: NodeJS.Timeout | undefined;
 
-  constructor(endpoints: ConnectOptions['endpoints']) {
+  constructor(private readonly endpoints: ConnectOptions['endpoints']) {
     this.quorate = connect({ endpoints });
   }
 
@@ -72,7 +73,7 @@ export class Shop {
 
   async close(): Promise<void> {
     clearInterval(this.customers);
-    await this.quorate.close();
+    await Promise.all([this.quorate, ...this.clients].map((client) => client.close()));
     for (const server of this.servers) server.close().closeAllConnections();
   }
 
@@ -84,8 +85,11 @@ export class Shop {
   }
 
   private async startInstance(service: Service, id: string, zone: string): Promise<void> {
-    const { metadata, isReady = () => true, answer = () => id } = await this.programOf(service, zone);
-    const picker = new ServicePicker(this.quorate.registry, { namespace, zone });
+    // A client is one consumer. With a shared one, a release would reach all instances at once.
+    const client = connect({ endpoints: this.endpoints });
+    this.clients.push(client);
+    const { metadata, isReady = () => true, answer = () => id } = await this.programOf(client, service, zone);
+    const picker = new ServicePicker(client.registry, { namespace, zone });
     const works = async (path?: string) =>
       isReady() && (path === '/ready' || allAnswer(picker, services[service].calls));
     const server = createServer(({ url }, response) => {
@@ -94,11 +98,10 @@ export class Shop {
     this.servers.push(server);
     const instance = await instanceOf(service, id, zone);
     await once(server.listen(instance.port, instance.address), 'listening');
-    await this.quorate.registry.register({ ...instance, metadata });
+    await client.registry.register({ ...instance, metadata });
   }
 
-  private async programOf(service: Service, zone: string): Promise<Program> {
-    const { config } = this.quorate;
+  private async programOf({ config }: QuorateClient, service: Service, zone: string): Promise<Program> {
     if (service === 'web') {
       const banner = config.bind(namespace, { key: 'web/banner.txt' }, z.string());
       await banner.ready();
