@@ -1,6 +1,14 @@
 /** Merges layers so that Spring Boot reads from the result what it would read from the separate files. */
 import { type Entry, isMapping, isScalar, type Mapping, type Node, type Scalar, stringOf } from './node.js';
-import { childName, conditionOf, hasImports, includesProfiles, Names, propertiesOf } from './spring-names.js';
+import {
+  childName,
+  conditionOf,
+  hasImports,
+  includesProfiles,
+  Names,
+  propertiesOf,
+  relaxedName,
+} from './spring-names.js';
 
 /** Holds the position of an overridden value until its replacement arrives. */
 const HIDDEN: Scalar = stringOf('');
@@ -39,13 +47,21 @@ export function* configurationsOf(sections: readonly Node[]): Generator<Node> {
 function overlay(lower: Node, upper: Node): Node {
   if (!isMapping(lower) || !isMapping(upper)) return upper;
   if (upper.size === 0) return lower;
-  const [above, below] = [propertiesOf(upper), propertiesOf(lower)];
+  // Most of a large layer is under top-level names that the upper one does not mention.
+  const roots = new Set(Array.from(upper.keys(), rootOf));
+  const touched = new Map([...lower].filter(([key]) => roots.has(rootOf(key))));
+  const [above, below] = [propertiesOf(upper), propertiesOf(touched)];
   const [upperNames, lowerNames] = [new Names(above.keys()), new Names(below.keys())];
   // A section may define a name twice, dotted and nested. The last one wins, but joining can change their order.
   const loses = (value: Node, winner: Scalar | undefined) => isScalar(value) && value !== winner;
-  const result = hide(lower, '', (name, value) => upperNames.hides(name, lowerNames) || loses(value, below.get(name)));
+  const rest = hide(touched, '', (name, value) => upperNames.hides(name, lowerNames) || loses(value, below.get(name)));
+  const result = new Map([...lower, ...rest]);
   for (const [key, entry] of hide(upper, '', (name, value) => loses(value, above.get(name)))) put(result, key, entry);
   return withoutHidden(result);
+}
+
+function rootOf(key: string): string | undefined {
+  return relaxedName(key).split('\0')[1];
 }
 
 type Test = (name: string, value: Node) => boolean;

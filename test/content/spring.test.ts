@@ -20,7 +20,10 @@ it('rejects sections in a format that has none', () => {
 });
 
 it('bounds the length of property names, without failing the patch rules', () => {
-  const parts = { 'l.json': JSON.stringify({ ['k'.repeat(100_000)]: Array(1_000).fill(1) }), 'd.json': '{"a": 1}' };
+  const parts = {
+    'l.json': JSON.stringify({ ['k'.repeat(100_000)]: Array(1_000).fill(1) }),
+    'd.json': JSON.stringify({ ['k'.repeat(100_000)]: [] }),
+  };
   expect(merged(parts, 'spring')).toContain('characters of property names');
   expect(mergeResult(parts)?.springDiffers).toEqual([]);
 });
