@@ -2,7 +2,16 @@
  * Parses YAML as people write it. SnakeYAML and PyYAML ignore indentation inside brackets and quotes, and need no space before a comment that follows
  * them. The `yaml` package follows the specification, which forbids both.
  */
-import { type Document, type DocumentOptions, type ParseOptions, parseAllDocuments, type SchemaOptions } from 'yaml';
+import {
+  Composer,
+  type CST,
+  type Document,
+  type DocumentOptions,
+  Lexer,
+  type ParseOptions,
+  Parser,
+  type SchemaOptions,
+} from 'yaml';
 import { limits } from './limits.js';
 
 export interface ParsedYaml {
@@ -16,6 +25,12 @@ type Options = ParseOptions & DocumentOptions & SchemaOptions;
 /** Spaces to insert at an offset. */
 type Padding = readonly [offset: number, spaces: number];
 
+/** Far beyond real files, and below what would exhaust the stack. */
+const maxNesting = 500;
+
+export class YamlTooDeep extends Error {}
+
+/** @throws YamlTooDeep */
 export function parseYamlDocuments(written: string, options: Options): ParsedYaml {
   const text = written.replace(/\r(?!\n)/g, '\n');
   const documents = parse(text, options);
@@ -31,10 +46,20 @@ export function parseYamlDocuments(written: string, options: Options): ParsedYam
 }
 
 function parse(text: string, options: Options): Document.Parsed[] {
-  const documents = [...parseAllDocuments(text, { prettyErrors: false, ...options })];
+  const documents = [...new Composer(options).compose(tokensOf(text))];
   for (const document of documents)
     document.errors = document.errors.filter(({ message }) => !message.startsWith('Comments must be separated'));
   return documents;
+}
+
+/** Stops at once on deep nesting, which would otherwise fill the heap before anything is checked. */
+function* tokensOf(text: string): Generator<CST.Token> {
+  const parser = new Parser();
+  for (const lexeme of new Lexer().lex(text)) {
+    yield* parser.next(lexeme);
+    if (parser.stack.length > maxNesting) throw new YamlTooDeep('the YAML is nested too deeply');
+  }
+  yield* parser.end();
 }
 
 const quoted = /"(?:[^"\\]|\\[\s\S])*"|'(?:[^']|'')*'/y;

@@ -1,7 +1,7 @@
 /** Reads YAML 1.2, with the merge key `<<` of 1.1. */
 import * as yaml from 'yaml';
 import { limits } from '../base/limits.js';
-import { parseYamlDocuments } from '../base/yaml-documents.js';
+import { type ParsedYaml, parseYamlDocuments, YamlTooDeep } from '../base/yaml-documents.js';
 import { isMapping, isScalar, type Mapping, type Node, type Scalar, stringOf, tooDeep } from './node.js';
 import { Malformed } from './tree.js';
 import { resolveYaml11, resolveYaml12 } from './yaml-scalars.js';
@@ -16,16 +16,23 @@ const taggedTypes = new Map([
 
 /** Returns a node for each document of the text. @throws Malformed */
 export function readYaml(text: string): Node[] {
-  // The failsafe schema leaves scalars as text. The parser's own search for duplicate keys is quadratic.
-  const options = { schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false };
-  const { documents, offsetOf } = parseYamlDocuments(text, options);
+  const { documents, offsetOf } = parse(text);
   const malformed = (position: number, problem: string) =>
     new Malformed(`is not YAML in line ${text.slice(0, offsetOf(position)).split(/\r\n?|\n/).length}`, problem);
   const reader = new Reader(malformed);
   return documents.map(({ errors: [error], contents }) => {
-    if (error) throw error.code === 'RESOURCE_EXHAUSTION' ? tooDeep() : malformed(error.pos[0], error.message);
+    if (error) throw malformed(error.pos[0], error.message);
     return reader.document(contents);
   });
+}
+
+function parse(text: string): ParsedYaml {
+  try {
+    // The failsafe schema leaves scalars as text. The parser's own search for duplicate keys is quadratic.
+    return parseYamlDocuments(text, { schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false });
+  } catch (error) {
+    throw error instanceof YamlTooDeep ? tooDeep() : error;
+  }
 }
 
 interface Anchored {

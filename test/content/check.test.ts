@@ -74,6 +74,7 @@ describe('a document', () => {
       'is nested more than 64 deep',
       `a: &a ${'['.repeat(40)}${']'.repeat(40)}\nb: ${'['.repeat(40)}*a${']'.repeat(40)}`,
     ],
+    ['d.yaml', 'is nested more than 64 deep', '['.repeat(1_000_000)],
     ['d.toml', 'is not TOML in line 2', 'a = 1\na = 2'],
     ['d.env', 'has no NAME=value in line 2', 'A=1\nB'],
   ])('%s %s', (key, sentence, value) => expect(checked(true, key, value)).toContain(sentence));
