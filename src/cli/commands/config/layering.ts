@@ -1,14 +1,9 @@
 /** What the commands share that publish or show layered documents. */
 
 import { Option } from 'commander';
+import { QuorateError } from '../../../base/errors.js';
 import { mergeRules } from '../../../base/merge-rules.js';
-import {
-  type ConfigDocument,
-  type Layer,
-  type Merged,
-  type PublishChange,
-  QuorateError,
-} from '../../../client/index.js';
+import type { ConfigDocument, Layer, Merged, PublishChange } from '../../../client/index.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { DocumentName } from '../../parse.js';
 import { writeContent } from '../../printable.js';
