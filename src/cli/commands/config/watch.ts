@@ -46,6 +46,7 @@ Examples:
           namespace: name.namespace,
           ...selection,
           signal,
+          progress: true,
           ...(options.after === undefined ? {} : { afterRevision: options.after }),
         });
         for await (const event of follow(events, terminal)) {

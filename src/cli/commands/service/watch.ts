@@ -50,7 +50,7 @@ Examples:
           services,
           selector: selectorOf(options),
           signal: terminal.interrupted(),
-          progress: live,
+          progress: true,
           ...(options.after === undefined ? {} : { afterRevision: options.after }),
         });
         if (live) return await showLive(events, terminal, namespace, services);
