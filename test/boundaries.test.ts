@@ -109,8 +109,10 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   snapshot: ['base', 'proto', 'model', 'raft', 'machine', 'settings', 'storage', 'replica'],
   rescue: ['base', 'proto', 'model', 'raft', 'machine', 'storage', 'replica', 'snapshot'],
   console: ['api', 'base'],
-  client: ['base', 'grpc', 'proto'],
+  // Only quorate/parsers imports content: test/client/binding/parsers.test.ts checks that.
+  client: ['base', 'content', 'grpc', 'proto'],
   cli: [
+    'content',
     'secrets',
     'base',
     'proto',

@@ -2,7 +2,9 @@
  * What callers pass in, checked before anything is sent: types are no help to programs in JavaScript, nor to values that were read from somewhere. What has
  * one meaning is taken, so the port '80' is 80; all else is a TypeError that names the field.
  */
+
 import { types } from 'node:util';
+import { stringifyExactJson } from './exact-json.js';
 
 /** @param rule completes "FIELD must be …" */
 export function wrong(field: string, rule: string, value: unknown): TypeError {
@@ -116,7 +118,7 @@ export function content(value: unknown, contentType: string | undefined, field: 
 
 /** @throws TypeError for what JSON cannot say */
 export function jsonContent(value: unknown, contentType: string | undefined, field: string): Content {
-  const json = JSON.stringify(value);
+  const json = stringifyExactJson(value);
   // A Map, a Set, an Error or a promise that nobody awaited: JSON would drop all that is in it.
   if (json === undefined || (json === '{}' && !isPlain(value)))
     throw wrong(field, 'something that JSON can say', value);

@@ -1,7 +1,9 @@
 /** Config documents as callers see them. */
+
 import { QuorateError } from '../base/errors.js';
 import { markedEncoding, readPeopleText } from '../base/people-text.js';
 import type { Document } from '../proto/quorate.js';
+import { parseExactJson } from './exact-json.js';
 
 /** Names a document: `{ namespace, key }`, or the two joined by the first slash: `prod/db/url` is key `db/url` of namespace `prod`. */
 export type DocumentName = string | { readonly namespace: string; readonly key: string };
@@ -98,11 +100,22 @@ export class ConfigDocument {
 
   /**
    * The value parsed as JSON; it may begin with a byte order mark, which also says when it is UTF-16.
-   * @throws SyntaxError when it is none
+   * An integer that a number cannot hold exactly becomes a bigint.
+   * @throws SyntaxError if it is not JSON
+   * @throws RangeError if any other number would be rounded
    */
   json(): unknown {
-    return JSON.parse(markedEncoding(this.value) ? readPeopleText(this.value).text : this.text());
+    return parseExactJson(jsonTextOf(this), (_text, key) => {
+      const where = key === '' || this.secret ? '' : ` at ${JSON.stringify(key)}`;
+      throw new RangeError(
+        `${this.name} has a number${where} that is too precise or too large for a JavaScript number: shorten it, or write it as a string`,
+      );
+    });
   }
+}
+
+export function jsonTextOf(document: ConfigDocument): string {
+  return markedEncoding(document.value) ? readPeopleText(document.value).text : document.text();
 }
 
 /** So that nobody takes a missing value for an empty password. @throws QuorateError PERMISSION_DENIED, VERSION_NOT_FOUND */

@@ -314,7 +314,7 @@ export class ConfigBinding<Value> {
     if (issues.length > 0) return { valid: false, issues };
     const refused = (found: readonly SchemaIssue[]): Verdict<Value, ConfigIssue> => ({
       valid: false,
-      issues: found.map((issue) => configIssue(this.place, documents, issue)),
+      issues: found.map((issue) => configIssue(this.place, documents, issue, value)),
     });
     try {
       const filled = this.secrets ? await this.secrets.resolve(value) : { value, issues: [], paths: [] };

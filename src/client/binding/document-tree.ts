@@ -1,6 +1,8 @@
 /** Documents under a prefix as one value: what a schema gets to see, and which document an issue of it is about. */
-import { type ConfigDocument, checkHasValue } from '../document.js';
+import { type ConfigDocument, checkHasValue, jsonTextOf } from '../document.js';
 import { messageOf } from '../errors.js';
+import { parseExactJson } from '../exact-json.js';
+import { causeOf } from './issue-cause.js';
 import { secretIsInvalid } from './secret-references.js';
 import { issuePath, type SchemaIssue } from './standard-schema.js';
 
@@ -26,7 +28,7 @@ export interface ConfigIssue {
 /** JSON by its content type, everything else text. */
 export function parseByContentType(document: ConfigDocument): unknown {
   const [type = ''] = document.contentType.split(';');
-  return /^application\/(?:.+\+)?json$/i.test(type.trim()) ? document.json() : document.text();
+  return /^application\/(?:.+\+)?json$/i.test(type.trim()) ? parseExactJson(jsonTextOf(document)) : document.text();
 }
 
 /** A folder holds documents and folders. */
@@ -91,19 +93,27 @@ function plain(folder: Folder): Record<string, unknown> {
   );
 }
 
-/** Finds the document that a schema's issue is about. */
-export function configIssue(place: Place, documents: Documents, issue: SchemaIssue): ConfigIssue {
-  const about = (document: ConfigDocument | undefined, path: readonly string[]): ConfigIssue =>
-    document?.secret
-      ? { message: secretIsInvalid, document: document.name, path: [] }
-      : { message: issue.message, document: document?.name, path };
+/**
+ * Finds the document that a schema's issue is about.
+ * @param tree the value that the schema rejected
+ */
+export function configIssue(place: Place, documents: Documents, issue: SchemaIssue, tree: unknown): ConfigIssue {
   const path = issuePath(issue);
+  const about = (document: ConfigDocument | undefined, within: readonly string[]): ConfigIssue => {
+    if (document?.secret) return { message: secretIsInvalid, document: document.name, path: [] };
+    const cause = document && causeOf(issue.message, valueAt(tree, path), document);
+    return { message: cause ? `${issue.message} (${cause})` : issue.message, document: document?.name, path: within };
+  };
   if ('key' in place) return about(documents.get(place.key), path);
   for (let length = path.length; length > 0; length--) {
     const document = documents.get(place.prefix + path.slice(0, length).join('/'));
     if (document) return about(document, path.slice(length));
   }
   return about(undefined, path);
+}
+
+function valueAt(tree: unknown, path: readonly string[]): unknown {
+  return path.reduce((value, key) => Object.getOwnPropertyDescriptor(value ?? {}, key)?.value, tree);
 }
 
 /** One issue for people. */

@@ -1,0 +1,24 @@
+import { declaredFormat } from '../../base/content-type.js';
+import type { ConfigDocument } from '../document.js';
+import { exactNumber } from '../exact-json.js';
+
+/** Explains a type mismatch that comes from how the document was parsed. Schemas share no error codes, so their message is the only evidence. */
+export function causeOf(message: string, value: unknown, document: ConfigDocument): string | undefined {
+  if (typeof value === 'bigint')
+    return /\b(?:number|int)/i.test(message)
+      ? 'the integer is too large for a JavaScript number and was read as a bigint'
+      : undefined;
+  if (typeof value !== 'string') return undefined;
+  if (/\b(?:object|array|record)\b/i.test(message) && value === document.text()) return whyText(document);
+  if (/\bnumber\b/i.test(message) && /^-?\d+(?:\.\d+)?(?:e[-+]?\d+)?$/i.test(value) && exactNumber(value) === value)
+    return 'the number is too precise or too large for a JavaScript number and was read as a string';
+  return undefined;
+}
+
+function whyText(document: ConfigDocument): string {
+  const format = declaredFormat(document);
+  if (format === 'YAML' || format === 'TOML' || format === 'properties')
+    return `the ${format} was read as text: set the option parse to parseByFormat from 'quorate/parsers'`;
+  const type = document.contentType ? `the content type ${document.contentType}` : 'no content type';
+  return `it was read as text because it has ${type}: if it is JSON, publish it with the content type application/json`;
+}

@@ -1,0 +1,69 @@
+/**
+ * `quorate/parsers`: values for the `parse` option of `config.bind`. They use the readers that layers and schemas use, and are a separate import so that
+ * other programs do not load them. Errors never quote from the document, because a binding reports them to the cluster.
+ */
+import { declaredFormat } from '../base/content-type.js';
+import { readPeopleText } from '../base/people-text.js';
+import { readProperties } from '../content/assignments.js';
+import { childrenOf, doubleOf, isNonFinite, isNull, isNumber, isScalar, type Node } from '../content/node.js';
+import { readToml } from '../content/toml.js';
+import { Malformed } from '../content/tree.js';
+import { readYaml } from '../content/yaml-reader.js';
+import { type ConfigDocument, checkHasValue } from './document.js';
+import { exactNumber, parseExactJson } from './exact-json.js';
+
+/** Parses YAML 1.2, with anchors and merge keys. Returns null for an empty document. */
+export function parseYaml(document: ConfigDocument): unknown {
+  return parsing(document, (text) => {
+    const node = onlySection(readYaml(text).filter((each) => !isNull(each)));
+    return node === undefined ? null : plain(node);
+  });
+}
+
+/** Dates and times become RFC 3339 strings, since a Date would lose microseconds and the offset. */
+export function parseToml(document: ConfigDocument): unknown {
+  return parsing(document, (text) => plain(readToml(text)));
+}
+
+/** Parses Java properties into a flat object of strings: `server.port=80` is `{ 'server.port': '80' }`. */
+export function parseProperties(document: ConfigDocument): Record<string, string> {
+  return parsing(document, (text) =>
+    Object.fromEntries(onlySection(readProperties(text))?.map(({ key, value }) => [key, value]) ?? []),
+  );
+}
+
+/** Parses JSON, YAML, TOML or properties, by the content type or else the extension of the key. Other documents stay text. */
+export function parseByFormat(document: ConfigDocument): unknown {
+  const format = declaredFormat(document);
+  if (format === 'JSON') return parsing(document, parseExactJson);
+  if (format === 'YAML') return parseYaml(document);
+  if (format === 'TOML') return parseToml(document);
+  return format === 'properties' ? parseProperties(document) : document.text();
+}
+
+function parsing<Value>(document: ConfigDocument, parse: (text: string) => Value): Value {
+  checkHasValue(document);
+  const { text, problem } = readPeopleText(document.value);
+  if (problem) throw new SyntaxError(`the document ${problem}`);
+  try {
+    return parse(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) throw new SyntaxError('the document is not JSON', { cause: error });
+    throw error instanceof Malformed ? new SyntaxError(`the document ${error.message}`, { cause: error }) : error;
+  }
+}
+
+/** Sections usually belong to different Spring profiles, and a binding has no profile to choose by. */
+function onlySection<Section>(sections: readonly Section[]): Section | undefined {
+  if (sections.length > 1)
+    throw new Malformed(`has ${sections.length} sections separated by ---, and a binding needs one`);
+  return sections[0];
+}
+
+function plain(node: Node): unknown {
+  if (Array.isArray(node)) return node.map(plain);
+  if (!isScalar(node)) return Object.fromEntries(childrenOf(node).map(([key, value]) => [key, plain(value)]));
+  if (isNumber(node)) return isNonFinite(node) ? doubleOf(node) : exactNumber(node.text);
+  if (node.type === 'string') return node.text;
+  return node.type === 'null' ? null : node.text === 'true';
+}
