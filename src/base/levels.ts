@@ -54,6 +54,8 @@ export const since = {
   canaryAccuracy: 10,
   /** Layers can be merged by Spring's rules. */
   springMerge: 10,
+  /** A put that names no content type keeps the one that the document has when the put is applied. */
+  stickyContentType: 10,
 } as const;
 
 /** The highest level that this version knows. */

@@ -3,7 +3,14 @@
 import { QuorateError } from '../base/errors.js';
 import type { ConfigChangeIn } from '../proto/quorate.js';
 import { content, list, wrong } from './checks.js';
-import type { InsistOptions, MutationOptions, PublishChange, PublishOptions, PutOptions } from './config.js';
+import type {
+  ContentTypeOptions,
+  InsistOptions,
+  MutationOptions,
+  PublishChange,
+  PublishOptions,
+  PutOptions,
+} from './config.js';
 import type { Connection } from './connection.js';
 import { type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
 import { type LayerOptions, layeringMessage } from './layers.js';
@@ -41,10 +48,25 @@ function changeMessage(change: PublishChange, i: number): ConfigChangeIn {
   const named = { ...refOf(change.name), ifVersion: change.ifVersion };
   if ('put' in change) {
     const { value, contentType } = content(change.put, change.contentType, `changes[${i}].put`);
-    return { ...named, put: { value: bytesOf(value), secret: change.secret, contentType, ...layeringMessage(change) } };
+    return {
+      ...named,
+      put: {
+        value: bytesOf(value),
+        secret: change.secret,
+        ...contentTypeFields(contentType, change),
+        ...layeringMessage(change),
+      },
+    };
   }
   if (change.delete !== true) throw wrong(`changes[${i}]`, 'a change with `put` or `delete: true`', change);
   return { ...named, delete: true };
+}
+
+/** On the wire an empty content type keeps the existing one, so clearing it needs the flag. */
+export function contentTypeFields(contentType: string | undefined, options?: ContentTypeOptions) {
+  if (contentType === '') return { keepContentType: false };
+  if (contentType != null || !options?.defaultContentType) return { contentType };
+  return { contentType: options.defaultContentType, keepContentType: true };
 }
 
 export function refOf(name: DocumentName): DocumentRef {

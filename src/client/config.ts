@@ -21,7 +21,15 @@ import type { Place } from './binding/document-tree.js';
 import { SecretReferences } from './binding/secret-references.js';
 import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js';
 import { type Content, content, jsonContent, list, text, wrong } from './checks.js';
-import { bytesOf, invalidName, mutationFields, needsNewMembers, publishRequest, refOf } from './config-changes.js';
+import {
+  bytesOf,
+  contentTypeFields,
+  invalidName,
+  mutationFields,
+  needsNewMembers,
+  publishRequest,
+  refOf,
+} from './config-changes.js';
 import { type ConfigSelection, ConfigSource, configViewModel } from './config-watch.js';
 import type { Connection } from './connection.js';
 import type { ForAllOption } from './consumer.js';
@@ -72,10 +80,16 @@ export interface ConditionalOptions extends MutationOptions, InsistOptions, Wait
   readonly ifVersion?: number;
 }
 
-export interface PutOptions extends ConditionalOptions, LayerOptions {
+export interface ContentTypeOptions {
+  /** If omitted, text and bytes keep the type of the existing document. An empty string removes the type. */
+  readonly contentType?: string;
+  /** The type for a document that does not exist yet, if `contentType` is omitted. */
+  readonly defaultContentType?: string;
+}
+
+export interface PutOptions extends ConditionalOptions, LayerOptions, ContentTypeOptions {
   /** Keep it sealed (docs/config-secrets.md). A secret stays one until it is deleted. */
   readonly secret?: boolean;
-  readonly contentType?: string;
 }
 
 export interface ReleaseOptions extends Omit<PutOptions, 'waitMs'>, RolloutOptions {}
@@ -100,7 +114,7 @@ export type PublishChange = {
   readonly name: DocumentName;
   readonly ifVersion?: number;
 } & (
-  | ({ readonly put: DocumentValue; readonly secret?: boolean; readonly contentType?: string } & LayerOptions)
+  | ({ readonly put: DocumentValue; readonly secret?: boolean } & ContentTypeOptions & LayerOptions)
   | { readonly delete: true }
 );
 
@@ -199,7 +213,7 @@ export class ConfigClient {
       value: bytesOf(value),
       secret: options?.secret,
       ...layeringMessage(options),
-      contentType,
+      ...contentTypeFields(contentType, options),
       ifVersion: options?.ifVersion,
       ...mutationFields(this.connection, options),
     };

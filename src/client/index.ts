@@ -59,6 +59,7 @@ export type {
   ConfigPage,
   ConfigView,
   ConfigWatchOptions,
+  ContentTypeOptions,
   DocumentValue,
   GetOptions,
   HistoryOptions,

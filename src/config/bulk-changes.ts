@@ -5,7 +5,7 @@
 import { Code, QuorateError } from '../base/errors.js';
 import type { Candidate } from '../content/jobs.js';
 import { fullName } from '../model/config-keys.js';
-import { type ConfigChange, needsOf, type Publication } from '../model/publication.js';
+import { type ConfigChange, needsOf, type Publication, withKeptType } from '../model/publication.js';
 import type { Access } from '../server/access.js';
 import { ContentJob } from './content-job.js';
 import { markSecrets, seal } from './seal.js';
@@ -43,7 +43,8 @@ export async function prepareOperations(
 function admit(call: Access, change: ConfigChange): WishedChange {
   const refusal = call.denialOf(needsOf({ changes: [change], preconditions: [] })) ?? refusalOfLayers(call, change);
   if (refusal) throw refusal;
-  return markSecrets(call, [change])[0] ?? change;
+  const typed = withKeptType(change, call.machine);
+  return markSecrets(call, [typed])[0] ?? typed;
 }
 
 /** A job that is too costly refuses all of its documents. */

@@ -7,7 +7,7 @@ import type { Revision } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
-import type { Publication } from '../model/publication.js';
+import { type Publication, withKeptTypes } from '../model/publication.js';
 import type { Call, ResultKind, ResultOf } from '../server/call.js';
 import { atLevel } from '../server/level.js';
 import { needsPreparing, type Prepared, prepare } from './prepare.js';
@@ -54,5 +54,5 @@ export function submitPublication<Answer, Kind extends ResultKind>(
   if (first.changes.some((change) => needsPreparing(call.machine, change))) {
     call.checkCommand(command(first), requestId);
     atLevel(call, levelToMerge(first.changes), prepareAndSend);
-  } else send(first);
+  } else send(withKeptTypes(first, call.machine));
 }

@@ -1,7 +1,7 @@
 /** From what a caller wishes to what the log carries. */
 
 import type { Machine } from '../machine/machine.js';
-import type { Publication } from '../model/publication.js';
+import { type Publication, withKeptTypes } from '../model/publication.js';
 import type { Access } from '../server/access.js';
 import { type Merged, mergeAndCheck } from './merge-and-check.js';
 import { markSecrets, mayBeSecret, seal } from './seal.js';
@@ -23,6 +23,6 @@ export function needsPreparing(machine: Machine, change: WishedChange): boolean 
 /** By the state that the member has when this is called. */
 export async function prepare(call: Access, wish: Wish): Promise<Prepared> {
   const preparedAt = call.revision;
-  const { changes, merged } = await mergeAndCheck(call, markSecrets(call, wish.changes));
+  const { changes, merged } = await mergeAndCheck(call, markSecrets(call, withKeptTypes(wish, call.machine).changes));
   return { ...wish, changes: await seal(call, changes), preparedAt, merged };
 }

@@ -18,6 +18,24 @@ export interface ConfigChange {
   readonly ifVersion: number | undefined;
   /** The caller has not named it: it builds on a document that changes. Such changes come last. */
   readonly derived?: true | undefined;
+  /** Set if an existing document keeps its content type. A new document gets this one. */
+  readonly defaultType?: string | undefined;
+}
+
+interface Documents {
+  config(namespace: string, key: string): { readonly contentType: string } | undefined;
+}
+
+/** Fills in the content type that the document keeps. Returns the same object if it is already correct. */
+export function withKeptType<Change extends ConfigChange>(change: Change, documents: Documents): Change {
+  const { namespace, key, content, defaultType } = change;
+  if (defaultType === undefined || content === 'delete') return change;
+  const contentType = documents.config(namespace, key)?.contentType ?? defaultType;
+  return contentType === content.contentType ? change : { ...change, content: { ...content, contentType } };
+}
+
+export function withKeptTypes<Changes extends Publication>(publication: Changes, documents: Documents): Changes {
+  return { ...publication, changes: publication.changes.map((change) => withKeptType(change, documents)) };
 }
 
 export interface ConfigPrecondition {

@@ -183,7 +183,9 @@ class Decoder {
     const { namespace, contentType, sha256, ifVersion } = fields;
     const value = bytes.subarray(fields.valueStart, fields.valueEnd);
     const content = fields.action === bulkActions.publish ? { value, contentType, sha256 } : ('delete' as const);
-    const changes = [{ namespace, key, content, ifVersion }];
+    // A prepared operation already has the type with which it was checked.
+    const keepsType = content !== 'delete' && contentType === '' && fields.preparedAt === undefined;
+    const changes = [{ namespace, key, content, ifVersion, defaultType: keepsType ? '' : undefined }];
     return {
       kind: 'configPublish',
       changes,

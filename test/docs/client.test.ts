@@ -34,7 +34,7 @@ it('names every function, class, method and option', () => {
   const members = [...declarations.matchAll(/^export (?:declare )?(class|interface) (\w+)([\s\S]*?)^\}$/gm)].flatMap(
     ([, kind = '', name = '', body = '']) => membersOf(kind, name, body).map((member) => `${name}.${member}`),
   );
-  expect(members).toEqual(expect.arrayContaining(['ConfigClient.publish', 'LiveView.ready', 'PutOptions.contentType']));
+  expect(members).toEqual(expect.arrayContaining(['ConfigClient.publish', 'LiveView.ready', 'PutOptions.secret']));
   const all = [...Object.keys(client).filter((name) => name !== 'QuorateClient'), 'register', 'useClient', ...members];
   expect(all.filter((name) => !named.has(name.replace(/^.*\./, '')))).toEqual([]);
 });

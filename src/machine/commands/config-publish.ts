@@ -1,4 +1,5 @@
 import { type Label, needsOf, type Publication } from '../../model/publication.js';
+import { withCurrentTypes } from '../config/kept-types.js';
 import { checkPublication, growthOfPublication, writePublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import type { CommandType } from './command-type.js';
@@ -11,7 +12,8 @@ export const configPublish: CommandType<'configPublish', ConfigPublishCommand> =
   toMessage: publicationToMessage,
   fromMessage: (message) => ({ kind: 'configPublish', ...publicationFromMessage(message) }),
   /** All changes or none. */
-  apply(parts, command) {
+  apply(parts, given) {
+    const command = withCurrentTypes(parts, given);
     const refused = checkPublication(parts, command);
     if (refused !== undefined) return refused;
     const versions = writePublication(parts, command, command);

@@ -31,16 +31,23 @@ export function publicationFromMessage(message: wire.ConfigPublish): Publication
   };
 }
 
-function changeToMessage({ namespace, key, content, ifVersion, derived }: ConfigChange): wire.ConfigChangeIn {
+function changeToMessage({
+  namespace,
+  key,
+  content,
+  ifVersion,
+  derived,
+  defaultType,
+}: ConfigChange): wire.ConfigChangeIn {
   if (content === 'delete') return { namespace, key, delete: true, ifVersion };
   const { value, contentType, sha256 } = content;
   const source = content.source && JSON.stringify(content.source);
-  return { namespace, key, value: asBuffer(value), contentType, sha256, source, ifVersion, derived };
+  return { namespace, key, value: asBuffer(value), contentType, sha256, source, ifVersion, derived, defaultType };
 }
 
 function changeFromMessage(message: wire.ConfigChange): ConfigChange {
-  const { namespace, key, value, contentType, sha256, ifVersion } = message;
+  const { namespace, key, value, contentType, sha256, ifVersion, defaultType } = message;
   const source = message.source === '' ? undefined : (JSON.parse(message.source) as Source);
   const content = message.delete ? 'delete' : { value, contentType, sha256, source };
-  return { namespace, key, content, ifVersion, derived: message.derived || undefined };
+  return { namespace, key, content, ifVersion, derived: message.derived || undefined, defaultType };
 }

@@ -10,6 +10,7 @@ import { memoryOfKey } from '../footprint.js';
 import { type Growth, growthOfPut, plainGrowth } from '../growth.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
+import { checkKeptTypes } from './kept-types.js';
 import { checkNewLayers } from './layering.js';
 import { checkVersion, publish } from './publishing.js';
 import { checkAgainstReleases, takeBackReplaced } from './release-conflicts.js';
@@ -35,6 +36,7 @@ export function checkPublication(
     checkReview(parts, publication, needsNoReview) ??
     checkVersions(parts, publication) ??
     checkFresh(parts, publication, stored) ??
+    (stored ? undefined : checkKeptTypes(parts, publication)) ??
     checkAgainstReleases(parts, publication) ??
     checkNewLayers(parts, publication) ??
     checkSealed(parts, publication) ??

@@ -52,7 +52,7 @@ test('everything that is exported is imported, and prints alike again', async ()
     /^exported: 251 keys, 151 documents, at revision \d+; left out: 1 keys that hang on leases$/,
   );
   expect(first.output.split('\n')).toHaveLength(251 + 151 + 1);
-  expect(first.output).toContain('{"document":"app/doc/1","value":"newer"}\n');
+  expect(first.output).toContain('{"document":"app/doc/1","value":"newer","contentType":"text/plain"}\n');
   expect(first.output).toContain('{"document":"app/doc/2","value":"text 2","contentType":"text/plain"}\n');
 
   const file = path.join(directory, 'all.jsonl');

@@ -38,7 +38,7 @@ import { layeringOf } from './layers.js';
 export function onPut(request: PutConfigRequest, call: UnaryCall<PutConfigResponseIn>): void {
   checkProvenance(request);
   const content = { ...contentOf(request.value, request.contentType, '', request.secret), ...layeringOf(request, '') };
-  const change = changeOf(request.namespace, request.key, content, request.ifVersion, '');
+  const change = changeOf(request.namespace, request.key, content, request.ifVersion, '', request.keepContentType);
   publish(call, { changes: [change], preconditions: [] }, request, oneVersion);
 }
 
@@ -171,11 +171,13 @@ export function changeOf(
   content: WishedChange['content'],
   ifVersion: number | undefined,
   at: string,
+  keepContentType = content !== 'delete' && content.contentType === '',
 ): WishedChange {
   checkNamespace(namespace, `${at}namespace`);
   checkConfigKey(key, `${at}key`);
   if (ifVersion !== undefined) checkNotNegative(ifVersion, `${at}if_version`);
-  return { namespace, key, content, ifVersion };
+  const defaultType = keepContentType && content !== 'delete' ? content.contentType : undefined;
+  return { namespace, key, content, ifVersion, defaultType };
 }
 
 /** @throws QuorateError VALUE_TOO_LARGE, INVALID_FIELD */
@@ -192,7 +194,7 @@ function checkedChange(change: ChangeRequest, i: number): WishedChange {
   if (Boolean(put) === Boolean(change.delete))
     throw new QuorateError('INVALID_FIELD', `changes[${i}] must either put or delete`, { field: `changes[${i}]` });
   const content = put ? { ...contentOf(put.value, put.contentType, at, put.secret), ...layeringOf(put, at) } : 'delete';
-  return changeOf(change.namespace, change.key, content, change.ifVersion, at);
+  return changeOf(change.namespace, change.key, content, change.ifVersion, at, put?.keepContentType);
 }
 
 function checkCount(count: number, field: string): void {

@@ -13,7 +13,7 @@ import { schemaNotFound } from '../../../machine/commands/put-schema.js';
 import { asError } from '../../../machine/failure.js';
 import { coveredBy, prefixOf, type SchemaName, schemaKey } from '../../../model/config-schema.js';
 import { need } from '../../../model/grant.js';
-import { needsOf } from '../../../model/publication.js';
+import { needsOf, withKeptTypes } from '../../../model/publication.js';
 import { checkConfigKey, checkConfigPrefix, checkNamespace, checkRequestId } from '../../../model/validate.js';
 import type * as wire from '../../../proto/config-rules.js';
 import { headerOf } from '../../../server/header.js';
@@ -73,7 +73,7 @@ export function onCheck({ changes }: wire.CheckConfigRequest, call: UnaryCall<wi
   call.require(...needsOf(wish));
   const check = (): void =>
     call.readAt(undefined, ({ revision, level }) =>
-      call.after(mergeAndCheck(call, markSecrets(call, wish.changes)), ({ merged }) =>
+      call.after(mergeAndCheck(call, markSecrets(call, withKeptTypes(wish, call.machine).changes)), ({ merged }) =>
         call.reply({ header: headerOf(call.replica, revision), merged, knowsMergeRules: level >= since.springMerge }),
       ),
     );

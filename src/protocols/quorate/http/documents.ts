@@ -33,6 +33,7 @@ export const documentRoutes = {
     (input, call) => ({
       ...signed(input, call),
       value: bytesFrom(input.value, 'value'),
+      ...contentTypeFrom(input),
       part: input.part && parts[input.part],
     }),
     published,
@@ -80,6 +81,11 @@ function signed<In extends { readonly author?: string }>(input: In, call: Access
   return { ...input, author: authorOf(input, call) };
 }
 
+/** An omitted content type keeps the existing one; an empty one removes it. */
+export function contentTypeFrom({ contentType }: { readonly contentType?: string | undefined }) {
+  return { keepContentType: contentType === undefined };
+}
+
 export function changesFrom({
   namespace,
   changes,
@@ -92,7 +98,12 @@ export function changesFrom({
     key,
     ifVersion,
     delete: deletes,
-    put: value && { ...content, part: part && parts[part], value: bytesFrom(value, `changes[${i}].value`) },
+    put: value && {
+      ...content,
+      ...contentTypeFrom(content),
+      part: part && parts[part],
+      value: bytesFrom(value, `changes[${i}].value`),
+    },
   }));
 }
 

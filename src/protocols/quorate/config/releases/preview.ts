@@ -6,7 +6,7 @@ import type { Follower } from '../../../../config/releases/census.js';
 import { type Planned, planRelease } from '../../../../config/releases/plan.js';
 import { asError } from '../../../../machine/failure.js';
 import { need } from '../../../../model/grant.js';
-import { insistenceOf, needsOf, type Publication } from '../../../../model/publication.js';
+import { insistenceOf, needsOf, type Publication, withKeptTypes } from '../../../../model/publication.js';
 import { invalidField } from '../../../../model/validate.js';
 import type { PreviewedConsumer } from '../../../../proto/plain-release.js';
 import type { PreviewReleaseRequest, PreviewReleaseResponseIn } from '../../../../proto/release.js';
@@ -45,7 +45,7 @@ export function onPreviewRelease(
       if (machine.level < since.canaryAccuracy) throw levelNotKnown();
       if (skipChecks) plan();
       else if (wish.changes.some((change) => needsPreparing(machine, change))) call.after(prepare(call, wish), check);
-      else check(wish);
+      else check(withKeptTypes(wish, machine));
     }),
   );
 }
