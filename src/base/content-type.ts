@@ -1,7 +1,15 @@
-/** For a new document of this name. */
+const typesByExtension = new Map([
+  ['json', 'application/json'],
+  ['yaml', 'application/yaml'],
+  ['yml', 'application/yaml'],
+  ['toml', 'application/toml'],
+  ['xml', 'application/xml'],
+  ['properties', 'text/x-java-properties'],
+]);
+
+/** The content type for a new document of this name, or an empty string. */
 export function contentTypeFor(name: string): string {
-  if (/\.json$/i.test(name)) return 'application/json';
-  return /\.ya?ml$/i.test(name) ? 'application/yaml' : '';
+  return typesByExtension.get(/\.(\w+)$/.exec(name)?.[1]?.toLowerCase() ?? '') ?? '';
 }
 
 const formats = [

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../base/bytes.js';
 import { markedEncoding, readPeopleText } from '../base/people-text.js';
+import { declaringUtf8 } from './to-utf8.js';
 
 /** Controls that nobody types, and what could not be decoded. */
 const noText = /[^\P{Cc}\t\n\f\r]|\uFFFD/u;
@@ -9,7 +10,8 @@ const noText = /[^\P{Cc}\t\n\f\r]|\uFFFD/u;
 /** Undefined: the bytes are no text, or of an unknown encoding. */
 function textIn(bytes: Uint8Array): string | undefined {
   const { text, problem } = readPeopleText(bytes);
-  return problem === undefined && !noText.test(text) ? text : undefined;
+  if (problem !== undefined || noText.test(text)) return undefined;
+  return markedEncoding(bytes) ? declaringUtf8(text) : text;
 }
 
 /** A single line without its end; several as they are. */

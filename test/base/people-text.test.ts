@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { readPeopleText, strangeEncoding, toUtf8 } from '../../src/base/people-text.js';
+import { readPeopleText, strangeEncoding } from '../../src/base/people-text.js';
+import { toUtf8 } from '../../src/cli/to-utf8.js';
 import { savedAs } from '../support/saved-as.js';
 
 const text = 'größe: 10 €\r\nname: café\r\n';
@@ -9,7 +10,7 @@ test.each(['UTF-8', 'UTF-8 with a mark', 'UTF-16LE with a mark', 'UTF-16BE with 
   'text in %s is read',
   (encoding) => {
     expect(readPeopleText(savedAs(encoding, text))).toEqual({ text, problem: undefined });
-    expect(inBytes(toUtf8(savedAs(encoding, text)) ?? '')).toBe(inBytes(text));
+    expect(inBytes(toUtf8('it', savedAs(encoding, text)))).toBe(inBytes(text));
   },
 );
 
@@ -20,13 +21,13 @@ test.each([
 ] as const)('text in %s is not read in silence, and converted only when asked', (encoding, problem) => {
   expect(readPeopleText(savedAs(encoding, text)).problem).toBe(problem);
   expect(strangeEncoding(savedAs(encoding, text))).toBe(`seems to be ${encoding}, not UTF-8`);
-  expect(inBytes(toUtf8(savedAs(encoding, text)) ?? '')).toBe(inBytes(text));
+  expect(inBytes(toUtf8('it', savedAs(encoding, text)))).toBe(inBytes(text));
 });
 
 test('what is no text is left alone', () => {
   const png = Buffer.from('89504e470d0a1a0a0000000d49484452', 'hex');
   expect(strangeEncoding(png)).toBeUndefined();
-  expect(toUtf8(png)).toBeUndefined();
+  expect(() => toUtf8('it', png)).toThrow('its encoding is unknown');
   expect(readPeopleText(png).problem).toBe('is not UTF-8: save it as UTF-8');
 });
 

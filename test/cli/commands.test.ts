@@ -65,7 +65,7 @@ describe('config put and get', () => {
     const asIs = await quorate('config put app/strange -', bytes);
     expect(asIs).toMatchObject({
       code: 0,
-      errors: 'warning: the value seems to be Windows-1252, not UTF-8; --to-utf8 converts it',
+      errors: 'warning: app/strange: the value seems to be Windows-1252, not UTF-8; --encoding converts it',
     });
     expect((await quorate('config get app/strange')).bytes.equals(bytes)).toBe(true);
     expect(await quorate('config put app/strange - --to-utf8', bytes)).toMatchObject({ code: 0, errors: '' });

@@ -6,15 +6,6 @@ import { startMember } from '../secrets/fixture.js';
 const { quorate, client } = ruledMember();
 const person = { interactive: true };
 
-it('a proposal keeps the content type, and a put that drops it says so', async () => {
-  const { config } = client();
-  await config.put('prod/a', {});
-  await quorate('config put prod/a 1 --until +1h');
-  expect(await config.get('prod/a')).toMatchObject({ version: 2, contentType: 'application/json' });
-  expect((await quorate('config put prod/a 2', person)).errors).toContain('version 2 was application/json');
-  expect((await quorate('config put prod/a 3', person)).errors).not.toContain('warning');
-});
-
 it('a document has the format of its name, not that of its layer', async () => {
   await quorate("config put prod/base.yaml 'a: 1'");
   await quorate("config put prod/app.toml 'b = 2'");

@@ -36,11 +36,11 @@ describe('output', () => {
   });
 
   it.each(['config put prod/a.json --file a.json', 'config push . prod --dry-run'])(
-    'of "%s" warns a person of broken JSON',
+    'of "%s" warns of broken JSON, terminal or not',
     async (line) => {
       save('a.json', '{a');
       expect((await quorate(line, { interactive: true })).errors).toContain('prod/a.json: this is not JSON');
-      expect(await quorate(line)).toMatchObject({ code: 0, errors: '' });
+      expect(await quorate(line)).toMatchObject({ code: 0, errors: expect.stringContaining('this is not JSON') });
       save('a.json', '{}');
       expect((await quorate(line, { interactive: true })).errors).not.toContain('JSON');
     },

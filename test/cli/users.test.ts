@@ -99,7 +99,9 @@ describe('auth enable', () => {
     await done('grant anonymous metrics');
     for (const each of [api, other]) await done(`config put prod/a 1 --endpoints ${addressOf(each)}`);
     const report = await done('auth enable --dry-run').finally(() => other.stop());
-    expect(report).toMatch(/\(UTC\)\n127.0.0.1 +quorate +\S+ConfigService\/Put +2 .*\nn1 counts only since/);
+    expect(report).toMatch(
+      /\(UTC\)\n.*ConfigService\/History +2 .*\n127.0.0.1 +quorate +\S+ConfigService\/Put +2 .*\nn1 counts only since/,
+    );
     expect(report).toContain('n3 did not answer');
     expect(report).toContain('(role anonymous): metrics');
     expect(api.replica.machine.auth.enabled).toBe(false);

@@ -26,6 +26,7 @@ import { endpoints, filePath } from '../parse.js';
 import { tellCluster, withClient } from '../session.js';
 import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
+import { encodingOption } from '../to-utf8.js';
 
 interface EtcdOptions extends EtcdLoginOptions {
   readonly users?: boolean;
@@ -69,7 +70,8 @@ export function importCommand(terminal: Terminal): Command {
       filePath,
     )
     .option('--author <name>', 'of a file: who publishes its documents (default: the user)')
-    .option('--comment <text>', 'of a file: why');
+    .option('--comment <text>', 'of a file: why')
+    .addOption(encodingOption('a file, or the entries of a zip that are not UTF-8,'));
   return withArchiveOptions(command)
     .addHelpText(
       'after',
@@ -177,7 +179,13 @@ function importFile(file: string, options: ImportOptions, self: Command, termina
   const { timeoutMs } = callSettings(self, terminal);
   return withClient(self, terminal, async (session) => {
     await session.tellCluster();
-    await importLines(session, file, { author: author ?? (await session.ownName()), comment }, timeoutMs, terminal);
+    await importLines(
+      session,
+      { file, encoding: options.encoding },
+      { author: author ?? (await session.ownName()), comment },
+      timeoutMs,
+      terminal,
+    );
   });
 }
 

@@ -8,6 +8,7 @@ import { CommandError, CommandExit } from '../exit-codes.js';
 import { type DocumentName, documentPrefix } from '../parse.js';
 import { possibleOriginals } from '../saved-text.js';
 import { whichCluster } from '../session.js';
+import { fileToUtf8, isAlsoUtf8, keptAsUtf8 } from '../to-utf8.js';
 import { agree, type Base, readBase } from './base.js';
 import { Folder } from './folder.js';
 
@@ -34,6 +35,8 @@ export interface CompareOptions {
   readonly force?: boolean;
   /** What an editor has added counts as a change. */
   readonly verbatim?: boolean;
+  /** Files that are not UTF-8 are converted from this encoding. */
+  readonly encoding?: string;
 }
 
 export async function compare(
@@ -69,21 +72,20 @@ export async function compare(
       warnings.push(`${name} is left out: it can have no file in ${directory}`);
       continue;
     }
-    const [file, document, agreed] = [folder.read(name), documents.get(name), base.documents.get(name)];
+    const [saved, document, agreed] = [folder.read(name), documents.get(name), base.documents.get(name)];
+    const file = saved && fileToUtf8(name, saved, options.encoding);
     const hashes: (string | undefined)[] = file
       ? (options.verbatim ? [file] : possibleOriginals(file)).map(sha256)
       : [undefined];
     // A file that is as it was pulled has had no editor: it follows its document to the byte.
     if (hashes[0] === agreed) hashes.length = 1;
     if (hashes.includes(document?.sha256)) agree(base, name, document?.sha256);
-    else
-      differing.push({
-        name,
-        file,
-        document,
-        fileChanged: !hashes.includes(agreed),
-        documentChanged: document?.sha256 !== agreed,
-      });
+    else {
+      const fileChanged = !hashes.includes(agreed);
+      differing.push({ name, file, document, fileChanged, documentChanged: document?.sha256 !== agreed });
+      if (fileChanged && saved && isAlsoUtf8(saved, options.encoding))
+        warnings.push(keptAsUtf8(name, options.encoding));
+    }
   }
   return { folder, base, isForeign, differing, warnings };
 }

@@ -14,6 +14,11 @@ import { readLines } from './read-lines.js';
 
 const mostExamples = 5;
 
+interface Input {
+  readonly file: string;
+  readonly encoding: string | undefined;
+}
+
 export interface Label {
   readonly author: string;
   readonly comment: string;
@@ -22,7 +27,7 @@ export interface Label {
 /** @throws CommandError when a line is wrong, or the cluster refused some */
 export async function importLines(
   session: Session,
-  file: string,
+  input: Input,
   label: Label,
   timeoutMs: number,
   terminal: Terminal,
@@ -42,7 +47,7 @@ export async function importLines(
   });
   let done: BulkFlushed;
   try {
-    await writeLines(session, bulk, file, terminal, () => noSpace !== undefined);
+    await writeLines(session, bulk, input, terminal, () => noSpace !== undefined);
     done = await bulk.end();
   } catch (error) {
     bulk.close();
@@ -68,12 +73,12 @@ export async function importLines(
 async function writeLines(
   session: Session,
   bulk: BulkWriter,
-  file: string,
+  { file, encoding }: Input,
   terminal: Terminal,
   isFull: () => boolean,
 ): Promise<void> {
   let number = 0;
-  for await (const text of readLines(file, terminal)) {
+  for await (const text of readLines(file, terminal, encoding)) {
     if (isFull()) return;
     number++;
     if (text.trim() === '') continue;

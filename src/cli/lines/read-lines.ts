@@ -1,28 +1,35 @@
 /** Lines of a file or of standard input, one at a time, however long the whole is. */
+
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { TextDecoder } from 'node:util';
+import { asBuffer } from '../../base/bytes.js';
 import { markedEncoding, readPeopleText } from '../../base/people-text.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import type { Terminal } from '../terminal.js';
+import { toUtf8 } from '../to-utf8.js';
 
 const newLine = 10;
 
 /**
  * Lines end with LF, CRLF or CR, and with nothing else: JSON may hold other separators of Unicode.
  * @param file `-`: standard input
- * @throws CommandError when it cannot be read, or is not UTF-8 and no byte order mark says what it is
+ * @param encoding of the input, unless it has a byte order mark
+ * @throws CommandError if the input cannot be read, or is not valid in its encoding
  */
-export async function* readLines(file: string, terminal: Terminal): AsyncGenerator<string> {
+export async function* readLines(file: string, terminal: Terminal, encoding?: string): AsyncGenerator<string> {
+  const name = file === '-' ? 'standard input' : file;
+  const source = { encoding };
   let number = 0;
-  for await (const bytes of split(utf8(chunks(file, terminal)))) {
+  for await (const line of split(utf8(chunks(file, terminal), source))) {
+    const bytes = source.encoding ? asBuffer(toUtf8(`line ${number + 1} of ${name}`, line, source.encoding)) : line;
     // JSON in UTF-8 has no zeros, text in UTF-16 is full of them.
     const problem = isUtf8(bytes) && !bytes.includes(0) ? undefined : readPeopleText(bytes).problem;
-    const name = file === '-' ? 'standard input' : file;
-    if (problem !== undefined) throw new CommandError(`line ${number + 1} of ${name} ${problem}`, CommandExit.USAGE);
-    for (const line of bytes.toString('utf8').replace(/\r$/, '').split('\r')) {
+    if (problem !== undefined)
+      throw new CommandError(`line ${number + 1} of ${name} ${problem}, or give --encoding`, CommandExit.USAGE);
+    for (const text of bytes.toString('utf8').replace(/\r$/, '').split('\r')) {
       number++;
-      yield line;
+      yield text;
     }
   }
 }
@@ -35,8 +42,11 @@ async function* chunks(file: string, terminal: Terminal): AsyncGenerator<Uint8Ar
   }
 }
 
-/** The same in UTF-8 and without a byte order mark. */
-async function* utf8(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+/** Converts UTF-16 and drops a byte order mark. In both cases it clears `source.encoding`: the lines need no further conversion. */
+async function* utf8(
+  input: AsyncIterable<Uint8Array>,
+  source: { encoding: string | undefined },
+): AsyncGenerator<Uint8Array> {
   let decoder: TextDecoder | undefined;
   let begun = false;
   let head = Buffer.alloc(0);
@@ -49,10 +59,12 @@ async function* utf8(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Arra
     // The longest mark has three bytes.
     if (head.length < 3) continue;
     begun = true;
-    const encoding = markedEncoding(head);
+    const marked = markedEncoding(head);
+    const encoding = marked ?? source.encoding;
     if (encoding === 'utf-16le' || encoding === 'utf-16be') decoder = new TextDecoder(encoding);
+    if (marked ?? decoder) source.encoding = undefined;
     if (decoder) yield Buffer.from(decoder.decode(head, { stream: true }));
-    else yield encoding === undefined ? head : head.subarray(3);
+    else yield marked === undefined ? head : head.subarray(3);
   }
   if (!begun) yield head;
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { matches } from '../../../src/cli/import/archive/names.js';
+import { unescapeNacosName } from '../../../src/model/nacos-names.js';
 import { ruledMember } from '../../config/ruled-member.js';
 import { save } from '../workplace.js';
 import { zipOf } from './zip-of.js';
@@ -17,6 +18,19 @@ function stored(key: string) {
 describe('an export of Apollo', () => {
   const items = (...list: object[]) =>
     JSON.stringify(list.map((item, i) => ({ id: 0, namespaceId: 0, type: 0, lineNum: i + 1, ...item })).reverse());
+
+  it.each(['yml', 'yaml', 'json', 'xml', 'txt'])('does not advise layering a public %s namespace', async (format) => {
+    exported({
+      [`base+T.db.${format}.appnamespace.metadata`]: `{"name":"T.db.${format}","appId":"base","isPublic":true}`,
+      [`ann/shop/PROD/shop+default+T.db.${format}`]: items({ key: 'content', value: '1' }),
+      [`ann/idle/PROD/idle+default+T.db.${format}`]: items(),
+    });
+    const { output } = await quorate('import --from-apollo export.zip');
+    expect(output).toContain(`replaces prod/base/T.db.${format} whole`);
+    expect(output).toContain(`it has no items; its programs read prod/base/T.db.${format}`);
+    expect(output).not.toContain('layer');
+    expect(stored(`idle/T.db.${format}`)).toBeUndefined();
+  });
 
   it('becomes the files that its items stand for', async () => {
     exported({
@@ -47,6 +61,57 @@ describe('an export of Apollo', () => {
 });
 
 describe('an export of Nacos', () => {
+  const dubbo = 'com.x.Y:::provider:shop';
+
+  it.each([
+    [dubbo, 'x--com.x.Y_c_c_cprovider_cshop'],
+    ['a_c:b', 'x--a__c_cb'],
+    ['_a', 'x--__a'],
+    ['.env', 'x--.env'],
+    ['x--a', 'x--x--a'],
+    ['a_c', 'a_c'],
+  ])('escapes the name %s reversibly', async (name, escaped) => {
+    exported({ [`DEFAULT_GROUP/${name}`]: '1', [`${name}/id`]: '2' });
+    expect((await quorate(nacos)).code).toBe(0);
+    expect([stored(escaped)?.[1], stored(`${escaped}/id`)?.[1]]).toEqual(['1', '2']);
+    expect(unescapeNacosName(escaped)).toBe(name);
+  });
+
+  it('has no original for a name that the escape never produces', () => {
+    expect(['x--a', 'x--a_b_c'].map(unescapeNacosName)).toEqual([undefined, undefined]);
+  });
+
+  it.each(['*:*', '*/x--*'])('skips an escaped name by the pattern %s', async (pattern) => {
+    exported({ [`dubbo/${dubbo}`]: '1', 'G/a': '2' });
+    const result = await quorate(`${nacos} --skip '${pattern}'`);
+    expect(result).toMatchObject({ errors: '', output: expect.stringContaining('1 document published') });
+  });
+
+  it('keeps descriptions as comments, and reports what it drops', async () => {
+    const entry = (dataId: string, rest: string) => `- {group: G, dataId: ${dataId}, ${rest}}\n`;
+    const entries = [
+      entry('a', 'desc: 订单, appName: shop'),
+      entry('b', 'desc: null'),
+      entry('c', `desc: ${'x'.repeat(2000)}`),
+    ];
+    exported({ '.metadata.yml': `metadata:\n${entries.join('')}`, 'G/a': '1', 'G/b': '2', 'G/c': '3' });
+    const { output, errors } = await quorate(nacos);
+    expect(output).toContain('not imported: app name shop; description: 订单');
+    expect(errors).toBe('warning: the description of prod/G/c is cut to 1024 characters');
+    expect(['a', 'b', 'c'].map((id) => api().replica.machine.config('prod', `G/${id}`)?.comment)).toEqual([
+      '订单 (imported from export.zip)',
+      'imported from export.zip',
+      'x'.repeat(1024),
+    ]);
+  });
+
+  it('converts entries with --encoding, and leaves those in UTF-8', async () => {
+    exported({ 'G/a': Buffer.from('c9ccb5ea', 'hex'), 'G/b': '配置', 'G/broken': Buffer.from('c920', 'hex') });
+    expect(await quorate(`${nacos} --encoding gbk`)).toMatchObject(failure(2, 'G/broken is not valid gbk'));
+    expect((await quorate(`${nacos} --encoding gbk --skip '*broken'`)).errors).toContain('G/b is valid UTF-8');
+    expect([stored('G/a')?.[1], stored('G/b')?.[1]]).toEqual(['商店', '配置']);
+  });
+
   it.each(['', 'packed-again/'])('keeps bytes and types, below "%s"', async (folder) => {
     exported({
       [`${folder}.metadata.yml`]:
@@ -99,14 +164,14 @@ describe('an export of Nacos', () => {
     expect((await quorate(`${nacos} --rename G=H --rename H=I --rename ^PROD=x --skip a`)).errors.split('\n')).toEqual([
       'warning: --rename ^PROD=x changes no name, such as prod/I/a',
       'warning: --skip a matches no whole name, such as prod/I/a',
-      'warning: prod/I/a is not UTF-8, and is kept as it is',
+      expect.stringContaining('warning: prod/I/a is not UTF-8, and is kept as it is; it could be GBK, '),
     ]);
     expect(await quorate('import --from-apollo .')).toMatchObject(failure(2, 'it is a folder'));
   });
 
   it('lists all names that cannot stay', async () => {
     exported({ 'G/a:b': '1', 'G/a-b': '2', 'G/配置': '3' });
-    expect((await quorate(nacos)).errors).toMatch(/prod\/G\/a:b: .*\nprod\/G\/配置: .*\n.*--rename or --skip the 2/);
+    expect((await quorate(nacos)).errors).toMatch(/^prod\/G\/配置: .*\n.*--rename or --skip the 1/);
     expect(await quorate(`${nacos} --rename :=-`)).toMatchObject(failure(2, 'get this name'));
     expect((await quorate(`${nacos} --rename :=_ --skip '*配*'`)).output).toContain('2 documents published');
   });

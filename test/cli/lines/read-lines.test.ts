@@ -38,7 +38,7 @@ test.each(['Windows-1252', 'UTF-16LE', 'UTF-16BE'] as const)(
   '%s without a mark is refused by its name',
   async (encoding) => {
     await expect(linesOf(savedAs(encoding, `{"key":"ü"}\n{}`))).rejects.toThrow(
-      `line 1 of standard input is not UTF-8 but seems to be ${encoding}: save it as UTF-8`,
+      `line 1 of standard input is not UTF-8 but seems to be ${encoding}`,
     );
   },
 );

@@ -4,7 +4,7 @@ import { callCommand } from '../../call.js';
 import { type DocumentName, documentName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
-import { addContentOptions, type ContentOptions, givenContent } from './content-options.js';
+import { addContentOptions, type ContentOptions, changeOf, givenContent } from './content-options.js';
 import { mergedText, warnOfSpringDifferences } from './layering.js';
 
 export function checkCommand(terminal: Terminal): Command {
@@ -21,7 +21,7 @@ Example:
     .action(async (name: DocumentName, value: string | undefined, options: ContentOptions, self: Command) => {
       const content = await givenContent(name, value, options, terminal);
       await withClient(self, terminal, async ({ client, answer }) => {
-        const { merged } = await client.config.check([{ name, ...content }]);
+        const { merged } = await client.config.check([await changeOf(client.config, name, content, terminal)]);
         answer({ ...name, merged }, () => `${fullName(name)} would be taken${mergedText(name, merged)}`);
         warnOfSpringDifferences(merged, terminal);
       });

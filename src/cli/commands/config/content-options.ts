@@ -1,11 +1,14 @@
 /** How commands take the content of a document. */
 import { type Command, Option } from 'commander';
-import { strangeEncoding, toUtf8 } from '../../../base/people-text.js';
-import type { PublishChange } from '../../../client/index.js';
+import { contentTypeFor } from '../../../base/content-type.js';
+import type { ConfigClient, ConfigDocument, PublishChange } from '../../../client/index.js';
+import { fullName } from '../../../model/config-keys.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { type DocumentName, filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';
-import { warnOfSyntax } from './syntax.js';
+import { encodingOption, isAlsoUtf8, toUtf8 } from '../../to-utf8.js';
+import { stableVersion } from './former-version.js';
+import { checkValues, strictOption } from './syntax.js';
 
 export interface ContentOptions {
   readonly file?: string;
@@ -13,51 +16,82 @@ export interface ContentOptions {
   readonly secret?: boolean;
   readonly part?: 'own' | 'whole';
   readonly toUtf8?: boolean;
+  readonly encoding?: string;
+  readonly strict?: boolean;
 }
 
-/** Of these nobody expects text. */
-const noText = /^(?:image|audio|video|font)\/|octet-stream/i;
-
-export type GivenContent = Omit<Extract<PublishChange, { put: unknown }>, 'name'>;
+export interface GivenContent extends Pick<ContentOptions, 'secret' | 'contentType' | 'part' | 'strict'> {
+  readonly put: Uint8Array;
+}
 
 export function addContentOptions(command: Command): Command {
   return command
     .argument('[value]', 'the value; - reads it from standard input')
     .option('--file <file>', 'take the value from a file', filePath)
     .option('--secret', 'keep it sealed, and its later versions too; without a value it is asked for')
-    .option('--content-type <type>', 'such as application/json')
+    .option(
+      '--content-type <type>',
+      "such as application/json; '' removes it (default: the existing type, or for a new document that of its extension)",
+    )
     .addOption(
       new Option('--part <part>', 'what the value is of a layered document; whole ends the layering').choices([
         'own',
         'whole',
       ]),
     )
-    .option('--to-utf8', 'convert text in UTF-16 or Windows-1252 to UTF-8, and drop a byte order mark');
+    .addOption(encodingOption('the value'))
+    .option('--to-utf8', 'convert to UTF-8 if the encoding is evident, as from a byte order mark or an XML declaration')
+    .addOption(strictOption());
 }
 
+/** Reads the value and converts it, if asked to. */
 export async function givenContent(
   name: DocumentName,
   value: string | undefined,
   options: ContentOptions,
   terminal: Terminal,
 ): Promise<GivenContent> {
-  const asks = options.secret && value === undefined && options.file === undefined;
-  const typed = asks && (await terminal.ask(`Value of ${name.namespace}/${name.key}: `, 'hidden'));
-  const given = typed ? Buffer.from(typed) : await bytesOf(value, options.file, terminal);
-  const bytes = options.toUtf8 ? converted(given) : given;
-  const strange = noText.test(options.contentType ?? '') ? undefined : strangeEncoding(bytes);
-  if (strange !== undefined) terminal.complain(`warning: the value ${strange}; --to-utf8 converts it`);
-  if (!options.secret) warnOfSyntax(`${name.namespace}/${name.key}`, bytes, options.contentType, terminal);
-  else if (/^[^\n]+\n$/.test(Buffer.from(bytes).toString()))
+  const { secret, contentType, part, strict, encoding, file } = options;
+  if (encoding !== undefined && file === undefined && value !== '-')
+    throw new CommandError('--encoding needs --file, or - for standard input', CommandExit.USAGE);
+  const typed =
+    secret &&
+    value === undefined &&
+    file === undefined &&
+    (await terminal.ask(`Value of ${fullName(name)}: `, 'hidden'));
+  const given = typed ? Buffer.from(typed) : await bytesOf(value, file, terminal);
+  const put = options.toUtf8 || encoding ? toUtf8(file ?? 'the value', given, encoding) : given;
+  if (isAlsoUtf8(given, encoding))
+    terminal.complain(`warning: the value is also valid UTF-8; if it is not ${encoding}, leave out --encoding`);
+  if (secret && /^[^\n]+\n$/.test(Buffer.from(put).toString()))
     terminal.complain('warning: the line break at its end is part of the secret; echo adds one, printf does not');
-  return { put: bytes, secret: options.secret, contentType: options.contentType, part: options.part };
+  return { put, secret, contentType, part, strict };
 }
 
-function converted(bytes: Uint8Array): Uint8Array {
-  const text = toUtf8(bytes);
-  if (!text)
-    throw new CommandError('the value seems to be no text, so it cannot be converted to UTF-8', CommandExit.USAGE);
-  return text;
+/** Checks the value against the content type that the document will have. Without content, the change is a deletion. */
+export async function changeOf(
+  config: ConfigClient,
+  name: DocumentName,
+  content: GivenContent | undefined,
+  terminal: Terminal,
+): Promise<PublishChange> {
+  if (!content) return { name, delete: true };
+  return checkedChange(name, content, await stableVersion(config, name), terminal);
+}
+
+export async function checkedChange(
+  name: DocumentName,
+  { strict, ...content }: GivenContent,
+  stable: ConfigDocument | undefined,
+  terminal: Terminal,
+): Promise<Extract<PublishChange, { put: unknown }>> {
+  // The cluster keeps the existing type itself, but members of 0.2.0 store the default.
+  const defaultContentType = stable?.contentType ?? contentTypeFor(name.key);
+  const contentType = content.contentType ?? defaultContentType;
+  const value = { name: fullName(name), bytes: content.put, contentType, secret: content.secret || stable?.secret };
+  const overridesNothing = content.part === 'own' && content.put.length === 0;
+  if (!overridesNothing) await checkValues([value], strict, terminal);
+  return { name, ...content, defaultContentType };
 }
 
 export async function bytesOf(

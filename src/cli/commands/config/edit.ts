@@ -17,7 +17,7 @@ import type { Terminal } from '../../terminal.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { asWritten, mergedText, warnOfSpringDifferences } from './layering.js';
 import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
-import { syntaxProblem } from './syntax.js';
+import { formatToCheck, syntaxProblem } from './syntax.js';
 
 interface EditOptions extends ChangeOptions, TermOptions {
   readonly contentType?: string;
@@ -86,8 +86,15 @@ async function edit(draft: Draft, terminal: Terminal): Promise<Uint8Array | unde
   for (;;) {
     await runEditor(draft.file, terminal);
     const value = changedValue(draft);
-    const problem = value && syntaxProblem(value, draft.contentType);
+    const edited = { name: draft.name.key, contentType: draft.contentType };
+    const problem =
+      value && (await syntaxProblem({ ...edited, bytes: value }, terminal.interactive && !draft.before?.secret));
     if (!problem) return value;
+    // Other formats may hold templates, which parse only after substitution.
+    if (!draft.contentType || formatToCheck(edited) !== 'JSON') {
+      terminal.complain(`warning: ${problem}`);
+      return value;
+    }
     const again = await terminal.ask(`${problem}\nEdit again? [Y/n] `, 'shown');
     if (again === undefined || /^n/i.test(again.trim())) throw new CommandError(`${problem}; nothing was changed`);
   }

@@ -19,16 +19,18 @@ import { asMeant } from '../../saved-text.js';
 import { type Session, withClient } from '../../session.js';
 import { counted } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
+import { encodingOption } from '../../to-utf8.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { warnOfSpringDifferences } from './layering.js';
 import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
-import { warnOfSyntax } from './syntax.js';
+import { checkValues, strictOption, type Value } from './syntax.js';
 
 interface PushOptions extends ChangeOptions, CompareOptions, TermOptions {
   readonly delete?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly diff?: boolean;
+  readonly strict?: boolean;
 }
 
 interface Pushed extends Change, Differing {
@@ -41,6 +43,8 @@ export function pushCommand(terminal: Terminal): Command {
     .option('--diff', 'show the lines that change (default: at a terminal, and with --dry-run)')
     .option('--yes', 'do not ask at a terminal')
     .option('--force', 'your changes win in conflicts; also needed for another cluster or prefix than that of the pull')
+    .addOption(strictOption())
+    .addOption(encodingOption('files that are not UTF-8').conflicts('verbatim'))
     .option(
       '--verbatim',
       'keep what editors add: byte order marks, UTF-16, CRLF, a newline after a value that had none',
@@ -51,9 +55,11 @@ export function pushCommand(terminal: Terminal): Command {
       `
 It first shows what would change. If one of those documents has changed in the cluster since the pull, nothing is
 published and the exit code is 4. Hidden files, backups of editors and links are left out.
+Files that do not parse or are not UTF-8 get a warning on standard error. With --strict nothing is published then.
 
 Examples:
   quorate config push conf --comment "raise limits"
+  quorate config push conf --strict --yes
   quorate config push new-files staging/web --dry-run`,
     )
     .action((directory: string, prefix: DocumentName | undefined, options: PushOptions, self: Command) => {
@@ -80,7 +86,7 @@ async function push(
   const conflicts = changes.filter(({ action }) => action === 'conflict').length;
   await session.tellCluster();
   if (!session.format) show(changes, options, terminal);
-  for (const { name, value, document } of due) if (value) warnOfSyntax(name, value, document?.contentType, terminal);
+  await checkValues(due.flatMap(valueToCheck), options.strict, terminal);
   if (conflicts === 0) await checkAhead(due, options, session);
   const applied = !options.dryRun && conflicts === 0;
   if (applied && due.length > 0 && hasTerms(options)) {
@@ -174,6 +180,10 @@ async function publish(
     if (batches.length > 1)
       terminal.complain(`published part ${i + 1} of ${batches.length}, up to ${batch.at(-1)?.name}`);
   }
+}
+
+function valueToCheck({ name, document, value }: Pushed): Value[] {
+  return value ? [{ name, bytes: value, contentType: document?.contentType ?? '' }] : [];
 }
 
 function publishChange({ name, document, value }: Pushed): PublishChange {

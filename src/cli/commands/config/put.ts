@@ -4,8 +4,8 @@ import { type DocumentName, documentName } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { hint, type Terminal } from '../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
-import { addContentOptions, type ContentOptions, givenContent } from './content-options.js';
-import { changeOf, surprisesOf } from './former-version.js';
+import { addContentOptions, type ContentOptions, changeOf, checkedChange, givenContent } from './content-options.js';
+import { stableVersion } from './former-version.js';
 import { mergedText, warnOfSpringDifferences } from './layering.js';
 import { addProposingOptions, hasTerms, propose, type TermOptions } from './proposals/terms.js';
 import { concludeWait, waitOption } from './uptake-text.js';
@@ -21,13 +21,15 @@ export function putCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-The value is stored byte for byte, unless --to-utf8 is given. Text that seems not to be UTF-8 is told on standard error.
+The value is stored byte for byte, unless --encoding or --to-utf8 is given. A value that does not parse or is not UTF-8
+gets a warning on standard error; --strict rejects it with exit code 4.
 
 A value that begins with a dash goes after --: quorate config put prod/flags -- -v
 
 Examples:
   quorate config put prod/db/url postgres://db.internal/app
-  quorate config put prod/app.json --file app.json --content-type application/json --comment "raise limits"
+  quorate config put prod/app.json --file app.json --strict --comment "raise limits"
+  quorate config put prod/app.properties --file app.properties --encoding gbk
   jq .limits app.json | quorate config put prod/limits -
   quorate config put prod/db/password --secret
   quorate config put prod/web/log-level debug --until +30m
@@ -37,10 +39,11 @@ Examples:
       const given = await givenContent(name, value, options, terminal);
       if (hasTerms(options))
         return withClient(self, terminal, async (session) =>
-          propose(session, [await changeOf(session.client.config, name, given)], options),
+          propose(session, [await changeOf(session.client.config, name, given, terminal)], options),
         );
-      const { put, ...content } = given;
       await withClient(self, terminal, async ({ client, format, ownName, answer }) => {
+        const stable = await stableVersion(client.config, name);
+        const { put, ...content } = await checkedChange(name, given, stable, terminal);
         const published = await client.config.put(name, put, {
           ...(await changeOptions(options, ownName)),
           ...content,
@@ -50,10 +53,10 @@ Examples:
           () => `${name.namespace}/${name.key}: version ${published.version}${mergedText(name, published.merged)}`,
         );
         warnOfSpringDifferences(published.merged, terminal);
-        // It takes another call, which the plain put of a script is spared.
-        if (published.version > 1 && (terminal.interactive || options.secret || published.uptake?.refused))
-          for (const surprise of await surprisesOf(client.config, name, given, published.version))
-            terminal.complain(`warning: ${surprise}`);
+        if (options.secret && stable && !stable.secret)
+          terminal.complain(
+            `warning: older versions stay open: "quorate config forget ${stable.name} --version ${stable.version}" empties the last`,
+          );
         concludeWait(published.uptake, format, terminal);
         if (published.version === 1 && !format)
           hint(

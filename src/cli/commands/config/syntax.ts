@@ -1,24 +1,102 @@
-import { contentTypeFor } from '../../../base/content-type.js';
-import { readPeopleText } from '../../../base/people-text.js';
-import { escapeControls } from '../../table.js';
+/** Finds values that programs will not be able to read, before they are published. */
+import { Option } from 'commander';
+import { declaredFormat } from '../../../base/content-type.js';
+import { readPeopleText, strangeEncoding } from '../../../base/people-text.js';
+import { Malformed } from '../../../content/tree.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
+import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 
-export function syntaxProblem(value: Uint8Array, contentType: string): string | undefined {
+export interface Value {
+  readonly name: string;
+  readonly bytes: Uint8Array;
+  /** If empty, the name decides the format. */
+  readonly contentType: string;
+  readonly secret?: boolean | undefined;
+}
+
+const binaryType = /^(?:image|audio|video|font)\/|octet-stream/i;
+
+/** Loaded on demand to keep the CLI's start fast. Each throws Malformed. */
+const parsers = {
+  JSON: async () => (await import('../../../content/json.js')).readJson,
+  YAML: async () => (await import('../../../content/yaml-reader.js')).readYaml,
+  TOML: async () => (await import('../../../content/toml.js')).readToml,
+  XML: async () => checkXml,
+  properties: async () => checkProperties,
+};
+
+async function checkXml(text: string): Promise<void> {
+  const { parseXml, XmlError } = await import('@rgrove/parse-xml');
   try {
-    if (/[/+]json\s*(?:;|$)/i.test(contentType)) JSON.parse(readPeopleText(value).text);
-    return undefined;
+    parseXml(text, { ignoreUndefinedEntities: text.includes('<!DOCTYPE') });
   } catch (error) {
-    return `this is not JSON: ${escapeControls((error as Error).message)}`;
+    if (error instanceof RangeError) throw new Malformed('is nested too deeply to be checked');
+    if (!(error instanceof XmlError)) throw error;
+    throw new Malformed(`is not XML in line ${error.line}`, error.message.split(' (line ')[0]);
   }
 }
 
-/** For a person alone: the parser quotes from the value, which may be secret. Without a type the name decides. */
-export function warnOfSyntax(
-  name: string,
-  value: Uint8Array,
-  contentType: string | undefined,
+/** java.util.Properties rejects only one thing: a `\u` without four hex digits, as in `C:\users`. */
+function checkProperties(text: string): void {
+  for (const { 1: broken, index } of text.matchAll(/^[ \t\f]*[#!].*|(\\u(?![\da-fA-F]{4}))|\\(?:\r\n|[\s\S])/gm))
+    if (broken) throw new Malformed(`has a malformed \\u escape in line ${text.slice(0, index).split('\n').length}`);
+}
+
+export function formatToCheck({ name, contentType }: Omit<Value, 'bytes'>): keyof typeof parsers | undefined {
+  if (contentType ? /[/+]xml\s*(?:;|$)/i.test(contentType) : /\.xml$/i.test(name)) return 'XML';
+  const format = declaredFormat({ contentType, key: contentType ? '' : name });
+  return format === 'env' || format === 'text' ? undefined : format;
+}
+
+/** @param mayQuote the message may quote from the value */
+export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<string | undefined> {
+  const format = formatToCheck(value);
+  if (format === undefined) return undefined;
+  const { text } = readPeopleText(value.bytes);
+  if ((format === 'JSON' || format === 'XML') && text.trim() === '') return `this is not ${format}: it is empty`;
+  try {
+    await (await parsers[format]())(text);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof Malformed)) throw error;
+    // Layers cannot merge a custom tag such as !Ref, but it is valid YAML.
+    if (/^the tag .* is not supported$/.test(error.detail)) return undefined;
+    return escapeControls(`this ${error.message}${mayQuote && error.detail ? `: ${error.detail}` : ''}`);
+  }
+}
+
+function encodingProblem({ bytes, contentType }: Value): string | undefined {
+  const strange = binaryType.test(contentType) ? undefined : strangeEncoding(bytes);
+  return strange && `the value ${strange}; --encoding converts it`;
+}
+
+export function strictOption(): Option {
+  return new Option(
+    '--strict',
+    'reject text that is not UTF-8, and JSON, YAML, TOML, XML or properties that do not parse',
+  );
+}
+
+/**
+ * Reports problems on stderr. Parsers quote from the value, so their details are shown only at a terminal, and never for a secret.
+ * @throws CommandError if there is a problem and `strict` is set
+ */
+export async function checkValues(
+  values: readonly Value[],
+  strict: boolean | undefined,
   terminal: Terminal,
-): void {
-  const problem = terminal.interactive && syntaxProblem(value, contentType || contentTypeFor(name));
-  if (problem) terminal.complain(`warning: ${escapeControls(name)}: ${problem}`);
+): Promise<void> {
+  let broken = 0;
+  for (const value of values) {
+    const problem = encodingProblem(value) ?? (await syntaxProblem(value, terminal.interactive && !value.secret));
+    if (problem === undefined) continue;
+    broken++;
+    terminal.complain(`${strict ? '' : 'warning: '}${escapeControls(value.name)}: ${problem}`);
+  }
+  if (strict && broken > 0)
+    throw new CommandError(
+      `nothing was published: --strict rejects the ${counted(broken, 'document')} named above`,
+      CommandExit.PRECONDITION,
+    );
 }

@@ -1,5 +1,7 @@
 /** Apollo's export: `owner/app/ENV/app+cluster+namespace.ext`, each a JSON list of items or, from older versions, the file itself. */
+
 import * as z from 'zod';
+import { declaringUtf8 } from '../../to-utf8.js';
 import { contentTypeOf, type Exported, textOf, unreadable } from './exported.js';
 import { propertiesText } from './properties-text.js';
 import type { Files } from './zip.js';
@@ -15,39 +17,45 @@ const Items = z.array(
 );
 const PublicNamespace = z.object({ name: z.string(), appId: z.string(), isPublic: z.literal(true) });
 
-export function apolloDocuments(files: Files): Exported[] {
-  const owners = publicNamespaces(files);
-  return [...files].flatMap(([path, bytes]) => (path.endsWith('.metadata') ? [] : documentOf(path, bytes, owners)));
+export function apolloDocuments(files: Files, encoding: string | undefined): Exported[] {
+  const owners = publicNamespaces(files, encoding);
+  return [...files].flatMap(([path, bytes]) =>
+    path.endsWith('.metadata') ? [] : documentOf(path, textOf(path, bytes, encoding), owners),
+  );
 }
 
 /** The app that owns each. */
-function publicNamespaces(files: Files): ReadonlyMap<string, string> {
+function publicNamespaces(files: Files, encoding: string | undefined): ReadonlyMap<string, string> {
   const owners = new Map<string, string>();
   for (const [path, bytes] of files) {
-    const found = path.endsWith('.appnamespace.metadata') && parsed(PublicNamespace, textOf(path, bytes));
+    const found = path.endsWith('.appnamespace.metadata') && parsed(PublicNamespace, textOf(path, bytes, encoding));
     if (found) owners.set(found.name, found.appId);
   }
   return owners;
 }
 
-function documentOf(path: string, bytes: Buffer, owners: ReadonlyMap<string, string>): Exported {
+function documentOf(path: string, entry: string, owners: ReadonlyMap<string, string>): Exported {
   const [last = '', environment] = path.split('/').reverse();
   const [app, cluster, file, ...rest] = last.split('+');
   if (!environment || !app || !cluster || !file || rest.length > 0)
     throw unreadable(path, 'is not named owner/app/ENV/app+cluster+namespace.ext: is this an export of Apollo?');
   const namespace = environment.toLowerCase();
-  const text = contentOf(path, textOf(path, bytes));
+  const owner = owners.get(file.replace(/\.properties$/, '')) ?? app;
+  // Apollo merges items, and every format but properties has a single item that holds the whole file.
+  const associated =
+    owner === app ? undefined : { name: `${namespace}/${owner}/${file}`, byKey: file.endsWith('.properties') };
+  const text = contentOf(path, entry, associated !== undefined);
   const name = `${namespace}/${app}/${cluster === 'default' ? '' : `${cluster}/`}${file}`;
-  const document = { path, name, contentType: contentTypeOf(file) ?? 'text/plain' };
+  const document = { path, name, associated, contentType: contentTypeOf(file) ?? 'text/plain' };
   // Each cluster has all namespaces of its app, used or not.
   if (text === '') return { ...document, value: undefined, note: 'it has no items' };
-  const owner = owners.get(file.replace(/\.properties$/, '')) ?? app;
-  const overrides = owner === app ? undefined : `${namespace}/${owner}/${file}`;
-  return { ...document, value: Buffer.from(text), overrides };
+  return { ...document, value: Buffer.from(declaringUtf8(text)) };
 }
 
-function contentOf(path: string, text: string): string {
+function contentOf(path: string, text: string, isAssociated: boolean): string {
   const items = parsed(Items, text);
+  // In an older export, `[]` may be the content of a JSON file.
+  if (items?.length === 0 && (isAssociated || !path.endsWith('.json'))) return '';
   if (!path.endsWith('.properties')) return items?.find(({ key }) => key === 'content')?.value ?? text;
   if (items) return propertiesText(items.sort((a, b) => a.lineNum - b.lineNum));
   if (/^\s*\[\s*\{/.test(text)) throw unreadable(path, 'is no list of items as Apollo writes it');

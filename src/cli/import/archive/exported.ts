@@ -1,6 +1,8 @@
+import { contentTypeFor } from '../../../base/content-type.js';
 import { readPeopleText } from '../../../base/people-text.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { escapeControls } from '../../table.js';
+import { fileToUtf8 } from '../../to-utf8.js';
 
 /** A document in the export of another system. */
 export interface Exported {
@@ -12,30 +14,22 @@ export interface Exported {
   readonly value: Uint8Array | undefined;
   readonly contentType: string;
   readonly secret?: boolean;
-  /** It has only what differs from the document of this name. */
-  readonly overrides?: string | undefined;
+  /** The public namespace of Apollo that it is associated with: it overrides some of its keys, or replaces it whole. */
+  readonly associated?: { readonly name: string; readonly byKey: boolean } | undefined;
+  /** Becomes the comment of its version. */
+  readonly description?: string | undefined;
   /** For the person who imports it. */
   readonly note?: string | undefined;
 }
 
-const contentTypes = new Map([
-  ['json', 'application/json'],
-  ['yaml', 'application/yaml'],
-  ['yml', 'application/yaml'],
-  ['toml', 'application/toml'],
-  ['xml', 'application/xml'],
-  ['html', 'text/html'],
-  ['properties', 'text/x-java-properties'],
-]);
-
 /** @param format its name, or a name that ends with it */
 export function contentTypeOf(format: string): string | undefined {
-  return contentTypes.get(format.slice(format.lastIndexOf('.') + 1).toLowerCase());
+  return /(?:^|\.)html$/i.test(format) ? 'text/html' : contentTypeFor(`.${format}`) || undefined;
 }
 
-export function textOf(path: string, bytes: Uint8Array): string {
-  const { text, problem } = readPeopleText(bytes);
-  if (problem) throw unreadable(path, problem);
+export function textOf(path: string, bytes: Uint8Array, encoding: string | undefined): string {
+  const { text, problem } = readPeopleText(fileToUtf8(path, bytes, encoding));
+  if (problem) throw unreadable(path, `${problem}, or give --encoding`);
   return text;
 }
 

@@ -1,7 +1,8 @@
 /** `quorate import --from-apollo`, `--from-nacos`. A second run publishes only what is still missing. */
 
 import path from 'node:path';
-import type { ConfigClient, ConfigDocument, MutationOptions } from '../../../client/index.js';
+import { limits } from '../../../base/limits.js';
+import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
 import { confirmed } from '../../auth/questions.js';
 import { inBatches } from '../../batches.js';
 import { asWritten } from '../../commands/config/layering.js';
@@ -69,7 +70,7 @@ async function plan(session: Session, documents: readonly Exported[], options: A
 }
 
 function decide(
-  { value, secret, note }: Exported,
+  { value, secret, note, description }: Exported,
   there: ConfigDocument | undefined,
   written: Uint8Array | undefined,
   { force }: ArchiveOptions,
@@ -78,18 +79,39 @@ function decide(
   const isEqual = written !== undefined && Buffer.compare(written, value) === 0;
   if (isEqual && (there?.secret || !secret)) return { action: 'keep', note: 'it is there already' };
   if (there && !isEqual && !force) return { action: 'conflict', note: `the cluster has version ${there.version}` };
-  return { action: there ? 'change' : 'add', note: [secret && 'secret', note].filter(Boolean).join('; ') || undefined };
+  const notes = [secret && 'secret', note, description && `description: ${description}`];
+  return { action: there ? 'change' : 'add', note: notes.filter(Boolean).join('; ') || undefined };
+}
+
+/** A publication has one comment, so documents with different descriptions are published separately. */
+function byDescription(documents: readonly Planned[]): Planned[][] {
+  const groups = new Map<string | undefined, Planned[]>();
+  for (const document of documents) {
+    const group = groups.get(document.description) ?? [];
+    group.push(document);
+    groups.set(document.description, group);
+  }
+  return [...groups.values()];
+}
+
+function commentOf(document: Planned | undefined, comment: string, terminal: Terminal): string {
+  if (!document?.description) return comment;
+  const both = comment ? `${document.description} (${comment})` : document.description;
+  if (both.length <= limits.commentLength) return both;
+  if (document.description.length > limits.commentLength)
+    terminal.complain(`warning: the description of ${document.name} is cut to ${limits.commentLength} characters`);
+  return document.description.slice(0, limits.commentLength).replace(/\p{Cs}$/u, '');
 }
 
 async function publish(
   config: ConfigClient,
   due: readonly Planned[],
-  label: MutationOptions,
+  { author, comment }: { readonly author: string; readonly comment: string },
   terminal: Terminal,
 ): Promise<void> {
   let done = 0;
   try {
-    for (const batch of inBatches(due)) {
+    for (const batch of byDescription(due).flatMap((group) => inBatches(group))) {
       await config.publish(
         batch.map(({ name, value = '', contentType, secret, ifVersion, part }) => ({
           name,
@@ -99,7 +121,7 @@ async function publish(
           ifVersion,
           part,
         })),
-        label,
+        { author, comment: commentOf(batch[0], comment, terminal) },
       );
       done += batch.length;
     }

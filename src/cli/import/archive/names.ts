@@ -1,4 +1,5 @@
 /** The names that exported documents get here. */
+import { escapeNacosName } from '../../../model/nacos-names.js';
 import { checkConfigKey, checkConfigValue, checkNamespace } from '../../../model/validate.js';
 import type { Exported } from './exported.js';
 
@@ -10,6 +11,11 @@ export function renamed(name: string, renames: readonly Rename[]): string {
     if (!from.startsWith('^')) return before.split(from).join(to);
     return before.startsWith(from.slice(1)) ? to + before.slice(from.length - 1) : before;
   }, name);
+}
+
+/** Escapes the group and data id in a name from Nacos. */
+export function escapedName(name: string): string {
+  return name.replace(/(?<=\/)[^/]+/g, escapeNacosName);
 }
 
 /** @param pattern of the whole name, with `*` for any text */

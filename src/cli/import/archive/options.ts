@@ -16,6 +16,7 @@ export interface ArchiveOptions {
   readonly yes?: boolean;
   readonly author?: string;
   readonly comment?: string;
+  readonly encoding?: string;
 }
 
 /** Other imports must refuse them: who says --dry-run counts on it. */
@@ -46,6 +47,8 @@ export function zipOf(file: string | undefined, options: ArchiveOptions): string
     throw new CommandError(`import either ${zip} or ${file}, not both`, CommandExit.USAGE);
   if (file?.toLowerCase().endsWith('.zip'))
     throw new CommandError(`say whose export it is: --from-apollo ${file} or --from-nacos ${file}`, CommandExit.USAGE);
+  if ((zip ?? file) === undefined && options.encoding !== undefined)
+    throw new CommandError('--encoding is only for the import of a file or a zip', CommandExit.USAGE);
   const stray = archiveOnly.find((name) => options[name] !== undefined)?.replace('dryRun', 'dry-run');
   if (zip === undefined && stray !== undefined)
     throw new CommandError(`--${stray} is only for --from-apollo and --from-nacos`, CommandExit.USAGE);

@@ -1,25 +1,29 @@
 import { isUtf8 } from 'node:buffer';
+import { candidateEncodings, listOfEncodings } from '../../../base/encodings.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
+import { fileToUtf8, isAlsoUtf8, keptAsUtf8 } from '../../to-utf8.js';
 import { apolloDocuments } from './apollo.js';
 import type { Exported } from './exported.js';
 import { nacosDocuments } from './nacos.js';
-import { faultsOf, matches, renamed } from './names.js';
+import { escapedName, faultsOf, matches, type Rename, renamed } from './names.js';
 import type { ArchiveOptions } from './options.js';
 import { readZip } from './zip.js';
 
 /** The documents of an export as the options want them, by name. @throws CommandError unless all can be published */
 export async function readArchive(file: string, options: ArchiveOptions, terminal: Terminal): Promise<Exported[]> {
-  const { fromNacos, namespace } = options;
+  const { fromNacos, namespace, encoding } = options;
   if (fromNacos !== undefined && namespace === undefined)
     throw usage('an export of Nacos does not name its namespace: give one, such as --namespace prod');
   const files = await readZip(file);
-  const found = namespace === undefined ? apolloDocuments(files) : nacosDocuments(files, namespace);
+  const found = namespace === undefined ? apolloDocuments(files, encoding) : nacosDocuments(files, namespace, encoding);
   if (found.length === 0) throw usage(`${file} has no documents`);
   const documents = found.map((each) => asWanted(each, options)).sort((a, b) => (a.name < b.name ? -1 : 1));
   // A slip in a pattern would publish passwords in the open.
-  const idle = (options.secret || []).find((pattern) => !documents.some(({ name }) => matches(name, pattern)));
+  const idle = (options.secret || []).find(
+    (pattern) => !found.some(({ name }) => matchesEither(renamed(name, options.rename ?? []), pattern)),
+  );
   if (idle !== undefined) throw usage(`--secret ${idle} matches no whole name, such as ${documents[0]?.name}`);
   for (const doubt of doubtsOf(found, documents, options)) terminal.complain(`warning: ${escapeControls(doubt)}`);
   const faults = faultsOf(documents);
@@ -32,7 +36,7 @@ export async function readArchive(file: string, options: ArchiveOptions, termina
 function* doubtsOf(
   found: readonly Exported[],
   wanted: readonly Exported[],
-  { rename = [], skip = [] }: ArchiveOptions,
+  { rename = [], skip = [], fromNacos, encoding }: ArchiveOptions,
 ): Generator<string> {
   let names = found.map(({ name }) => name);
   for (const rule of rename) {
@@ -42,18 +46,47 @@ function* doubtsOf(
     names = after;
   }
   for (const pattern of skip)
-    if (!names.some((name) => matches(name, pattern)))
+    if (!names.some((name) => matchesEither(name, pattern)))
       yield `--skip ${pattern} matches no whole name, such as ${names[0]}`;
-  for (const { name, value } of wanted) if (value && !isUtf8(value)) yield `${name} is not UTF-8, and is kept as it is`;
+  for (const { name, value } of wanted) {
+    const candidates = value && !isUtf8(value) && candidateEncodings(value);
+    if (!candidates) continue;
+    const advice =
+      candidates.length > 0 ? `; it could be ${listOfEncodings(candidates)}, which --encoding converts` : '';
+    yield `${name} is not UTF-8, and is kept as it is${advice}`;
+  }
+  for (const { path, value } of fromNacos === undefined ? [] : found)
+    if (value && isAlsoUtf8(value, encoding)) yield keptAsUtf8(path, encoding);
 }
 
-function asWanted(document: Exported, { rename = [], skip = [], secret = [] }: ArchiveOptions): Exported {
-  const name = renamed(document.name, rename);
-  const isIn = (patterns: readonly string[]) => patterns.some((pattern) => matches(name, pattern));
+/** Patterns and renames see the name as Nacos has it. Patterns also match its escaped form, which the listing shows. */
+function matchesEither(name: string, pattern: string): boolean {
+  return matches(name, pattern) || matches(escapedName(name), pattern);
+}
+
+function asWanted(document: Exported, options: ArchiveOptions): Exported {
+  const { rename = [], skip = [], secret = [], fromNacos, encoding } = options;
+  const original = renamed(document.name, rename);
+  const name = fromNacos === undefined ? original : escapedName(original);
+  const isIn = (patterns: readonly string[]) => patterns.some((pattern) => matchesEither(original, pattern));
   if (isIn(skip)) return { ...document, name, value: undefined, note: '--skip' };
-  const { overrides } = document;
-  const note = overrides ? `only what it overrides: make ${renamed(overrides, rename)} its layer` : document.note;
-  return { ...document, name, note, secret: secret !== false && (document.secret || isIn(secret)) };
+  const notes = [name !== original && `escaped from ${original}`, document.note, adviceOn(document, rename)];
+  return {
+    ...document,
+    name,
+    value: document.value && fileToUtf8(document.path, document.value, encoding),
+    note: notes.filter(Boolean).join('; ') || undefined,
+    secret: secret !== false && (document.secret || isIn(secret)),
+  };
+}
+
+function adviceOn({ associated, value }: Exported, rename: readonly Rename[]): string | undefined {
+  if (!associated) return undefined;
+  const publicName = renamed(associated.name, rename);
+  if (!value) return `its programs read ${publicName}`;
+  return associated.byKey
+    ? `only what it overrides: make ${publicName} its layer`
+    : `replaces ${publicName} whole, as in Apollo`;
 }
 
 function usage(sentence: string): CommandError {

@@ -6,8 +6,7 @@ import { type DocumentName, documentName, positive } from '../../../parse.js';
 import { type Session, withClient } from '../../../session.js';
 import type { Terminal } from '../../../terminal.js';
 import { addChangeOptions, type ChangeOptions } from '../change-options.js';
-import { addContentOptions, type ContentOptions, givenContent } from '../content-options.js';
-import { changeOf } from '../former-version.js';
+import { addContentOptions, type ContentOptions, changeOf, givenContent } from '../content-options.js';
 import { addRolloutOptions, hasRollout, rolloutOptions, type StepOptions } from '../releases/rollout-options.js';
 import { differences } from './differences.js';
 import { addTermOptions, propose, type TermOptions } from './terms.js';
@@ -49,7 +48,7 @@ Examples:
       const rollout = hasRollout(options) ? rolloutOptions(options) : undefined;
       await withClient(self, terminal, async (session) => {
         if (!name && options.renew) await confirmRenewal(options.renew, options, session, terminal);
-        const changes = name ? [await changeOf(session.client.config, name, content)] : [];
+        const changes = name ? [await changeOf(session.client.config, name, content, terminal)] : [];
         await propose(session, changes, { ...options, rollout, replaces: options.renew });
       });
     });

@@ -8,8 +8,7 @@ import { releaseLine, share, span } from '../../../release-text.js';
 import { type Session, withClient } from '../../../session.js';
 import { hint, type Terminal } from '../../../terminal.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from '../change-options.js';
-import { addContentOptions, type ContentOptions, givenContent } from '../content-options.js';
-import { changeOf } from '../former-version.js';
+import { addContentOptions, type ContentOptions, changeOf, givenContent } from '../content-options.js';
 import { checkForSpringDifferences } from '../layering.js';
 import { previewText, warningsOf } from './preview.js';
 import { addRolloutOptions, rolloutOptions, type StepOptions } from './rollout-options.js';
@@ -51,7 +50,7 @@ Examples:
       const content = options.delete ? undefined : await givenContent(name, value, options, terminal);
       await withClient(self, terminal, async (session) => {
         const { config } = session.client;
-        const change = { ...(await changeOf(config, name, content)), ifVersion: options.ifVersion };
+        const change = { ...(await changeOf(config, name, content, terminal)), ifVersion: options.ifVersion };
         const terms = { ...(await changeOptions(options, session.ownName)), ...rolloutOptions(options) };
         await checkForSpringDifferences([change], session);
         const previewing = config.releases.preview([change], terms);

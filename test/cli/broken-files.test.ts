@@ -1,0 +1,51 @@
+import { expect, it } from 'vitest';
+import { save, workplace } from './workplace.js';
+
+const { quorate, api } = workplace();
+const versionOf = (key: string) => api().replica.machine.config('prod', key)?.version;
+
+it.each([
+  ['a.json', '{"a":1,}', 'is not JSON in line 1'],
+  ['a.json', '', 'is not JSON: it is empty'],
+  ['a.json', '{"password":hunter2}', 'is not JSON'],
+  ['a.yaml', 'a: [hunter2\nb: 2', 'is not YAML'],
+  ['a.yml', 'a: 1\na: 2', 'is not YAML in line 2'],
+  ['a.toml', 'a = hunter2', 'is not TOML in line 1'],
+  ['a.xml', '<a>\n</hunter2>', 'is not XML in line 2'],
+  ['a.properties', 'a=1\nb=C:\\users', 'has a malformed \\u escape in line 2'],
+])('%s with %j gets a warning in a pipe, and --strict rejects it', async (file, text, problem) => {
+  save(`conf/${file}`, text);
+  save('conf/good.json', '{}');
+  const lines = ['config push conf prod --yes', `config put prod/${file} --file conf/${file}`];
+  for (const line of lines)
+    expect(await quorate(`${line} --strict`)).toMatchObject({ code: 4, errors: expect.stringContaining(problem) });
+  expect([file, 'good.json'].map(versionOf)).toEqual([undefined, undefined]);
+  for (const line of lines) {
+    const { code, errors } = await quorate(line);
+    expect(code).toBe(0);
+    expect(errors).toContain(`warning: prod/${file}: this ${problem}`);
+    expect(errors).not.toContain('hunter2');
+  }
+});
+
+it('--strict accepts valid files in unusual forms', async () => {
+  save('conf/a.yaml', 'a: [\n  1\n]\n---\nb: 2');
+  save('conf/tags.yaml', 'a: !Ref b');
+  save('conf/empty.yaml', '');
+  save('conf/a.json', '\uFEFF{"id": 1805193908859179009}\r\n');
+  save('conf/a.properties', '# C:\\users\na=C:\\\\users \\u00e4');
+  save('conf/a.xml', '<!DOCTYPE a [<!ENTITY b "c">]><a>&b;</a>');
+  save('conf/text', '{');
+  expect(await quorate('config push conf prod --strict')).toMatchObject({ code: 0, errors: '' });
+});
+
+it.each(['put', 'check', 'release', 'propose'])(
+  'config %s checks by the type that the document keeps',
+  async (verb) => {
+    await quorate('config put prod/a {} --content-type application/json');
+    expect(await quorate(`config ${verb} prod/a { --strict`)).toMatchObject({
+      code: 4,
+      errors: expect.stringContaining('this is not JSON'),
+    });
+  },
+);
