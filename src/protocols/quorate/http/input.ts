@@ -14,6 +14,9 @@ import type { Values } from '../../../server/http/routes.js';
 import { queryOf } from '../../../server/http/target.js';
 import { flagOf } from './conditional-read.js';
 
+/** The fields that carry documents or schemas. Only routes with one of them accept a large body. */
+const contentFields = ['value', 'changes', 'text'];
+
 /** @throws QuorateError INVALID_FIELD, REQUEST_TOO_LARGE */
 export async function readInput<Name extends RouteName>(
   name: Name,
@@ -64,9 +67,8 @@ async function fromBody(request: IncomingMessage, { shape }: z.ZodObject, budget
   // A condition that was put there must not be passed over.
   if (queryOf(request).size > 0)
     throw new QuorateError('INVALID_FIELD', `a ${request.method} takes its fields as a JSON body, not in the query`);
-  const { text, problem } = readPeopleText(
-    await bodyOf(request, budget, 'value' in shape ? limits.httpBodyBytes : limits.jsonBodyBytes),
-  );
+  const maxBytes = contentFields.some((field) => field in shape) ? limits.httpBodyBytes : limits.jsonBodyBytes;
+  const { text, problem } = readPeopleText(await bodyOf(request, budget, maxBytes));
   if (problem) throw new QuorateError('INVALID_FIELD', `the body ${problem}`);
   if (text.trim() === '') return {};
   if (structureLength(text) > limits.jsonBodyBytes) throw tooLarge(`${limits.jsonBodyBytes} bytes beside its strings`);
