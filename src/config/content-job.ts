@@ -20,6 +20,8 @@ export class ContentJob {
   /** An estimate of the merged text, which counts towards the time limit. */
   resultBytes = 0;
   private readonly schemas = new Map<string, JobSchema>();
+  /** The documents that the caller may not read, by name. */
+  private readonly unreadable = new Set<string>();
 
   constructor(private readonly call: Preparer) {}
 
@@ -27,8 +29,9 @@ export class ContentJob {
     const { namespace, key } = name;
     const { value, contentType } = content;
     this.count(value.length + (content.source?.own.length ?? 0));
-    const confidential =
-      content.secret || isSecret(content) || !this.call.rights.allows(need.document('read', namespace, key));
+    const isReadable = this.call.rights.allows(need.document('read', namespace, key));
+    if (!isReadable) this.unreadable.add(fullName(name));
+    const confidential = content.secret || isSecret(content) || !isReadable;
     // Of a view, the whole buffer would be sent to the thread.
     return {
       name: fullName(name),
@@ -60,7 +63,18 @@ export class ContentJob {
 
   async run<Kind extends JobKind>(kind: Kind, input: JobInput<Kind>): Promise<JobOutput<Kind>> {
     const { contentWorker } = await import('./content-worker.js');
-    return contentWorker.run(kind, input, this.bytes, this.call.waitUntil, this.resultBytes);
+    return contentWorker.run(kind, input, this.bytes, this.call.waitUntil, this.resultBytes).catch((error: unknown) => {
+      throw this.redacted(error);
+    });
+  }
+
+  /** The job keeps a confidential document out of its messages, but quotes its schema, which needs the same permission to read. */
+  private redacted(error: unknown): unknown {
+    if (!(error instanceof QuorateError) || error.reason !== 'SCHEMA_MISMATCH') return error;
+    const { document = '', schema = '' } = error.metadata;
+    if (!this.unreadable.has(document)) return error;
+    const message = `${document} would no longer fit its schema ${schema}; the details require permission to read it`;
+    return new QuorateError('SCHEMA_MISMATCH', message, { document, schema, path: '' });
   }
 
   private count(bytes: number): void {

@@ -5,6 +5,7 @@ import type { SecretKeysCommand } from '../machine/commands/secret-keys.js';
 import { asError } from '../machine/failure.js';
 import type { Machine } from '../machine/machine.js';
 import { type DocumentName, fullName } from '../model/config-keys.js';
+import { need } from '../model/grant.js';
 import type { ConfigChange } from '../model/publication.js';
 import { isSecret, looksSealed } from '../model/secret.js';
 import { type DataKey, newKey } from '../secrets/cipher.js';
@@ -19,18 +20,20 @@ export function mayBeSecret({ secrets }: Machine, { namespace, content }: Wished
 /** Sets `secret` on what is to be sealed. Its value is in the open for the checks, also that of a rollback, which comes sealed. */
 export function markSecrets(call: Access, changes: readonly WishedChange[]): WishedChange[] {
   const marked = changes.map((change) => markSecret(call, change));
-  checkNoLayers(call.machine, marked);
+  checkNoLayers(call, marked);
   return marked;
 }
 
 /** A merge would copy the secret into a document that is none. */
-function checkNoLayers({ rules, secrets }: Machine, changes: readonly WishedChange[]): void {
+function checkNoLayers({ machine: { rules, secrets }, rights }: Access, changes: readonly WishedChange[]): void {
   const marked = new Set(changes.filter(({ content }) => content !== 'delete' && content.secret).map(fullName));
   for (const change of changes) {
     const { content } = change;
     if (content === 'delete') continue;
     if (content.secret && (content.part === 'own' || rules.dependentsOf(change).length > 0)) throw noLayer(change);
-    const layer = content.layers?.find((each) => marked.has(fullName(each)) || secrets.has(each.namespace, each.key));
+    // Adding any other layer is denied later, which must not reveal that it is a secret.
+    const readable = content.layers?.filter((each) => rights.allows(need.document('read', each.namespace, each.key)));
+    const layer = readable?.find((each) => marked.has(fullName(each)) || secrets.has(each.namespace, each.key));
     if (layer) throw noLayer(layer);
   }
 }

@@ -82,9 +82,7 @@ describe('a layer', () => {
     expect(await said(writer.put('prod/side', {}, { layers: ['prod/base'] }))).toMatch(/^PERMISSION_DENIED/);
     expect(await said(writer.put('prod/app', {}))).toMatch(/^PERMISSION_DENIED/);
     expect(await writer.put('prod/side', { side: 2 })).not.toHaveProperty('merged');
-    expect(await said(writer.put('prod/side', { a: 1, b: 2 }))).toContain(
-      'prod/app: the value for /maxProperties has more',
-    );
+    expect(await said(writer.put('prod/side', { a: 1, b: 2 }))).toContain('prod/app would no longer fit its schema');
   });
 });
 

@@ -6,7 +6,7 @@ import { moveNumbers, plainPreview, plainRelease, rolloutRequest } from '../../.
 import { releaseService } from '../../../proto/release.js';
 import type { Access } from '../../../server/access.js';
 import { onPreviewRelease } from '../config/releases/preview.js';
-import { onGetRelease, onListReleases, readable } from '../config/releases/reads.js';
+import { onGetRelease, onListReleases, readable, visibleFinding } from '../config/releases/reads.js';
 import { onBeginRelease, onMoveRelease } from '../config/releases/releases.js';
 import { changesFrom } from './documents.js';
 import { authorOf, idFrom, readOf, written } from './fields.js';
@@ -67,7 +67,8 @@ function beginRequest(input: Input<'POST /releases/{namespace}'>, call: Access) 
 
 /** Undefined: the caller may read none of its documents. */
 function summaryOf(call: Access, release: Release): OpenRelease | undefined {
-  const { namespace, id, state, author, movedAtMs, byGuard, why } = release;
+  const { namespace, id, state, author, movedAtMs, byGuard } = release;
+  const why = byGuard ? visibleFinding(call, release, release.why) : release.why;
   const { 0: first, length: documents } = readable(call, release);
   const step = currentStep(release) + 1;
   return first && { namespace, id, state, step, author, movedAtMs, byGuard, why, key: first.key, documents };

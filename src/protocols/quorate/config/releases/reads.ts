@@ -85,7 +85,7 @@ export function releaseMessage(call: Access, release: Release): ReleaseIn {
   const judgement = call.machine.releases.judgementOf(release);
   const isOfThisStep = judgement?.movedAt === release.movedAt;
   const versions = readable(call, release);
-  const told = (why: string) => (versions.length < release.versions.length ? withoutQuote(why) : why);
+  const told = (why: string) => visibleFinding(call, release, why);
   return {
     ...release,
     why: release.byGuard ? told(release.why) : release.why,
@@ -107,6 +107,17 @@ function beforeOf({ chosen, rest, baseline }: Judgement): Counts | undefined {
   if (!baseline || rest.consumers > 0) return undefined;
   const { chosenFailing: failing, calls, errors } = baseline;
   return { consumers: chosen.consumers, failing, unchecked: 0, refused: 0, calls, errors };
+}
+
+/** A finding may quote any version of the release, so the caller must be able to read them all. Nobody can read one that was forgotten. */
+export function visibleFinding(call: Access, release: Release, why: string): string {
+  const { namespace, versions } = release;
+  const redacted = withoutQuote(why);
+  if (redacted === why || readable(call, release).length < versions.length) return redacted;
+  const isForgotten = versions.some(
+    ({ key, version }) => call.machine.configVersion(namespace, key, version)?.forgotten,
+  );
+  return isForgotten ? redacted : why;
 }
 
 export function readable({ rights }: Access, { namespace, versions }: Release): ReleasedVersion[] {
