@@ -124,7 +124,8 @@ export class Quota {
 
   onApplied(machine: Machine): void {
     const total = machine.memoryBytes;
-    const used = Math.max(total - machine.historyBytes, total - historyShare * this.quota);
+    // The estimate can be negative just after nearly everything was deleted and compacted.
+    const used = Math.max(0, total - machine.historyBytes, total - historyShare * this.quota);
     this.total = total;
     this.used = used;
     this.surcharge = machine.surchargeBytes;
