@@ -11,6 +11,7 @@ import type { MemberId } from './base/ids.js';
 import type { Log } from './base/log.js';
 import { packageVersion } from './base/package.js';
 import { notifyReady } from './base/service-manager.js';
+import { HistoryRetention } from './config/history-retention.js';
 import { ProposalSchedule } from './config/proposal-schedule.js';
 import { ReleaseGuard } from './config/releases/guard.js';
 import { noteMove } from './config/releases/notice.js';
@@ -144,7 +145,9 @@ export class Member {
       onMoved: (release) => noteMove(release, log, audit),
     });
     const askClocks = async () => (await new Inquirer(replica, 'wallClock').askAll(null)).answers;
-    const schedule = new ProposalSchedule({ replica, audit, log, askClocks });
+    const schedule = new ProposalSchedule({ replica, audit, log, askClocks, alarms: replica.warnings });
+    const retentionMs = settings.retention.deletedDocumentsMs;
+    const retention = new HistoryRetention({ replica, audit, log, askClocks, retentionMs });
     this.hasBegun = true;
     await replica.start();
     audit.start();
@@ -155,6 +158,7 @@ export class Member {
       for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
       if (releaseGuard.isDue && !api.calls.stopping) void releaseGuard.round();
       if (schedule.isDue && !api.calls.stopping) void schedule.round();
+      if (retention.isDue && !api.calls.stopping) void retention.round();
       const latest = replica.machine.originState(identity.memberId)?.incarnation ?? 0;
       if (latest > stored.incarnation) this.fail(superseded(self, latest));
     }, tickMs);

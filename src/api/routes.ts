@@ -213,6 +213,16 @@ export const routes = {
     z.object({ revision, versions: z.array(DocumentSummary) }),
   ),
   'POST /forget/{namespace}/{key...}': route('Empty an older version for good', { version: count }, Published),
+  'POST /purge/{namespace}': route(
+    'Remove the history of deleted documents',
+    {
+      key: z.string().min(1).optional().describe('Only this document.'),
+      prefix: text.describe('Only the documents whose keys start with this.'),
+      olderThanMs: count.optional().describe('Only documents that were deleted at least this long ago.'),
+      dryRun: flag,
+    },
+    Written.extend({ documents: count, versions: count, more: z.boolean().describe('Repeat the request.') }),
+  ),
   'POST /rollback/{namespace}/{key...}': route(
     'Publish an older version again',
     { toVersion: count, ...publishing },

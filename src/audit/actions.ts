@@ -77,6 +77,10 @@ export function actionsOf(command: SingleCommand, result?: Result): readonly Act
       return ofAuth(command.change);
     case 'configForget':
       return [on('config forget', `${command.namespace}/${command.key}`, `version ${command.version}`)];
+    case 'configPurge':
+      return command.documents.map(({ key, version }) =>
+        on('config purge', `${command.namespace}/${key}`, `up to version ${version}`),
+      );
     case 'secretKeys':
       return ofSecretKeys(command);
     case 'releaseJudge':

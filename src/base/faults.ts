@@ -23,6 +23,7 @@ export const taskNames = [
   'zookeeper-sessions',
   'canary-analysis',
   'scheduled-proposals',
+  'history-retention',
   'audit',
   'grpc-health',
   'record-scan',

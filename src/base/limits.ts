@@ -79,8 +79,11 @@ export const limits = {
   /** TTL of a native lease. */
   minTtlMs: 1_000,
   maxTtlMs: 86_400_000,
-  /** Config versions kept per document. */
+  /** Stable versions kept per document, and as many aborted ones. */
   keptVersions: 100,
+  /** History records that one log entry purges, and documents that one request does. */
+  purgedVersionsPerCommand: 500,
+  purgedDocumentsPerCall: 2_000,
   /** Request deduplication: how long, how many and how many bytes of results. */
   requestRetentionMs: 600_000,
   requestsKept: 100_000,

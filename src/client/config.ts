@@ -50,6 +50,7 @@ import {
 import { getNamespace, type NamespaceSettings, putNamespace } from './namespace-settings.js';
 import type { CallOptions, ReadOptions } from './options.js';
 import { ProposalClient } from './proposals.js';
+import { type Purged, type PurgeOptions, purge } from './purge.js';
 import { readMessage } from './read.js';
 import { type BegunRelease, ReleaseClient } from './releases.js';
 import { SchemaClient } from './schemas.js';
@@ -152,7 +153,7 @@ export interface NamespaceSummary {
 }
 
 export interface HistoryOptions extends ReadOptions {
-  /** At most 100, which is also the default. */
+  /** At most 100. By default, all kept versions. */
   readonly limit?: number;
   /** Only versions below this one. */
   readonly beforeVersion?: number;
@@ -372,6 +373,11 @@ export class ConfigClient {
     const ref = parseDocumentName(name);
     if (!ref) return refused(name);
     return this.connection.unary(procedures.forget, { namespace: ref.namespace, key: ref.key, version }, options);
+  }
+
+  /** Permanently removes the history of a namespace's deleted documents, which frees their quota; for administrators. */
+  purge(namespace: string, options?: PurgeOptions): Promise<Purged> {
+    return purge(this.connection, namespace, options);
   }
 
   /** Publishes the content of an older version as a new version. @throws QuorateError VERSION_NOT_FOUND, VERSION_MISMATCH */

@@ -104,6 +104,7 @@ export type { DocumentSource, LayerOptions, Merged, Origin, SourceOptions } from
 export type { NamespaceSettings } from './namespace-settings.js';
 export type { CallOptions, ConnectOptions, ConsumerOptions, ReadOptions } from './options.js';
 export type { ListProposalsOptions, Proposal, ProposalClient, ProposeOptions } from './proposals.js';
+export type { Purged, PurgeOptions } from './purge.js';
 export type { Registration, RegistrationOptions, RegistrationState } from './registration.js';
 export type {
   DeregisterOptions,

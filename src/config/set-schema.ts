@@ -129,7 +129,9 @@ function* coveredInProposals(call: Access, name: SchemaName, after: Revision): G
   for (const { id, isOpen, changedAt } of call.machine.proposals.heads()) {
     const proposal = isOpen && changedAt > after && call.machine.proposals.get(id);
     if (!proposal || call.machine.proposals.overtaken(proposal)) continue;
-    for (const [position, { namespace, key }] of proposal.changes.entries()) {
+    for (const [position, { namespace, key, base, version }] of proposal.changes.entries()) {
+      // The stored content is out of date. It is merged and checked again when its time comes.
+      if (call.machine.documents.versionForAll(namespace, key) !== (version || base)) continue;
       const content =
         namespace === name.namespace && covers(name.pattern, key) && call.machine.proposals.pending(proposal, position);
       if (content && content !== 'delete') yield { namespace, key, ...content, waitsIn: `proposal ${id}` };

@@ -117,7 +117,7 @@ export class Machine {
       compaction: this.compaction,
       documents,
       releases: new ReleaseTable(this.keys, documents),
-      proposals: new ProposalTable(this.keys, documents),
+      proposals: new ProposalTable(this.keys, documents, () => this.parts.level),
       auth: this.auth,
       rules: new ConfigRules(this.keys),
       principal: ANONYMOUS,
@@ -164,7 +164,7 @@ export class Machine {
   get proposals(): Omit<ProposalTable, 'write' | 'writeContent' | 'load'> {
     return this.parts.proposals;
   }
-  get documents(): Pick<DocumentVersions, 'nextVersion'> {
+  get documents(): Omit<DocumentVersions, 'added' | 'released' | 'pruned' | 'purged' | 'load' | 'finishLoad'> {
     return this.parts.documents;
   }
   get rules(): Omit<ConfigRules, 'write' | 'load'> {
@@ -222,6 +222,7 @@ export class Machine {
     if (meta !== undefined) this.raise(meta.level);
     this.deduplication.finishLoad();
     this.znodes.finishLoad();
+    this.parts.documents.finishLoad();
     this.bulk.finishLoad();
     this.parts.services.finishLoad();
     if (meta === undefined) return;

@@ -10,6 +10,7 @@ import type { Source } from './layers.js';
 
 export const CONFIG_ROOT = '/quorate/config/';
 export const HISTORY_ROOT = '/quorate/history/' as Key;
+export const PURGED_ROOT = '/quorate/purged/';
 const VERSION_DIGITS = 10;
 const LINE_END = 0x0a;
 
@@ -59,6 +60,11 @@ export function configPrefix(namespace: string, prefix: string): Key {
 
 export function historyKey(namespace: string, key: string, version: number): Key {
   return `${HISTORY_ROOT}${namespace}/${key}/${String(version).padStart(VERSION_DIGITS, '0')}` as Key;
+}
+
+/** Holds the highest version number that was purged in the namespace. */
+export function purgedKey(namespace: string): Key {
+  return `${PURGED_ROOT}${namespace}` as Key;
 }
 
 /** Prefix of the history of all documents of a namespace whose key begins with `prefix`. */

@@ -54,6 +54,8 @@ import type * as PromoteMemberRequestType from './gen/quorate/v1/PromoteMemberRe
 import type * as PromoteMemberResponseType from './gen/quorate/v1/PromoteMemberResponse.js';
 import type * as PublishRequestType from './gen/quorate/v1/PublishRequest.js';
 import type * as PublishResponseType from './gen/quorate/v1/PublishResponse.js';
+import type * as PurgeRequestType from './gen/quorate/v1/PurgeRequest.js';
+import type * as PurgeResponseType from './gen/quorate/v1/PurgeResponse.js';
 import type * as PutConfigRequestType from './gen/quorate/v1/PutConfigRequest.js';
 import type * as PutConfigResponseType from './gen/quorate/v1/PutConfigResponse.js';
 import type * as PutServiceRequestType from './gen/quorate/v1/PutServiceRequest.js';
@@ -211,6 +213,15 @@ export const ForgetResponse = message<ForgetResponseType.ForgetResponse, ForgetR
 );
 export type ForgetResponse = ForgetResponseType.ForgetResponse__Output;
 export type ForgetResponseIn = ForgetResponseType.ForgetResponse;
+export const PurgeRequest = message<PurgeRequestType.PurgeRequest, PurgeRequestType.PurgeRequest__Output>(
+  'quorate.v1.PurgeRequest',
+);
+export type PurgeRequest = PurgeRequestType.PurgeRequest__Output;
+export const PurgeResponse = message<PurgeResponseType.PurgeResponse, PurgeResponseType.PurgeResponse__Output>(
+  'quorate.v1.PurgeResponse',
+);
+export type PurgeResponse = PurgeResponseType.PurgeResponse__Output;
+export type PurgeResponseIn = PurgeResponseType.PurgeResponse;
 export const RollbackRequest = message<
   RollbackRequestType.RollbackRequest,
   RollbackRequestType.RollbackRequest__Output
@@ -508,6 +519,7 @@ export const configService = {
   publish: method('quorate.v1.ConfigService', 'Publish', PublishRequest, PublishResponse),
   history: method('quorate.v1.ConfigService', 'History', HistoryRequest, HistoryResponse),
   forget: method('quorate.v1.ConfigService', 'Forget', ForgetRequest, ForgetResponse),
+  purge: method('quorate.v1.ConfigService', 'Purge', PurgeRequest, PurgeResponse),
   rollback: method('quorate.v1.ConfigService', 'Rollback', RollbackRequest, RollbackResponse),
   report: method('quorate.v1.ConfigService', 'Report', ReportRequest, ReportResponse),
   consumers: method('quorate.v1.ConfigService', 'Consumers', ConsumersRequest, ConsumersResponse),

@@ -3,7 +3,7 @@ import type { MemberId } from '../base/ids.js';
 import type { Log } from '../base/log.js';
 
 /** Each has its entry in the runbook of docs/operations.md. */
-export const alarmKinds = ['corrupt', 'nospace', 'clock', 'snapshot', 'fault', 'record'] as const;
+export const alarmKinds = ['corrupt', 'nospace', 'clock', 'snapshot', 'fault', 'record', 'undo'] as const;
 export type AlarmKind = (typeof alarmKinds)[number];
 
 export interface Alarm {

@@ -140,6 +140,7 @@ const raft = section({
 
 const retention = section({
   compaction: durationOrOff('1m', '3650d').default(3_600_000),
+  deletedDocuments: durationOrOff('1m', '3650d').default('off'),
   log: size('1MiB', '64GiB').default(limits.logKeepBytes),
 });
 

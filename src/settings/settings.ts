@@ -69,6 +69,8 @@ export interface Settings {
   readonly retention: {
     /** Age after which old revisions are compacted; undefined: never by itself. */
     readonly compactionMs: number | undefined;
+    /** Age after which the history of a deleted document is purged; undefined: never by itself. */
+    readonly deletedDocumentsMs: number | undefined;
     /** Most bytes of log that are kept for members that lack it. */
     readonly logBytes: number;
   };
@@ -282,6 +284,8 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
     raft: { heartbeatMs: settings.raft.heartbeat, electionMs: settings.raft.election },
     retention: {
       compactionMs: settings.retention.compaction === 'off' ? undefined : settings.retention.compaction,
+      deletedDocumentsMs:
+        settings.retention.deletedDocuments === 'off' ? undefined : settings.retention.deletedDocuments,
       logBytes: settings.retention.log,
     },
     http: settings.http,

@@ -215,6 +215,7 @@ const commandNumbers: Readonly<Record<Command['kind'], number>> = {
   proposalMove: 29,
   secretKeys: 34,
   configForget: 35,
+  configPurge: 36,
   znodeSession: 40,
   znodeWrite: 41,
 };

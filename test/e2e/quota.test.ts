@@ -4,6 +4,7 @@ import path from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
+import { until } from '../support/until.js';
 
 let cluster: TestCluster | undefined;
 afterEach(async () => {
@@ -11,7 +12,7 @@ afterEach(async () => {
   await cluster?.stop();
 });
 
-it('an import of 6,000 documents stops at a quota of 2 MiB', async () => {
+it('an import of 6,000 documents stops at a quota of 2 MiB, and deleting and purging them frees it', async () => {
   cluster = await TestCluster.start({ settings: 'quota: 2MiB' });
   const file = path.join(cluster.directory, 'documents.jsonl');
   const lines = Array.from({ length: 6_000 }, (_, i) => JSON.stringify({ document: `prod/app/${i}`, value: 'text' }));
@@ -23,6 +24,21 @@ it('an import of 6,000 documents stops at a quota of 2 MiB', async () => {
   const statuses = cluster.endpoints.map((endpoint) => cluster?.client().cluster.status({ endpoint }));
   const usage = Math.max(...(await Promise.all(statuses)).map((status) => status?.dataBytes ?? 0));
   expect(usage / 2 ** 21).toBeCloseTo(1, 2);
+
+  const client = cluster.client();
+  const bulk = client.bulk();
+  for (let i = 0; i < Number(written); i++) await bulk.unpublish(`prod/app/${i}`);
+  await bulk.end();
+  await expect(client.config.put('prod/app/0', 'again')).rejects.toMatchObject({ reason: 'NO_SPACE' });
+  expect((await quorate(cluster, 'config', 'purge', 'prod', '--yes')).output).toContain(
+    `of ${written} deleted documents`,
+  );
+  for (const endpoint of cluster.endpoints)
+    await until('the quota is free', async () => {
+      const { alarms, dataBytes } = await client.cluster.status({ endpoint });
+      return alarms.length === 0 && dataBytes < usage / 4;
+    });
+  expect((await client.config.put('prod/app/0', 'again')).version).toBe(3);
 });
 
 it('Consul services with 100 kB of tags each fill the quota of a 256 MiB heap, and the member keeps serving', async () => {

@@ -106,6 +106,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
       'Publish',
       'History',
       'Forget',
+      'Purge',
       'Rollback',
       'Watch',
       'Report',

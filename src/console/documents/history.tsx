@@ -56,7 +56,11 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
     <div class="split past">
       <VersionList kept={kept} chosen={wanted} />
       <div>
-        {!isKept && <Notice title={`There is no version ${wanted}`}>The last {limits.keptVersions} are kept.</Notice>}
+        {!isKept && (
+          <Notice title={`There is no version ${wanted}`}>
+            The last {limits.keptVersions} stable versions are kept.
+          </Notice>
+        )}
         <ReadFailure what={`version ${wanted}`} of={read} />
         {!read.data && !read.error && <Loading what={`version ${wanted}`} />}
         {chosen && (

@@ -14,6 +14,7 @@ import type { CommandType, Kind } from './command-type.js';
 import { type CompactCommand, compact } from './compact.js';
 import { type ConfigForgetCommand, configForget } from './config-forget.js';
 import { type ConfigPublishCommand, configPublish } from './config-publish.js';
+import { type ConfigPurgeCommand, configPurge } from './config-purge.js';
 import { type ConfigRollbackCommand, configRollback } from './config-rollback.js';
 import { type DeleteRangeCommand, deleteRange } from './delete-range.js';
 import { type DeregisterCommand, deregister } from './deregister.js';
@@ -60,6 +61,7 @@ interface Commands {
   readonly setHealth: SetHealthCommand;
   readonly putService: PutServiceCommand;
   readonly configForget: ConfigForgetCommand;
+  readonly configPurge: ConfigPurgeCommand;
   readonly secretKeys: SecretKeysCommand;
   readonly znodeSession: ZnodeSessionCommand;
   readonly znodeWrite: ZnodeWriteCommand;
@@ -96,6 +98,7 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   setHealth,
   putService,
   configForget,
+  configPurge,
   secretKeys,
   znodeSession,
   znodeWrite,

@@ -9,6 +9,8 @@ import {
   publishProposal,
   undoProposal,
 } from '../config/proposing.js';
+import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
+import { checkRemerged, type Remerged } from '../config/remerging.js';
 import { reviewNeedsUsers } from '../config/review.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
@@ -27,13 +29,25 @@ export type ProposalMoveCommand = ProposalMove & {
   readonly id: number;
   /** Of its documents, for the audit. */
   readonly names: readonly string[];
+  /** Required where the move publishes a layer or a layered document. */
+  readonly remerged?: Remerged | undefined;
 };
 
 /** The versions that were published, if any. */
 type Moved = number[] | ErrorResult;
 
 export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
-  ...asJson,
+  toMessage({ remerged, ...command }) {
+    if (!remerged) return asJson.toMessage(command);
+    // The changes may fill the command, and only the member that submits it needs the names.
+    const { json } = asJson.toMessage({ ...command, names: [], obstacle: remerged.obstacle });
+    return { json, remerged: publicationToMessage({ ...remerged, author: '', comment: '', publishedAtMs: 0 }) };
+  },
+  fromMessage(message) {
+    const { obstacle, ...command } = asJson.fromMessage<ProposalMoveCommand & Pick<Remerged, 'obstacle'>>(message);
+    if (!message.remerged) return command;
+    return { ...command, remerged: { ...publicationFromMessage(message.remerged), obstacle } };
+  },
   lacks(rights, { id, move }, { proposals }) {
     if (move === 'due') return need.admin;
     const proposal = proposals.get(id);
@@ -53,16 +67,28 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
   growth: () => 'none',
 };
 
-function make(parts: Parts, proposal: Proposal, command: ProposalMove): Moved {
-  if (command.move === 'approve') return approve(parts, proposal);
-  if (command.move === 'due') return passTime(parts, proposal, command.nowMs);
+function make(parts: Parts, proposal: Proposal, command: ProposalMoveCommand): Moved {
+  const { remerged } = command;
+  const stale = mayPublish(proposal, command) && checkRemerged(parts, proposal, remerged);
+  if (stale) return stale;
+  if (command.move === 'approve') return approve(parts, proposal, remerged);
+  if (command.move === 'due') return passTime(parts, proposal, command.nowMs, remerged);
   const who = signatureOf(parts)?.user ?? command.author;
   const why = `withdrawn${who && ` by ${who}`}${command.reason && `: ${command.reason}`}`;
-  if (proposal.state === 'TEMPORARY') return undoProposal(parts, proposal, why);
+  if (proposal.state === 'TEMPORARY') {
+    const undone = undoProposal(parts, proposal, why, remerged);
+    return typeof undone === 'string' ? undoBlocked(proposal.id, undone) : undone;
+  }
   return isUnpublished(proposal) ? note(parts, { ...proposal, state: 'WITHDRAWN', why }) : proposalEnded(proposal);
 }
 
-function approve(parts: Parts, proposal: Proposal): Moved {
+/** Whether the move can publish or undo the proposal. */
+export function mayPublish(proposal: Proposal, how: ProposalMove): boolean {
+  if (how.move === 'due') return how.nowMs >= nextTimeOf(proposal);
+  return proposal.state === (how.move === 'approve' ? 'WAITING' : 'TEMPORARY');
+}
+
+function approve(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
   const { auth } = parts;
   const { id, authors, approvers } = proposal;
   if (!auth.enabled) return reviewNeedsUsers();
@@ -73,7 +99,7 @@ function approve(parts: Parts, proposal: Proposal): Moved {
   if (authors.length === 0) return outdated(id, 'it was made without a login, so anybody may be its author');
   if (isAmong(auth, approver, authors))
     return cannotApprove(`${approver.person} is an author of proposal ${id}: somebody else must approve it`);
-  const publication = proposal.state === 'OUTDATED' ? proposal.why : pendingPublication(parts, proposal);
+  const publication = proposal.state === 'OUTDATED' ? proposal.why : pendingPublication(parts, proposal, remerged);
   if (typeof publication === 'string') return outdated(id, publication);
   const approved = isAmong(auth, approver, approvers) ? proposal : { ...proposal, approvers: [...approvers, approver] };
   if (isReady(parts, approved)) return publishProposal(parts, approved, publication);
@@ -82,15 +108,27 @@ function approve(parts: Parts, proposal: Proposal): Moved {
 }
 
 /** Does nothing when it comes again, as it may from the next leader. */
-function passTime(parts: Parts, proposal: Proposal, nowMs: number): Moved {
+function passTime(parts: Parts, proposal: Proposal, nowMs: number, remerged?: Remerged): Moved {
   if (nowMs < nextTimeOf(proposal)) return [];
-  if (proposal.state === 'TEMPORARY') return undoProposal(parts, proposal, 'its time is up');
+  if (proposal.state === 'TEMPORARY') return expire(parts, proposal, remerged);
   const { untilMs } = proposal.terms;
   const isOver = untilMs > 0 && untilMs <= nowMs;
-  const publication = isOver ? 'its end came before it was published' : pendingPublication(parts, proposal);
+  const publication = isOver ? 'its end came before it was published' : pendingPublication(parts, proposal, remerged);
   if (typeof publication === 'string') return note(parts, { ...proposal, state: 'OUTDATED', why: publication });
   const due = { ...proposal, isDue: true };
   return isReady(parts, due) ? publishProposal(parts, due, publication) : note(parts, due);
+}
+
+/** A blocked undo stays due, so the leader keeps trying. */
+function expire(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
+  const undone = undoProposal(parts, proposal, 'its time is up', remerged);
+  if (typeof undone !== 'string') return undone;
+  const why = `its undo is overdue: ${undone}`;
+  return why === proposal.why ? [] : note(parts, { ...proposal, why });
+}
+
+function undoBlocked(id: number, obstacle: string): ErrorResult {
+  return failure('UNDO_BLOCKED', `proposal ${id} cannot be undone yet: ${obstacle}`, { id: String(id) });
 }
 
 function note({ proposals }: Parts, proposal: Proposal): Moved {

@@ -7,7 +7,7 @@ import { isUnpublished, needsFor, type Proposal, type Terms } from '../../model/
 import type { Label, Publication } from '../../model/publication.js';
 import { isSecret } from '../../model/secret.js';
 import { approvalsNeeded, isReady, signatureOf } from '../config/approvals.js';
-import { proposalEnded, proposalNotFound, publishProposal } from '../config/proposing.js';
+import { proposalEnded, proposalNotFound, proposedChanges, publishProposal } from '../config/proposing.js';
 import { checkPublication, growthOfPublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { checkRelease } from '../config/releasing.js';
@@ -90,6 +90,7 @@ function checkUndoable({ documents, secrets }: Parts, { changes }: Publication):
 /** At its end it would bring back the other one's value, for good. */
 function checkNotTemporary({ proposals }: Parts, { changes }: Publication): ErrorResult | undefined {
   for (const change of changes) {
+    if (change.derived && proposals.mergesAgain) continue;
     const id = proposals.limiting(change)?.id;
     if (id === undefined) continue;
     const sentence = `${fullName(change)} has a temporary value already: end it first with "quorate config withdraw ${id}"`;
@@ -125,14 +126,7 @@ function proposalOf(parts: Parts, command: ProposeCommand, former: Proposal | un
   return {
     namespace,
     id: revision(parts.keys.revision + 1),
-    changes: command.changes.map((change) => ({
-      namespace: change.namespace,
-      key: change.key,
-      deleted: change.content === 'delete',
-      derived: change.derived ?? false,
-      base: parts.documents.versionForAll(change.namespace, change.key),
-      version: 0,
-    })),
+    changes: proposedChanges(parts, command),
     again: command.again ?? false,
     terms: { ...terms, approvals: approvalsNeeded(parts, { namespace, terms }) },
     author: author?.user ?? command.author,

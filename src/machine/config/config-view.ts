@@ -32,7 +32,7 @@ export function configVersion(
   return entry?.live ? parseHistoryRecord(keys.newest(entry)) : undefined;
 }
 
-/** Kept versions below `beforeVersion` (0: all), newest first. Versions have no gaps, so the first that is missing ends the list. */
+/** Kept versions below `beforeVersion` (0: all), newest first. */
 export function configHistory(
   keys: KeySpace,
   documents: DocumentVersions,
@@ -41,13 +41,10 @@ export function configHistory(
   beforeVersion: number,
   limit: number,
 ): readonly ConfigVersion[] {
-  const last = documents.lastVersion(namespace, key);
-  let version = beforeVersion > 0 ? Math.min(beforeVersion - 1, last) : last;
-  const found: ConfigVersion[] = [];
-  for (; version > 0 && found.length < limit; version--) {
-    const kept = configVersion(keys, namespace, key, version);
-    if (kept === undefined) break;
-    found.push(kept);
-  }
-  return found;
+  return documents
+    .keptVersions(namespace, key)
+    .filter((version) => beforeVersion === 0 || version < beforeVersion)
+    .reverse()
+    .slice(0, limit)
+    .flatMap((version) => configVersion(keys, namespace, key, version) ?? []);
 }

@@ -1,8 +1,10 @@
 /** The records of proposals. Of each, memory has what it takes to find, count and schedule it. */
 import { type Key, NO_LEASE } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
-import { type DocumentName, fullName } from '../../model/config-keys.js';
+import { type ConfigVersion, type DocumentName, fullName, historyKey } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
+import type { Source } from '../../model/layers.js';
 import {
   contentKey,
   contentRecord,
@@ -37,12 +39,27 @@ export class ProposalTable {
   constructor(
     private readonly keys: KeySpace,
     private readonly documents: DocumentVersions,
+    private readonly level: () => number,
   ) {}
+
+  /** Layers are merged again when a proposal is published or undone, so changes to other documents are no obstacle. */
+  get mergesAgain(): boolean {
+    return this.level() >= since.stableHistory;
+  }
 
   get(id: number): Proposal | undefined {
     const head = this.byId.get(id);
     const record = head && this.read(proposalKey(head));
     return record && parseProposal(record);
+  }
+
+  isOpen(id: number): boolean {
+    return this.byId.get(id)?.isOpen ?? false;
+  }
+
+  /** The last revision that wrote its record. */
+  changedAt(id: number): number {
+    return this.byId.get(id)?.changedAt ?? 0;
   }
 
   /** The newest first. @param namespace empty: of all */
@@ -79,17 +96,46 @@ export class ProposalTable {
   }
 
   /** The proposal that has published the version for all, and has yet to undo it. */
-  limiting({ namespace, key }: DocumentName): ProposalHead | undefined {
-    const changedAt = configVersion(this.keys, namespace, key, this.documents.versionForAll(namespace, key))?.revision;
+  limiting(name: DocumentName): ProposalHead | undefined {
+    const version = this.documents.versionForAll(name.namespace, name.key);
+    if (this.mergesAgain) return this.temporaryOrigin(name, version, this.timed);
+    const changedAt = configVersion(this.keys, name.namespace, name.key, version)?.revision;
     return [...this.timed].find(({ temporaryAt }) => temporaryAt === changedAt);
+  }
+
+  /** The temporary proposal that named the document and gave this version its own content. */
+  temporaryOrigin(
+    { namespace, key }: DocumentName,
+    version: number,
+    among: Iterable<ProposalHead> = this.byNamespace.get(namespace) ?? [],
+  ): ProposalHead | undefined {
+    if (!this.mergesAgain) return undefined;
+    const revisions = new Set<number | undefined>(
+      this.documents
+        .keptVersions(namespace, key)
+        .map((each) => this.keys.index.get(historyKey(namespace, key, each))?.createRevision),
+    );
+    return [...among].find(({ id, temporaryAt }) => {
+      const changes = revisions.has(temporaryAt) ? this.get(id)?.changes : undefined;
+      const change = changes?.find((each) => !each.derived && each.namespace === namespace && each.key === key);
+      return change !== undefined && this.isUnedited(change, change.version, version);
+    });
+  }
+
+  /** The keys of a namespace's documents that a proposal has yet to publish or undo. */
+  pendingKeys(namespace: string): Set<string> {
+    const proposals = this.heads(namespace).flatMap(({ id, isOpen }) => (isOpen && this.get(id)) || []);
+    const pending = proposals.filter(({ state }) => state !== 'OUTDATED');
+    return new Set(pending.flatMap(({ changes }) => changes.flatMap(({ key, derived }) => (derived ? [] : key))));
   }
 
   /** Says which document somebody else has published since; undefined: none. */
   overtaken({ changes }: Proposal): string | undefined {
     for (const change of changes) {
+      if (change.derived && this.mergesAgain) continue;
       const expected = change.version || change.base;
       const actual = this.documents.versionForAll(change.namespace, change.key);
-      if (actual !== expected)
+      if (!this.isUnedited(change, expected, actual))
         return `${fullName(change)} has version ${actual} now, the proposal was made for ${expected || 'a new document'}`;
     }
     return undefined;
@@ -101,7 +147,9 @@ export class ProposalTable {
     keys.put(proposalKey(proposal), Buffer.from(JSON.stringify(proposal)), NO_LEASE);
     this.note(proposal, keys.revision + 1);
     if (isUnpublished(proposal)) return;
-    for (const position of proposal.changes.keys()) keys.deleteIfLive(contentKey(proposal, position));
+    // It may have had more changes before its layers were merged again.
+    for (let position = 0; position < limits.changesPerPublish; position++)
+      keys.deleteIfLive(contentKey(proposal, position));
     this.prune(proposal.namespace);
   }
 
@@ -115,6 +163,14 @@ export class ProposalTable {
     if (id === undefined) return;
     if (version.deleted) this.forget(id);
     else this.note(parseProposal(version.value), version.modRevision);
+  }
+
+  /** Whether nothing but the document's layers changed between two versions. */
+  private isUnedited({ namespace, key }: DocumentName, from: number, to: number): boolean {
+    if (from === to) return true;
+    if (!this.mergesAgain || to < from) return false;
+    const [before, after] = [from, to].map((version) => configVersion(this.keys, namespace, key, version));
+    return before !== undefined && after !== undefined && differsOnlyByLayers(before, after);
   }
 
   private prune(namespace: string): void {
@@ -155,4 +211,12 @@ export class ProposalTable {
     const entry = this.keys.index.get(key);
     return entry?.live ? this.keys.newest(entry).value : undefined;
   }
+}
+
+/** False if no layer has moved either: then someone has published the same overrides again on purpose. */
+function differsOnlyByLayers({ source: before }: ConfigVersion, { source: after }: ConfigVersion): boolean {
+  if (!before || !after) return false;
+  const withoutVersions = (source: Source) => JSON.stringify({ ...source, layers: source.layers.map(fullName) });
+  if (withoutVersions(before) !== withoutVersions(after)) return false;
+  return before.layers.some(({ version }, i) => version !== after.layers[i]?.version);
 }

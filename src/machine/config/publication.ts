@@ -56,8 +56,10 @@ export function growthOfPublication(parts: Parts, { changes }: Publication): Gro
   let bytes = 0;
   let surcharge = 0;
   for (const { namespace, key, content } of changes) {
-    const version = parts.documents.lastVersion(namespace, key) + 1;
-    if (version <= parts.bounds.keptVersions) bytes += memoryOfKey(historyKey(namespace, key, version));
+    // At the limit, an older version makes room. Aborted versions have a limit of their own.
+    const kept = parts.documents.keptVersions(namespace, key).length;
+    const stable = kept - parts.documents.unstableVersions(namespace, key).length;
+    if (stable < parts.bounds.keptVersions) bytes += memoryOfKey(historyKey(namespace, key, 1));
     if (content === 'delete') {
       documents--;
       continue;

@@ -1,5 +1,6 @@
 /** New versions of documents, each with its history record. */
 import { NO_LEASE } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import {
   type ConfigVersion,
   configKey,
@@ -34,7 +35,7 @@ export function publish(parts: Parts, change: ConfigChange, label: Label): numbe
   const former = parts.documents.versionForAll(namespace, key);
   writeDocument(parts, change);
   const version = addVersion(parts, change, label);
-  pruneIfOverdue(parts, change, former, version);
+  if (parts.level < since.stableHistory) pruneIfOverdue(parts, change, former, version);
   return version;
 }
 
@@ -48,27 +49,29 @@ export function publishReleased(parts: Parts, released: ConfigVersion): void {
     historyRecord({ ...released, release: undefined }, value),
     NO_LEASE,
   );
-  pruneIfOverdue(parts, released, former, version);
+  if (parts.level >= since.stableHistory) pruneHistory(parts, released, version);
+  else pruneIfOverdue(parts, released, former, version);
 }
 
 const deletion: ConfigContent = { value: EMPTY_VALUE, contentType: '', sha256: '' };
 
 /**
- * Writes a history record, and forgets the one that is too many.
+ * Writes a history record, and prunes the history.
  * @param release that has it; its record must follow. Undefined: it is for all
  */
 export function addVersion(parts: Parts, change: ConfigChange, label: Label, release?: number): number {
   const { keys, documents, bounds } = parts;
   const { namespace, key, content } = change;
-  const version = documents.lastVersion(namespace, key) + 1;
+  const version = documents.nextVersion(namespace, key);
   const { author, comment, publishedAtMs } = label;
   const deleted = content === 'delete';
   const { value, contentType, sha256, source } = deleted ? deletion : content;
   const head = { version, release, contentType, sha256, author, comment, publishedAtMs, deleted, source };
   keys.put(historyKey(namespace, key, version), historyRecord(head, value), NO_LEASE);
-  if (release === undefined) documents.published(namespace, key, version);
+  documents.added(namespace, key, version, release === undefined);
   const surplus = version - bounds.keptVersions;
-  if (surplus > 0 && surplus !== documents.versionForAll(namespace, key)) prune(parts, change, surplus);
+  if (parts.level >= since.stableHistory) pruneHistory(parts, change);
+  else if (surplus > 0 && surplus !== documents.versionForAll(namespace, key)) prune(parts, change, surplus);
   return version;
 }
 
@@ -78,12 +81,28 @@ function writeDocument(parts: Parts, { namespace, key, content }: Omit<ConfigCha
   writeLayers(parts, namespace, key, content === 'delete' ? undefined : content.source);
 }
 
-/** A version is kept as long as it is for all, however many releases are taken back after it. */
+/**
+ * Stable and aborted versions are counted separately, so that failed releases never push out a version that one could roll back to. Nothing older than the
+ * oldest stable version stays once those are at their limit.
+ * @param promoted a version whose release is being finished
+ */
+function pruneHistory(parts: Parts, name: DocumentName, promoted?: number): void {
+  const { documents, bounds } = parts;
+  const kept = documents.keptVersions(name.namespace, name.key);
+  if (kept.length <= bounds.keptVersions) return;
+  const unstable = documents.unstableVersions(name.namespace, name.key).filter((version) => version !== promoted);
+  const oldestStable = kept.filter((version) => !unstable.includes(version)).at(-bounds.keptVersions) ?? 0;
+  const surplus = unstable.slice(0, -bounds.keptVersions);
+  for (const version of kept) if (version < oldestStable || surplus.includes(version)) prune(parts, name, version);
+}
+
+/** Below `since.stableHistory`, only the current stable version outlasts any number of aborted releases. */
 function pruneIfOverdue(parts: Parts, name: DocumentName, former: number, newest: number): void {
   if (former <= newest - parts.bounds.keptVersions) prune(parts, name, former);
 }
 
-function prune({ keys, releases }: Parts, { namespace, key }: DocumentName, version: number): void {
+export function prune({ keys, documents, releases }: Parts, { namespace, key }: DocumentName, version: number): void {
   keys.deleteIfLive(historyKey(namespace, key, version));
+  documents.pruned(namespace, key, version);
   releases.pruned(namespace, key, version);
 }

@@ -51,7 +51,7 @@ function checkNotTakenBack({ keys, documents, releases }: Parts, change: ConfigC
   const version = releases.rejectedVersions(namespace, key).findLast(isSame);
   if (version === undefined || isSame(documents.versionForAll(namespace, key))) return undefined;
   // Somebody has said `again` before.
-  for (let later = documents.lastVersion(namespace, key); later > version; later--) if (isSame(later)) return undefined;
+  if (documents.keptVersions(namespace, key).some((later) => later > version && isSame(later))) return undefined;
   const release = releases.ofVersion(namespace, key, version);
   // The caller need not be allowed to read a document that it has not named.
   const why = release?.versions.length === 1 && !change.derived ? release.why : withoutQuote(release?.why ?? '');

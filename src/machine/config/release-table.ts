@@ -112,12 +112,10 @@ export class ReleaseTable {
 
   /** Of the releases that brought the kept versions of a document, falling. */
   idsOf(namespace: string, key: string): readonly number[] {
-    const ids: number[] = [];
-    for (let version = this.documents.lastVersion(namespace, key); this.isKept(namespace, key, version); version--) {
-      const id = this.origins.get(historyKey(namespace, key, version));
-      if (id !== undefined) ids.push(id);
-    }
-    return ids;
+    return this.documents
+      .keptVersions(namespace, key)
+      .flatMap((version) => this.origins.get(historyKey(namespace, key, version)) ?? [])
+      .reverse();
   }
 
   /** The guard's last one. */
@@ -171,6 +169,7 @@ export class ReleaseTable {
     const release = this.ofVersion(namespace, key, version);
     if (!release) return;
     this.origins.delete(historyKey(namespace, key, version));
+    if (this.rejectedVersions(namespace, key).length === 0) this.rejected.delete(`${namespace}/${key}`);
     if (release.versions.some((each) => this.isKept(namespace, each.key, each.version))) return;
     this.keys.deleteIfLive(releaseKey(namespace, release.id));
     this.keys.deleteIfLive(judgementKey(release));

@@ -61,7 +61,8 @@ function asks(namespace: string, approvals: number): string {
 export function mayComeBack({ keys, documents, releases, rules, wallMs }: Parts, target: ConfigVersion): boolean {
   const { namespace, key } = target;
   if (rules.settingsOf(namespace).approvals === 0 || target.release !== undefined) return false;
-  for (let version = target.version + 1; version <= documents.versionForAll(namespace, key); version++) {
+  for (const version of documents.keptVersions(namespace, key)) {
+    if (version <= target.version || version > documents.versionForAll(namespace, key)) continue;
     const next = configVersion(keys, namespace, key, version);
     if (!next || next.release !== undefined) continue;
     const replacedAtMs = releases.ofVersion(namespace, key, version)?.movedAtMs ?? next.publishedAtMs;
@@ -75,7 +76,9 @@ export function checkTimeLimit({ proposals, rules }: Parts, target: ConfigVersio
   const { namespace } = target;
   if (rules.settingsOf(namespace).approvals === 0) return undefined;
   const limited =
-    proposals.limiting(target) ?? proposals.heads(namespace).find(({ temporaryAt }) => temporaryAt === target.revision);
+    proposals.limiting(target) ??
+    proposals.heads(namespace).find(({ temporaryAt }) => temporaryAt === target.revision) ??
+    proposals.temporaryOrigin(target, target.version);
   if (!limited) return undefined;
   const advice = limited.isOpen
     ? `end it with "quorate config withdraw ${limited.id}"`

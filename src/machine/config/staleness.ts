@@ -54,6 +54,6 @@ function changedAt({ keys }: Parts, { namespace, key }: DocumentName): number {
 
 function versionAfter({ documents }: Parts, { namespace, key }: Layer, changes: readonly ConfigChange[]): number {
   return changes.some((change) => change.key === key && change.namespace === namespace)
-    ? documents.lastVersion(namespace, key) + 1
+    ? documents.nextVersion(namespace, key)
     : documents.currentVersion(namespace, key);
 }

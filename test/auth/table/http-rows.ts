@@ -78,6 +78,7 @@ export const httpRows: readonly Row[] = [
   row('GET /roles', ['admin'], {}),
   row('GET /secrets', ['admin'], {}),
   row('POST /forget/{namespace}/{key...}', ['admin'], { ...document, version: 1 }, { fails: /is in force/ }),
+  row('POST /purge/{namespace}', ['admin'], { namespace: 'prod' }),
   row('GET /audit', ['audit'], {}),
   row('GET /openapi.json', 'nothing', {}),
 ];

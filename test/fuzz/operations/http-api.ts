@@ -59,6 +59,7 @@ export const httpApiOperations: readonly Operation[] = [
   call('DELETE /documents/{namespace}/{key}', { ...name, body: { ifVersion: 1, replace: false } }, ofDocument),
   call('POST /rollback/{namespace}/{key}', { ...name, body: { toVersion: 1 } }, { needs: [native.putAgain] }),
   call('POST /forget/{namespace}/{key}', { ...name, body: { version: 1 } }, { needs: [native.putAgain] }),
+  call('POST /purge/{namespace}', { namespace, body: { prefix: 'a', olderThanMs: 1, dryRun: false } }, ofDocument),
   call('GET /documents/{namespace}/{key}', { ...name, query: { version: 1, reveal: true } }, ofDocument),
   call('GET /config/{namespace}/{key}', name, ofDocument),
   call('GET /documents', { query: { namespace, limit: 1, pageToken: '' } }),

@@ -118,6 +118,7 @@ export const nativeOperations: readonly Operation[] = [
   rpc('ConfigService/Delete', name, ofDocument),
   rpc('ConfigService/Rollback', { ...name, toVersion: 1 }, { needs: [putAgain] }),
   rpc('ConfigService/Forget', { ...name, version: 1 }, { needs: [putAgain] }),
+  rpc('ConfigService/Purge', { ...name, olderThanMs: 1 }, ofDocument),
   rpc('ConfigService/Get', { ...name, consumer }, { needs: [begin] }),
   rpc('ConfigService/GetSource', { namespace, key: 'top.yaml', origins: true }, { needs: [putLayered] }),
   rpc('ConfigService/List', { namespace, prefix: 'a', pageSize: 1 }, ofDocument),

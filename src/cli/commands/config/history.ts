@@ -18,7 +18,7 @@ interface HistoryOptions {
 export function historyCommand(terminal: Terminal): Command {
   return callCommand('history', 'show the versions of a document, newest first')
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
-    .option('--limit <n>', 'at most so many versions (the last 100 are kept)', positive)
+    .option('--limit <n>', 'at most this many versions, up to 100 (default: all that are kept)', positive)
     .option('--before <version>', 'only versions below this one', positive)
     .option('--values', 'also the values')
     .addHelpText(

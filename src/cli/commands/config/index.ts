@@ -17,6 +17,7 @@ export function configCommands(): Command {
     layers: async () => (await import('./layers.js')).layersCommand,
     history: async () => (await import('./history.js')).historyCommand,
     forget: async () => (await import('./forget.js')).forgetCommand,
+    purge: async () => (await import('./purge.js')).purgeCommand,
     diff: async () => (await import('./diff.js')).diffCommand,
     rollback: async () => (await import('./rollback.js')).rollbackCommand,
     release: async () => (await import('./releases/begin.js')).releaseCommand,

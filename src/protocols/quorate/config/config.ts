@@ -24,6 +24,7 @@ import { documentOf, documentSize } from './document.js';
 import { onForget } from './forget.js';
 import { onList } from './list.js';
 import { onDelete, onPublish, onPut, onRollback } from './publish.js';
+import { onPurge } from './purge.js';
 import { watchConfig } from './watch.js';
 
 export function serveConfig(table: Handlers): void {
@@ -35,6 +36,7 @@ export function serveConfig(table: Handlers): void {
   table.unary(configService.publish, onPublish);
   table.unary(configService.history, onHistory);
   table.unary(configService.forget, onForget);
+  table.unary(configService.purge, onPurge);
   table.unary(configService.rollback, onRollback);
   table.serverStream(configService.watch, watchConfig);
   table.unary(configService.report, onReport);
@@ -78,7 +80,7 @@ function onHistory(request: HistoryRequest, call: UnaryCall<HistoryResponseIn>):
   checkConfigKey(key);
   checkNotNegative(beforeVersion, 'before_version');
   const withValues = !request.withoutValues;
-  const limit = checkLimit(request.limit, 'limit', limits.keptVersions, limits.keptVersions);
+  const limit = checkLimit(request.limit, 'limit', Number.POSITIVE_INFINITY, limits.keptVersions);
   call.require(need.document('read', namespace, key));
   call.read(request.read, (machine) => {
     if (machine.configHistory(namespace, key, 0, 1).length === 0) throw notFound(namespace, key);

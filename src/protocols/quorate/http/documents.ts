@@ -16,7 +16,18 @@ import type { Access } from '../../../server/access.js';
 import type { UnaryCall } from '../../../server/unary-call.js';
 import { notFound, onGet } from '../config/config.js';
 import { onDelete, onPut, onRollback } from '../config/publish.js';
-import { authorOf, bytesFrom, bytesJson, defaultPageSize, placeOf, published, readOf, tokenOf } from './fields.js';
+import { onPurge } from '../config/purge.js';
+import {
+  authorOf,
+  bytesFrom,
+  bytesJson,
+  defaultPageSize,
+  placeOf,
+  published,
+  readOf,
+  tokenOf,
+  written,
+} from './fields.js';
 import { json, native, type RouteHandlers } from './router.js';
 
 export const documentRoutes = {
@@ -40,6 +51,12 @@ export const documentRoutes = {
   ),
   'DELETE /documents/{namespace}/{key...}': native(configService.delete, onDelete, signed, published),
   'POST /rollback/{namespace}/{key...}': native(configService.rollback, onRollback, signed, published),
+  'POST /purge/{namespace}': native(
+    configService.purge,
+    onPurge,
+    (input) => input,
+    ({ header, ...purged }) => ({ ...written({ header }), ...purged }),
+  ),
   'GET /history/{namespace}/{key...}': json((input, call) => {
     const { namespace, key } = input;
     requireDocument(call, input);
@@ -49,7 +66,7 @@ export const documentRoutes = {
       const { revision } = machine;
       const newest = before({ version: 0 }, machine);
       if (!newest) throw notFound(namespace, key);
-      readBack(call, newest, limits.keptVersions, before, (versions) => call.reply({ revision, versions }));
+      readBack(call, newest, 2 * limits.keptVersions, before, (versions) => call.reply({ revision, versions }));
     });
   }),
 } satisfies Partial<RouteHandlers>;

@@ -1,6 +1,8 @@
 import { since } from '../../../../base/levels.js';
+import { limits } from '../../../../base/limits.js';
 import { submitPublication } from '../../../../config/pipeline.js';
 import { planRelease } from '../../../../config/releases/plan.js';
+import { remerge } from '../../../../config/remerge.js';
 import { type WishedChange, wishedAgain } from '../../../../config/wish.js';
 import type { ProposalMove } from '../../../../machine/commands/proposal-move.js';
 import { proposalEnded, proposalNotFound } from '../../../../machine/config/proposing.js';
@@ -103,8 +105,16 @@ export function onWithdraw(request: WithdrawRequest, call: ProposalCall): void {
 /** Where there is a proposal the cluster has the level. */
 function move({ id, requestId }: ApproveRequest, how: ProposalMove, call: ProposalCall): void {
   checkRequestId(requestId);
-  call.readAt(undefined, () => {
-    const names = proposalOf(call, id, 'read').changes.map(fullName);
-    call.apply({ kind: 'proposalMove', ...how, id, names }, requestId, 'configPublish', () => replyWith(call, id));
-  });
+  let tries = 0;
+  const prepareAndSend = (): void =>
+    call.readAt(undefined, (machine) => {
+      const proposal = proposalOf(call, id, 'read');
+      const names = proposal.changes.map(fullName);
+      const onStale = ++tries < limits.preparations ? prepareAndSend : undefined;
+      call.after(remerge(machine, proposal, how, call.waitUntil), (remerged) => {
+        const command = { kind: 'proposalMove', ...how, id, names, remerged } as const;
+        call.apply(command, requestId, 'configPublish', () => replyWith(call, id), onStale);
+      });
+    });
+  prepareAndSend();
 }

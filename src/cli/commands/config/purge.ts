@@ -1,0 +1,49 @@
+import type { Command } from 'commander';
+import type { Purged } from '../../../client/index.js';
+import { confirmed } from '../../auth/questions.js';
+import { callCommand } from '../../call.js';
+import { type DocumentName, documentPrefix, duration } from '../../parse.js';
+import { withClient } from '../../session.js';
+import { counted } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+
+interface Options {
+  readonly olderThan?: number;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+}
+
+export function purgeCommand(terminal: Terminal): Command {
+  return callCommand('purge', 'remove the history of deleted documents and free their quota')
+    .argument('<documents>', 'a namespace, a folder such as prod/jobs/, or one document', documentPrefix)
+    .option('--older-than <duration>', 'only documents that were deleted at least this long ago', duration)
+    .option('--dry-run', 'count, and remove nothing')
+    .option('-y, --yes', 'do not ask for confirmation')
+    .addHelpText(
+      'after',
+      `
+It cannot be undone, and is for administrators. Documents that exist, or that an open release or proposal names, are skipped.
+Version numbers are never reused: new documents of the namespace start above every purged version.
+
+Examples:
+  quorate config purge prod --older-than 30d --dry-run
+  quorate config purge prod/jobs/ --yes`,
+    )
+    .action(({ namespace, key }: DocumentName, { olderThan, dryRun = false, yes }: Options, command: Command) =>
+      withClient(command, terminal, async ({ client, answer }) => {
+        const isFolder = key === '' || key.endsWith('/');
+        const selection = { ...(isFolder ? { prefix: key } : { key }), olderThanMs: olderThan };
+        const purge = (dryRun: boolean) => client.config.purge(namespace, { ...selection, dryRun });
+        if (!dryRun && !yes) {
+          const found = await purge(true);
+          if (found.documents > 0) await confirmed(`Permanently remove ${describe(found)}?`, terminal);
+        }
+        const purged = await purge(dryRun);
+        answer({ ...purged, dryRun }, () => `${dryRun ? 'would purge' : 'purged'} ${describe(purged)}`);
+      }),
+    );
+}
+
+function describe({ documents, versions }: Purged): string {
+  return `${counted(versions, 'version')} of ${counted(documents, 'deleted document')}`;
+}

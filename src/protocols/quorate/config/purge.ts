@@ -1,0 +1,40 @@
+import { since } from '../../../base/levels.js';
+import { type PurgeHost, purge } from '../../../config/purge.js';
+import type { DocumentName } from '../../../model/config-keys.js';
+import { need } from '../../../model/grant.js';
+import {
+  checkConfigKey,
+  checkConfigPrefix,
+  checkNamespace,
+  checkNotNegative,
+  invalidField,
+} from '../../../model/validate.js';
+import type { PurgeRequest, PurgeResponseIn } from '../../../proto/quorate.js';
+import { headerOf } from '../../../server/header.js';
+import { atLevel } from '../../../server/level.js';
+import type { UnaryCall } from '../../../server/unary-call.js';
+
+export function onPurge(request: PurgeRequest, call: UnaryCall<PurgeResponseIn>): void {
+  const { namespace, key, prefix, olderThanMs, dryRun } = request;
+  checkNamespace(namespace);
+  if (key !== '') checkConfigKey(key);
+  if (prefix !== '') checkConfigPrefix(prefix, 'prefix');
+  if (key !== '' && prefix !== '') throw invalidField('prefix', 'cannot be combined with a key');
+  checkNotNegative(olderThanMs, 'older_than_ms');
+  call.require(need.admin);
+  const selects = (name: DocumentName) =>
+    name.namespace === namespace && (key === '' ? name.key.startsWith(prefix) : name.key === key);
+  const deletedByMs = olderThanMs > 0 ? Date.now() - olderThanMs : undefined;
+  const host: PurgeHost = {
+    machine: () => call.machine,
+    submit: (command, done) => call.replicate(command, '', call.waitUntil, done),
+    isCancelled: () => call.over,
+  };
+  atLevel(call, since.stableHistory, () =>
+    call.readAt(undefined, () =>
+      call.after(purge(host, { selects, deletedByMs, dryRun }), (purged) =>
+        call.reply({ header: headerOf(call.replica, call.revision), ...purged }),
+      ),
+    ),
+  );
+}
