@@ -20,6 +20,8 @@ const lateChangeMs = 6_000;
 const restMs = 4_000;
 /** A lease that nobody renews may live so much longer: the cluster clock moves with commits only. */
 const leaseSlackMs = 4_000;
+/** The scheduler of proposals notices a change of the clocks within this time. */
+const clockReadingMs = 10_000;
 /** Users have so long once the level is there. */
 const upgradedMs = 3_000;
 const guardOff = { kind: 'putService', json: Buffer.from('{"guard":{"off":true}}'), ifVersion: undefined } as const;
@@ -96,6 +98,13 @@ export class Liveness {
         ),
       () => this.alive.map(({ id, replica }) => `${id} has ${replica?.machine.leaseIds().length}`).join('; '),
       leaseSlackMs,
+    );
+    const { proposals } = this.simulation;
+    await this.within(
+      'proposals are published and undone',
+      () => proposals.pending.length === 0,
+      () => `${proposals.pending.join(', ')} are pending`,
+      clockReadingMs,
     );
     await this.within('all members are even', () => this.areEven());
     // While there are leases, entries go on coming, and one may follow each comparison at once.

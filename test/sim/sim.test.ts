@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { drawGuardedReleases } from './guarded-releases.js';
+import { drawProposers } from './proposers.js';
 import { Simulation } from './simulation.js';
 import { World } from './world.js';
 
@@ -19,6 +20,17 @@ test('a release is taken back once when the leader dies between its two bad judg
     acrossElections = simulation.judgements.acrossElections;
   }
   expect(acrossElections).toBeGreaterThan(0);
+});
+
+test('a temporary change of a layer is undone after a dependent was edited', async () => {
+  let undoneAfterEdits = 0;
+  for (let seed = 1; seed < 500 && undoneAfterEdits === 0; seed++) {
+    if (!drawProposers(new World(seed).random('proposers'))) continue;
+    const simulation = new Simulation(seed);
+    expect((await simulation.run()).violation, `seed ${seed}`).toBeUndefined();
+    undoneAfterEdits = simulation.proposals.undoneAfterEdits;
+  }
+  expect(undoneAfterEdits).toBeGreaterThan(0);
 });
 
 test('a seed decides everything', async () => {

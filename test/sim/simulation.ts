@@ -29,6 +29,7 @@ import { Marks } from './checkers/marks.js';
 import { Memberships } from './checkers/memberships.js';
 import { Permanence } from './checkers/permanence.js';
 import { Promises } from './checkers/promises.js';
+import { Proposals } from './checkers/proposals.js';
 import { Quorums } from './checkers/quorums.js';
 import { States } from './checkers/states.js';
 import { Stickiness } from './checkers/stickiness.js';
@@ -48,6 +49,7 @@ import { drawLosing, Losses } from './losses.js';
 import { type Origin, SimMember, tickMs } from './members.js';
 import { SimNetwork } from './network.js';
 import { drawReshaping, Operators } from './operators.js';
+import { drawProposers, Proposers } from './proposers.js';
 import { drawReaders, type Reader } from './readers/reader.js';
 import { Session } from './sessions.js';
 import { SlowDisks } from './slow-disks.js';
@@ -98,6 +100,7 @@ export class Simulation {
   readonly marks: Marks;
   readonly locks: Locks;
   readonly judgements: Judgements;
+  readonly proposals: Proposals;
   readonly lockers: readonly Locker[];
   readonly clients: readonly Client[];
   readonly senders: readonly BulkSender[];
@@ -185,6 +188,7 @@ export class Simulation {
     this.marks = new Marks(world);
     this.locks = new Locks(world);
     this.judgements = new Judgements(world);
+    this.proposals = new Proposals(world);
     this.calls = new Calls(world, linearizable, this.exactlyOnce, users ? MEMBER : ANONYMOUS);
     const reshaping = drawReshaping(world.random('reshaping'));
     const ids = Array.from({ length: reshaping?.founders ?? swarm.members }, (_, i) => (i + 1) as MemberId);
@@ -233,6 +237,7 @@ export class Simulation {
     if (discovery) new Cuts(around, discovery.cutMs, this.sessions);
     if (discovery) new Maintenance(around, sessions);
     if (!users && drawGuardedReleases(world.random('guarded'))) new GuardedReleases(around);
+    if (!users && drawProposers(world.random('proposers'))) new Proposers(around, this.proposals);
     this.population = users ? new Population(world, members, swarm.electionTicks * tickMs) : undefined;
     this.faults = new Faults(world, swarm, network, fleet, calls, reshaping !== undefined);
     this.slowDisks = new SlowDisks(world, swarm, fleet, this.faults);
@@ -354,6 +359,7 @@ export class Simulation {
         this.marks.onApplied(batch, applied);
         this.locks.onApplied(applied);
         this.judgements.onApplied(applied);
+        this.proposals.onApplied(applied);
       }
       return applied;
     };

@@ -10,6 +10,7 @@ import { lossBugs } from './loss-bugs.js';
 import { machineBugs } from './machine-bugs.js';
 import { membershipBugs } from './membership-bugs.js';
 import type { Mutant } from './mutant.js';
+import { proposalBugs } from './proposal-bugs.js';
 import { readBugs } from './read-bugs.js';
 import { readerBugs } from './reader-bugs.js';
 import { releaseGuardBugs } from './release-guard-bugs.js';
@@ -30,6 +31,7 @@ export const mutants: readonly Mutant[] = [
   ...contentsBugs,
   ...levelBugs,
   ...releaseGuardBugs,
+  ...proposalBugs,
   ...lockBugs,
   ...rightsBugs,
 ];

@@ -1,0 +1,105 @@
+/**
+ * Proposals, whoever leads: each is published at most once, not before the clocks of most voters say so, and never over someone else's edit. A temporary one is
+ * undone unless its own document was edited. Every dependent always has the current value of its layer.
+ */
+import { decodeJson } from '../../../src/base/bytes.js';
+import type { Applied, Change } from '../../../src/machine/types.js';
+import { parseConfigKey } from '../../../src/model/config-keys.js';
+import { type Proposal, type ProposalState, proposalIdOf } from '../../../src/model/proposal.js';
+import type { World } from '../world.js';
+
+export const proposedNamespace = 'proposed';
+export const layerKey = 'layer';
+/** A dependent's value is the layer's, this, and its overrides. Every edit writes a text that no other does. */
+export const separator = '|';
+
+const successors: Partial<Record<ProposalState, readonly ProposalState[]>> = {
+  WAITING: ['WAITING', 'OUTDATED', 'TEMPORARY', 'PUBLISHED', 'WITHDRAWN'],
+  OUTDATED: ['WITHDRAWN'],
+  TEMPORARY: ['TEMPORARY', 'PUBLISHED', 'EXPIRED'],
+};
+
+interface Tracked {
+  state: ProposalState;
+  /** The document's own text when the proposal was made. */
+  readonly original: string | undefined;
+}
+
+export class Proposals {
+  /** Undos after which a dependent had other overrides than when the layer's change was published. */
+  undoneAfterEdits = 0;
+  private readonly values = new Map<string, string>();
+  private readonly tracked = new Map<number, Tracked>();
+  private lastEditOfDependent = 0;
+  private reachedMs = 0;
+
+  constructor(private readonly world: World) {}
+
+  /** Proposals that have yet to be published or undone. */
+  get pending(): number[] {
+    return [...this.tracked].flatMap(([id, { state }]) => (state === 'WAITING' || state === 'TEMPORARY' ? id : []));
+  }
+
+  /** A leader was given these readings of its voters' clocks. */
+  onClocks(times: readonly number[], voters: number): void {
+    const reached = times.filter((time) => 2 * times.filter((other) => other >= time).length > voters);
+    this.reachedMs = Math.max(this.reachedMs, ...reached);
+  }
+
+  /** An entry was applied for the first time. */
+  onApplied({ changes }: Applied): void {
+    for (const { revision, changes: ofRevision } of changes) {
+      const before = new Map(this.values);
+      for (const change of ofRevision) this.noteDocument(change);
+      for (const { current } of ofRevision) {
+        const proposal = !current.deleted && proposalIdOf(current.key) && decodeJson<Proposal>(current.value);
+        if (proposal && proposal.namespace === proposedNamespace) this.onProposal(proposal, before);
+      }
+      for (const [key, value] of this.values) {
+        if (key === layerKey) continue;
+        if (ownText(value) !== ownText(before.get(key))) this.lastEditOfDependent = revision;
+        const layer = this.values.get(layerKey);
+        if (!value.startsWith(layer + separator)) this.wrong(`${key} is "${value}", but its layer is "${layer}"`);
+      }
+    }
+  }
+
+  private noteDocument({ current }: Change): void {
+    const name = parseConfigKey(current.key);
+    if (name?.namespace !== proposedNamespace) return;
+    if (current.deleted) this.values.delete(name.key);
+    else this.values.set(name.key, Buffer.from(current.value).toString());
+  }
+
+  /** The simulated proposals name one document, and have its new text as their comment. */
+  private onProposal(proposal: Proposal, before: ReadonlyMap<string, string>): void {
+    const { id, state, terms, why, comment: proposed } = proposal;
+    const key = proposal.changes[0]?.key ?? '';
+    const [was, is] = [ownText(before.get(key)), ownText(this.values.get(key))];
+    const { state: former, original } = this.tracked.get(id) ?? { state: 'WAITING', original: was };
+    this.tracked.set(id, { state, original });
+    const expect = (holds: boolean, problem: string) => holds || this.wrong(`proposal ${id} ${problem} (${why})`);
+    expect(successors[former]?.includes(state) ?? false, `goes from ${former} to ${state}`);
+    if (former === 'WAITING' && (state === 'TEMPORARY' || state === 'PUBLISHED')) {
+      expect(terms.atMs <= this.reachedMs, 'is published early');
+      expect(was === original, `overwrites "${was}"`);
+      expect(is === proposed, `publishes "${is}"`);
+    } else if (state === 'EXPIRED') {
+      expect(why.startsWith('withdrawn') || terms.untilMs <= this.reachedMs, 'is undone early');
+      expect(was === proposed, `is undone over "${was}"`);
+      expect(is === original, `restores "${is}" instead of "${original}"`);
+      if (key === layerKey && this.lastEditOfDependent > proposal.publishedAt) this.undoneAfterEdits++;
+    } else {
+      expect(is === was, `changes ${key} when it becomes ${state}`);
+      expect(state !== 'PUBLISHED' || is !== proposed, 'stays for good');
+    }
+  }
+
+  private wrong(sentence: string): void {
+    this.world.violated('proposals', sentence);
+  }
+}
+
+function ownText(value: string | undefined): string | undefined {
+  return value?.split(separator).at(-1);
+}

@@ -1,0 +1,159 @@
+/**
+ * Scheduled and temporary changes of a layer and its dependents, under the product's own scheduler, while others edit, delete and release those documents.
+ * One clock is often far ahead. The real merge runs in a thread, so a concatenation takes its place.
+ */
+import { since } from '../../src/base/levels.js';
+import { silentLog } from '../../src/base/log.js';
+import type { Random } from '../../src/base/random.js';
+import { LayerGraph } from '../../src/config/layer-graph.js';
+import type { mergeAndCheck } from '../../src/config/merge-and-check.js';
+import { ProposalSchedule } from '../../src/config/proposal-schedule.js';
+import { remerge } from '../../src/config/remerge.js';
+import type { WishedChange } from '../../src/config/wish.js';
+import type { Command } from '../../src/machine/commands/all.js';
+import type { Machine } from '../../src/machine/machine.js';
+import type { MemberReplica } from '../../src/replica/replica.js';
+import { begin, move } from '../machine/release-words.js';
+import { layerKey, proposedNamespace as namespace, type Proposals, separator } from './checkers/proposals.js';
+import type { SimMember } from './members.js';
+import type { Surroundings } from './traffic.js';
+
+export function drawProposers(random: Random): boolean {
+  return random() < 0.25;
+}
+
+const dependents = ['a', 'b', 'c'];
+const layer = { namespace, key: layerKey };
+const hourMs = 3_600_000;
+
+export class Proposers {
+  private readonly random: Random;
+  private readonly schedules = new WeakMap<MemberReplica, ProposalSchedule>();
+  private texts = 0;
+
+  constructor(
+    private readonly around: Surroundings,
+    private readonly checker: Proposals,
+  ) {
+    this.random = around.world.random('proposals');
+    this.later();
+  }
+
+  private get isOver(): boolean {
+    return this.around.world.now >= this.around.swarm.faultyMs;
+  }
+
+  private later(): void {
+    const { world, members } = this.around;
+    world.after(100, world.always, () => {
+      for (const member of members) world.after(0, member.scope, () => this.act(member));
+      this.later();
+    });
+  }
+
+  private act(member: SimMember): void {
+    const { replica } = member;
+    if (!replica || replica.machine.level < since.stableHistory) return;
+    const schedule = this.scheduleOf(member, replica);
+    if (schedule.isDue) void schedule.round();
+    if (this.random() > 0.3) return;
+    this.commandFor(member, replica.machine).then(
+      (command) => command && member.replica?.submit(command, '', member.clock.now() + 2_000, () => {}),
+      (error) => member.fail(error),
+    );
+  }
+
+  /** Made from the member's own state, which may be old. */
+  private async commandFor(member: SimMember, machine: Machine): Promise<Command | undefined> {
+    const { random } = this;
+    const [release] = machine.releases.open(namespace);
+    if (release && random() < 0.3) return { ...move(release.id, random() < 0.5 ? 'FINISH' : 'BACK'), namespace };
+    if (this.isOver) return undefined;
+    const dice = random();
+    const proposal = machine.proposals.get(machine.proposals.heads(namespace).find(({ isOpen }) => isOpen)?.id ?? 0);
+    if (proposal && dice < 0.07) {
+      const how = { move: 'withdraw', author: '', reason: '' } as const;
+      const remerged = await remerge(machine, proposal, how, 0, this.mergeAt(member));
+      return { kind: 'proposalMove', ...how, id: proposal.id, names: [], remerged };
+    }
+    const isProposal = dice < 0.4;
+    const ofLayer = !machine.config(namespace, layerKey) || random() < (isProposal && !proposal ? 0.8 : 0.05);
+    const key = ofLayer ? layerKey : (dependents[Math.floor(random() * dependents.length)] ?? '');
+    const comment = `text ${++this.texts}`;
+    const own = { value: Buffer.from(comment), contentType: '', sha256: comment };
+    const content = ofLayer ? own : dice > 0.9 ? 'delete' : { ...own, part: 'own' as const, layers: [layer] };
+    const changes = concatenate(machine, [{ namespace, key, content, ifVersion: undefined }]);
+    const label = { author: '', comment, publishedAtMs: member.wallMs };
+    const publication = { changes, preconditions: [], preparedAt: machine.revision, ...label };
+    if (isProposal && machine.config(namespace, layerKey)) {
+      const atMs = random() < 0.5 ? member.wallMs + Math.floor(random() * 1_000) : 0;
+      const untilMs = atMs === 0 || random() < 0.5 ? member.wallMs + 1_000 + Math.floor(random() * 1_000) : 0;
+      return { kind: 'propose', ...publication, terms: { atMs, untilMs, approvals: 0, override: '' }, replaces: 0 };
+    }
+    if (!ofLayer && dice < 0.5) return { ...begin({}, { guard: undefined }), ...publication };
+    return { kind: 'configPublish', ...publication };
+  }
+
+  private scheduleOf(member: SimMember, replica: MemberReplica): ProposalSchedule {
+    const schedule =
+      this.schedules.get(replica) ??
+      new ProposalSchedule({
+        replica,
+        audit: { note() {} },
+        log: silentLog,
+        askClocks: async () => this.readClocks(replica),
+        now: () => member.clock.now(),
+        merge: this.mergeAt(member),
+      });
+    this.schedules.set(replica, schedule);
+    return schedule;
+  }
+
+  /** After the faults, all clocks jump past the time of every proposal. */
+  private readClocks(replica: MemberReplica): Map<string, number> {
+    const voters = replica.members.filter(({ learner }) => !learner);
+    const clocks = new Map<string, number>();
+    for (const { id, name } of voters) {
+      const voter = this.around.members.find((each) => each.id === id);
+      const isAhead = this.isOver || (id === replica.memberId && voters.length > 2 && this.random() < 0.3);
+      if (voter?.up) clocks.set(name, voter.wallMs + (isAhead ? hourMs : 0));
+    }
+    this.checker.onClocks([...clocks.values()], voters.length);
+    return clocks;
+  }
+
+  /** It takes time, in which other commands overtake it. */
+  private mergeAt({ scope }: SimMember): typeof mergeAndCheck {
+    return async ({ machine }, wished) => {
+      const changes = concatenate(machine, wished);
+      await this.around.world.sleep(this.random() * 100, scope);
+      return { changes, merged: [] };
+    };
+  }
+}
+
+/** Merges a change of the layer or of one dependent. */
+function concatenate(machine: Machine, wished: readonly WishedChange[]): WishedChange[] {
+  const ofLayer = wished.find(({ key }) => key === layerKey)?.content;
+  const current = machine.config(namespace, layerKey);
+  const base = ofLayer && ofLayer !== 'delete' ? ofLayer : current;
+  const version = ofLayer ? machine.documents.nextVersion(namespace, layerKey) : (current?.version ?? 0);
+  const merged = (own: string) => {
+    const text = `${Buffer.from(base?.value ?? [])}${separator}${own}`;
+    return {
+      value: Buffer.from(text),
+      contentType: '',
+      sha256: text,
+      source: { layers: [{ ...layer, version }], own },
+    };
+  };
+  const named = wished.map(({ content, ...change }) => ({
+    ...change,
+    content: content === 'delete' || change.key === layerKey ? content : merged(Buffer.from(content.value).toString()),
+  }));
+  const derived = new LayerGraph(machine.rules, wished).derived().map(({ key }) => {
+    const content = merged(machine.config(namespace, key)?.source?.own ?? '');
+    return { namespace, key, content, ifVersion: undefined, derived: true as const };
+  });
+  return [...named, ...derived];
+}
