@@ -61,7 +61,7 @@ retention:
   # Compaction does not affect the history of config documents. Default: 1h
   compaction: 1h
   # The history of a config document is purged once the document has been deleted for this long, such as 30d. Default: off
-  deletedDocuments: off
+  # deletedDocuments: off
   # Size of the log that a member keeps for others that lack it (KiB, MiB or GiB), in 10,000 entries at most. A member that was away catches up from it; one
   # that missed more gets an image of the whole state instead. Default: 64MiB
   log: 64MiB
