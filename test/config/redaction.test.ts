@@ -1,6 +1,10 @@
 /** Errors and records quote nothing that the caller may not read. */
 import { expect, it } from 'vitest';
+import { evidence } from '../machine/release-words.js';
 import { password, startMember } from '../secrets/fixture.js';
+import { ruledMember } from './ruled-member.js';
+
+const member = ruledMember();
 
 const [layer, dependent] = ['base/all.json', 'team/app.json'];
 
@@ -45,4 +49,19 @@ it('naming an unreadable layer does not reveal that it is a secret', async () =>
   expect(await everythingIn(outsider.put('base/mine', {}, { layers: ['team/password'] }))).toMatch(
     /^PERMISSION_DENIED/,
   );
+});
+
+it('the finding of a release stops quoting a version once it is forgotten', async () => {
+  const { api, client } = member;
+  const { config } = client();
+  await config.put('prod/a', '1');
+  const release = await config.release('prod/a', '2', { steps: [{ count: 1, forMs: 60_000 }] });
+  const { id } = release;
+  const { replica } = api();
+  const seen = { namespace: 'prod', id, movedAt: id, round: 0, nextLimit: 0 };
+  replica.apply({ kind: 'releaseJudge', ...seen, evidence: evidence({ refused: 1 }) });
+  const finding = async () => (await config.releases.get(release)).why;
+  expect(await finding()).toContain('too small');
+  await config.forget('prod/a', 2);
+  expect(await finding()).not.toContain('too small');
 });
