@@ -45,6 +45,12 @@ it('rejects an unknown encoding, bytes that are invalid in the given one, and UT
   expect(stored('a')).toBeUndefined();
 });
 
+it('warns if the content type that a converted document keeps names the old charset', async () => {
+  await quorate("config put prod/a x --content-type 'text/plain; charset=GBK'");
+  save('a', bytes('name=', gbk));
+  expect(await quorate('config put prod/a --file a --encoding gbk')).toMatchObject(failure(0, 'says charset=GBK'));
+});
+
 describe('converted XML declares UTF-8', () => {
   const xml = (encoding: string, text = 'voilà') => `<?xml version="1.0" encoding='${encoding}'?>\n<a>${text}</a>`;
 

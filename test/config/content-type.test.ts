@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ruledMember, said } from './ruled-member.js';
 
-const { quorate, client, api, address, overtakenBy } = ruledMember();
+const { quorate, client, api, address, overtakenBy, users } = ruledMember();
 const json = 'application/json';
 const typeOf = (key = 'a') => api().replica.machine.config('prod', key)?.contentType;
 const newestType = () => api().replica.machine.configHistory('prod', 'a', 0, 1)[0]?.contentType;
@@ -72,6 +72,15 @@ it('bulk writes keep a type from the same packet', async () => {
   await Promise.all([bulk.publish('prod/a', {}), bulk.publish('prod/a', '2')]);
   await bulk.end();
   expect(api().replica.machine.config('prod', 'a')).toMatchObject({ version: 2, contentType: json });
+});
+
+it('the CLI keeps the type for callers who may write but not read', async () => {
+  await client().config.put('prod/a.json', '1', { contentType: 'text/plain' });
+  const environment = { QUORATE_TOKEN: users().token(users().enable().with('config write prod/*').name, 'ci') };
+  users().grant('anonymous', 'config write prod/*');
+  for (const caller of [{ environment }, {}])
+    expect(await quorate('config put prod/a.json 2', caller)).toMatchObject({ code: 0, errors: '' });
+  expect(typeOf('a.json')).toBe('text/plain');
 });
 
 it('the CLI infers the type of a new document only', async () => {

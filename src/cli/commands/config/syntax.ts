@@ -1,4 +1,5 @@
 /** Finds values that programs will not be able to read, before they are published. */
+import { isAscii, isUtf8 } from 'node:buffer';
 import { Option } from 'commander';
 import { declaredFormat } from '../../../base/content-type.js';
 import { readPeopleText, strangeEncoding } from '../../../base/people-text.js';
@@ -68,7 +69,11 @@ export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<st
 
 function encodingProblem({ bytes, contentType }: Value): string | undefined {
   const strange = binaryType.test(contentType) ? undefined : strangeEncoding(bytes);
-  return strange && `the value ${strange}; --encoding converts it`;
+  if (strange) return `the value ${strange}; --encoding converts it`;
+  // A converted document keeps its content type, and HTTP clients decode by that.
+  const charset = /;\s*charset="?(?!utf-?8)([\w-]+)/i.exec(contentType)?.[1];
+  if (charset === undefined || isAscii(bytes) || !isUtf8(bytes)) return undefined;
+  return `the value is UTF-8, but its content type says charset=${charset}; change that with --content-type`;
 }
 
 export function strictOption(): Option {
