@@ -1,7 +1,10 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { packageFile } from '../../src/base/package.js';
 import { save, workplace } from './workplace.js';
 
-const { quorate, api } = workplace();
+const { quorate, api, address } = workplace();
 const versionOf = (key: string) => api().replica.machine.config('prod', key)?.version;
 
 it.each([
@@ -26,6 +29,13 @@ it.each([
     expect(errors).toContain(`warning: prod/${file}: this ${problem}`);
     expect(errors).not.toContain('hunter2');
   }
+});
+
+it('the bundled CLI loads every parser', async () => {
+  for (const format of ['json', 'toml', 'xml', 'yaml']) save(`conf/a.${format}`, '[');
+  const words = [packageFile('dist/bin/quorate.cjs'), 'config', 'push', 'conf', 'prod', '--endpoints', address()];
+  const { stderr } = await promisify(execFile)(process.execPath, words);
+  expect(stderr.match(/(?<=this is not )\w+/g)).toEqual(['JSON', 'TOML', 'XML', 'YAML']);
 });
 
 it('--strict accepts valid files in unusual forms', async () => {

@@ -23,20 +23,9 @@ const parsers = {
   JSON: async () => (await import('../../../content/json.js')).readJson,
   YAML: async () => (await import('../../../content/yaml-reader.js')).readYaml,
   TOML: async () => (await import('../../../content/toml.js')).readToml,
-  XML: async () => checkXml,
+  XML: async () => (await import('./xml-syntax.js')).checkXml,
   properties: async () => checkProperties,
 };
-
-async function checkXml(text: string): Promise<void> {
-  const { parseXml, XmlError } = await import('@rgrove/parse-xml');
-  try {
-    parseXml(text, { ignoreUndefinedEntities: text.includes('<!DOCTYPE') });
-  } catch (error) {
-    if (error instanceof RangeError) throw new Malformed('is nested too deeply to be checked');
-    if (!(error instanceof XmlError)) throw error;
-    throw new Malformed(`is not XML in line ${error.line}`, error.message.split(' (line ')[0]);
-  }
-}
 
 /** java.util.Properties rejects only one thing: a `\u` without four hex digits, as in `C:\users`. */
 function checkProperties(text: string): void {
@@ -57,7 +46,8 @@ export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<st
   const { text } = readPeopleText(value.bytes);
   if ((format === 'JSON' || format === 'XML') && text.trim() === '') return `this is not ${format}: it is empty`;
   try {
-    await (await parsers[format]())(text);
+    const parse = await parsers[format]();
+    parse(text);
     return undefined;
   } catch (error) {
     if (!(error instanceof Malformed)) throw error;
