@@ -299,7 +299,7 @@ export const limits = {
   zookeeperRequestBytes: 1 * MiB - 1,
   zookeeperReplyBytes: 8 * MiB,
   zookeeperMultiOperations: 10_000,
-  /** Of one connection: what it has not read, and the passwords that it shows. */
+  /** Per connection: unread bytes, and passwords presented. */
   zookeeperUnsentBytes: 16 * MiB,
   zookeeperDigests: 16,
   /** Timeouts of sessions, by how much at most their leases are longer, and how long a handshake or sync waits for the cluster. */

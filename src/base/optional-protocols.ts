@@ -1,4 +1,4 @@
-/** What a member serves beside its native API, unless cluster.yml says `<name>: { enabled: false }`. */
+/** The protocols that a member serves besides its native API, unless cluster.yml says `<name>: { enabled: false }`. */
 const titles = {
   etcd: "etcd's API",
   consul: "Consul's API",

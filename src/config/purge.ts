@@ -16,7 +16,7 @@ export interface PurgeRequest {
 }
 
 export interface PurgeHost {
-  /** Read anew after each wait: installing a snapshot replaces it. */
+  /** Read again after each wait: installing a snapshot replaces it. */
   machine(): Machine;
   submit(command: ConfigPurgeCommand, done: OutcomeCallback): void;
   isCancelled(): boolean;

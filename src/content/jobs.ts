@@ -11,7 +11,7 @@ export interface JobDocument {
   readonly value: Uint8Array;
   /** Nothing of its content may stand in a message. */
   readonly confidential: boolean;
-  /** Of a layered document. Undefined means `patch`. */
+  /** The merge rules of a layered document. Undefined means `patch`. */
   readonly merge?: MergeRules | undefined;
 }
 

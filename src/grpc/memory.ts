@@ -19,7 +19,7 @@ export interface ConnectionMemory {
   /** For an open call. @returns false if there is no room; then nothing was taken */
   take(bytes: number, isStream: boolean): boolean;
   release(bytes: number): void;
-  /** What a call ends with when there is no room for its input, or for the call itself. */
+  /** The status of a call when there is no room for its input, or for the call itself. */
   statusOf(full: 'input' | 'calls'): CallStatus;
 }
 

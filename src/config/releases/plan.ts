@@ -29,7 +29,7 @@ export interface Planned {
   readonly silent: string[];
   /** The documents whose consumers were counted. */
   readonly keys: readonly string[];
-  /** What each step would do if the consumers stayed as they are. Empty below level `canaryAccuracy`. */
+  /** Each step's selection, if the consumers stay as they are. Empty below level `canaryAccuracy`. */
   readonly steps: readonly PlannedStep[];
 }
 

@@ -11,7 +11,7 @@ type Consumer = Preview['shared'][number];
 
 const maxNames = 50;
 
-/** Who would get each step of the release that the form describes. */
+/** Lists the consumers that would get each step of the release that the form describes. */
 export function ReleasePreview({ request }: { request: Request }) {
   const { data, error } = useLive(
     () => api('POST /releases/{namespace}/preview', request),
