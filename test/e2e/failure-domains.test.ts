@@ -19,6 +19,7 @@ const background = {
   'zookeeper-sessions': 'protocols/zookeeper/zookeeper#ZooKeeper.check',
   'canary-analysis': 'config/releases/guard#ReleaseGuard.look',
   'scheduled-proposals': 'config/proposal-schedule#ProposalSchedule.needsClocks',
+  'history-retention': 'config/history-retention#HistoryRetention.purgeExpired',
   'grpc-health': 'server/health-service#HealthService.check',
   authorization: 'server/calls#Calls.expireTokens',
 };
@@ -81,7 +82,7 @@ it('has a fault to inject for every task', () => {
 
 describe('an exception at the edge', () => {
   it('in a background task leaves the member serving, and is reported until the task recovers', async () => {
-    const settings = `eureka: { peers: [http://127.0.0.1:${await freePort()}/eureka/] }`;
+    const settings = `eureka: { peers: [http://127.0.0.1:${await freePort()}/eureka/] }\nretention: { deletedDocuments: 1m }`;
     const { cluster, client, address, http, resolves, register, untilFailing } = await member(
       Object.values(background),
       { settings },
