@@ -1,5 +1,5 @@
 /** Which consumers a release selects, and what its analysis compares them with. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { since } from '../../src/base/levels.js';
 import type { ConnectOptions, QuorateClient } from '../../src/client/index.js';
@@ -114,6 +114,27 @@ it('keeps a canary that restarts, replaces one that stays away, and does not tak
   expect(await canaries()).toEqual([expect.not.stringMatching(canary)]);
   await judgeTimes(3);
   expect((await config.releases.get(release)).state).toBe('FOR_ALL');
+});
+
+it('does not replace a canary whose member has forgotten how it ended', async () => {
+  const { config, replica, startNamed, stop, canaries, judgeTimes } = await fleet();
+  const all = await startNamed(names(3));
+  const release = await config.release(name, '2', { steps: [{ count: 1, forMs: 20_000 }] });
+  await canaries();
+  await Promise.all(all.filter(({ bound }) => bound.current === 2).map(({ client }) => stop(client)));
+  // As after a restart of the member.
+  vi.spyOn(replica.subscribers.all, 'ended', 'get').mockReturnValue([]);
+  await judgeTimes(6);
+  expect(await canaries()).toEqual([]);
+  await judgeTimes(90);
+  expect((await config.releases.get(release)).state).toBe('WAITING');
+});
+
+it('warns in a dry run if no consumer matches', async () => {
+  const { quorate, startNamed } = await fleet();
+  await startNamed(names(2));
+  const { output } = await quorate('config', 'release', name, '2', '--to', '1', '--by', 'zon', '--dry-run');
+  expect(output).toContain('warning: no consumer matches the first step');
 });
 
 it('takes the release from a replaced canary that is still running', async () => {

@@ -21,6 +21,8 @@ export interface PlanningCensus extends Census {
 
 export interface Followers extends Coverage {
   readonly followers: Follower[];
+  /** The places of all watches that a member knows of, including those that have ended. */
+  readonly knownPlaces?: ReadonlySet<number | undefined>;
 }
 
 export interface Coverage {

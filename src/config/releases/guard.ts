@@ -43,6 +43,8 @@ export class ReleaseGuard {
   private readonly boundary: Boundary;
   /** The pinned places that were absent in the last round, by the release as it was then. */
   private readonly absent = new WeakMap<Release, ReadonlySet<number>>();
+  /** Since when a canary has been missing without a trace, by the release as it was then. */
+  private readonly missingSince = new WeakMap<Release, number>();
   private dueAt = 0;
 
   constructor(private readonly options: ReleaseGuardOptions) {
@@ -116,9 +118,22 @@ export class ReleaseGuard {
     if (!needsRefill(step, groups)) return undefined;
     const selection = select(step, groups, pinned, isComplete(found));
     const removed = selection.pins?.removed ?? [];
+    if (this.mayHaveCrashed(release, removed, found)) return undefined;
     this.absent.set(release, new Set(removed));
     // A canary gets one round to restart under its name.
     return removed.length === 0 || removed.some((place) => wasAbsent?.has(place)) ? selection : undefined;
+  }
+
+  /**
+   * Only the member that served a canary knows how it ended, and forgets that in a restart. A canary of which no member
+   * knows anything keeps its place like one that crashed, or a bad release would move on to the next consumer.
+   */
+  private mayHaveCrashed(release: Release, absent: readonly number[], { knownPlaces }: Followers): boolean {
+    if (!knownPlaces || absent.every((place) => knownPlaces.has(place))) return false;
+    const now = this.options.clock.now();
+    const since = this.missingSince.get(release) ?? now;
+    this.missingSince.set(release, since);
+    return now - since < limits.endedWatchMs;
   }
 
   /** For a release that is not `pinned`, if its step found nobody or all of its consumers have been replaced. */

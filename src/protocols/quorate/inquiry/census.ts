@@ -11,6 +11,7 @@ export function censusOf(replica: Pick<Replica, 'members' | 'inquiries'>): Plann
     const parts = [...answers.values()];
     return {
       followers: followersOf(parts.flat()),
+      knownPlaces: new Set(parts.flat().map(({ place }) => place)),
       tooMany: parts.some(isTooLong),
       silent: mayHaveClients(replica, silent),
     };

@@ -23,6 +23,7 @@ export function warningsOf({ steps: [first], shared }: ReleasePreview): string[]
   if (shared.length > maxWarnings) warnings.push(`${shared.length - maxWarnings} more consumer names are shared`);
   if (first && first.of > 1 && first.chosen === first.of && (first.step.count || (first.step.percent ?? 100) < 100))
     warnings.push(`the first step reaches all ${first.of} processes of its audience`);
+  if (first?.of === 0) warnings.push('no consumer matches the first step, so the release waits until one does');
   return warnings.map((text) => `warning: ${escapeControls(text)}`);
 }
 
