@@ -21,6 +21,7 @@ const withHistory = () =>
 
 it('the CLI purges one document, a folder or a namespace', async () => {
   const output = async (words: string) => (await quorate(`config purge ${words} --yes`)).output;
+  expect(await quorate('config purge prod')).toMatchObject({ code: 2, errors: expect.stringContaining('--yes') });
   expect(await output('prod --dry-run')).toBe('would purge 6 versions of 3 deleted documents\n');
   expect(await output('prod --older-than 1h')).toContain('of 0 deleted documents');
   expect(await output('prod/jobs')).toContain('of 0 deleted documents');

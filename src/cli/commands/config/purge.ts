@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { Purged } from '../../../client/index.js';
 import { confirmed } from '../../auth/questions.js';
 import { callCommand } from '../../call.js';
+import { CommandError, CommandExit } from '../../exit-codes.js';
 import { type DocumentName, documentPrefix, duration } from '../../parse.js';
 import { withClient } from '../../session.js';
 import { counted } from '../../table.js';
@@ -18,7 +19,7 @@ export function purgeCommand(terminal: Terminal): Command {
     .argument('<documents>', 'a namespace, a folder such as prod/jobs/, or one document', documentPrefix)
     .option('--older-than <duration>', 'only documents that were deleted at least this long ago', duration)
     .option('--dry-run', 'count, and remove nothing')
-    .option('-y, --yes', 'do not ask for confirmation')
+    .option('-y, --yes', 'do not ask for confirmation; required without a terminal')
     .addHelpText(
       'after',
       `
@@ -36,7 +37,11 @@ Examples:
         const purge = (dryRun: boolean) => client.config.purge(namespace, { ...selection, dryRun });
         if (!dryRun && !yes) {
           const found = await purge(true);
-          if (found.documents > 0) await confirmed(`Permanently remove ${describe(found)}?`, terminal);
+          if (found.documents > 0 && !(await confirmed(`Permanently remove ${describe(found)}?`, terminal)))
+            throw new CommandError(
+              `this would permanently remove ${describe(found)}: confirm with --yes`,
+              CommandExit.USAGE,
+            );
         }
         const purged = await purge(dryRun);
         answer({ ...purged, dryRun }, () => `${dryRun ? 'would purge' : 'purged'} ${describe(purged)}`);
