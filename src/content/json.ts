@@ -57,7 +57,7 @@ function unquoted(token: string): string {
 
 export function writeJson(node: Node): string {
   const at = findScalar(node, isNonFinite);
-  if (at !== undefined) throw new Malformed('would have an infinity or NaN, which JSON cannot say', `at ${at}`);
+  if (at !== undefined) throw new Malformed('would have an infinity or NaN, which JSON cannot represent', `at ${at}`);
   return `${written(node, '')}\n`;
 }
 

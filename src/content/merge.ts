@@ -43,7 +43,7 @@ function undeclaredFormat(top: JobDocument): Format {
 function checkKin({ name }: JobDocument, format: Format, part: JobDocument): void {
   const other = formatOf(part);
   if (other === format || (isStructured(other) && isStructured(format))) return;
-  const sentence = `${name} is ${format} and cannot build on ${part.name}, which is ${other}: is a content type missing?`;
+  const sentence = `${name} is ${format} and cannot build on ${part.name}, which is ${other}: these formats cannot be mixed, so check the content types`;
   throw new QuorateError('LAYERS_INVALID', sentence, { document: name });
 }
 

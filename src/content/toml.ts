@@ -74,7 +74,7 @@ function scalarOf(literal: string): Scalar {
 export function writeToml(node: Node): string {
   if (!isMapping(node)) throw new Malformed('would be no table, which TOML must be');
   const nullAt = findScalar(node, isNull);
-  if (nullAt !== undefined) throw new Malformed('would have a null, which TOML cannot say', `at ${nullAt}`);
+  if (nullAt !== undefined) throw new Malformed('would have a null, which TOML cannot represent', `at ${nullAt}`);
   const hugeAt = findScalar(node, exceeds64Bits);
   if (hugeAt !== undefined) throw new Malformed('would have an integer beyond the 64 bits of TOML', `at ${hugeAt}`);
   return table(node, []).trimStart() || '\n';

@@ -214,6 +214,6 @@ export class Quota {
   }
 
   private get sentence(): string {
-    return `the data take all the memory that ${this.name} has for them (${this.size}), so nothing new is taken: delete what is not needed, or give ${this.name} more memory or a higher quota`;
+    return `the memory quota of ${this.name} (${this.size}) is full, so new data is rejected: delete what is not needed, run "quorate config purge" for deleted documents, or give ${this.name} more memory or a higher quota`;
   }
 }

@@ -8,7 +8,7 @@ const pollMs = 50;
 export function levelNotKnown(): QuorateError {
   return new QuorateError(
     'LEVEL_NOT_KNOWN',
-    'this needs all members to know it: update all, then run "quorate cluster upgrade"',
+    'this request requires a higher feature level: update all members, then run "quorate cluster upgrade"',
   );
 }
 

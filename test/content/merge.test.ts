@@ -36,7 +36,7 @@ it.each([
   [{ 'l.yaml': 'a: 1\n---\na: 2', 'd.yaml': '' }, 'l.yaml has several documents'],
   [{ 'l.yaml': '1: a\n1: b', 'd.yaml': '' }, 'duplicated mapping key'],
   [{ 'l.yaml': yamlBomb.replaceAll('lol', '1'), 'd.yaml': '' }, 'when its aliases are written out'],
-  [{ 'l.yaml': 'a: .inf', 'd.json': '' }, 'which JSON cannot say: at /a'],
-  [{ 'l.json': '{"a": null}', 'd.toml': '' }, 'which TOML cannot say: at /a'],
+  [{ 'l.yaml': 'a: .inf', 'd.json': '' }, 'which JSON cannot represent: at /a'],
+  [{ 'l.json': '{"a": null}', 'd.toml': '' }, 'which TOML cannot represent: at /a'],
   [{ 'l.env': 'A=1', 'd.json': '{}' }, 'd.json is JSON and cannot build on l.env, which is env'],
 ])('refuses %j', (parts, sentence) => expect(merged(parts)).toContain(sentence));
