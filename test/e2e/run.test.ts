@@ -42,14 +42,14 @@ function running(of: TestCluster, service: string, ...line: string[]): Running {
 
 const node = () => ['--', process.execPath, path.join(directory, 'program.mjs')];
 
-/** Statuses of an instance as a watcher sees them, with the time. */
+/** Statuses of an instance as a watcher sees them. */
 function seen(service: string) {
-  const states: { readonly status: string; readonly at: number }[] = [];
+  const states: { readonly status: string }[] = [];
   const watch = cluster.client().registry.watch({ namespace: 'default', services: [service] });
   const take = (event: RegistryEvent) => {
     const instances = event.kind === 'snapshot' ? event.items : event.kind === 'changes' ? event.updated : [];
-    for (const { status } of instances) states.push({ status, at: Date.now() });
-    if (event.kind === 'changes' && event.removed.length > 0) states.push({ status: 'gone', at: Date.now() });
+    for (const { status } of instances) states.push({ status });
+    if (event.kind === 'changes' && event.removed.length > 0) states.push({ status: 'gone' });
   };
   const followed = (async () => {
     for await (const event of watch) take(event);
@@ -90,6 +90,11 @@ describe('quorate run', () => {
     expect(instance?.checks).toMatchObject([{ kind: 'http', path: '/ready' }]);
     const consumer = cluster.client().registry.view('default', 'web');
     await consumer.ready();
+    // The drain waits for this consumer only; the watcher above may hear of it later.
+    let drainedAt = Number.POSITIVE_INFINITY;
+    consumer.onChange(() => {
+      drainedAt = Math.min(drainedAt, Date.now());
+    });
     run.signal('SIGTERM');
     const { code, output, errors } = await run.ended();
     expect(code).toBe(7);
@@ -99,8 +104,7 @@ describe('quorate run', () => {
     await end();
     expect([...new Set(states.map(({ status }) => status))]).toEqual(['UP', 'DRAINING', 'gone']);
     const told = Number(/told to stop at (\d+)/.exec(output)?.[1]);
-    const drained = states.find(({ status }) => status === 'DRAINING')?.at ?? Number.POSITIVE_INFINITY;
-    expect(drained).toBeLessThanOrEqual(told);
+    expect(drainedAt).toBeLessThanOrEqual(told);
   });
 
   it('ends with the exit code of the program, which is deregistered at once', async () => {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { type AddressInfo, connect as connectTcp, createServer, type Server, type Socket } from 'node:net';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Code, ExitCode, FatalError } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';
 import { type Log, silentLog } from '../../src/base/log.js';
@@ -164,9 +164,9 @@ describe('a call', () => {
 
   test('that meets a bug is INTERNAL, is logged, and the process goes on', async () => {
     const { machine } = api.replica;
-    machine.config = () => {
+    vi.spyOn(machine, 'config').mockImplementationOnce(() => {
       throw new TypeError('a slip');
-    };
+    });
     expect(await api.client.failure(configService.get, document)).toMatchObject({
       code: Code.INTERNAL,
       reason: 'BUG',

@@ -71,7 +71,7 @@ export const httpApiOperations: readonly Operation[] = [
     { namespace, body: { changes, steps: [step], byHand: false, acceptRefusals: 1 } },
     ofDocument,
   ),
-  call('POST /releases/{namespace}/preview', { namespace, body: { changes, steps: [step] } }),
+  call('POST /releases/{namespace}/preview', { namespace, body: { changes, steps: [step] } }, ofDocument),
   call(
     'POST /releases/{namespace}/{id}/move',
     { namespace, id: '$release', body: { move: 'HOLD', ifStep: 1 } },
