@@ -20,6 +20,8 @@ import { atLevel, levelNotKnown } from './level.js';
 
 /** So often a txn is made anew when others change the same records in the same moment. */
 const mostTries = 100;
+/** A call starts no further attempt after this long. On a busy member, all attempts together could take minutes. */
+const retryForMs = 15_000;
 
 /** What a txn has read and is to write. Each key is written once. */
 export class RecordTxn {
@@ -103,7 +105,7 @@ export function transactBy<T>(
   triesLeft = mostTries,
 ): void {
   if (machine().level < since.ownedRecords) throw levelNotKnown();
-  if (triesLeft === 0) throw new QuorateError('OVERLOADED', 'too many callers change the same records; ask again');
+  if (triesLeft === 0) throw contended();
   const txn = new RecordTxn(machine());
   let finish: (revision: Revision) => void;
   let isRefused = false;
@@ -166,11 +168,17 @@ export function transact<T, Answer>(
   plan: (txn: RecordTxn) => T,
   done: (result: T, revision: Revision) => void,
 ): void {
+  const giveUpAt = performance.now() + retryForMs;
   const send: Send = (txn, settled) => {
+    if (performance.now() > giveUpAt) throw contended();
     // The log of a cluster without users, roles and audit is spared them: should users come on meanwhile, the txn is refused.
     const { users, roles } = call.machine.auth;
     const needs = users.size + roles.size > 0 || call.audit ? call.needs : undefined;
     call.apply({ ...txn, needs }, '', 'txn', ({ succeeded }, revision) => settled(succeeded, revision));
   };
   atLevel(call, since.ownedRecords, () => transactBy(() => call.machine, send, plan, done));
+}
+
+function contended(): QuorateError {
+  return new QuorateError('OVERLOADED', 'too many callers change the same records; ask again');
 }

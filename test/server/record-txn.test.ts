@@ -1,0 +1,30 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { KNOWN_LEVEL } from '../../src/base/levels.js';
+import { RecordTxn } from '../../src/server/record-txn.js';
+import { startApi } from './api-client.js';
+
+it('gives up on a contended write after 15 seconds, and changes nothing', async () => {
+  const { replica, server, stop } = await startApi();
+  onTestFinished(stop);
+  replica.level = KNOWN_LEVEL;
+  replica.advance(0);
+  const realNow = performance.now.bind(performance);
+  let skippedMs = 0;
+  const now = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + skippedMs);
+  // Each attempt takes six seconds, and finds that what it has read has changed.
+  const { command } = RecordTxn.prototype;
+  const attempts = vi.spyOn(RecordTxn.prototype, 'command').mockImplementation(function (this: RecordTxn, writes) {
+    const txn = command.call(this, writes);
+    if (attempts.mock.calls.length > 1) skippedMs += 6_000;
+    return { ...txn, compares: txn.compares.map((each) => ({ ...each, target: { kind: 'modRevision', value: 999 } })) };
+  });
+  onTestFinished(() => {
+    now.mockRestore();
+    attempts.mockRestore();
+  });
+  const { revision } = replica.machine;
+  const response = await fetch(`http://127.0.0.1:${server.port}/v1/agent/maintenance?enable=true`, { method: 'PUT' });
+  expect([response.status, await response.text()]).toEqual([500, expect.stringContaining('ask again')]);
+  expect(replica.submitted.length).toBeLessThanOrEqual(3);
+  expect(replica.machine.revision).toBe(revision);
+});
