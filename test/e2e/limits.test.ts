@@ -50,8 +50,12 @@ test('150 stalled uploads stay within the request buffers', async () => {
   const parts = [head('POST /v3/kv/put', `content-length: ${6 * MiB}`), Buffer.alloc(5 * MiB, ' ')];
   const peers = Array.from({ length: 150 }, () => new Peer(port).send(...parts));
   const limit = await metric('quorate_limit_bytes{limit="requestBuffers"}');
-  const rejected = () => peers.filter(({ received }) => received.includes('limits.requestBuffers')).length;
+  const hasReason = ({ received }: Peer) => received.includes('limits.requestBuffers');
+  // The member closes a rejected connection, and a peer that is still sending may get the reset before the response.
+  const rejected = () => peers.filter((peer) => hasReason(peer) || peer.socket.destroyed).length;
   await until('all but those that fit are rejected', () => rejected() >= 150 - limit / (5 * MiB));
+  expect(peers.filter(hasReason).length).toBeGreaterThan(0);
+  expect(await metric('quorate_limit_used_bytes{limit="requestBuffers"}')).toBeLessThanOrEqual(limit);
   expect(limit).toBeLessThan(100 * MiB);
   await expectServing();
 });
