@@ -48,4 +48,5 @@ export const faults: readonly Fault[] = [
 export async function breakShop(shop: Shop): Promise<void> {
   await Promise.all(faults.map((fault) => fault.cause(shop)));
   await until('the faults show', () => faults.every((fault) => fault.isThere(shop)));
+  await until('both instances of checkout in zone b fail', () => shop.instances('checkout').filter(fails).length === 2);
 }
