@@ -53,7 +53,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   private reading = false;
   private input: BufferShare | undefined;
   private output: OutputCharge | undefined;
-  /** What the call is charged for until it is over. */
+  /** The memory charged to the call until it ends. */
   private takenBytes = 0;
   private remoteEnded = false;
   private endTold = false;

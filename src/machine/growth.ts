@@ -1,4 +1,4 @@
-/** What a command would add to a member's memory, estimated from the current state before the command enters the log. */
+/** Estimates the memory that a command would add, from the current state before the command enters the log. */
 import { type Key, NO_LEASE } from '../base/ids.js';
 import { LEASED_KEY_BYTES, memoryOfKey } from './footprint.js';
 import type { Parts } from './parts.js';

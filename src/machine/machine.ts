@@ -415,7 +415,7 @@ export class Machine {
     return this.parts.leases.countSessions();
   }
 
-  /** What would become of the state's size if the command were applied now. */
+  /** Estimates the change in the state's size if the command were applied now. */
   growthOf(command: SingleCommand): Growth {
     return growthOf(this.parts, command);
   }

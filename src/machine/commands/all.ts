@@ -127,7 +127,7 @@ function lacksForSingle<K extends SingleKind>(
   return types[command.kind].lacks(rights, command, parts, principal);
 }
 
-/** What would become of the state's size if the command were applied now. The operations of a bulk command are estimated one by one. */
+/** Estimates the change in the state's size if the command were applied now. The operations of a bulk command are estimated one by one. */
 export function growthOf<K extends SingleKind>(parts: Parts, command: Of<K>): Growth {
   const growth = types[command.kind].growth(parts, command);
   return typeof growth === 'string' ? plainGrowth[growth] : growth;

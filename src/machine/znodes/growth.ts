@@ -1,4 +1,4 @@
-/** What operations on znodes would add to a member's memory if all of them succeeded. */
+/** Estimates the memory that operations on znodes would add if all of them succeeded. */
 import type { Key } from '../../base/ids.js';
 import type { ZnodeOperation } from '../../model/znode.js';
 import { OPEN_ACL } from '../../model/znode-acl.js';

@@ -131,7 +131,7 @@ export function checksOfService(
   return lastOfEachId(records);
 }
 
-/** Of two checks with the same ID, the later one replaces the earlier. */
+/** If two checks have the same ID, the later one replaces the earlier. */
 export function lastOfEachId(checks: readonly CheckRecord[]): CheckRecord[] {
   return [...new Map(checks.map((check) => [check.id, check])).values()];
 }

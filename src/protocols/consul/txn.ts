@@ -26,7 +26,7 @@ const mostOperations = 128;
 
 /** Without it, 128 reads of one large tree would multiply the data in the response. */
 const maxResultBytes = 64 * 1024 * 1024;
-/** What one result adds to its key and value. */
+/** The overhead of one result, beyond its key and value. */
 const resultOverheadBytes = 100;
 
 /** Not z.int: an index is a uint64, and may exceed the safe integers. */
