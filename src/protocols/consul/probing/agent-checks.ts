@@ -15,10 +15,10 @@ import type { KeyVersion } from '../../../model/key-version.js';
 import { CommandQueue } from '../../../replica/command-queue.js';
 import type { Replica } from '../../../replica/types.js';
 import type { Watcher, WatchSink } from '../../../watch/types.js';
+import { CheckWriter } from '../check-writer.js';
 import { allNodes, nodeAndId, ttlKey, ttlSpan } from '../names.js';
 import { nodeOfVersion } from '../views.js';
 import { CheckWork } from './check-work.js';
-import { CheckWriter } from './check-writer.js';
 
 export interface AgentChecksOptions {
   readonly replica: Replica;

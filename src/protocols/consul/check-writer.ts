@@ -1,19 +1,19 @@
-import { QuorateError } from '../../../base/errors.js';
-import type { Boundary } from '../../../base/faults.js';
-import { type Key, type LeaseId, MEMBER } from '../../../base/ids.js';
-import { limits } from '../../../base/limits.js';
-import type { Log } from '../../../base/log.js';
-import type { Clock } from '../../../health/clock.js';
-import { current, previous } from '../../../instances/range-query.js';
-import type { CheckRecord, CheckStatus } from '../../../model/agent-record.js';
-import type { CommandQueue } from '../../../replica/command-queue.js';
-import type { Replica } from '../../../replica/types.js';
-import { type RecordTxn, transactAlone } from '../../../server/record-txn.js';
-import { deregisterService, findPlaceOn, outputEveryMs, type Place, replaceCheck, reported } from '../checks.js';
-import { indexKeysOf, indexTarget } from '../index-records.js';
-import { mayBeConsulInstance, serviceKey, ttlKey } from '../names.js';
-import { parseRegistration } from '../registrations.js';
-import { endSessionsOn, leaseGrant } from '../sessions.js';
+import { QuorateError } from '../../base/errors.js';
+import type { Boundary } from '../../base/faults.js';
+import { type Key, type LeaseId, MEMBER } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import type { Clock } from '../../health/clock.js';
+import { current, previous } from '../../instances/range-query.js';
+import type { CheckRecord, CheckStatus } from '../../model/agent-record.js';
+import type { CommandQueue } from '../../replica/command-queue.js';
+import type { Replica } from '../../replica/types.js';
+import { type RecordTxn, transactAlone } from '../../server/record-txn.js';
+import { deregisterService, findPlaceOn, outputEveryMs, type Place, replaceCheck, reported } from './checks.js';
+import { indexKeysOf, indexTarget } from './index-records.js';
+import { mayBeConsulInstance, serviceKey, ttlKey } from './names.js';
+import { parseRegistration } from './registrations.js';
+import { endSessionsOn, leaseGrant } from './sessions.js';
 
 /** Writes what this member finds of checks, as far as it is still true when it is written. */
 export class CheckWriter {
