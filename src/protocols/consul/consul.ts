@@ -4,6 +4,7 @@ import type { HttpSide } from '../../server/http/http-side.js';
 import { KeepAliveBatcher } from '../../server/keep-alive.js';
 import { aboutEndpoints } from './about.js';
 import { agentEndpoints } from './agent.js';
+import { agentReadEndpoints } from './agent-reads.js';
 import { catalogEndpoints } from './catalog.js';
 import { catalogWriteEndpoints } from './catalog-writes.js';
 import { ReportedChecks } from './checks.js';
@@ -19,6 +20,7 @@ export function serveConsul(sides: readonly HttpSide[], calls: Calls, settings: 
   const router = new Router(calls, settings);
   router.add(aboutEndpoints);
   router.add(agentEndpoints(new ReportedChecks(new KeepAliveBatcher(calls.replica))));
+  router.add(agentReadEndpoints);
   router.add(catalogEndpoints);
   router.add(catalogWriteEndpoints);
   router.add(healthEndpoints);

@@ -6,7 +6,7 @@ import { prefixRange } from '../../base/ranges.js';
 import { instanceNeed } from '../../model/instance-need.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { transact } from '../../server/record-txn.js';
-import { ownServices } from './agent.js';
+import { ownServices } from './agent-reads.js';
 import { answerWhenChanged, type Look } from './blocking.js';
 import { compileFilters, type EventPatterns, eventNumber, parseEvent } from './event-record.js';
 import { recordsIn } from './index-records.js';

@@ -1,7 +1,7 @@
 import { current } from '../../instances/range-query.js';
 import { type AgentRecord, nodeKey } from '../../model/agent-record.js';
 import { instanceNeed } from '../../model/instance-need.js';
-import { ownServices } from './agent.js';
+import { ownServices } from './agent-reads.js';
 import { chosen, nodeFilterIn } from './catalog.js';
 import { filterIn } from './filter.js';
 import { answerNodes, answerServices } from './reading.js';
