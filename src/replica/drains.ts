@@ -147,14 +147,18 @@ export class Drains {
 
   private settle(pending: Pending): void {
     this.noteMembers();
-    const known = this.known(pending);
-    const complete = known.acknowledged === known.subscribers && !this.awaitsMember(pending);
-    if (!complete && this.now() < pending.deadline) return;
+    // One reading of the clock: with two, a member could be reported as silent and yet not be waited for.
+    const now = this.now();
+    const members = this.membersAt(now);
+    const known = this.known(pending, members, now);
+    const complete =
+      known.acknowledged === known.subscribers && !members.some((id) => this.isAwaited(id, pending, now));
+    if (!complete && now < pending.deadline) return;
     this.pending.delete(pending.token);
     pending.done(undefined, known);
   }
 
-  private known(pending: Pending): SubscribersKnown {
+  private known(pending: Pending, members: readonly MemberId[], now: number): SubscribersKnown {
     const states = this.states(pending);
     const found = new Set(states.flatMap((state) => state.found));
     const vanished = vanishedIn(states).filter((name) => !found.has(name));
@@ -165,7 +169,7 @@ export class Drains {
       acknowledged += state.acknowledged;
     }
     const missing = [...states.flatMap((state) => state.missing), ...vanished].slice(0, limits.subscribersNamed);
-    const silent = this.members.filter((id) => !this.hasAnswered(id, pending) || this.isLost(id));
+    const silent = members.filter((id) => !this.hasAnswered(id, pending, now) || this.isLost(id, now));
     return { subscribers, acknowledged, missing, silent };
   }
 
@@ -175,41 +179,39 @@ export class Drains {
     return [this.host.subscribers.state({ ...query, sought: vanishedIn(others) }), ...others];
   }
 
-  /** Some member must say something yet. The clients of one that has been away for long have left it, and others know of them. */
-  private awaitsMember(pending: Pending): boolean {
-    return this.members.some((id) => {
-      if (this.isLost(id)) return true;
-      if (this.hasAnswered(id, pending)) return false;
-      if (this.transport.isConnected(id)) return true;
-      const { since, refused } = this.losses.get(id) ?? { since: this.began, refused: false };
-      return !refused && this.now() - since < limits.memberAwayMs;
-    });
+  /** A member that has been unreachable for long is not waited for: its clients have moved to other members. */
+  private isAwaited(id: MemberId, pending: Pending, now: number): boolean {
+    if (this.isLost(id, now)) return true;
+    if (this.hasAnswered(id, pending, now)) return false;
+    if (this.transport.isConnected(id)) return true;
+    const { since, refused } = this.losses.get(id) ?? { since: this.began, refused: false };
+    return !refused && now - since < limits.memberAwayMs;
   }
 
   /** What its subscribers do nobody knows until they have had the time to come back to somebody, even if it is back itself: it has forgotten them. */
-  private isLost(id: MemberId): boolean {
+  private isLost(id: MemberId, now: number): boolean {
     if (this.former.has(id)) return true;
     const loss = this.losses.get(id);
-    return loss !== undefined && this.now() - loss.since < limits.subscriberReturnMs;
+    return loss !== undefined && now - loss.since < limits.subscriberReturnMs;
   }
 
   /** What it said a while ago does not count: a subscriber may have moved to it since, and be forgotten where it was. */
-  private hasAnswered(id: MemberId, { answers }: Pending): boolean {
+  private hasAnswered(id: MemberId, { answers }: Pending, now: number): boolean {
     if (id === this.host.memberId) return true;
     const answer = answers.get(id);
-    return answer !== undefined && this.now() - answer.at < limits.drainAnswerMs;
+    return answer !== undefined && now - answer.at < limits.drainAnswerMs;
   }
 
   /** Also those that are none any more, as long as their clients may not have come to another one. */
-  private get members(): MemberId[] {
+  private membersAt(now: number): MemberId[] {
     const present = this.host.members.map(({ id }) => id);
     if (this.former.size === 0) return present;
-    for (const [id, until] of this.former) if (this.now() >= until) this.former.delete(id);
+    for (const [id, until] of this.former) if (now >= until) this.former.delete(id);
     return [...present, ...this.former.keys()];
   }
 
   private get peers(): MemberId[] {
-    return this.members.filter((id) => id !== this.host.memberId);
+    return this.membersAt(this.now()).filter((id) => id !== this.host.memberId);
   }
 
   private send(to: MemberId, token: number, answer: boolean, data: Uint8Array): void {

@@ -14,6 +14,7 @@ const query = { namespace: 'ns', service: 'web', revision: revision(9) };
 /** Three members whose messages arrive at once, or not at all. */
 class Trio {
   now = 0;
+  msPerReading = 0;
   members = ids.map((id) => ({ id }));
   readonly subscribers = ids.map(() => new Subscribers(() => this.now));
   readonly drains: Drains[];
@@ -32,7 +33,10 @@ class Trio {
         isConnected: (peer) => !this.dead.has(peer),
         send: (message) => this.carry(message as SubscribersMessage),
       },
-      () => this.now,
+      () => {
+        this.now += this.msPerReading;
+        return this.now;
+      },
       livedBefore,
     );
   }
@@ -310,4 +314,17 @@ test('who no longer waits hears nothing; who waits when the member stops is told
   trio.drains[0]?.failAll(new QuorateError('MEMBER_STOPPING', 'stops'));
   expect(gone.error).toBeUndefined();
   expect(waits.error?.reason).toBe('MEMBER_STOPPING');
+});
+
+test('a member that has restarted and answers is never reported as silent, however the clock moves between two readings', () => {
+  for (let start = 1; start <= 40; start++) {
+    trio = new Trio();
+    trio.die(3 as MemberId, true);
+    trio.dead.clear();
+    trio.now = limits.subscriberReturnMs - start;
+    trio.msPerReading = 1;
+    const result = trio.wait();
+    trio.pass(200);
+    expect(result.known?.silent, `${start} ms before the end of the wait`).toEqual([]);
+  }
 });

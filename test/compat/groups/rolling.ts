@@ -127,11 +127,15 @@ class Upgrade {
         const keepAlive = 'quorate.v1.RegistryService/KeepAlive';
         const [kept] = await other.stream<{ ttl_ms: string }>(keepAlive, { lease }, (all) => all.length === 1);
         expectEqual(kept?.ttl_ms, '60000', 'ttl');
-        const drained = await other.insist<{ silent_members: string[] }>('quorate.v1.RegistryService/Drain', {
-          ...instance,
-          wait_ms: 20_000,
+        // A follower may not have reconnected yet to a member that was just restarted.
+        await eventually('a drain asks every member', async () => {
+          const drained = await other.insist<{ silent_members: string[] }>('quorate.v1.RegistryService/Drain', {
+            ...instance,
+            wait_ms: 20_000,
+          });
+          expectEqual(drained.silent_members, [], 'members that a drain could not ask');
+          return true;
         });
-        expectEqual(drained.silent_members, [], 'members that a drain could not ask');
         await raw.call('quorate.v1.RegistryService/Deregister', { ...instance, lease });
       }
     });

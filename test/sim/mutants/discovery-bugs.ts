@@ -266,8 +266,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/drains.ts',
-        find: 'const complete = known.acknowledged === known.subscribers && !this.awaitsMember(pending);',
-        replace: 'const complete = !this.awaitsMember(pending);',
+        find: 'known.acknowledged === known.subscribers && !members.some(',
+        replace: '!members.some(',
       },
     ],
     seeds: 20,
@@ -322,8 +322,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/drains.ts',
-        find: 'return loss !== undefined && this.now() - loss.since < limits.subscriberReturnMs;',
-        replace: 'return loss !== undefined && this.now() - loss.since < 0;',
+        find: 'return loss !== undefined && now - loss.since < limits.subscriberReturnMs;',
+        replace: 'return loss !== undefined && now - loss.since < 0;',
       },
     ],
     seeds: 300,
