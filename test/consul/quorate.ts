@@ -3,7 +3,10 @@ import { TestCluster } from '../support/cluster.js';
 import type { Server } from './server.js';
 
 export async function startQuorate(members: number): Promise<Server> {
-  const cluster = await TestCluster.start({ members, timers: 'default' });
+  return serverOf(await TestCluster.start({ members, timers: 'default' }));
+}
+
+export function serverOf(cluster: TestCluster): Server {
   return {
     name: 'quorate',
     url: `http://${cluster.members[0]?.client}`,

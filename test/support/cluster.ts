@@ -39,6 +39,8 @@ const raftSettings = {
 
 export interface TestClusterOptions {
   readonly members?: number;
+  /** The address of all members. Any other than loopback belongs in a network namespace, and needs `insecure: true` or TLS. */
+  readonly host?: string;
   /** Name of the cluster; two of one name have the same identity. */
   readonly cluster?: string;
   /** Further lines of the settings file, such as `retention: { log: 1MiB }`. */
@@ -97,6 +99,7 @@ export class TestCluster {
   /** Writes the settings of a cluster without starting it. */
   static async prepare({
     members: count = 3,
+    host = '127.0.0.1',
     cluster: clusterName = 'test',
     settings = '',
     timers = 'quick',
@@ -113,9 +116,9 @@ export class TestCluster {
     const ports = await freePorts((dns ? 3 : 2) * count);
     const members = Array.from({ length: count }, (_, i) => ({
       name: `n${i + 1}`,
-      client: `127.0.0.1:${ports[i]}`,
-      peer: `127.0.0.1:${ports[count + i]}`,
-      ...(dns ? { dns: `127.0.0.1:${ports[2 * count + i]}` } : {}),
+      client: `${host}:${ports[i]}`,
+      peer: `${host}:${ports[count + i]}`,
+      ...(dns ? { dns: `${host}:${ports[2 * count + i]}` } : {}),
     }));
     const certificates = tls ? new CertificateFolder(path.join(directory, 'certs')) : undefined;
     const cluster = new TestCluster(

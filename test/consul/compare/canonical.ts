@@ -7,9 +7,16 @@ import type { Memory } from './memory.js';
 export type Canonical = ReadonlyMap<string, string>;
 
 /** Of these the value counts, of the next ones that they are there. */
-const headers = ['content-type', 'allow', 'location', 'x-consul-knownleader', 'x-consul-effective-consistency'];
+const headers = [
+  'content-type',
+  'allow',
+  'location',
+  'x-consul-knownleader',
+  'x-consul-effective-consistency',
+  'x-consul-results-filtered-by-acls',
+];
 const positive = ['x-consul-index'];
-const present = ['x-consul-lastcontact'];
+const present = ['x-consul-lastcontact', 'x-consul-contenthash'];
 
 const indexes = new Set(['CreateIndex', 'ModifyIndex']);
 
@@ -57,7 +64,7 @@ function inOrder(value: Json, kind: string, memory: Memory): Json {
     if (!isObject(item)) return '';
     // Those that pass are in an order that comes of leaving out the others, and those of an agent in one of chance.
     if (['/v1/health/service', '/v1/agent/health'].includes(kind) && isObject(item.Service))
-      return String(item.Service.ID);
+      return `${isObject(item.Node) ? item.Node.Node : ''} ${item.Service.ID}`;
     return 'LockDelay' in item && typeof item.ID === 'string' ? memory.mask(item.ID) : '';
   };
   const keyed = value.map((item) => ({ item, key: sortKey(item) }));

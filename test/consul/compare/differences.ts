@@ -1,12 +1,15 @@
 /** Where two answers differ, and which of that is on purpose. */
 import type { Canonical } from './canonical.js';
-import { expected } from './expected.js';
+import { type Expected, expected } from './expected.js';
 import { knownText } from './texts.js';
 
 /** One line for each value: its name, and what it is on either server. */
 export function differences(first: Canonical, second: Canonical, exactTexts = false): string[] {
+  const statuses = [first.get('status'), second.get('status')];
+  // The rest of two such responses has nothing in common.
+  if (statuses[0] !== statuses[1]) return [`status: ${statuses.join(' | ')}`];
   const names = new Set([...first.keys(), ...second.keys()]);
-  const failed = Number(first.get('status')) >= 400 && Number(second.get('status')) >= 400;
+  const failed = Number(statuses[0]) >= 400;
   const differs = (name: string) => {
     const [a, b] = [first.get(name), second.get(name)];
     if (a === b) return false;
@@ -20,7 +23,13 @@ export function differences(first: Canonical, second: Canonical, exactTexts = fa
     .map((name) => `${name}: ${first.get(name) ?? 'missing'} | ${second.get(name) ?? 'missing'}`);
 }
 
-/** @param call as it stands in the script */
-export function unexpected(call: string, lines: readonly string[]): string[] {
-  return lines.filter((line) => !expected.some((entry) => entry.call.test(call) && entry.difference.test(line)));
+/**
+ * The entry of expected.ts that explains a difference, if there is one.
+ * @param call as it stands in the script
+ * @param consulBody the body of Consul's response
+ */
+export function explanation(call: string, line: string, consulBody: string): Expected | undefined {
+  return expected.find(
+    (entry) => entry.call.test(call) && entry.difference.test(line) && (entry.consul?.test(consulBody) ?? true),
+  );
 }

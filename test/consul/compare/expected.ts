@@ -4,6 +4,8 @@ export interface Expected {
   readonly call: RegExp;
   /** On the line that tells the difference, such as `status: 400 | 200`. */
   readonly difference: RegExp;
+  /** On the body of Consul's response. */
+  readonly consul?: RegExp;
   readonly reason: string;
 }
 

@@ -1,6 +1,8 @@
 /** The same calls to two servers, one after the other, and where the answers differ. */
-import type { Server } from '../server.js';
-import { differences, unexpected } from './differences.js';
+import type { Deployment } from './deployment.js';
+import { differences, explanation } from './differences.js';
+import type { Expected } from './expected.js';
+import type { Round } from './random/rounds.js';
 import type { Call } from './script.js';
 import { type Heard, Side } from './side.js';
 
@@ -15,57 +17,78 @@ export interface CompareOptions {
   readonly tell: (line: string) => void;
   /** Also differences that are on purpose, and in the wording of errors. */
   readonly all?: boolean;
+  /** Prints every call with the two status codes. */
+  readonly trace?: boolean;
 }
 
 export interface Comparison {
   readonly calls: number;
   /** One text for each call whose answers differ. */
   readonly differences: readonly string[];
+  /** An entry of expected.ts, once for each call that it applied to. */
+  readonly explained: readonly Expected[];
 }
 
 export class Comparer {
   private calls = 0;
   private readonly found: string[] = [];
+  private readonly explained: Expected[] = [];
 
   private constructor(
     private readonly sides: readonly [Side, Side],
     private readonly options: CompareOptions,
   ) {}
 
-  static async of(servers: readonly [Server, Server], options: CompareOptions): Promise<Comparer> {
+  static async of(servers: readonly [Deployment, Deployment], options: CompareOptions): Promise<Comparer> {
     const [first, second] = await Promise.all(servers.map((server) => Side.meet(server, options.variables)));
     if (!first || !second) throw new Error('two servers are compared');
     return new Comparer([first, second], options);
   }
 
   get result(): Comparison {
-    return { calls: this.calls, differences: this.found };
+    return { calls: this.calls, differences: this.found, explained: this.explained };
   }
 
-  /** @param area is told with a difference */
+  /** @param area is reported with each difference */
   async run(area: string, calls: readonly Call[]): Promise<void> {
-    for (const call of calls) {
-      const number = ++this.calls;
-      const heard = await Promise.all(this.sides.map((side) => hear(side, call, number)));
-      const report = this.compare(call, heard);
-      if (report.length === 0) continue;
-      const text = [`${area}: ${call.text}`, ...report].join('\n');
-      this.found.push(text);
-      this.options.tell(text);
-    }
+    for (const call of calls) await this.compare(area, call);
+  }
+
+  /** Stops as soon as the servers may hold different data, because every later difference could follow from that one. */
+  async runRound(area: string, { calls, cleanup }: Round): Promise<void> {
+    for (const call of calls) if ((await this.compare(area, call)) === 'diverged') break;
+    for (const call of cleanup) await Promise.all(this.sides.map((side) => hear(side, call, this.calls)));
   }
 
   close(): void {
     for (const side of this.sides) side.close();
   }
 
-  private compare(call: Call, heard: readonly (Heard | Error)[]): string[] {
+  private async compare(area: string, call: Call): Promise<'in step' | 'diverged'> {
+    const number = ++this.calls;
+    const heard = await Promise.all(this.sides.map((side) => hear(side, call, number)));
     const [first, second] = heard;
-    const told = heard.map((one, i) => `  ${this.sides[i]?.server.name}: ${tellAnswer(one)}`);
-    if (!first || !second || first instanceof Error || second instanceof Error) return told;
-    const lines = differences(first.lines, second.lines, this.options.all);
-    const counted = this.options.all ? lines : unexpected(call.text, lines);
-    return counted.length === 0 ? [] : [...told, ...counted.map((line) => `    ${line}`)];
+    if (!first || !second || first instanceof Error || second instanceof Error) {
+      this.report(area, call, heard, []);
+      return 'diverged';
+    }
+    const { all = false, trace = false, tell } = this.options;
+    if (trace) tell(`${first.answer.status} ${second.answer.status} ${call.text}`);
+    const lines = differences(first.lines, second.lines, all);
+    const entries = lines.map((line) => explanation(call.text, line, first.answer.body));
+    for (const entry of new Set(entries)) if (entry) this.explained.push(entry);
+    const unexpected = lines.filter((_, at) => !entries[at]);
+    const shown = all ? lines : unexpected;
+    if (shown.length > 0) this.report(area, call, heard, shown);
+    const onlyOneWrote = call.method !== 'GET' && (first.answer.status === 200) !== (second.answer.status === 200);
+    return unexpected.length > 0 || onlyOneWrote ? 'diverged' : 'in step';
+  }
+
+  private report(area: string, call: Call, heard: readonly (Heard | Error)[], lines: readonly string[]): void {
+    const answers = heard.map((one, i) => `  ${this.sides[i]?.server.name}: ${tellAnswer(one)}`);
+    const text = [`${area}: ${call.text}`, ...answers, ...lines.map((line) => `    ${line}`)].join('\n');
+    this.found.push(text);
+    this.options.tell(text);
   }
 }
 

@@ -1,15 +1,16 @@
 /** One of the two servers during a comparison: calls with its own ids and indexes, and answers without them. */
 import { Agent } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Server } from '../server.js';
 import { type Canonical, canonical } from './canonical.js';
+import type { Deployment, Endpoint } from './deployment.js';
 import { type Answer, send } from './http.js';
 import { findField, isList, isObject, type Json, LongNumber, parseJson } from './json.js';
 import { Memory } from './memory.js';
 import type { Call } from './script.js';
 
+const patienceMs = 20_000;
 /** The longest takes 90 s: a service that stays critical. */
-const patienceMs = 120_000;
+const slowPatienceMs = 120_000;
 const pauseMs = 100;
 /** A server on a busy machine may be late; one that was early once does not wait. */
 const blockedTries = 2;
@@ -30,7 +31,7 @@ export class Side {
   private readonly memory: Memory;
 
   private constructor(
-    readonly server: Server,
+    readonly server: Deployment,
     variables: Readonly<Record<string, string>>,
     ports: readonly string[],
   ) {
@@ -42,7 +43,7 @@ export class Side {
   }
 
   /** @param variables what calls may name with a `$` */
-  static async meet(server: Server, variables: Readonly<Record<string, string>>): Promise<Side> {
+  static async meet(server: Deployment, variables: Readonly<Record<string, string>>): Promise<Side> {
     const { node, ports } = await selfOf(server);
     return new Side(server, { ...variables, node }, ports);
   }
@@ -55,7 +56,7 @@ export class Side {
     const lines = new Map(canonical(answer, path, this.memory));
     const waitMs = blockedFor(path);
     if (waitMs !== undefined) lines.set('waited', String(answer.tookMs >= waitMs));
-    if (/^\/v1\/agent\//.test(path) && call.method === 'PUT') await this.server.settled();
+    if (/^\/v1\/agent\//.test(path) && call.method === 'PUT') await this.endpoint(call).settled();
     return { answer, lines };
   }
 
@@ -71,8 +72,10 @@ export class Side {
       return { path: open.path, answer: await open.answer };
     }
     const path = this.fill(call.path);
-    const request = { ...call, path, body: this.fill(call.body) };
-    const once = () => send(this.agent, this.server.url, request);
+    const token = this.server.tokens?.[call.caller];
+    const headers = { ...(token !== undefined && { 'X-Consul-Token': token }), ...call.headers };
+    const request = { ...call, path, headers, body: this.fill(call.body) };
+    const once = () => send(this.agent, this.endpoint(call).url, request);
     if (mode.kind === 'open') {
       const answer = once();
       // It is looked at later.
@@ -80,12 +83,21 @@ export class Side {
       this.open.set(mode.name, { path, answer });
       return { path: '', answer: begun };
     }
-    if (mode.kind === 'until') return { path, answer: await repeat(once, ({ body }) => body.includes(mode.text)) };
+    if (mode.kind === 'until' || mode.kind === 'while') {
+      const isEnough = ({ body }: Answer) => body.includes(mode.text) === (mode.kind === 'until');
+      return { path, answer: await repeat(once, isEnough, call.slow ? slowPatienceMs : patienceMs) };
+    }
     const waitMs = blockedFor(path);
     let answer = await once();
     for (let tries = 1; waitMs !== undefined && answer.tookMs >= waitMs && tries < blockedTries; tries++)
       answer = await once();
     return { path, answer };
+  }
+
+  private endpoint({ host, text }: Call): Endpoint {
+    const endpoint = host === 'a' ? this.server : this.server.secondHost;
+    if (!endpoint) throw new Error(`there is only one host: ${text}`);
+    return endpoint;
   }
 
   /** `$name`, and `$index(KEY)` or `$index(/v1/…)`: the last one seen there. */
@@ -102,6 +114,8 @@ export class Side {
   private learn({ captures }: Call, path: string, { headers, body }: Answer): void {
     const index = headers['x-consul-index'];
     if (index !== undefined) this.indexes.set(path.replace(/[?&](index|wait)=.*/, ''), String(index));
+    // An index from an earlier response may happen to be current on only one of the servers.
+    if (captures?.field === 'ModifyIndex') this.variables.set(captures.name, '1');
     if (!String(headers['content-type']).startsWith('application/json')) return;
     const value = tryJson(body);
     if (value === undefined) return;
@@ -123,8 +137,8 @@ export class Side {
 
 const begun: Answer = { status: 0, headers: {}, body: '', tookMs: 0 };
 
-async function repeat(once: () => Promise<Answer>, isEnough: (answer: Answer) => boolean): Promise<Answer> {
-  const end = performance.now() + patienceMs;
+async function repeat(once: () => Promise<Answer>, isEnough: (answer: Answer) => boolean, ms: number): Promise<Answer> {
+  const end = performance.now() + ms;
   for (;;) {
     const answer = await once();
     if (isEnough(answer) || performance.now() > end) return answer;
@@ -135,7 +149,7 @@ async function repeat(once: () => Promise<Answer>, isEnough: (answer: Answer) =>
 /** How long a call waits when nothing changes; undefined for one that does not block. */
 function blockedFor(path: string): number | undefined {
   const [, amount, unit] = /[?&]wait=(\d+)(ms|s)(?:&|$)/.exec(path) ?? [];
-  if (amount === undefined || !/[?&]index=[1-9]/.test(path)) return undefined;
+  if (amount === undefined || !/[?&](index=[1-9]|hash=\w)/.test(path)) return undefined;
   return Number(amount) * (unit === 's' ? 1_000 : 1);
 }
 
@@ -148,8 +162,9 @@ function tryJson(body: string): Json | undefined {
 }
 
 /** The name under which a server registers what it is told, and the ports that it tells of itself. */
-async function selfOf({ url }: Server): Promise<{ node: string; ports: string[] }> {
-  const read = async (path: string) => (await fetch(`${url}/v1/${path}`)).text();
+async function selfOf({ url, tokens }: Deployment): Promise<{ node: string; ports: string[] }> {
+  const headers = { 'X-Consul-Token': tokens?.admin ?? '' };
+  const read = async (path: string) => (await fetch(`${url}/v1/${path}`, { headers })).text();
   const [self, leader] = await Promise.all([read('agent/self'), read('status/leader')]);
   const value = tryJson(self) ?? null;
   const name = findField(value, 'NodeName');

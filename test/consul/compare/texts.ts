@@ -16,6 +16,8 @@ const texts = [
   /^Request decode failed/,
   /^No path to datacenter/,
   /^ACL support disabled/,
+  /Permission denied/,
+  /ACL not found/,
   /^Must provide /,
   /^Scripts are disabled on this agent/,
 ];

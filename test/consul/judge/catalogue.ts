@@ -13,16 +13,15 @@ const unlike = new Set([
   'PeerName',
   'Proxy',
   'Connect',
+  'ServiceName',
   'ServiceTags',
 ]);
 /** Services and checks that servers write into the catalogue by themselves. */
 const own = new Set(['consul', 'serfHealth']);
 
-export async function agrees(url: string, node: string): Promise<boolean> {
+export async function agrees(read: (path: string) => Promise<unknown>, node: string): Promise<boolean> {
   const [services, checks, catalogue, health] = await Promise.all(
-    ['agent/services', 'agent/checks', `catalog/node/${node}`, `health/node/${node}`].map(
-      async (path) => (await (await fetch(`${url}/v1/${path}`)).json()) as unknown,
-    ),
+    ['agent/services', 'agent/checks', `catalog/node/${node}`, `health/node/${node}`].map(read),
   );
   const known = (catalogue as { readonly Services?: Record<string, Fields> } | null)?.Services ?? {};
   const states = Object.fromEntries((health as Fields[]).map((check) => [String(check.CheckID), check]));

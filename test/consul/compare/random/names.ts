@@ -1,0 +1,30 @@
+/** The few names that random calls use, so that they often meet. All hosts and nodes use the same IDs. */
+import type { Dice } from '../../../etcd/fuzz/dice.js';
+
+export const serviceNames = ['api', 'web'];
+export const serviceIds = ['i1', 'i2', 'i3'];
+/** Check IDs that any service, or the node, may take. */
+export const sharedCheckIds = ['c1', 'c2'];
+/** Nodes without an agent. An agent would undo what others write to its node in the catalog. */
+export const externalNodes = ['r-node', 'r-other'];
+export const statuses = ['passing', 'warning', 'critical'];
+
+export function usualName(id: string): string {
+  return id === 'i2' ? 'api' : 'web';
+}
+
+/** Mostly one that a session can depend on. */
+export function initialStatus(dice: Dice): string {
+  return dice.pick(['passing', 'passing', ...statuses]);
+}
+
+/** The optional fields of a service, in the agent's API and the catalog's. */
+export function serviceFields(dice: Dice): object {
+  return {
+    ...(dice.chance(0.5) && { Port: dice.below(3) }),
+    ...(dice.chance(0.4) && { Tags: dice.list(2, () => dice.pick(['a', 'b', 'c'])) }),
+    ...(dice.chance(0.3) && { Address: dice.pick(['192.0.2.9', 'host.example']) }),
+    ...(dice.chance(0.3) && { Meta: { k: dice.pick(['1', '2']) } }),
+    ...(dice.chance(0.15) && { Weights: { Passing: 1 + dice.below(3), Warning: dice.below(2) } }),
+  };
+}
