@@ -5,6 +5,7 @@ import type { KeepAliveBatcher } from '../../server/keep-alive.js';
 import type { Directory } from './directory.js';
 import type { Lists } from './lists.js';
 import type { Pace } from './pace.js';
+import type { VipPolicy } from './vip-policy.js';
 
 /** What the handlers of a member and its links to peers share. */
 export interface Context {
@@ -13,6 +14,7 @@ export interface Context {
   readonly sid: string | undefined;
   readonly calls: Calls;
   readonly directory: Directory;
+  readonly vips: VipPolicy;
   readonly lists: Lists;
   readonly pace: Pace;
   readonly batcher: KeepAliveBatcher;

@@ -1,4 +1,5 @@
 /** The instances of the namespace, and what has changed of late. A member keeps it from the first time that it is needed. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { RecentMap } from '../../base/recent-map.js';
@@ -9,6 +10,7 @@ import type { KeyVersion } from '../../model/key-version.js';
 import { namespacePrefix } from '../../model/registry-keys.js';
 import { type Entry, entryOf } from './entry.js';
 import type { ActionType } from './instance-info.js';
+import { unauthorizedVips, type VipPolicy } from './vip-policy.js';
 
 /** An instance with the last thing that happened to it. */
 export interface Listing extends Entry {
@@ -36,11 +38,15 @@ export class Directory implements InstanceSubscriber {
    */
   private readonly changed = new Map<Key, Listing>();
   private readonly removed = new RecentMap<Key, Listing>(limits.eurekaDeltaRemovals);
+  /** The instances, as stored, whose VIP addresses the policy may hide. */
+  private readonly unfiltered = new Map<Key, Entry>();
+  private filteredAt = '';
   private unsubscribe: (() => void) | undefined;
 
   constructor(
     private readonly mirror: InstanceMirror,
     namespace: string,
+    private readonly vips: VipPolicy,
   ) {
     this.prefix = namespacePrefix(namespace);
   }
@@ -75,7 +81,31 @@ export class Directory implements InstanceSubscriber {
     return this.removed.get(key);
   }
 
-  forgetOldChanges(): void {
+  /** Brings up to date what depends on more than the instances. Call it before reading the listings. */
+  refresh(): void {
+    this.forgetOldChanges();
+    if (this.unfiltered.size > 0 && this.filteredAt !== this.filterVersion) this.filterAgain();
+  }
+
+  private get filterVersion(): string {
+    return `${this.generation} ${this.vips.version}`;
+  }
+
+  /** A VIP address that appears or disappears is a change, so that clients which poll for deltas follow. */
+  private filterAgain(): void {
+    for (const [key, entry] of this.unfiltered) {
+      const before = this.listings.get(key);
+      const { details } = this.vips.filter(entry);
+      if (!before || details === before.details || isDeepStrictEqual(details.verbatim, before.details.verbatim))
+        continue;
+      const now: Listing = { ...before, details, actionType: 'MODIFIED', atMs: performance.now() };
+      this.listings.set(key, now);
+      this.note(this.changed, now, before);
+    }
+    this.filteredAt = this.filterVersion;
+  }
+
+  private forgetOldChanges(): void {
     const oldestMs = performance.now() - limits.eurekaDeltaMs;
     for (const changes of [this.changed, this.removed])
       for (const { key, atMs } of changes.values()) {
@@ -89,8 +119,12 @@ export class Directory implements InstanceSubscriber {
     const { key } = version;
     const before = this.listings.get(key);
     if (!key.startsWith(this.prefix) || before?.instance.revision === version.modRevision) return;
+    const entry = compactEntryOf(version);
+    if (!before) this.vips.countInstance(entry.instance.service, 1);
+    if (unauthorizedVips(entry).length > 0) this.unfiltered.set(key, entry);
+    else this.unfiltered.delete(key);
     const now: Listing = {
-      ...compactEntryOf(version),
+      ...this.vips.filter(entry),
       actionType: before ? 'MODIFIED' : 'ADDED',
       atMs: performance.now(),
     };
@@ -102,6 +136,8 @@ export class Directory implements InstanceSubscriber {
     const before = this.listings.get(key);
     if (!before) return;
     this.listings.delete(key);
+    this.unfiltered.delete(key);
+    this.vips.countInstance(before.instance.service, -1);
     this.note(
       this.removed,
       { ...withoutLargeMetadata(before), actionType: 'DELETED', atMs: performance.now() },

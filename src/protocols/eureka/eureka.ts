@@ -20,6 +20,7 @@ import { Pace } from './pace.js';
 import { onBatch } from './peers/batch.js';
 import { PeerLink } from './peers/peer-link.js';
 import { onInstance, onInstanceById, onList } from './reads.js';
+import { VipPolicy } from './vip-policy.js';
 import { onCancel, onEndOverride, onHeartbeat, onMetadata, onOverride, onRegister } from './writes.js';
 
 export interface EurekaSettings {
@@ -64,7 +65,8 @@ export class Eureka {
   constructor(calls: Calls, instances: InstanceMirror, log: Log, { namespace, peers }: EurekaSettings) {
     const { replica } = calls;
     const sid = peers.length > 0 ? ownSid(replica.clusterId) : undefined;
-    const directory = new Directory(instances, namespace);
+    const vips = new VipPolicy(replica, namespace);
+    const directory = new Directory(instances, namespace, vips);
     const lists = new Lists(directory, sid, () => replica.machine.lastChange(prefixRange(directory.prefix)));
     const batcher = new KeepAliveBatcher(replica);
     this.context = {
@@ -72,6 +74,7 @@ export class Eureka {
       sid,
       calls,
       directory,
+      vips,
       lists,
       batcher,
       pace: new Pace(),

@@ -51,7 +51,7 @@ export class Lists {
   ) {}
 
   async answer(question: Question): Promise<HttpAnswer> {
-    this.directory.forgetOldChanges();
+    this.directory.refresh();
     const { kind, name, format, acceptsGzip, rights } = question;
     const key = `${kind} ${format.contentType} ${acceptsGzip} ${this.idOf(rights)} ${name}`;
     const kept: Kept = this.kept.get(key) ?? {

@@ -6,7 +6,7 @@ import { Rights } from '../../model/rights.js';
 import { asItIs } from '../../server/call.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { Context } from './context.js';
-import { type Entry, findEntry, serviceOfApp } from './entry.js';
+import { type Details, type Entry, findEntry, serviceOfApp } from './entry.js';
 import { type EurekaCall, empty } from './eureka-call.js';
 import { instanceInfo } from './instance-info.js';
 import { mayRead, type Question } from './lists.js';
@@ -33,7 +33,8 @@ export function onInstance(call: EurekaCall, context: Context): void {
   call.require(needFor('read', call, namespace));
   call.readAt(undefined, (machine) => {
     const entry = findEntry(machine, namespace, call.name);
-    call.reply(entry && mayRead(call.rights, entry) ? instanceAnswer(200, entry, call, context) : empty(404));
+    if (!entry || !mayRead(call.rights, entry)) call.reply(empty(404));
+    else withVipPolicy(call, context, entry.details, () => call.reply(instanceAnswer(200, entry, call, context)));
   });
 }
 
@@ -41,6 +42,7 @@ export function onInstanceById(call: EurekaCall, context: Context): void {
   call.require(need.some(need.services('read', context.namespace)));
   withDirectory(call, context, () => {
     const { rights, name } = call;
+    context.directory.refresh();
     const entry = context.directory.all.find((each) => each.details.id === name.id && mayRead(rights, each));
     call.reply(entry ? instanceAnswer(200, entry, call, context) : empty(404));
   });
@@ -60,12 +62,23 @@ export function instanceAnswer(
   status: number,
   entry: Entry,
   { format, machine }: EurekaCall,
-  { sid }: Context,
+  { sid, vips }: Context,
 ): HttpAnswer {
   const lease = entry.source && machine.isOfClient(entry.lease) ? machine.lease(entry.lease) : undefined;
   const renewedAtMs = lease && Math.round(Date.now() - (lease.ttlMs - lease.remainingMs));
-  const body = format.document('instance', format.instance(instanceInfo(entry, { sid, renewedAtMs })));
+  const body = format.document('instance', format.instance(instanceInfo(vips.filter(entry), { sid, renewedAtMs })));
   return { status, headers: { 'content-type': format.contentType, vary: 'accept' }, body };
+}
+
+/** Runs the step once the VIP policy can judge this instance, for which it needs the directory. */
+export function withVipPolicy(
+  call: EurekaCall,
+  context: Context,
+  details: Details | undefined,
+  step: () => void,
+): void {
+  if (details && context.vips.appliesTo(details)) withDirectory(call, context, step);
+  else step();
 }
 
 /** Runs the step once the directory has all that was acknowledged before the call. */

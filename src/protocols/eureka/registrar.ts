@@ -19,12 +19,13 @@ import { instanceKey, markKey } from '../../model/registry-keys.js';
 import type { OutcomeCallback, Replica } from '../../replica/types.js';
 import { levelNotKnown } from '../../server/level.js';
 import type { Context } from './context.js';
-import { type Entry, findEntry, type Name, type Source, serviceOfApp } from './entry.js';
+import { type Details, type Entry, findEntry, type Name, type Source, serviceOfApp } from './entry.js';
 import type { Registration } from './registration.js';
 import { overrideOf, type Status, toNative } from './status.js';
 import { type Place, type Stored, storedJson } from './stored.js';
 
 export type Submit = (command: SingleCommand, done: OutcomeCallback) => void;
+type Update = (details: Details) => Details;
 
 /** In whose name overrides are set. */
 export const operators: Readonly<Record<Source, string>> = { client: 'eureka', peer: 'eureka-peer' };
@@ -86,13 +87,16 @@ export class Registrar {
     if (source === 'peer') await this.followOverride(details, override, isCovered);
   }
 
-  /** @returns the entry if a peer has an older registration than this one */
-  async heartbeat(name: Name, dirtyAtMs: number | undefined): Promise<boolean | Entry> {
+  /**
+   * @param update changes the details, if the instance is renewed
+   * @returns the entry if a peer has an older registration than this one
+   */
+  async heartbeat(name: Name, dirtyAtMs: number | undefined, update?: Update): Promise<boolean | Entry> {
     const entry = this.find(name);
     if (!entry || !isRenewable(entry, dirtyAtMs)) return false;
     if (this.source === 'peer' && dirtyAtMs !== undefined && dirtyAtMs < entry.details.lastDirtyTimestamp) return entry;
     if (!(await this.renew(entry))) return false;
-    await this.amend(name);
+    await this.amend(name, update);
     return true;
   }
 
@@ -130,17 +134,17 @@ export class Registrar {
   }
 
   /** Makes this source that of an instance. On the same lease, so that it brings back none that has gone meanwhile. */
-  private async amend(name: Name, status?: Status): Promise<void> {
+  private async amend(name: Name, update: Update = (details) => details): Promise<void> {
     const entry = this.find(name);
     if (!entry?.source) return;
-    const details = { ...entry.details, status: status ?? entry.details.status };
-    if (entry.source === this.source && details.status === entry.details.status) return;
+    const details = update(entry.details);
+    if (entry.source === this.source && isDeepStrictEqual(details, entry.details)) return;
     const stored = { ...storedOf(entry), details, source: this.source };
     await this.write(placeOf(entry), stored, entry.lease, entry.instance.registeredAtMs);
   }
 
   private async release(entry: Entry, status: Status): Promise<boolean> {
-    if (status !== entry.details.status) await this.amend(entry.details, status);
+    if (status !== entry.details.status) await this.amend(entry.details, (details) => ({ ...details, status }));
     if (!entry.override) return true;
     if (this.source === 'peer') await this.mark(placeOf(entry), entry.override, endedByPeer);
     return this.mark(placeOf(entry), 'UP');
@@ -152,7 +156,7 @@ export class Registrar {
     if (!entry) return;
     if (lacksOverride(entry, override))
       await (override ? this.mark(placeOf(entry), override) : this.release(entry, entry.details.status));
-    if (isCovered) await this.amend(name, 'UP');
+    if (isCovered) await this.amend(name, (details) => ({ ...details, status: 'UP' }));
   }
 
   /** Marks outlive their instance, and Eureka's overrides do not: deployments set one, stop the application, and expect it back UP. That needs no right. */

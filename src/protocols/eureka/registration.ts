@@ -110,6 +110,8 @@ export const storedDetails = z.object({
   durationInSecs: storedInt,
   lastDirtyTimestamp: z.int().min(0),
   verbatim: z.partialRecord(verbatim.keyof(), z.string()),
+  /** The foreign VIP addresses that the last caller to register or renew the instance may register as services. */
+  authorizedVips: z.array(z.string()).optional(),
 });
 
 export type Registration = Readonly<ReturnType<typeof readRegistration>>;
@@ -122,7 +124,7 @@ export function readRegistration(value: unknown) {
   checkMetadata(metadata, 'instance.metadata');
   checkMetadata(dataCenterInfo.metadata ?? {}, 'instance.dataCenterInfo.metadata');
   const amazonId = dataCenterInfo.name === 'Amazon' ? dataCenterInfo.metadata?.['instance-id'] : undefined;
-  const details = {
+  const details: z.output<typeof storedDetails> = {
     app: sent.app.toUpperCase(),
     id: sent.instanceId ?? (amazonId || hostName),
     hostName,

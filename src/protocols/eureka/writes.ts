@@ -1,4 +1,5 @@
 /** Handlers of what changes one instance. */
+import { isDeepStrictEqual } from 'node:util';
 import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
@@ -9,13 +10,14 @@ import type { HttpAnswer } from '../../server/http/http-call.js';
 import { atLevel } from '../../server/level.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import type { Context } from './context.js';
-import { findEntry, keyOfName, recordOf, type Source, serviceOfApp } from './entry.js';
+import { type Details, findEntry, keyOfName, recordOf, type Source, serviceOfApp } from './entry.js';
 import { type EurekaCall, empty } from './eureka-call.js';
-import { instanceAnswer, needFor } from './reads.js';
+import { instanceAnswer, needFor, withVipPolicy } from './reads.js';
 import { isRenewable, Registrar } from './registrar.js';
 import { read, readRegistration, timestamp } from './registration.js';
 import { readStatus } from './status.js';
 import { withMetadata } from './stored.js';
+import { withAuthorizedVips } from './vip-addresses.js';
 
 export function onRegister(call: EurekaCall, context: Context): void {
   call.require(needFor('register', call, context.namespace));
@@ -23,7 +25,16 @@ export function onRegister(call: EurekaCall, context: Context): void {
   const { app } = registration.details;
   if (app !== call.name.app)
     throw new QuorateError('INVALID_FIELD', `instance.app is ${shown(app)}, but the path says ${shown(call.name.app)}`);
-  write(call, context, (registrar) => registrar.register(registration).then(() => empty(204)));
+  withVipPolicy(call, context, registration.details, () => {
+    call.require(...context.vips.missingPermissions(call.rights, registration.details));
+    const details = authorized(call, context, registration.details);
+    write(call, context, (registrar) => registrar.register({ ...registration, details }).then(() => empty(204)));
+  });
+}
+
+/** Records which of the instance's foreign VIP addresses the caller has the permission for. */
+function authorized(call: EurekaCall, { vips }: Context, details: Details): Details {
+  return vips.appliesTo(details) ? withAuthorizedVips(details, vips.authorizedFor(call.rights, details)) : details;
 }
 
 export function onHeartbeat(call: EurekaCall, context: Context): void {
@@ -32,10 +43,12 @@ export function onHeartbeat(call: EurekaCall, context: Context): void {
   const dirtyAtMs = dirtyTimeOf(call);
   // A 404 makes the client register, so only a member that is up to date may say it.
   const makeSure = (): void =>
-    write(call, context, async (registrar) => {
-      const outcome = await registrar.heartbeat(name, dirtyAtMs);
-      return typeof outcome === 'boolean' ? doneIf(outcome) : instanceAnswer(409, outcome, call, context);
-    });
+    withVipPolicy(call, context, findEntry(call.machine, context.namespace, name)?.details, () =>
+      write(call, context, async (registrar) => {
+        const outcome = await registrar.heartbeat(name, dirtyAtMs, (details) => authorized(call, context, details));
+        return typeof outcome === 'boolean' ? doneIf(outcome) : instanceAnswer(409, outcome, call, context);
+      }),
+    );
   if (call.source === 'peer') makeSure();
   else call.after(renew(call, context, dirtyAtMs), (isRenewed) => (isRenewed ? call.reply(empty(200)) : makeSure()));
 }
@@ -56,6 +69,8 @@ async function renew(call: EurekaCall, context: Context, dirtyAtMs: number | und
   if (wasListed && !version) return true;
   const record = version && recordOf(version);
   if (!version || record?.source !== 'client' || !isRenewable(record, dirtyAtMs)) return false;
+  const { details } = record;
+  if (!isDeepStrictEqual(authorized(call, context, details).authorizedVips, details.authorizedVips)) return false;
   return (await context.batcher.renew(version.lease, call.principal)) && call.machine.leaseOf(key) === version.lease;
 }
 

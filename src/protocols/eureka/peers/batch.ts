@@ -95,7 +95,7 @@ async function run(task: Task, registrar: Registrar, context: Context): Promise<
   }
 }
 
-function responseOf(outcome: boolean | Entry, { sid }: Context): TaskResponse {
+function responseOf(outcome: boolean | Entry, { sid, vips }: Context): TaskResponse {
   if (typeof outcome === 'boolean') return { statusCode: outcome ? 200 : 404 };
-  return { statusCode: 409, responseEntity: instanceInfo(outcome, { sid }) };
+  return { statusCode: 409, responseEntity: instanceInfo(vips.filter(outcome), { sid }) };
 }

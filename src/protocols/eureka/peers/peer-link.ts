@@ -76,7 +76,7 @@ export class PeerLink {
   private async update(): Promise<boolean> {
     const { directory, complaints } = this.context;
     try {
-      directory.forgetOldChanges();
+      directory.refresh();
       this.backlog.forgetOld(this.leads);
       if (this.leads && directory.isCurrent) await this.replicate();
       return true;

@@ -1,0 +1,39 @@
+/**
+ * Clients find instances by VIP address, so a VIP address is as good as a service's name. A *foreign* one differs from the instance's own application.
+ * See "VIP addresses" in docs/eureka-compatibility.md.
+ */
+import type { Details } from './entry.js';
+
+const vipFields = ['vipAddress', 'secureVipAddress'] as const;
+
+/** Java clients compare in upper case, in which some other letters become ASCII: `ſ` is `S`. */
+export function foldCase(name: string): string {
+  return name.toUpperCase().toLowerCase();
+}
+
+/** The name in `name` or `name:port`. */
+function nameOf(vip: string): string {
+  return foldCase(vip.split(':', 1)[0]?.trim() ?? '');
+}
+
+/** The names in an instance's foreign VIP addresses, in lower case. */
+export function foreignVips({ app, verbatim }: Details): readonly string[] {
+  const vips = vipFields.flatMap((field) => verbatim[field]?.split(',') ?? []);
+  const own = foldCase(app);
+  return [...new Set(vips.map(nameOf))].filter((name) => name && name !== own);
+}
+
+export function withAuthorizedVips({ authorizedVips: _, ...details }: Details, names: readonly string[]): Details {
+  return names.length > 0 ? { ...details, authorizedVips: [...names] } : details;
+}
+
+/** Removes the VIP addresses with these names. */
+export function withoutVips(details: Details, names: readonly string[]): Details {
+  const verbatim = { ...details.verbatim };
+  for (const field of vipFields) {
+    const kept = verbatim[field]?.split(',').filter((vip) => !names.includes(nameOf(vip))) ?? [];
+    if (kept.length > 0) verbatim[field] = kept.join();
+    else delete verbatim[field];
+  }
+  return { ...details, verbatim };
+}

@@ -1,0 +1,120 @@
+/** Decides which VIP addresses name a service, and who may be listed under them. */
+import type { Key } from '../../base/ids.js';
+import { prefixRange } from '../../base/ranges.js';
+import { takenName } from '../../instances/taken-name.js';
+import type { Machine } from '../../machine/machine.js';
+import { allowedBy, type Need, need } from '../../model/grant.js';
+import { SERVICE_ROOT, settingsKey } from '../../model/registry-keys.js';
+import type { Rights } from '../../model/rights.js';
+import type { Replica } from '../../replica/types.js';
+import type { Details, Entry } from './entry.js';
+import { foldCase, foreignVips, withoutVips } from './vip-addresses.js';
+
+/** The services that roles may register by name or by prefix. They count as services before they have instances. */
+interface GrantedNames {
+  readonly authRevision: number;
+  /** By name in lower case. */
+  readonly services: ReadonlyMap<string, readonly string[]>;
+  readonly prefixes: readonly string[];
+}
+
+export class VipPolicy {
+  /** Instances per service, by the service's name in lower case. */
+  private readonly instanceCounts = new Map<string, Map<string, number>>();
+  private granted: GrantedNames | undefined;
+
+  constructor(
+    private readonly replica: Pick<Replica, 'machine'>,
+    private readonly namespace: string,
+  ) {}
+
+  /** Changes whenever the policy may change for a reason other than countInstance(). */
+  get version(): string {
+    const { machine } = this.replica;
+    if (!machine.auth.enabled) return '';
+    return `${machine.auth.revision} ${machine.lastChange(prefixRange(`${SERVICE_ROOT}${this.namespace}/` as Key))}`;
+  }
+
+  /** The directory reports each instance that comes or goes. */
+  countInstance(service: string, change: 1 | -1): void {
+    const name = foldCase(service);
+    const counts = this.instanceCounts.get(name) ?? new Map<string, number>();
+    const count = (counts.get(service) ?? 0) + change;
+    if (count > 0) counts.set(service, count);
+    else counts.delete(service);
+    if (counts.size > 0) this.instanceCounts.set(name, counts);
+    else this.instanceCounts.delete(name);
+  }
+
+  /** Whether the policy has anything to decide about this instance. */
+  appliesTo(details: Details): boolean {
+    return this.replica.machine.auth.enabled && foreignVips(details).length > 0;
+  }
+
+  /** The foreign VIP addresses that a caller may also register as services. */
+  authorizedFor(rights: Rights, details: Details): readonly string[] {
+    return foreignVips(details).filter((name) => this.mayRegister(rights, name));
+  }
+
+  /** The permissions that a caller lacks to register with these VIP addresses. */
+  missingPermissions(rights: Rights, details: Details): readonly Need[] {
+    return foreignVips(details)
+      .filter((name) => this.isService(name) && !this.mayRegister(rights, name))
+      .map((name) => need.service('register', this.namespace, this.spellingsOf(name)[0] ?? takenName(name)));
+  }
+
+  /** The instance as clients may see it. Returns the same object if no VIP address is hidden. */
+  filter<Listed extends Entry>(entry: Listed): Listed {
+    if (!this.replica.machine.auth.enabled) return entry;
+    const hidden = unauthorizedVips(entry).filter((name) => this.isService(name));
+    return hidden.length > 0 ? { ...entry, details: withoutVips(entry.details, hidden) } : entry;
+  }
+
+  /** `Web` and `web` are one application, so the permission for either is enough. */
+  private mayRegister(rights: Rights, name: string): boolean {
+    const services = [takenName(name), ...this.spellingsOf(name)];
+    return services.some((service) => rights.allows(need.service('register', this.namespace, service)));
+  }
+
+  private isService(name: string): boolean {
+    if (this.spellingsOf(name).length > 0) return true;
+    if (this.replica.machine.leaseOf(settingsKey(this.namespace, takenName(name))) !== undefined) return true;
+    // The grant `shop*` does not reserve the host name shop.example.com.
+    return !name.includes('.') && this.grantedNames.prefixes.some((prefix) => name.startsWith(prefix));
+  }
+
+  /** The services of this name, in any case, that have instances or are named in a grant. */
+  private spellingsOf(name: string): readonly string[] {
+    return [...new Set([name, foldCase(takenName(name))])].flatMap((each) => [
+      ...(this.instanceCounts.get(each)?.keys() ?? []),
+      ...(this.grantedNames.services.get(each) ?? []),
+    ]);
+  }
+
+  private get grantedNames(): GrantedNames {
+    const { machine } = this.replica;
+    if (this.granted?.authRevision !== machine.auth.revision) this.granted = readGrantedNames(machine, this.namespace);
+    return this.granted;
+  }
+}
+
+/** The foreign VIP addresses that the instance's caller was not found to have the permission for. A peer has it for every service. */
+export function unauthorizedVips({ details, source }: Entry): readonly string[] {
+  if (source !== 'client') return [];
+  return foreignVips(details).filter((name) => !details.authorizedVips?.includes(name));
+}
+
+function readGrantedNames({ auth }: Machine, namespace: string): GrantedNames {
+  const services = new Map<string, string[]>();
+  const prefixes = new Set<string>();
+  for (const grant of auth.roles.all().flatMap((role) => role.grants)) {
+    if (grant.kind !== 'service' || !allowedBy(grant).includes('register')) continue;
+    const service = grant.key.startsWith(`${namespace}/`) ? grant.key.slice(namespace.length + 1) : '';
+    if (service === '') continue;
+    const name = foldCase(service);
+    const known = services.get(name) ?? [];
+    if (grant.end !== undefined) prefixes.add(name);
+    else if (!known.includes(service)) services.set(name, [...known, service]);
+  }
+  return { authRevision: auth.revision, services, prefixes: [...prefixes] };
+}
