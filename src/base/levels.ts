@@ -56,6 +56,8 @@ export const since = {
   springMerge: 10,
   /** A put that names no content type keeps the one that the document has when the put is applied. */
   stickyContentType: 10,
+  /** The leases of ZooKeeper sessions and of registrations record their user, and other users cannot use them. */
+  leaseOwners: 11,
 } as const;
 
 /** The highest level that this version knows. */

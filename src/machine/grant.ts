@@ -1,5 +1,6 @@
 /** How leases come to be: those of clients, of registrations, and of the machine itself. */
 import { type LeaseId, NO_LEASE } from '../base/ids.js';
+import { since } from '../base/levels.js';
 import { failure } from './failure.js';
 import { leaseIdAt } from './lease-ids.js';
 import type { Lease, LeaseOrigin } from './leases.js';
@@ -20,7 +21,10 @@ export function grant(
     return failure('LEASE_EXISTS', `lease ${id} exists already`, { lease: id });
   }
   const chosen = id === NO_LEASE ? freeId(parts) : id;
-  return { kind: 'granted', lease: parts.leases.grant(chosen, ttlMs, parts.clock, origin) };
+  const lease = parts.leases.grant(chosen, ttlMs, parts.clock, origin);
+  const user = origin === 'registration' ? parts.auth.holderOf(parts.principal)?.user : undefined;
+  if (user && parts.level >= since.leaseOwners) parts.leases.setOwner(lease, user.id);
+  return { kind: 'granted', lease };
 }
 
 function freeId(parts: Parts): LeaseId {

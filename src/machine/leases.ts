@@ -1,6 +1,6 @@
 /** The table of leases and the keys that hang on them. */
 import { assert } from '../base/assert.js';
-import { type ClusterTime, clusterTime, type Key, type LeaseId } from '../base/ids.js';
+import { type ClusterTime, clusterTime, type Key, type LeaseId, type Principal } from '../base/ids.js';
 import { type LeasedKeys, onKeyLeased } from './auth/lease-rights.js';
 import { DeadlineHeap, type Timed } from './deadlines.js';
 import type { Journal } from './journal.js';
@@ -10,6 +10,8 @@ export interface Lease extends Timed, LeasedKeys {
   /** Only that of a session changes. */
   ttlMs: number;
   session?: SessionState;
+  /** See LeaseState. */
+  owner?: Principal;
   readonly ofRegistration: boolean;
   readonly ofMachine: boolean;
   /** Keys whose newest version hangs on the lease. */
@@ -78,6 +80,11 @@ export class LeaseTable {
     this.record(lease);
   }
 
+  setOwner(lease: Lease, owner: Principal): void {
+    lease.owner = owner;
+    this.record(lease);
+  }
+
   /** Lets a lease end at `deadline` if that is earlier. */
   shorten(lease: Lease, deadline: ClusterTime): void {
     if (lease.deadline <= deadline) return;
@@ -110,14 +117,15 @@ export class LeaseTable {
     const { ttlMs, deadline, ofRegistration, ofMachine } = state;
     const lease: Lease = { id, ttlMs, deadline, ofRegistration, ofMachine, slot: 0, keys: new Set() };
     if (state.session) lease.session = state.session;
+    if (state.owner !== undefined) lease.owner = state.owner;
     this.leases.set(id, lease);
     this.deadlines.add(lease);
     return lease;
   }
 
   private record(lease: Lease): void {
-    const { ttlMs, deadline, ofRegistration, ofMachine, session } = lease;
-    const state = { ttlMs, deadline, ofRegistration, ofMachine };
+    const { ttlMs, deadline, ofRegistration, ofMachine, session, owner } = lease;
+    const state = { ttlMs, deadline, ofRegistration, ofMachine, ...(owner !== undefined && { owner }) };
     this.journal.write({ kind: 'lease', id: lease.id, lease: session ? { ...state, session } : state });
   }
 }

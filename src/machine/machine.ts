@@ -20,6 +20,7 @@ import { since } from '../base/levels.js';
 import type { ConfigVersion } from '../model/config-keys.js';
 import type { KeyVersion } from '../model/key-version.js';
 import type { Publication } from '../model/publication.js';
+import { isForeignLease } from './auth/lease-rights.js';
 import { denialOf, nameOfUser } from './auth/permission.js';
 import { AuthTable } from './auth/table.js';
 import { type BoundsAt, boundsAt } from './bounds.js';
@@ -409,6 +410,11 @@ export class Machine {
   /** Undefined: there is no such lease, or it is no session of ZooKeeper's protocol. */
   sessionOf(id: LeaseId): SessionState | undefined {
     return this.parts.leases.get(id)?.session;
+  }
+
+  /** Whether the lease is reserved for another user than the caller. */
+  isForeignLease(id: LeaseId, principal: Principal): boolean {
+    return isForeignLease(this.parts, id, principal);
   }
 
   countSessions(): ReturnType<LeaseTable['countSessions']> {

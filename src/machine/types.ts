@@ -200,6 +200,8 @@ export interface LeaseState {
   /** Granted by the machine itself, for the guard of a service: nobody renews it. */
   readonly ofMachine: boolean;
   readonly session?: SessionState;
+  /** The id of the user whose ZooKeeper session or registration it is. */
+  readonly owner?: Principal;
 }
 /** Of a lease that is a session of ZooKeeper's protocol. */
 export interface SessionState {

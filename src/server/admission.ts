@@ -7,10 +7,12 @@ import { denied, invalidToken } from '../machine/auth/refusals.js';
 import type { AuthTable, Holder } from '../machine/auth/table.js';
 import type { Command } from '../machine/commands/all.js';
 import { asError } from '../machine/failure.js';
+import type { ErrorResult } from '../machine/types.js';
 import { type Need, need } from '../model/grant.js';
 import { Rights } from '../model/rights.js';
 import { CallAudit } from './call-audit.js';
 import type { Calls } from './calls.js';
+import { leasesUsedBy, memberChecksLeaseOwners, mustRejectLease } from './foreign-leases.js';
 import type { Failure } from './status.js';
 
 /** Of a call whose command says what it needs, or each of its parts. */
@@ -127,6 +129,11 @@ export abstract class Admission {
     return this.holder?.user.name;
   }
 
+  /** The same for all of a user's passwords and tokens. */
+  get userId(): Principal | undefined {
+    return this.holder?.user.id;
+  }
+
   get isAnonymous(): boolean {
     return this.principal === ANONYMOUS || this.principal === UNKNOWN_CALLER;
   }
@@ -171,11 +178,20 @@ export abstract class Admission {
   checkCommand(command: Command, requestId: string): void {
     this.required ??= byCommand;
     const { machine } = this.calls.replica;
-    if (!machine.auth.enabled || !this.isStarting) return;
-    const denial = machine.denialOf(command, this.principal, this.wallMs);
+    if (!machine.auth.enabled) return;
+    const denial =
+      (this.isStarting ? machine.denialOf(command, this.principal, this.wallMs) : undefined) ??
+      this.foreignLeaseDenial(command);
     if (!denial || machine.remembers(requestId, this.principal)) return;
     if (this.audit) this.audit.refused = command;
     throw this.loginFailure ?? asError(denial);
+  }
+
+  private foreignLeaseDenial(command: Command): ErrorResult | undefined {
+    const { machine } = this.calls.replica;
+    if (!memberChecksLeaseOwners(machine)) return undefined;
+    const isRejected = leasesUsedBy(command).some((id) => mustRejectLease(machine, id, this.principal));
+    return isRejected ? denied(machine.auth, this.principal, need.admin) : undefined;
   }
 
   /** Finds out who calls, and runs the handler. */

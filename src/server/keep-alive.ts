@@ -8,6 +8,7 @@ import type { Outcome } from '../machine/types.js';
 import { CommandQueue } from '../replica/command-queue.js';
 import type { OutcomeCallback, Replica } from '../replica/types.js';
 import type { CallAudit } from './call-audit.js';
+import { mustRejectLease } from './foreign-leases.js';
 import type { Conversation, Input, MessageStream, Running } from './message-stream.js';
 
 /** The messages of an API family. */
@@ -56,6 +57,11 @@ export class KeepAliveBatcher {
   }
 
   add(renewal: Renewal): void {
+    const { machine } = this.replica;
+    if (mustRejectLease(machine, renewal.lease, renewal.owner.principal)) {
+      renewal.owner.onRenewed(renewal, NOT_ALLOWED, machine.revision);
+      return;
+    }
     this.pending++;
     if (this.waiting.length === 0) this.schedule();
     this.waiting.push(renewal);

@@ -2,7 +2,7 @@
  * Every record's value as bytes and back. Values are protobuf (proto/quorate/internal/record.proto) followed by a CRC-32 over key and value. What is
  * written for every command is laid out by hand: a third of protobufjs' time; a test holds both against each other.
  */
-import { clusterTime, index, keyOf, type LeaseId, type MemberId, revision, term } from '../base/ids.js';
+import { clusterTime, index, keyOf, type LeaseId, type MemberId, type Principal, revision, term } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import type { Command } from '../machine/commands/all.js';
 import type { BulkState, LeaseState, MachineMeta, OriginState, RequestState } from '../machine/types.js';
@@ -134,9 +134,11 @@ export function writeLease(out: RecordBuffer, lease: LeaseState): void {
   out.numberField(2, lease.deadline);
   out.numberField(3, lease.ofRegistration ? 1 : 0);
   out.numberField(4, lease.ofMachine ? 1 : 0);
-  if (!lease.session) return;
-  out.numberField(5, lease.session.epoch);
-  out.latin1Field(6, lease.session.passwordHash);
+  if (lease.session) {
+    out.numberField(5, lease.session.epoch);
+    out.latin1Field(6, lease.session.passwordHash);
+  }
+  if (lease.owner !== undefined) out.numberField(7, lease.owner);
 }
 export function writeOrigin(out: RecordBuffer, origin: OriginState): void {
   out.numberField(1, origin.incarnation);
@@ -161,6 +163,7 @@ export function decodeImageRecord(key: Buffer, value: Buffer): ImageRecord {
         ...(record.sessionEpoch > 0 && {
           session: { epoch: record.sessionEpoch, passwordHash: record.sessionPasswordHash },
         }),
+        ...(record.owner > 0 && { owner: record.owner as Principal }),
       };
       return { kind: 'lease', id: key.toString('latin1', GENERATION_BYTES + 1) as LeaseId, lease };
     }

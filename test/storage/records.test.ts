@@ -1,6 +1,8 @@
 /** The records laid out by hand are the protobuf messages that the .proto file names. */
+
 import { crc32 } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
+import type { Principal } from '../../src/base/ids.js';
 import { clusterTime, type Key, keyBytes, keyOf, revision } from '../../src/base/ids.js';
 import { seededRandom } from '../../src/base/random.js';
 import * as wire from '../../src/proto/record.js';
@@ -93,9 +95,12 @@ test('leases, origins and entries are the messages of the .proto file', () => {
   const deadline = clusterTime(1_700_000_000_000);
   expect(
     wire.LeaseRecord.decode(
-      body((out) => writeLease(out, { ttlMs: 5000, deadline, ofRegistration: true, ofMachine: true })),
+      body((out) =>
+        writeLease(out, { ttlMs: 5000, deadline, ofRegistration: true, ofMachine: true, owner: 7 as Principal }),
+      ),
     ),
   ).toMatchObject({
+    owner: 7,
     ttlMs: 5000,
     deadlineMs: deadline,
     ofRegistration: true,

@@ -1,5 +1,5 @@
 /** What operations on raw keys need, by etcd's rules. */
-import { NO_LEASE } from '../../base/ids.js';
+import { NO_LEASE, type Principal } from '../../base/ids.js';
 import { type Names, type Need, need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
 import type { PutCommand } from '../commands/put.js';
@@ -9,28 +9,38 @@ import type { Operation } from '../types.js';
 import { lacksForLease } from './lease-rights.js';
 
 /** In a txn both branches count. */
-export function lacksForKeys(rights: Rights, operation: Operation, parts: Parts): Need | undefined {
+export function lacksForKeys(
+  rights: Rights,
+  operation: Operation,
+  parts: Parts,
+  principal: Principal,
+): Need | undefined {
   switch (operation.kind) {
     case 'range':
       return rights.lacks(need.keys('read', operation.key, operation.end));
     case 'deleteRange':
       return rights.lacks(need.keys(operation.prevKv ? 'readwrite' : 'write', operation.key, operation.end));
     case 'put':
-      return lacksForPut(rights, operation, parts);
+      return lacksForPut(rights, operation, parts, principal);
     case 'txn': {
       let lacking: Need | undefined;
       for (const { key, end } of operation.compares) lacking ??= rights.lacks(need.keys('read', key, end));
-      for (const each of operation.success) lacking ??= lacksForKeys(rights, each, parts);
-      for (const each of operation.failure) lacking ??= lacksForKeys(rights, each, parts);
+      for (const each of operation.success) lacking ??= lacksForKeys(rights, each, parts, principal);
+      for (const each of operation.failure) lacking ??= lacksForKeys(rights, each, parts, principal);
       return lacking;
     }
   }
 }
 
-export function lacksForPut(rights: Rights, { key, lease, prevKv }: PutCommand, parts: Parts): Need | undefined {
+export function lacksForPut(
+  rights: Rights,
+  { key, lease, prevKv }: PutCommand,
+  parts: Parts,
+  principal: Principal,
+): Need | undefined {
   const isAllowed = prevKv ? rights.allows(need.keys('readwrite', key)) : rights.writesKey(key);
   if (!isAllowed) return need.keys(prevKv ? 'readwrite' : 'write', key);
-  return lease === NO_LEASE ? undefined : lacksForLease(rights, parts.leases.get(lease));
+  return lease === NO_LEASE ? undefined : lacksForLease(rights, lease, parts, principal);
 }
 
 /** A range or compare as who has these rights sees it: see Rights.hidesReserved. */

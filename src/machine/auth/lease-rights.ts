@@ -1,12 +1,14 @@
 /** Who keeps a lease alive, ends it or hangs a key on it decides about all its keys, and so must be allowed to write them (etcd). */
 
 import { asBuffer } from '../../base/bytes.js';
-import type { Key } from '../../base/ids.js';
+import type { Key, LeaseId, Principal } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { checkRoot, claimRoot, delayRoot, lockRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
 import { type Need, need } from '../../model/grant.js';
 import { instanceNeed } from '../../model/instance-need.js';
 import type { Rights } from '../../model/rights.js';
 import type { KeySpace } from '../key-space.js';
+import type { Parts } from '../parts.js';
 import { isReserved } from '../reserved.js';
 
 export interface LeasedKeys {
@@ -17,8 +19,31 @@ export interface LeasedKeys {
 
 const mostWriters = 8;
 
-/** @param lease undefined: there is none, which the command will say */
-export function lacksForLease(rights: Rights, lease: LeasedKeys | undefined): Need | undefined {
+/**
+ * Whether a lease is reserved for another user. A ZooKeeper session always belongs to its user. Otherwise the keys decide who may use a lease, so the owner matters
+ * only while there are none: for a registration that was taken over, and for a session whose user is unknown, which is left to administrators.
+ */
+export function isForeignLease({ auth, leases }: Parts, id: LeaseId, principal: Principal): boolean {
+  const lease = leases.get(id);
+  if (!lease) return false;
+  const isEmpty = lease.keys.size === 0;
+  const isSession = lease.session !== undefined;
+  if (lease.owner === undefined) return isSession && isEmpty;
+  return (isSession || isEmpty) && lease.owner !== auth.holderOf(principal)?.user.id;
+}
+
+/** Returns the missing permission to revoke a lease or attach a key to it. A lease that does not exist is left for the command to report. */
+export function lacksForLease(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): Need | undefined {
+  return lacksOwnership(rights, id, parts, principal) ?? lacksForLeasedKeys(rights, parts.leases.get(id));
+}
+
+/** Below the feature level, the member that takes the request checks this: see server/foreign-leases.ts. */
+function lacksOwnership(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): Need | undefined {
+  const isChecked = !rights.isAdmin && parts.level >= since.leaseOwners;
+  return isChecked && isForeignLease(parts, id, principal) ? need.admin : undefined;
+}
+
+function lacksForLeasedKeys(rights: Rights, lease: LeasedKeys | undefined): Need | undefined {
   if (!lease || lease.writers?.includes(rights)) return undefined;
   // Not which key: that is not the caller's to know, and members have them in different orders.
   for (const key of lease.keys) if (!rights.allows(needToHold(key))) return need.leasedKeys;
@@ -31,9 +56,11 @@ export function onKeyLeased(lease: LeasedKeys, key: Key): void {
 }
 
 /** Leases of Consul's sessions and checks are renewed by those whom they serve. To end them or add to them past that API is for administrators. */
-export function mayRenewLease(rights: Rights, lease: LeasedKeys | undefined, keys: KeySpace): boolean {
-  if (!lease || !lacksForLease(rights, lease)) return true;
-  for (const key of lease.keys) if (!rights.allows(needToRenew(key, keys))) return false;
+export function mayRenewLease(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): boolean {
+  if (lacksOwnership(rights, id, parts, principal)) return false;
+  const lease = parts.leases.ofClients(id);
+  if (!lease || !lacksForLeasedKeys(rights, lease)) return true;
+  for (const key of lease.keys) if (!rights.allows(needToRenew(key, parts.keys))) return false;
   return true;
 }
 

@@ -41,7 +41,7 @@ export const leaseKeepAlive: CommandType<'leaseKeepAlive', LeaseKeepAliveCommand
   growth: () => 'none',
 };
 
-function mayRenew({ auth, keys, leases, wallMs }: Parts, id: LeaseId, principal: Principal): boolean {
-  const rights = auth.rightsOf(principal, wallMs);
-  return rights?.allows(need.lease) === true && mayRenewLease(rights, leases.ofClients(id), keys);
+function mayRenew(parts: Parts, id: LeaseId, principal: Principal): boolean {
+  const rights = parts.auth.rightsOf(principal, parts.wallMs);
+  return rights?.allows(need.lease) === true && mayRenewLease(rights, id, parts, principal);
 }

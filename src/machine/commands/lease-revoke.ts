@@ -26,6 +26,6 @@ export const leaseRevoke: CommandType<'leaseRevoke', LeaseRevokeCommand> = {
     keys.commit();
     return { kind: 'leaseRevoke' };
   },
-  lacks: (rights, { id }, { leases }) => rights.lacks(need.lease) ?? lacksForLease(rights, leases.get(id)),
+  lacks: (rights, { id }, parts, principal) => rights.lacks(need.lease) ?? lacksForLease(rights, id, parts, principal),
   growth: () => 'none',
 };

@@ -68,8 +68,8 @@ export const register: CommandType<'register', RegisterCommand> = {
     keys.commit();
     return { kind: 'register', lease: id, ttlMs: lease.ttlMs };
   },
-  lacks: (rights, { namespace, service, lease }, { leases }) =>
-    rights.lacks(need.service('register', namespace, service)) ?? lacksForLease(rights, leases.get(lease)),
+  lacks: (rights, { namespace, service, lease }, parts, principal) =>
+    rights.lacks(need.service('register', namespace, service)) ?? lacksForLease(rights, lease, parts, principal),
   growth(parts, { namespace, service, instance, json, lease }) {
     const growth = growthOfPut(parts, instanceKey(namespace, service, instance), json);
     return lease === NO_LEASE ? { ...growth, bytes: growth.bytes + LEASE_BYTES } : growth;

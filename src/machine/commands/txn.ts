@@ -37,8 +37,8 @@ export const txn: CommandType<'txn', TxnCommand> = {
     const rights = parts.auth.enabled && parts.auth.rightsOf(parts.principal, parts.wallMs);
     return runTxn(parts, rights ? confinedTxn(rights, command) : command, detail);
   },
-  lacks(rights, command, parts) {
-    if (!command.ownsRecords) return lacksForKeys(rights, command, parts);
+  lacks(rights, command, parts, principal) {
+    if (!command.ownsRecords) return lacksForKeys(rights, command, parts, principal);
     return (command.needs ?? [need.admin]).find((each) => !rights.allows(each));
   },
   growth(parts, command) {

@@ -1,5 +1,5 @@
 /** Begins, moves or ends a session of ZooKeeper's protocol, which is a lease. Members ask for it, after they have checked the password. */
-import type { LeaseId } from '../../base/ids.js';
+import type { LeaseId, Principal } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { failure } from '../failure.js';
@@ -16,18 +16,21 @@ export interface ZnodeSessionCommand {
   /** 0: it ends. */
   readonly ttlMs: number;
   readonly passwordHash: string;
+  /** The id of the user who has logged in. For an existing session the command then changes only the owner, not the epoch. */
+  readonly owner?: Principal | undefined;
 }
 
 export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
-  toMessage: ({ id, epoch, ttlMs, passwordHash }) => ({ id, epoch, ttlMs, passwordHash }),
-  fromMessage: ({ id, epoch, ttlMs, passwordHash }) => ({
+  toMessage: ({ id, epoch, ttlMs, passwordHash, owner }) => ({ id, epoch, ttlMs, passwordHash, owner }),
+  fromMessage: ({ id, epoch, ttlMs, passwordHash, owner }) => ({
     kind: 'znodeSession',
     id: id as LeaseId,
     epoch,
     ttlMs,
     passwordHash,
+    ...(owner > 0 && { owner: owner as Principal }),
   }),
-  apply(parts, { id, epoch, ttlMs, passwordHash }) {
+  apply(parts, { id, epoch, ttlMs, passwordHash, owner }) {
     const { leases, clock } = parts;
     if (parts.level < since.znodes) return failure('LEVEL_NOT_KNOWN', 'znodes need all members to know them');
     const known = leases.get(id);
@@ -35,8 +38,10 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
     if (ttlMs === 0) return leaseRevoke.apply(parts, { kind: 'leaseRevoke', id }, false);
     parts.znodes.activate();
     const lease = known ?? leases.grant(id, ttlMs, clock, 'client');
+    const isLogin = owner !== undefined && parts.level >= since.leaseOwners;
+    if (isLogin) lease.owner = owner;
+    if (!known || !isLogin) lease.session = { epoch: epoch + 1, passwordHash };
     lease.ttlMs = ttlMs;
-    lease.session = { epoch: epoch + 1, passwordHash };
     leases.renew(lease, clock);
     return { kind: 'leaseGrant', id, ttlMs };
   },

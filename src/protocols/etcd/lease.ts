@@ -1,6 +1,6 @@
 /** `etcdserverpb.Lease`. */
 
-import { type Key, keyBytes } from '../../base/ids.js';
+import { type Key, keyBytes, type LeaseId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { isReserved } from '../../machine/reserved.js';
 import { need } from '../../model/grant.js';
@@ -19,6 +19,7 @@ import {
 } from '../../proto/etcd.js';
 import type { Replica } from '../../replica/types.js';
 import type { Access } from '../../server/access.js';
+import { memberChecksLeaseOwners } from '../../server/foreign-leases.js';
 import type { Handlers } from '../../server/handlers.js';
 import { KeepAliveBatcher, KeepAliveConversation, type KeepAliveMessages } from '../../server/keep-alive.js';
 import type { UnaryCall } from '../../server/unary-call.js';
@@ -80,9 +81,15 @@ function onGrant(request: LeaseGrantRequest, call: UnaryCall<LeaseGrantResponseI
 }
 
 function onRevoke(request: LeaseRevokeRequest, call: UnaryCall<LeaseRevokeResponseIn>): void {
-  call.apply({ kind: 'leaseRevoke', id: leaseIdOf(request.ID) }, '', 'leaseRevoke', (_revoked, revision) => {
-    call.reply({ header: etcdHeader(call.replica, revision) });
-  });
+  const revoke = (): void =>
+    call.apply({ kind: 'leaseRevoke', id: leaseIdOf(request.ID) }, '', 'leaseRevoke', (_revoked, revision) => {
+      call.reply({ header: etcdHeader(call.replica, revision) });
+    });
+  if (memberChecksLeaseOwners(call.machine)) {
+    // A member that lags would not know that the lease is a session.
+    call.require(need.lease);
+    call.readAt(undefined, revoke);
+  } else revoke();
 }
 
 function onTimeToLive(request: LeaseTimeToLiveRequest, call: UnaryCall<LeaseTimeToLiveResponseIn>): void {
@@ -94,6 +101,7 @@ function onTimeToLive(request: LeaseTimeToLiveRequest, call: UnaryCall<LeaseTime
       call.reply({ header, ID: request.ID, TTL: -1 });
       return;
     }
+    if (isPrivate(call, leaseIdOf(request.ID), lease.keys)) call.require(need.admin);
     call.reply({
       header,
       ID: request.ID,
@@ -104,7 +112,7 @@ function onTimeToLive(request: LeaseTimeToLiveRequest, call: UnaryCall<LeaseTime
   });
 }
 
-/** In the order in which they expire, as etcd lists them. Those of services that the caller may not read are left out. */
+/** In the order in which they expire, as etcd lists them. Private leases, and those of services that the caller may not read, are left out. */
 function onLeases(_request: LeaseLeasesRequest, call: UnaryCall<LeaseLeasesResponseIn>): void {
   call.require(need.lease);
   call.readAt(undefined, (machine) => {
@@ -116,13 +124,19 @@ function onLeases(_request: LeaseLeasesRequest, call: UnaryCall<LeaseLeasesRespo
       const { isAdmin } = call.rights;
       for (const id of ids.slice(at, at + limits.pageItems)) {
         const keys = isAdmin ? [] : (current.lease(id)?.keys ?? []);
-        if (visible(call, keys).length === keys.length) leases.push({ ID: int64OfLease(id) });
+        if (!isPrivate(call, id, keys) && visible(call, keys).length === keys.length)
+          leases.push({ ID: int64OfLease(id) });
       }
       at += limits.pageItems;
       if (at >= ids.length) call.reply({ header, leases });
       return at >= ids.length;
     });
   });
+}
+
+/** Another user's lease is visible only through its keys. */
+function isPrivate(call: Access, id: LeaseId, keys: readonly Key[]): boolean {
+  return keys.length === 0 && !call.rights.isAdmin && call.machine.isForeignLease(id, call.principal);
 }
 
 /** Without the reserved keys that the caller may not read. @throws QuorateError when it may not read one of the others (etcd) */

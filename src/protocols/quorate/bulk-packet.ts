@@ -1,6 +1,7 @@
 /** Messages of bulk writes on their way into the log: read once, checked, and copied as they are where nothing is to be added. */
 
 import { QuorateError } from '../../base/errors.js';
+import type { LeaseId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { ConfigPublishCommand } from '../../machine/commands/config-publish.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
@@ -21,13 +22,23 @@ export interface BulkPacket {
 /** What the log is to have for a change of a document, or why nothing; undefined: the change as it is. */
 export type Substitute = (change: ConfigChange, position: number) => Publication | QuorateError | undefined;
 
+/** @throws QuorateError if the caller may not attach a key to this lease */
+export type LeaseCheck = (lease: LeaseId) => void;
+
 /**
  * Reads a BulkWriteRequest. Operations that are refused are told so by the outcome of the command, as those are that the machine refuses.
  * @param publishedAtMs for the history of documents
  * @throws DecodeError, QuorateError INVALID_FIELD, TOO_MANY_CHANGES, REQUEST_TOO_LARGE: the message as a whole is wrong
  */
-export function readPacket(request: Buffer, publishedAtMs: number, substitute?: Substitute): BulkPacket {
-  return reading('quorate.v1.BulkWriteRequest', () => new PacketReader(request, substitute).read(publishedAtMs));
+export function readPacket(
+  request: Buffer,
+  publishedAtMs: number,
+  substitute?: Substitute,
+  checkLeaseUse?: LeaseCheck,
+): BulkPacket {
+  return reading('quorate.v1.BulkWriteRequest', () =>
+    new PacketReader(request, substitute, checkLeaseUse).read(publishedAtMs),
+  );
 }
 
 class PacketReader {
@@ -43,6 +54,7 @@ class PacketReader {
   constructor(
     private readonly request: Buffer,
     private readonly substitute: Substitute | undefined,
+    private readonly checkLeaseUse: LeaseCheck | undefined,
   ) {
     this.fields = new BulkFields(request);
   }
@@ -141,7 +153,10 @@ class PacketReader {
   private raw(): Buffer {
     const { action, keyStart, keyEnd, valueStart, valueEnd, lease } = this.fields;
     if (keyStart === keyEnd) throw new QuorateError('INVALID_KEY', 'a raw key is not empty', { field: 'key' });
-    if (lease !== '') checkLease(lease);
+    if (lease !== '') {
+      checkLease(lease);
+      this.checkLeaseUse?.(lease as LeaseId);
+    }
     const { request } = this;
     const key = request.subarray(keyStart, keyEnd);
     const value = request.subarray(valueStart, valueEnd);

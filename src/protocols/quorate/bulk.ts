@@ -6,12 +6,15 @@ import { QuorateError, reasons } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { prepareOperations } from '../../config/bulk-changes.js';
 import { needsPreparing } from '../../config/prepare.js';
+import { denied } from '../../machine/auth/refusals.js';
+import { asError } from '../../machine/failure.js';
 import type { BulkRefused, Outcome } from '../../machine/types.js';
 import { need } from '../../model/grant.js';
 import type { ConfigChange } from '../../model/publication.js';
 import { type BulkRefusalIn, BulkWriteResponse, bulkService } from '../../proto/bulk.js';
 import type { Message } from '../../proto/schema.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
+import { mustRejectLease } from '../../server/foreign-leases.js';
 import type { Handlers } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import type { Conversation } from '../../server/message-stream.js';
@@ -61,7 +64,10 @@ class BulkConversation implements Conversation<Buffer> {
   }
 
   private read(request: Buffer, substitute: Substitute): BulkPacket {
-    return readPacket(request, Date.now(), substitute);
+    return readPacket(request, Date.now(), substitute, (lease) => {
+      const { machine, principal } = this.call;
+      if (mustRejectLease(machine, lease, principal)) throw asError(denied(machine.auth, principal, need.admin));
+    });
   }
 
   private prepareAndSend(request: Buffer, changes: ReadonlyMap<number, ConfigChange>): void {

@@ -60,7 +60,7 @@ export async function openSession(
 ): Promise<Session | undefined> {
   if (id === NO_LEASE) {
     const session = new Session(replica, renewals, timeoutMs);
-    if (!caller.isStranger) await session.establish();
+    if (!caller.isStranger) await session.establish(caller.userId);
     return session;
   }
   // It has seen what a restore has lost. ZooKeeper would turn it away for ever.

@@ -53,12 +53,14 @@ export class Pipeline {
     const request = this.peek(now);
     if (!request) return false;
     const { caller, link } = this;
+    const { session } = this.client;
     const denial = caller.rights.isAdmin ? undefined : caller.denialOf(this.needsOf(request));
     if (denial && !request.hasCaughtUp) {
       // The grant may just have been made at another member.
       request.hasCaughtUp = true;
       link.after(caller.authenticator.catchUp());
-    } else if (this.client.session.isLocal && !caller.isStranger) link.after(this.client.session.establish());
+    } else if (session.isLocal ? !caller.isStranger : session.hasNewOwner(caller.userId))
+      link.after(session.establish(caller.userId));
     else {
       this.head = undefined;
       if (denial) {

@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { QuorateError } from '../../base/errors.js';
-import { type LeaseId, MEMBER } from '../../base/ids.js';
+import { type LeaseId, MEMBER, type Principal } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { PASSWORD_BYTES } from '../../jute/records.js';
 import { asError } from '../../machine/failure.js';
@@ -17,6 +18,8 @@ export class Session {
   readonly timeoutMs: number;
   /** See SessionState. 0: it is *local*, known to this connection alone, since strangers must not write to the log. */
   epoch = 0;
+  /** The user that this connection has recorded as the session's owner. */
+  private owner: Principal | undefined;
   private renewedAt = performance.now();
   /** When the renewal that is under way was asked for. */
   private renewingSince: number | undefined;
@@ -64,10 +67,15 @@ export class Session {
     });
   }
 
-  /** Makes a local session known to the cluster. */
-  async establish(): Promise<void> {
+  /** Whether a user has logged in whom the cluster does not yet have as the session's owner. */
+  hasNewOwner(user: Principal | undefined): boolean {
+    return user !== undefined && user !== this.owner && this.replica.machine.level >= since.leaseOwners;
+  }
+
+  /** Makes a local session known to the cluster, or records a new owner. */
+  async establish(user: Principal | undefined): Promise<void> {
     try {
-      await this.replicate(0, this.timeoutMs + this.slackMs);
+      await this.replicate(this.epoch, this.timeoutMs + this.slackMs, this.hasNewOwner(user) ? user : undefined);
     } catch (error) {
       if (!(error instanceof QuorateError) || error.reason !== 'NO_SPACE' || this.replica.machine.znodes.isActive)
         throw error;
@@ -95,18 +103,26 @@ export class Session {
     return createHash('sha256').update(this.password).digest('base64');
   }
 
-  private replicate(epoch: number, ttlMs: number): Promise<void> {
+  private replicate(epoch: number, ttlMs: number, owner?: Principal): Promise<void> {
     const { id, passwordHash } = this;
     const askedAt = performance.now();
     return new Promise((resolve, reject) => {
       const done: OutcomeCallback = (error, outcome) => {
         const failure = outcome?.result.kind === 'error' ? asError(outcome.result) : error;
         if (failure) return reject(failure);
-        if (ttlMs > 0) this.epoch = epoch + 1;
+        if (ttlMs > 0 && (epoch === 0 || owner === undefined)) this.epoch = epoch + 1;
+        this.owner = owner;
         this.renewedAt = askedAt;
         resolve();
       };
-      const command = { kind: 'znodeSession', id, epoch, ttlMs, passwordHash } as const;
+      const command = {
+        kind: 'znodeSession',
+        id,
+        epoch,
+        ttlMs,
+        passwordHash,
+        ...(owner !== undefined && { owner }),
+      } as const;
       this.replica.submit(command, '', askedAt + limits.zookeeperWaitMs, done, undefined, MEMBER);
     });
   }
