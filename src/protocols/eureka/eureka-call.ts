@@ -84,7 +84,7 @@ export class EurekaCall extends HttpCall {
     const maxElements = Math.max(this.calls.limits.requestElements, limits.eurekaBatchElements);
     if (!isXml && exceedsJsonElements(text, maxElements)) throw tooManyElements(maxElements);
     try {
-      const document: unknown = isXml ? readXml(text.trimStart()) : JSON.parse(text);
+      const document: unknown = isXml ? readXml(text.trimStart()) : parseJson(text);
       return isObject(document) ? document[root] : undefined;
     } catch (error) {
       const [why] = (error instanceof Error ? error.message : String(error)).slice(0, limits.labelLength).split('\n');
@@ -105,6 +105,21 @@ export class EurekaCall extends HttpCall {
 
   private tooLarge(): QuorateError {
     return new QuorateError('VALUE_TOO_LARGE', `the body must have at most ${this.mostBodyBytes} bytes`);
+  }
+}
+
+/** Eureka stops reading at the end of the document, so clients get away with a C string's NUL or one brace too many. @throws SyntaxError */
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    const trimmed = text.trimEnd();
+    if (!trimmed.endsWith('\0') && !trimmed.endsWith('}')) throw error;
+    try {
+      return JSON.parse(trimmed.slice(0, -1));
+    } catch {
+      throw error;
+    }
   }
 }
 

@@ -1,5 +1,6 @@
 /** An instance as it is sent, in the shape of Eureka's JSON. */
 import type { Details, Entry } from './entry.js';
+import { amazonClass } from './registration.js';
 
 export type ActionType = 'ADDED' | 'MODIFIED' | 'DELETED';
 export type InstanceInfo = ReturnType<typeof instanceInfo>;
@@ -53,7 +54,7 @@ function portInfo({ number, enabled }: Details['port']) {
 }
 
 function dataCenterInfo({ name, metadata = {} }: Details['dataCenterInfo']) {
-  if (name === 'Amazon') return { '@class': 'com.netflix.appinfo.AmazonInfo', name, metadata };
+  if (name === 'Amazon') return { '@class': amazonClass, name, metadata };
   return { '@class': 'com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo', name };
 }
 

@@ -13,6 +13,7 @@ export const defaultLease = { renewalIntervalInSecs: 30, durationInSecs: 90 };
 export const defaultPort = { number: 7001, enabled: true };
 export const defaultSecurePort = { number: 7002, enabled: false };
 export const defaultCountry = 1;
+export const amazonClass = 'com.netflix.appinfo.AmazonInfo';
 const mostJavaInt = 2 ** 31 - 1;
 const maxMapEntries = 10_000;
 
@@ -21,22 +22,39 @@ export function optional<Schema extends z.ZodType>(schema: Schema) {
   return z.preprocess((value) => (value === null || value === '' ? undefined : value), schema.optional()).optional();
 }
 
-function whole(most: number) {
-  const asNumber = (value: unknown) => (typeof value === 'string' ? Number(value) : value);
-  return z.preprocess(asNumber, z.int(`must be a whole number from 0 to ${most}`).min(0).max(most));
+/** Reads a number or a numeric string, and drops the fraction as Eureka does. Returns NaN for anything else. */
+function toInteger(value: unknown): number {
+  return typeof value === 'number' || typeof value === 'string' ? Math.trunc(Number(value)) : Number.NaN;
 }
 
-export const timestamp = optional(whole(Number.MAX_SAFE_INTEGER));
-export const anyStatus = optional(z.string().toUpperCase().pipe(z.enum(statuses).catch('UNKNOWN')));
+function integer(max: number, convert: (value: unknown) => number) {
+  return z.preprocess(convert, z.int(`must be a whole number from 0 to ${max}`).min(0).max(max));
+}
+
+/** Eureka reads text that is not a number as 0, and gives a negative number no meaning of its own. */
+const lenientInt = optional(integer(mostJavaInt, (value) => Math.max(0, toInteger(value) || 0)));
+
+/** Some clients send nanoseconds, which are past the safe integers. */
+export const timestamp = optional(
+  integer(Number.MAX_SAFE_INTEGER, (value) => Math.min(Math.max(0, toInteger(value)), Number.MAX_SAFE_INTEGER)),
+);
 
 const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
+export const anyStatus = optional(scalar.pipe(z.string().trim().toUpperCase()).pipe(z.enum(statuses).catch('UNKNOWN')));
+
+/** PHP and Lua encode an empty map as `[]`. */
+function optionalObject<Schema extends z.ZodType>(schema: Schema) {
+  return z
+    .preprocess((value) => (Array.isArray(value) && value.length === 0 ? undefined : value), optional(schema))
+    .optional();
+}
+
 const text = (most: number) => scalar.pipe(z.string().max(most, `must have at most ${most} characters`));
 const label = text(limits.labelLength).refine((value) => value.trim() !== '', 'is missing');
 const longText = optional(text(limits.eurekaTextLength));
-const flag = optional(scalar.transform((value) => value === 'true'));
-const seconds = optional(whole(mostJavaInt));
+const flag = optional(scalar.transform((value) => /^(true|1)$/i.test(value.trim())));
 
-const texts = optional(
+const texts = optionalObject(
   z
     .unknown()
     // Counted first, as each wrong entry costs an issue. checkMetadata() applies the exact limit.
@@ -45,45 +63,49 @@ const texts = optional(
     .transform((map) =>
       Object.fromEntries(
         Object.entries(map).flatMap(([key, value]) =>
-          key === '@class' || value === null ? [] : [[key, value] as const],
+          key === '@class' || key === '' || value === null ? [] : [[key, value] as const],
         ),
       ),
     ),
 );
 
-const port = optional(
+/** The number is checked by portOf(), which knows whether the port is enabled. */
+const port = optionalObject(
   z.preprocess(
     (value) => (isObject(value) ? value : { $: value }),
-    z.object({ $: optional(whole(65_535)), '@enabled': flag }),
+    z.object({ $: scalar.nullish(), '@enabled': flag, enabled: flag }),
   ),
 );
 
 const dataCenterName = z.enum(['MyOwn', 'Amazon', 'Netflix']);
 
+/** In Eureka the class decides, whatever the name is. */
+const dataCenter = z.preprocess(
+  (value) => (isObject(value) && value['@class'] === amazonClass ? { ...value, name: 'Amazon' } : value),
+  z.object({ name: label.pipe(dataCenterName.catch('MyOwn')), metadata: texts }),
+);
+
 const instance = z.object({
-  instanceId: optional(label),
+  instanceId: optional(text(limits.labelLength)),
   hostName: label,
-  ipAddr: label,
+  ipAddr: label.transform((address) => address.trim()),
   app: label,
   status: anyStatus,
   overriddenStatus: anyStatus,
   overriddenstatus: anyStatus,
   port,
   securePort: port,
-  countryId: optional(whole(mostJavaInt)),
-  dataCenterInfo: z.object({
-    name: label.pipe(dataCenterName.catch('MyOwn')),
-    metadata: texts,
-  }),
-  leaseInfo: optional(z.object({ renewalIntervalInSecs: seconds, durationInSecs: seconds })),
+  countryId: lenientInt,
+  dataCenterInfo: dataCenter,
+  leaseInfo: optionalObject(z.object({ renewalIntervalInSecs: lenientInt, durationInSecs: lenientInt })),
   metadata: texts,
-  lastDirtyTimestamp: timestamp,
+  lastDirtyTimestamp: timestamp.catch(undefined),
   sid: longText,
 });
 
 /** What is given back as it came. */
 const verbatim = z.object({
-  appGroupName: longText,
+  appGroupName: longText.transform((name) => name?.toUpperCase()).optional(),
   asgName: longText,
   homePageUrl: longText,
   statusPageUrl: longText,
@@ -126,11 +148,11 @@ export function readRegistration(value: unknown) {
   const amazonId = dataCenterInfo.name === 'Amazon' ? dataCenterInfo.metadata?.['instance-id'] : undefined;
   const details: z.output<typeof storedDetails> = {
     app: sent.app.toUpperCase(),
-    id: sent.instanceId ?? (amazonId || hostName),
+    id: sent.instanceId?.trim() ? sent.instanceId : amazonId || hostName,
     hostName,
     status: sent.status ?? 'UP',
-    port: portOf(sent.port, defaultPort),
-    securePort: portOf(sent.securePort, defaultSecurePort),
+    port: portOf(sent.port, defaultPort, 'port'),
+    securePort: portOf(sent.securePort, defaultSecurePort, 'securePort'),
     countryId: sent.countryId ?? defaultCountry,
     dataCenterInfo,
     renewalIntervalInSecs: leaseInfo?.renewalIntervalInSecs || defaultLease.renewalIntervalInSecs,
@@ -141,8 +163,13 @@ export function readRegistration(value: unknown) {
   return { ipAddr, metadata, details, overriddenStatus: sent.overriddenStatus ?? sent.overriddenstatus, sid: sent.sid };
 }
 
-function portOf(sent: z.output<typeof port>, { number, enabled }: typeof defaultPort): typeof defaultPort {
-  return { number: sent?.$ ?? number, enabled: sent?.['@enabled'] ?? enabled };
+const portNumber = integer(65_535, toInteger);
+
+/** Clients fill a disabled port with placeholders such as -1 or "None". @throws QuorateError INVALID_FIELD */
+function portOf(sent: z.output<typeof port>, defaults: typeof defaultPort, field: string): typeof defaultPort {
+  const enabled = sent?.['@enabled'] ?? sent?.enabled ?? defaults.enabled;
+  if (sent?.$ === undefined) return { number: defaults.number, enabled };
+  return { number: read(enabled ? portNumber : portNumber.catch(0), sent.$ ?? 0, `instance.${field}.$`), enabled };
 }
 
 /** @throws QuorateError INVALID_FIELD, which names the field */

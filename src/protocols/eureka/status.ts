@@ -18,7 +18,7 @@ export function fromNative(status: number): Status {
 
 /** @throws QuorateError INVALID_FIELD */
 export function readStatus(text: string): Status {
-  const status = statuses.find((each) => each === text);
+  const status = statuses.find((each) => each === text.toUpperCase());
   if (status) return status;
   throw new QuorateError('INVALID_FIELD', `the status ${shown(text)} must be one of ${statuses.join(', ')}`);
 }

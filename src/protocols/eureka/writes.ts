@@ -102,10 +102,17 @@ export function onMetadata(call: EurekaCall, { namespace }: Context): void {
     // One that only the guard still lists has to register first.
     if (!version || (version.lease !== NO_LEASE && !txn.machine.isOfClient(version.lease))) return false;
     call.require(needFor('register', call, namespace, entry));
-    txn.put(version.key, withMetadata(version, Object.fromEntries(call.query)), version.lease);
+    txn.put(version.key, withMetadata(version, metadataIn(call.query)), version.lease);
     return true;
   };
   call.readAt(undefined, () => transact(call, plan, (isFound) => call.reply(doneIf(isFound))));
+}
+
+/** As in Eureka, the first value of a repeated key counts. */
+function metadataIn(query: URLSearchParams): Record<string, string> {
+  const metadata = new Map<string, string>();
+  for (const [key, value] of query) if (key !== '' && !metadata.has(key)) metadata.set(key, value);
+  return Object.fromEntries(metadata);
 }
 
 /** Answers with what the step does, once this member is up to date. */

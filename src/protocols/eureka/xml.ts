@@ -1,5 +1,5 @@
 /** Eureka's XML is the tree of its JSON: `@x` is the attribute x, and `$` the text. */
-import { parseXml, XmlElement } from '@rgrove/parse-xml';
+import { parseXml, XmlElement, XmlText } from '@rgrove/parse-xml';
 
 type Tree = string | number | undefined | { readonly [name: string]: Tree };
 
@@ -27,10 +27,17 @@ export function readXml(text: string): Tree {
 
 function treeOf(element: XmlElement): Tree {
   const children = element.children.filter((child) => child instanceof XmlElement);
+  if (element.name === 'metadata' && children.length > 0) return Object.fromEntries(children.map(metadataEntry));
   if (children.length > 0) return Object.fromEntries(children.map((child) => [plainName(child.name), treeOf(child)]));
   const { enabled } = element.attributes;
   const text = element.text.trim();
   return enabled === undefined ? text : { $: text, '@enabled': enabled };
+}
+
+/** As in Eureka, the value is the element's own text, without attributes and nested elements. */
+function metadataEntry({ name, children }: XmlElement): [string, string] {
+  const texts = children.map((child) => (child instanceof XmlText ? child.text : ''));
+  return [plainName(name), texts.join('').trim()];
 }
 
 /** As XStream, which Eureka writes with. */

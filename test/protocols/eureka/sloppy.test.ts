@@ -1,0 +1,44 @@
+/** Compares responses to sloppy requests with those recorded from a real Eureka. docs/eureka-compatibility.md explains the differences. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { corpus } from '../../eureka/sloppy/corpus.js';
+import { differences } from '../../eureka/sloppy/differences.js';
+import { type Outcome, outcomeOf, recordingFile } from '../../eureka/sloppy/outcome.js';
+import { startMember } from './member.js';
+
+const recorded = new Map<string, Outcome>(
+  readFileSync(recordingFile, 'utf8')
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line)),
+);
+
+it('has a recording for each case, and lists only real differences', () => {
+  expect([...recorded.keys()]).toEqual([...corpus.keys()]);
+  for (const [name, ours] of differences) {
+    expect(recorded.has(name), name).toBe(true);
+    expect(ours, name).not.toEqual(recorded.get(name));
+  }
+});
+
+it('responds as Eureka does, apart from the listed differences', async () => {
+  const { rest, replica } = await startMember();
+  for (const [at, [name, requests]] of [...corpus].entries()) {
+    const before = replica.submitted.length;
+    const outcome = await outcomeOf(rest, `APP${at}`, requests);
+    expect.soft(outcome, name).toEqual(differences.get(name) ?? recorded.get(name));
+    if (outcome.statuses[0] !== 204) expect.soft(replica.submitted.slice(before), name).toEqual([]);
+  }
+});
+
+it.each([[[]], ['']])('reads %j as an empty map, which Eureka cannot parse', async (empty) => {
+  const { rest } = await startMember();
+  await rest.register('WEB', 'a', { metadata: empty, leaseInfo: empty });
+  expect(await rest.instance('apps/WEB/a')).toMatchObject({ leaseInfo: { durationInSecs: 90 } });
+});
+
+it('renews an instance whose timestamps are in nanoseconds', async () => {
+  const { rest } = await startMember();
+  await rest.register('WEB', 'a', { lastDirtyTimestamp: '1700000000123456789' });
+  expect(await rest.status('PUT apps/WEB/a?lastDirtyTimestamp=1700000000123456789')).toBe(200);
+});
