@@ -161,8 +161,8 @@ function ofOperation(operation: Operation, result?: Result): readonly Action[] {
 }
 
 /** Reserved keys tell people nothing, and may hold the id of a session: the needs stand for them. A txn that has not succeeded is made anew. */
-function ofRecords({ success, needs = [] }: TxnCommand, result: Result | undefined): readonly Action[] {
-  if (success.length === 0 || (result?.kind === 'txn' && !result.succeeded)) return [];
+function ofRecords({ success, registry, needs = [] }: TxnCommand, result: Result | undefined): readonly Action[] {
+  if ((success.length === 0 && !registry?.instances.length) || (result?.kind === 'txn' && !result.succeeded)) return [];
   const ofKeys = success.flatMap((each) =>
     'key' in each && !each.key.startsWith(RESERVED_ROOT) ? ofOperation(each) : [],
   );

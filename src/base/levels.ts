@@ -58,6 +58,8 @@ export const since = {
   stickyContentType: 10,
   /** The leases of ZooKeeper sessions and of registrations record their user, and other users cannot use them. */
   leaseOwners: 11,
+  /** A txn over a protocol's records can change instances and leases, and stored check results outrank a service's checks. */
+  registryTxn: 11,
 } as const;
 
 /** The highest level that this version knows. */

@@ -41,6 +41,8 @@ export const limits = {
   contentWaitingBytes: 64 * MiB,
   /** The same in txns by which protocols write records of their own. */
   recordsPerTxn: 1_024,
+  /** The same from feature level `registryTxn` on: enough to delete a node with several thousand services. */
+  recordsPerRegistryTxn: 16_384,
   /** Longest author, content type, zone, version string; characters. */
   labelLength: 256,
   commentLength: 1024,

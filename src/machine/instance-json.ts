@@ -1,8 +1,11 @@
 /** What the machine does to the JSON of instances (see src/model/instance.ts for its form): health, reasons, times. */
+
 import type { LeaseId } from '../base/ids.js';
+import { since } from '../base/levels.js';
 import { defaultHealth } from '../model/instance-status.js';
 import { registeredStatus, type StatusMark } from './instance-status-json.js';
 import { type JsonObject, objectBytes, parseObject } from './json-object.js';
+import { reportedFault } from './reported-health.js';
 
 /** The fields that the machine adds to a registration; the order is that of their numbers. */
 interface Added {
@@ -41,22 +44,43 @@ export function registered(
   if (instance === undefined) return json;
   return objectBytes(
     instance,
-    healthAtFirst(instance, known, serviceChecks),
+    healthAtFirst(instance, known, serviceChecks, instance.registeredAtMs),
     mark === false ? statusSince(instance, known) : registeredStatus(instance, known, mark),
     formerLeases.length > 0 ? { formerLeases } : {},
   );
+}
+
+/** An instance whose stored check results have changed, with the health that follows from them. */
+export function withResults(
+  instance: JsonObject,
+  known: JsonObject | undefined,
+  serviceChecks: boolean,
+  atMs: number,
+): Uint8Array {
+  return objectBytes(instance, healthAtFirst(instance, known, serviceChecks, text(atMs)));
+}
+
+/** Whether the checks of a service must leave the health of this instance alone, because its own results make it fail. */
+export function failsByResults(json: Uint8Array, level: number): boolean {
+  return level >= since.registryTxn && reportedFault(parseObject(json) ?? {}) !== undefined;
 }
 
 function healthAtFirst(
   instance: JsonObject,
   known: JsonObject | undefined,
   serviceChecks: boolean,
+  at: unknown,
 ): Omit<Added, 'statusReason' | 'statusChangedAtMs'> {
+  const fault = reportedFault(instance);
+  if (fault !== undefined) {
+    const failingSince = known?.health === 'FAILING' ? known.healthChangedAtMs : undefined;
+    return { health: 'FAILING', healthReason: fault, healthChangedAtMs: failingSince ?? at };
+  }
   const checked = instance.checks !== undefined || serviceChecks;
-  const same = known !== undefined && sameEndpoint(known, instance);
+  const hasRecovered = instance.agent !== undefined && reportedFault(known ?? {}) !== undefined;
+  const same = known !== undefined && sameEndpoint(known, instance) && !hasRecovered;
   const health = checked ? (same && known.health !== 'SUSPECT' ? healthOf(known) : 'UNCHECKED') : 'PASSING';
-  if (!same || healthOf(known) !== health)
-    return { health, healthReason: undefined, healthChangedAtMs: instance.registeredAtMs };
+  if (!same || healthOf(known) !== health) return { health, healthReason: undefined, healthChangedAtMs: at };
   return {
     health,
     healthReason: known.healthReason,
@@ -92,8 +116,8 @@ export function withStatus(json: Uint8Array, status: string, reason: string, atM
   const instance = parseObject(json);
   if (instance === undefined) return undefined;
   const { statusReason: _, statusChangedAtMs, ...rest } = instance;
-  const since = instance.status === status ? statusChangedAtMs : text(atMs);
-  return objectBytes({ ...rest, status, statusReason: reason || undefined, statusChangedAtMs: since });
+  const changedAt = instance.status === status ? statusChangedAtMs : text(atMs);
+  return objectBytes({ ...rest, status, statusReason: reason || undefined, statusChangedAtMs: changedAt });
 }
 
 /** The guard holds it: its lease has ended. */

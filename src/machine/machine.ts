@@ -453,7 +453,10 @@ export class Machine {
   }
 
   /** How many instances of a service the guard remembers and holds; undefined: there is nothing of the service. */
-  service(namespace: string, name: string): Pick<ServiceState, 'listed' | 'suspects' | 'ended'> | undefined {
+  service(
+    namespace: string,
+    name: string,
+  ): Pick<ServiceState, 'listed' | 'suspects' | 'ended' | 'settings'> | undefined {
     return this.parts.services.get(`${namespace}/${name}`);
   }
 

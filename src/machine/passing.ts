@@ -6,7 +6,7 @@ import { assert } from '../base/assert.js';
 import { type Key, NO_LEASE } from '../base/ids.js';
 import { prefixEnd } from '../base/ranges.js';
 import { PASSING_ROOT, REGISTRY_ROOT } from '../model/registry-keys.js';
-import { withoutChecks } from './instance-json.js';
+import { failsByResults, withoutChecks } from './instance-json.js';
 import type { KeyEntry } from './key-index.js';
 import type { Parts } from './parts.js';
 import { eachKey } from './range.js';
@@ -37,7 +37,7 @@ export function passOn(parts: Parts): void {
 }
 
 /** @param from the first instance that is looked at */
-function pass({ keys, bounds, wallMs }: Parts, service: string, from: string): void {
+function pass({ keys, bounds, level, wallMs }: Parts, service: string, from: string): void {
   const prefix = `${REGISTRY_ROOT}${service}/` as Key;
   const found: { readonly key: Key; readonly entry: KeyEntry }[] = [];
   let next: Key | undefined;
@@ -48,6 +48,7 @@ function pass({ keys, bounds, wallMs }: Parts, service: string, from: string): v
     return next === undefined;
   });
   for (const { key, entry } of found) {
+    if (failsByResults(keys.newest(entry).value, level)) continue;
     const json = withoutChecks(keys.newest(entry).value, wallMs);
     if (json !== undefined) keys.put(key, json, entry.lease);
   }

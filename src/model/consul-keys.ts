@@ -6,7 +6,7 @@ export const lockRoot = `${consulRoot}lock/`;
 /** Nobody else may lock the key; on a lease that outlives the session by its lock delay. */
 export const delayRoot = `${consulRoot}delay/`;
 export const sessionRoot = `${consulRoot}session/`;
-/** With users on, this claims the lease of a session's lock delay: one without keys is anybody's to revoke. */
+/** Empty records on the leases of sessions. One keeps the lease of the lock delay from being revoked as unused. */
 export const claimRoot = `${consulRoot}claim/`;
 /** By node and id: the key of the instance that has a check; empty for a check of the node. */
 export const checkRoot = `${consulRoot}check/`;

@@ -20,6 +20,7 @@ import type * as OperationType from './gen/quorate/internal/Operation.js';
 import type * as PutType from './gen/quorate/internal/Put.js';
 import type * as RangeType from './gen/quorate/internal/Range.js';
 import type * as RegisterType from './gen/quorate/internal/Register.js';
+import type * as RegistryChangesType from './gen/quorate/internal/RegistryChanges.js';
 import type * as RunType from './gen/quorate/internal/Run.js';
 import type * as SetStatusType from './gen/quorate/internal/SetStatus.js';
 import type * as TxnType from './gen/quorate/internal/Txn.js';
@@ -56,6 +57,12 @@ export type OperationIn = OperationType.Operation;
 export const Txn = message<TxnType.Txn, TxnType.Txn__Output>('quorate.internal.Txn');
 export type Txn = TxnType.Txn__Output;
 export type TxnIn = TxnType.Txn;
+export const RegistryChanges = message<
+  RegistryChangesType.RegistryChanges,
+  RegistryChangesType.RegistryChanges__Output
+>('quorate.internal.RegistryChanges');
+export type RegistryChanges = RegistryChangesType.RegistryChanges__Output;
+export type RegistryChangesIn = RegistryChangesType.RegistryChanges;
 export const Compact = message<CompactType.Compact, CompactType.Compact__Output>('quorate.internal.Compact');
 export type Compact = CompactType.Compact__Output;
 export type CompactIn = CompactType.Compact;

@@ -1,12 +1,15 @@
 /** Txns between the machine's types and the bytes in the log, by hand for the same reason as puts (put-codec.ts). The bytes are those of the message Txn. */
 
 import { unreachable } from '../base/assert.js';
+import { asBuffer } from '../base/bytes.js';
 import type { Key, LeaseId, Principal, Revision } from '../base/ids.js';
 import type { DeleteRangeCommand } from '../machine/commands/delete-range.js';
 import type { TxnCommand } from '../machine/commands/txn.js';
 import { operators, sortOrders, sortTargets } from '../machine/commands/txn-message.js';
+import { registryChangesFromMessage, registryChangesToMessage } from '../machine/commands/txn-registry.js';
 import type { Compare, CompareTarget, Operation, RangeQuery } from '../machine/types.js';
 import type { Need } from '../model/grant.js';
+import { RegistryChanges } from '../proto/command.js';
 import { NestingWriter } from '../proto/nesting-writer.js';
 import { sectionSize } from '../proto/varint.js';
 import { BYTES } from '../proto/wire-writer.js';
@@ -18,7 +21,7 @@ const TXN = 3;
 /** First byte of a Command that is a txn. */
 export const txnTag = (TXN << 3) | BYTES;
 
-const ofTxn = { compare: 1, success: 2, failure: 3, ownsRecords: 4, needs: 5 } as const;
+const ofTxn = { compare: 1, success: 2, failure: 3, ownsRecords: 4, needs: 5, registry: 6 } as const;
 const ofCompare = {
   operator: 1,
   key: 2,
@@ -63,6 +66,11 @@ function writeTxn(field: number, txn: TxnCommand): void {
   for (const operation of txn.failure) writeOperation(ofTxn.failure, operation);
   out.flagField(ofTxn.ownsRecords, txn.ownsRecords === true);
   if (txn.needs) out.textField(ofTxn.needs, JSON.stringify(txn.needs));
+  if (txn.registry) {
+    const bytes = RegistryChanges.encode(registryChangesToMessage(txn.registry));
+    out.section(ofTxn.registry, bytes.length);
+    out.bytes(bytes);
+  }
   out.close(start);
 }
 
@@ -138,7 +146,7 @@ export function readTxn(reader: EntryReader): TxnCommand {
   let compares: Compare[] | undefined;
   let success: Operation[] | undefined;
   let failure: Operation[] | undefined;
-  let rare: Pick<TxnCommand, 'ownsRecords' | 'needs'> | undefined;
+  let rare: Pick<TxnCommand, 'ownsRecords' | 'needs' | 'registry'> | undefined;
   for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     const field = tag >>> 3;
@@ -147,6 +155,8 @@ export function readTxn(reader: EntryReader): TxnCommand {
     else if (field === ofTxn.failure) failure = appended(failure, readOperation(reader));
     else if (field === ofTxn.ownsRecords) rare = reader.bool() ? { ...rare, ownsRecords: true } : rare;
     else if (field === ofTxn.needs) rare = { ...rare, needs: JSON.parse(reader.string()) as Need[] };
+    else if (field === ofTxn.registry)
+      rare = { ...rare, registry: registryChangesFromMessage(RegistryChanges.decode(asBuffer(reader.bytes()))) };
     else reader.skipType(tag & 7);
   }
   const txn: TxnCommand = {

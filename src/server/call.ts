@@ -13,6 +13,7 @@ import type { CommandQueue } from '../replica/command-queue.js';
 import type { OutcomeCallback, Waiting } from '../replica/types.js';
 import { Access } from './access.js';
 import type { OpenCall } from './open-calls.js';
+import { type LeaseCommands, leaseCommands } from './registry-fallback.js';
 import type { Failure } from './status.js';
 
 export type ResultKind = Exclude<Result['kind'], 'error'>;
@@ -103,6 +104,11 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
       else this.attempt(() => done(resultOf(outcome, kind), outcome.revision, this.machine));
     };
     this.wait(this.replicate(command, requestId, this.waitUntil, onOutcome));
+  }
+
+  /** For the leases of a record txn that older members cannot grant themselves. */
+  get leaseCommands(): LeaseCommands {
+    return leaseCommands(this.calls.replica, this.queue, this.principal);
   }
 
   /**

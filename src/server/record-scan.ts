@@ -13,7 +13,6 @@ import { current } from '../instances/range-query.js';
 import { type InTurns, keysBelow, walkKeys } from '../instances/walk.js';
 import type { KeyVersion } from '../model/key-version.js';
 import type { Alarms } from '../replica/alarms.js';
-import type { Access } from './access.js';
 import { type Calls, stoppingError } from './calls.js';
 import type { RecordTxn } from './record-txn.js';
 
@@ -25,7 +24,7 @@ export interface RecordRules {
   /** Whether an invalid record cannot work. Otherwise readers convert or ignore the invalid field. Never throws. */
   isUnusable(version: KeyVersion): boolean;
   /** Deletes the record and the records that belong to it. */
-  remove(txn: RecordTxn, key: Key, call: Access): void;
+  remove(txn: RecordTxn, key: Key): void;
 }
 
 export interface InvalidRecord {
@@ -80,10 +79,10 @@ export class RecordScan {
   }
 
   /** Deletes a record if it is invalid. Returns false if it is valid or does not exist. */
-  remove(txn: RecordTxn, key: Key, call: Access): boolean {
+  remove(txn: RecordTxn, key: Key): boolean {
     const version = this.rules.prefixes.some((prefix) => key.startsWith(prefix)) ? txn.get(key) : undefined;
     if (!version || this.rules.problemOf(version) === undefined) return false;
-    this.rules.remove(txn, key, call);
+    this.rules.remove(txn, key);
     return true;
   }
 

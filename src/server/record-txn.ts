@@ -2,21 +2,30 @@
  * How a protocol changes records of its own: it reads them as this member has them, and says what they are to be; the txn then takes effect only if all that was
  * read is still so, else it is made anew (software transactional memory, as in etcd's clientv3/concurrency). So the machine needs no rules for each protocol.
  */
+import { randomBytes } from 'node:crypto';
+import { asBuffer } from '../base/bytes.js';
 import { QuorateError } from '../base/errors.js';
-import { type Key, type LeaseId, MEMBER, NO_LEASE, type Revision, revision as revisionOf } from '../base/ids.js';
+import { type Key, keyOf, type LeaseId, MEMBER, NO_LEASE, type Revision, revision as revisionOf } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
-import { current } from '../instances/range-query.js';
+import { prefixRange } from '../base/ranges.js';
+import { current, rangeQuery } from '../instances/range-query.js';
 import type { TxnCommand } from '../machine/commands/txn.js';
+import type { InstanceWrite, NodeFault } from '../machine/commands/txn-registry.js';
 import { asError } from '../machine/failure.js';
+import { isObject, type JsonObject, objectBytes, parseObject } from '../machine/json-object.js';
 import type { Machine } from '../machine/machine.js';
+import { withNodeFault } from '../machine/reported-health.js';
 import type { Compare, Operation } from '../machine/types.js';
 import type { KeyVersion } from '../model/key-version.js';
+import { markKey } from '../model/registry-keys.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import type { Replica } from '../replica/types.js';
 import type { KeyRange } from '../watch/types.js';
 import type { Call } from './call.js';
+import { isRedundant, resultOfWrite } from './instance-writes.js';
 import { atLevel, levelNotKnown } from './level.js';
+import { leaseCommands, sendWithLeases } from './registry-fallback.js';
 
 /** So often a txn is made anew when others change the same records in the same moment. */
 const mostTries = 100;
@@ -27,13 +36,23 @@ const retryForMs = 15_000;
 export class RecordTxn {
   private readonly compares = new Map<string, Compare>();
   private readonly writes = new Map<Key, Operation>();
+  private readonly instances = new Map<Key, InstanceWrite>();
+  /** By the name of the node. */
+  private readonly nodeFaults = new Map<string, NodeFault>();
+  private readonly grants = new Map<LeaseId, number>();
+  private readonly renewals = new Set<LeaseId>();
+  private readonly releases = new Set<LeaseId>();
   private abandoned = false;
 
-  constructor(readonly machine: Machine) {}
+  constructor(
+    readonly machine: Machine,
+    private readonly newLeaseId = randomLeaseId,
+  ) {}
 
   /** As this txn leaves it so far; its revision is not known yet where this txn has written it. Undefined: there is no such key. */
   get(key: Key): KeyVersion | undefined {
-    const written = this.writes.get(key);
+    const instance = this.instances.get(key);
+    const written = instance ? this.asOperation(instance) : this.writes.get(key);
     if (written?.kind === 'deleteRange') return undefined;
     const found = current(this.machine, key);
     this.expect({ key, end: undefined }, 'equal', found?.modRevision ?? 0);
@@ -49,27 +68,94 @@ export class RecordTxn {
     this.expect(range, 'less', this.machine.revision + 1);
   }
 
-  /** @param lease that must exist */
+  /** The records of a range as this txn leaves them so far. The txn takes effect only if none is put meanwhile. */
+  list(range: { readonly key: Key; readonly end: Key }): readonly KeyVersion[] {
+    this.unchanged(range);
+    const { key, end } = range;
+    const stored = this.machine.range(
+      rangeQuery(key, end, { revision: this.machine.revision, limit: 0, keysOnly: false }),
+    );
+    const written = [...this.writes.keys()].filter((each) => each >= key && each < end);
+    return [
+      ...stored.items.filter((item) => !this.writes.has(item.key)),
+      ...written.flatMap((each) => this.get(each) ?? []),
+    ];
+  }
+
+  /** The keys that are attached to a lease as this txn leaves them so far. */
+  keysOn(lease: LeaseId): readonly Key[] {
+    const written = [...this.writes].flatMap(([key, each]) =>
+      each.kind === 'put' && each.lease === lease ? [key] : [],
+    );
+    const keys = new Set([...(this.machine.lease(lease)?.keys ?? []), ...written]);
+    return lease === NO_LEASE ? [] : [...keys].filter((key) => this.get(key)?.lease === lease);
+  }
+
+  /** @param lease that must exist, or that this txn grants */
   put(key: Key, value: string | Uint8Array, lease: LeaseId = NO_LEASE): void {
-    const bytes = typeof value === 'string' ? Buffer.from(value) : value;
-    this.writes.set(key, {
-      kind: 'put',
-      key,
-      value: bytes,
-      lease,
-      prevKv: false,
-      ignoreValue: false,
-      ignoreLease: false,
-    });
+    this.writes.set(key, putOf(key, typeof value === 'string' ? Buffer.from(value) : value, lease));
   }
 
   delete(key: Key): void {
-    this.writes.set(key, { kind: 'deleteRange', key, end: undefined, prevKv: false });
+    this.writes.set(key, deleteOf(key));
   }
 
   /** No key of it may be put in the same txn. */
   deleteRange({ key, end }: KeyRange): void {
     this.writes.set(`${key}\0${end}` as Key, { kind: 'deleteRange', key, end, prevKv: false });
+  }
+
+  /** Registers an instance that has no lease. @param json from `instanceJson` */
+  register(key: Key, json: Uint8Array): void {
+    this.get(key);
+    this.get(markKey(key));
+    this.instances.set(key, { action: 'register', key, json, atMs: 0 });
+  }
+
+  /** Stores new check results. @param instance as this txn has read it, with the results in its `agent` field */
+  report(key: Key, instance: JsonObject, atMs: number): void {
+    const pending = this.instances.get(key);
+    if (pending?.action !== 'register')
+      this.instances.set(key, { action: 'report', key, json: objectBytes(instance), atMs });
+    else this.register(key, objectBytes(parseObject(pending.json) ?? {}, { agent: instance.agent }));
+  }
+
+  deregister(key: Key): void {
+    this.instances.set(key, { action: 'deregister', key, json: new Uint8Array(0), atMs: 0 });
+  }
+
+  /** Makes all instances of a node fail or recover. */
+  setNodeFault(node: string, fault: NodeFault): void {
+    this.nodeFaults.set(node, fault);
+    if (this.machine.level >= since.registryTxn) return;
+    // Older members cannot do this themselves, so the txn has to read every instance.
+    for (const { value } of this.list(prefixRange(fault.index))) {
+      const version = this.get(keyOf(asBuffer(value)));
+      const changed = version && withNodeFault(parseObject(version.value) ?? {}, fault.reason);
+      if (changed) this.report(version.key, changed, fault.atMs);
+    }
+  }
+
+  /** Returns a new lease, which exists only if the txn takes effect and attaches a key to it. */
+  grant(ttlMs: number): LeaseId {
+    const id = this.newLeaseId();
+    this.grants.set(id, Math.max(1, Math.ceil(ttlMs)));
+    return id;
+  }
+
+  renew(lease: LeaseId): void {
+    this.renewals.add(lease);
+  }
+
+  /** Revokes a lease if the txn leaves no key attached to it. */
+  release(lease: LeaseId): void {
+    if (lease !== NO_LEASE) this.releases.add(lease);
+  }
+
+  /** After `command`: the revision of a key that the txn has read and does not write; otherwise undefined. */
+  unchangedSince(key: Key): number | undefined {
+    const target = this.compares.get(`${key}\0${undefined}`)?.target;
+    return target?.kind !== 'modRevision' || this.writes.has(key) || this.instances.has(key) ? undefined : target.value;
   }
 
   /** Nothing is to be written after all. */
@@ -79,14 +165,63 @@ export class RecordTxn {
 
   /** @param writes false: only whether all is as it was read */
   command(writes: boolean): TxnCommand {
-    const success = writes && !this.abandoned ? [...this.writes.values()] : [];
-    return { kind: 'txn', compares: [...this.compares.values()], success, failure: [], ownsRecords: true };
+    const { success, registry } = writes && !this.abandoned ? this.changes() : { success: [], registry: undefined };
+    return { kind: 'txn', compares: [...this.compares.values()], success, failure: [], ownsRecords: true, registry };
+  }
+
+  private changes(): Pick<TxnCommand, 'success' | 'registry'> {
+    const success = [...this.writes.values()];
+    for (const [key, pending] of this.instances) {
+      const write = this.withFaultOfNode(pending);
+      if (isRedundant(this.machine, write)) this.instances.delete(key);
+      else this.instances.set(key, write);
+    }
+    const instances = [...this.instances.values()];
+    const isNative = this.machine.level >= since.registryTxn;
+    if (!isNative) for (const write of instances) success.push(this.asOperation(write));
+    const registry = {
+      grants: [...this.grants].map(([id, ttlMs]) => ({ id, ttlMs })),
+      renewals: [...this.renewals],
+      releases: [...this.releases],
+      instances: isNative ? instances : [],
+      nodeFaults: isNative ? [...this.nodeFaults.values()] : [],
+    };
+    return { success, registry: Object.values(registry).some(({ length }) => length > 0) ? registry : undefined };
+  }
+
+  /** The machine leaves out the instances that the txn writes itself when it applies the fault of a node. */
+  private withFaultOfNode(write: InstanceWrite): InstanceWrite {
+    const instance = this.nodeFaults.size > 0 ? parseObject(write.json) : undefined;
+    const fault =
+      isObject(instance?.agent) && typeof instance.agent.node === 'string' && this.nodeFaults.get(instance.agent.node);
+    const changed = instance && fault && withNodeFault(instance, fault.reason);
+    return changed ? { ...write, json: objectBytes(changed) } : write;
+  }
+
+  private asOperation(write: InstanceWrite): Operation {
+    const { action, key } = write;
+    const value = resultOfWrite(this.machine, write);
+    if (!value) return deleteOf(key);
+    return putOf(key, value, action === 'report' ? (this.machine.leaseOf(key) ?? NO_LEASE) : NO_LEASE);
   }
 
   private expect({ key, end }: KeyRange, operator: Compare['operator'], revision: number): void {
     const compare = { operator, key, end, target: { kind: 'modRevision', value: revision } } as const;
     this.compares.set(`${key}\0${end}`, compare);
   }
+}
+
+function putOf(key: Key, value: Uint8Array, lease: LeaseId): Operation {
+  return { kind: 'put', key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
+}
+
+function deleteOf(key: Key): Operation {
+  return { kind: 'deleteRange', key, end: undefined, prevKv: false };
+}
+
+/** If the ID is taken, which is very unlikely, the txn is rejected. */
+function randomLeaseId(): LeaseId {
+  return (randomBytes(8).readBigUInt64BE() >> 1n).toString(16) as LeaseId;
 }
 
 /** Sends a txn; `settled` hears whether it took effect. */
@@ -102,11 +237,12 @@ export function transactBy<T>(
   send: Send,
   plan: (txn: RecordTxn) => T,
   done: (result: T, revision: Revision) => void,
+  newLeaseId = randomLeaseId,
   triesLeft = mostTries,
 ): void {
   if (machine().level < since.ownedRecords) throw levelNotKnown();
   if (triesLeft === 0) throw contended();
-  const txn = new RecordTxn(machine());
+  const txn = new RecordTxn(machine(), newLeaseId);
   let finish: (revision: Revision) => void;
   let isRefused = false;
   try {
@@ -120,7 +256,7 @@ export function transactBy<T>(
   }
   send(txn.command(!isRefused), (succeeded, revision) => {
     if (succeeded) finish(revision);
-    else transactBy(machine, send, plan, done, triesLeft - 1);
+    else transactBy(machine, send, plan, done, newLeaseId, triesLeft - 1);
   });
 }
 
@@ -131,7 +267,9 @@ export function transactAlone<T>(
   plan: (txn: RecordTxn) => T,
   done: (error: unknown, result: T | undefined) => void,
 ): void {
-  const send: Send = (txn, settled) => {
+  const send: Send = (txn, settled) =>
+    sendWithLeases(leaseCommands(replica, queue, MEMBER), txn, (sent) => submit(sent, settled));
+  const submit: Send = (txn, settled) => {
     replica.submit(
       txn,
       '',
@@ -174,7 +312,9 @@ export function transact<T, Answer>(
     // The log of a cluster without users, roles and audit is spared them: should users come on meanwhile, the txn is refused.
     const { users, roles } = call.machine.auth;
     const needs = users.size + roles.size > 0 || call.audit ? call.needs : undefined;
-    call.apply({ ...txn, needs }, '', 'txn', ({ succeeded }, revision) => settled(succeeded, revision));
+    sendWithLeases(call.leaseCommands, { ...txn, needs }, (sent) =>
+      call.apply(sent, '', 'txn', ({ succeeded }, revision) => settled(succeeded, revision)),
+    );
   };
   atLevel(call, since.ownedRecords, () => transactBy(() => call.machine, send, plan, done));
 }

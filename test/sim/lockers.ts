@@ -1,13 +1,12 @@
 /** Clients that hold keys by sessions, as those of Consul do: each believes that it holds a key for one TTL after it has renewed its session. */
-import { type Key, type LeaseId, NO_LEASE } from '../../src/base/ids.js';
+import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
 import { Items } from '../../src/protocols/consul/items.js';
-import { sessionKey } from '../../src/protocols/consul/names.js';
-import { endSession, type SessionRecord, sessionIn } from '../../src/protocols/consul/sessions.js';
-import { type RecordTxn, transactBy } from '../../src/server/record-txn.js';
+import { createSession, endSession, type SessionRecord, sessionIn } from '../../src/protocols/consul/sessions.js';
 import type { Leases } from './checkers/leases.js';
 import type { SimMember } from './members.js';
+import { RecordTxns } from './record-txns.js';
 import type { Surroundings } from './traffic.js';
 
 /** None in most seeds. */
@@ -20,6 +19,7 @@ const keys = 2;
 export class Locker {
   active = true;
   private readonly random: Random;
+  private readonly txns: RecordTxns;
   private session: SessionRecord | undefined;
   private ttlMs = 0;
   private made = 0;
@@ -30,6 +30,7 @@ export class Locker {
     private readonly number: number,
   ) {
     this.random = around.world.random(`locker ${number}`);
+    this.txns = new RecordTxns(around, this.random);
     this.later(this.random() * 1_000);
   }
 
@@ -59,8 +60,7 @@ export class Locker {
   private create(member: SimMember): void {
     this.ttlMs = 300 + Math.floor(this.random() * 700);
     const lockDelayMs = this.random() < 0.3 ? 0 : 100 + Math.floor(this.random() * 900);
-    const lease = this.grant(member, 2 * this.ttlMs);
-    const session: SessionRecord = {
+    const wanted = {
       id: `s${this.number}-${this.made++}`,
       name: '',
       node: 'n',
@@ -69,30 +69,15 @@ export class Locker {
       lockDelayMs,
       nodeChecks: null,
       serviceChecks: null,
-      lease,
-      delayLease: lockDelayMs > 0 ? this.grant(member, 2 * this.ttlMs + lockDelayMs) : NO_LEASE,
-    };
-    this.transact(
+    } as const;
+    const leaseMs = 2 * this.ttlMs;
+    this.txns.transactTagged(
       member,
-      (txn, tag) => {
-        txn.put(sessionKey(session.id), JSON.stringify(session), session.lease);
-        txn.put('sessions' as Key, `${tag} `);
-      },
-      () => {
+      (txn) => createSession(txn, wanted, leaseMs),
+      (session) => {
         this.session = session;
       },
     );
-  }
-
-  private grant(member: SimMember, ttlMs: number): LeaseId {
-    const id = (1 + Math.floor(this.random() * 2 ** 48)).toString(16) as LeaseId;
-    const operation = {
-      tag: this.around.nextTag(),
-      command: { kind: 'leaseGrant' as const, id, ttlMs },
-      requestId: '',
-    };
-    this.around.calls.write(member, operation, 2_000, () => {}, this);
-    return id;
   }
 
   private renew(member: SimMember, session: SessionRecord): void {
@@ -109,7 +94,7 @@ export class Locker {
 
   private lock(member: SimMember, { id }: SessionRecord): void {
     const key = this.key();
-    this.transact(member, (txn, tag) => {
+    this.txns.transact(member, (txn, tag) => {
       const session = sessionIn(txn, id);
       if (session) new Items(txn).lock(key, Buffer.from(`${tag} `), undefined, session);
     });
@@ -117,48 +102,18 @@ export class Locker {
 
   private release(member: SimMember, { id }: SessionRecord): void {
     const key = this.key();
-    this.transact(member, (txn, tag) => void new Items(txn).unlock(key, Buffer.from(`${tag} `), undefined, id));
+    this.txns.transact(member, (txn, tag) => void new Items(txn).unlock(key, Buffer.from(`${tag} `), undefined, id));
   }
 
-  private destroy(member: SimMember, { id, lockDelayMs }: SessionRecord): void {
-    const delay = lockDelayMs > 0 ? this.grant(member, lockDelayMs) : NO_LEASE;
+  private destroy(member: SimMember, { id }: SessionRecord): void {
     this.session = undefined;
-    this.transact(member, (txn, tag) => {
+    this.txns.transactTagged(member, (txn) => {
       const session = sessionIn(txn, id);
-      if (!session) return;
-      endSession(txn, session, delay);
-      txn.put('sessions' as Key, `${tag} `);
+      if (session) endSession(txn, session);
     });
   }
 
   private key(): Key {
     return `lock${Math.floor(this.random() * keys)}` as Key;
-  }
-
-  /** @param plan writes something that begins with its tag, or nothing */
-  private transact(member: SimMember, plan: (txn: RecordTxn, tag: string) => void, done = () => {}): void {
-    const { replica, runs } = member;
-    if (!replica) return;
-    let tag = '';
-    transactBy(
-      () => replica.machine,
-      (command, settled) => {
-        this.around.calls.write(
-          member,
-          { tag, command, requestId: '' },
-          2_000,
-          (answer) => {
-            if (answer.kind !== 'done' || answer.outcome.result.kind !== 'txn' || member.runs !== runs) return;
-            settled(answer.outcome.result.succeeded, answer.outcome.revision);
-          },
-          this,
-        );
-      },
-      (txn) => {
-        tag = this.around.nextTag();
-        plan(txn, tag);
-      },
-      done,
-    );
   }
 }

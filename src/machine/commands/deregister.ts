@@ -1,8 +1,10 @@
-import type { LeaseId } from '../../base/ids.js';
+import type { Key, LeaseId } from '../../base/ids.js';
 import { need } from '../../model/grant.js';
 import { guardKey, instanceKey } from '../../model/registry-keys.js';
+import type { KeyEntry } from '../key-index.js';
 import { deleteLeased } from '../marks.js';
 import { checkOwner, instanceNotFound, removeIfIdle } from '../ownership.js';
+import type { Parts } from '../parts.js';
 import type { CommandType } from './command-type.js';
 
 export interface DeregisterCommand {
@@ -33,14 +35,19 @@ export const deregister: CommandType<'deregister', DeregisterCommand> = {
     const key = listedEntry?.live ? listed : guardKey(listed);
     const entry = keys.index.get(key);
     if (!entry?.live) return instanceNotFound(command);
-    const { lease } = entry;
     const refused = checkOwner(parts, entry, command.lease);
     if (refused !== undefined) return refused;
-    deleteLeased(parts, key, entry);
-    removeIfIdle(parts, lease, false);
+    removeInstance(parts, key, entry);
     keys.commit();
     return { kind: 'deregister' };
   },
   lacks: (rights, { namespace, service }) => rights.lacks(need.service('register', namespace, service)),
   growth: () => 'none',
 };
+
+/** Deletes a live instance, or the guard's record of one, in the open revision. */
+export function removeInstance(parts: Parts, key: Key, entry: KeyEntry): void {
+  const { lease } = entry;
+  deleteLeased(parts, key, entry);
+  removeIfIdle(parts, lease, false);
+}

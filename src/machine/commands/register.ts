@@ -2,7 +2,7 @@ import { asBuffer } from '../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../model/grant.js';
-import { guardKey, instanceKey } from '../../model/registry-keys.js';
+import { guardKey, instanceKey, REGISTRY_ROOT, serviceOf } from '../../model/registry-keys.js';
 import { lacksForLease } from '../auth/lease-rights.js';
 import { MOST_FORMER_LEASES } from '../bounds.js';
 import { LEASE_BYTES } from '../footprint.js';
@@ -41,13 +41,10 @@ export const register: CommandType<'register', RegisterCommand> = {
    * its owner does not take it for lost, and does not get it back by an update.
    */
   apply(parts, command) {
-    const { keys, leases, services, level } = parts;
-    const { namespace, service } = command;
-    const key = instanceKey(namespace, service, command.instance);
-    const entry = keys.index.get(key);
-    const before = entry?.lease ?? NO_LEASE;
-    const known = entry?.live ? parseObject(keys.newest(entry).value) : undefined;
-    const older = level >= since.succession && entry?.live ? olderLeases(parts, known, before) : [];
+    const { keys, leases } = parts;
+    const key = instanceKey(command.namespace, command.service, command.instance);
+    const replaced = replacedAt(parts, key);
+    const { before, older } = replaced;
     let lease = leases.ofClients(command.lease);
     if (lease === undefined) {
       if (command.lease !== NO_LEASE) return leaseNotFound(command.lease);
@@ -56,17 +53,9 @@ export const register: CommandType<'register', RegisterCommand> = {
       lease = granted.lease;
     } else if (lease.id !== before && older.includes(lease.id) && leases.ofClients(before))
       return leaseMismatch(lease.id, before);
-    const { id } = lease;
-    const json = registered(command.json, known, {
-      serviceChecks: services.get(`${namespace}/${service}`)?.settings.checked ?? false,
-      mark: level >= since.marks && markOf(parts, key),
-      formerLeases: older.filter((each) => each !== id),
-    });
-    keys.put(key, json, id);
-    if (!older.includes(before)) removeIfIdle(parts, before, true);
-    forget(parts, key);
+    storeRegistration(parts, key, command.json, lease.id, replaced);
     keys.commit();
-    return { kind: 'register', lease: id, ttlMs: lease.ttlMs };
+    return { kind: 'register', lease: lease.id, ttlMs: lease.ttlMs };
   },
   lacks: (rights, { namespace, service, lease }, parts, principal) =>
     rights.lacks(need.service('register', namespace, service)) ?? lacksForLease(rights, lease, parts, principal),
@@ -75,6 +64,41 @@ export const register: CommandType<'register', RegisterCommand> = {
     return lease === NO_LEASE ? { ...growth, bytes: growth.bytes + LEASE_BYTES } : growth;
   },
 };
+
+/** The registration that a new one replaces. */
+interface Replaced {
+  readonly known: JsonObject | undefined;
+  readonly before: LeaseId;
+  readonly older: readonly LeaseId[];
+}
+
+function replacedAt(parts: Parts, key: Key): Replaced {
+  const { keys, level } = parts;
+  const entry = keys.index.get(key);
+  const before = entry?.lease ?? NO_LEASE;
+  const known = entry?.live ? parseObject(keys.newest(entry).value) : undefined;
+  const older = level >= since.succession && entry?.live ? olderLeases(parts, known, before) : [];
+  return { known, before, older };
+}
+
+/** Stores a registration of any protocol in the open revision. The lease must exist. */
+export function storeRegistration(
+  parts: Parts,
+  key: Key,
+  registration: Uint8Array,
+  lease: LeaseId,
+  { known, before, older } = replacedAt(parts, key),
+): void {
+  const { keys, services, level } = parts;
+  const json = registered(registration, known, {
+    serviceChecks: services.get(serviceOf(key, REGISTRY_ROOT.length))?.settings.checked ?? false,
+    mark: level >= since.marks && markOf(parts, key),
+    formerLeases: older.filter((each) => each !== lease),
+  });
+  keys.put(key, json, lease);
+  if (!older.includes(before)) removeIfIdle(parts, before, true);
+  forget(parts, key);
+}
 
 /** Leases of registrations that have the instance, or had it, and still live; the newest first. */
 function olderLeases({ leases }: Parts, known: JsonObject | undefined, before: LeaseId): readonly LeaseId[] {

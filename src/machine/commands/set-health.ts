@@ -1,7 +1,7 @@
 import type { LeaseId } from '../../base/ids.js';
 import { need } from '../../model/grant.js';
 import { instanceKey } from '../../model/registry-keys.js';
-import { withHealth } from '../instance-json.js';
+import { failsByResults, withHealth } from '../instance-json.js';
 import type { CommandType } from './command-type.js';
 
 export interface SetHealthCommand {
@@ -29,12 +29,13 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
     lease: lease as LeaseId,
   }),
   /** Changes the health that its checks found; nothing changes when it is no longer the registration that was checked, or has that health already. */
-  apply({ keys, services }, { namespace, service, instance, health, reason, atMs, lease }) {
+  apply({ keys, services, level }, { namespace, service, instance, health, reason, atMs, lease }) {
     const key = instanceKey(namespace, service, instance);
     const entry = keys.index.get(key);
     if (entry?.live && entry.lease === lease) {
       const serviceChecks = services.get(`${namespace}/${service}`)?.settings.checked ?? false;
-      const json = withHealth(keys.newest(entry).value, health, reason, atMs, serviceChecks);
+      const { value } = keys.newest(entry);
+      const json = failsByResults(value, level) ? undefined : withHealth(value, health, reason, atMs, serviceChecks);
       if (json !== undefined) keys.put(key, json, entry.lease);
       keys.commit();
     }

@@ -1,4 +1,5 @@
 /** Txns to and from their messages in the log. Members use src/replica/txn-codec.ts, which is quicker and is tested against this. */
+
 import { unreachable } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, type Revision } from '../../base/ids.js';
@@ -8,6 +9,7 @@ import type { Compare, CompareTarget, Operation, RangeQuery } from '../types.js'
 import { deleteRangeFromMessage, deleteRangeToMessage, endOf } from './delete-range.js';
 import { putFromMessage, putToMessage } from './put.js';
 import type { TxnCommand } from './txn.js';
+import { registryChangesFromMessage, registryChangesToMessage } from './txn-registry.js';
 
 export const operators = ['equal', 'greater', 'less', 'notEqual'] as const;
 export const sortOrders = ['none', 'ascend', 'descend'] as const;
@@ -20,6 +22,7 @@ export function txnToMessage(txn: TxnCommand): wire.TxnIn {
     failure: txn.failure.map(operationToMessage),
     ...(txn.ownsRecords && { ownsRecords: true }),
     ...(txn.needs && { needs: JSON.stringify(txn.needs) }),
+    ...(txn.registry && { registry: registryChangesToMessage(txn.registry) }),
   };
 }
 
@@ -75,6 +78,7 @@ export function txnFromMessage(message: wire.Txn): TxnCommand {
     failure: message.failure.map(operationFromMessage),
     ...(message.needs !== '' && { needs: JSON.parse(message.needs) as Need[] }),
     ...(message.ownsRecords && { ownsRecords: true }),
+    ...(message.registry && { registry: registryChangesFromMessage(message.registry) }),
   };
 }
 

@@ -1,5 +1,7 @@
 /** What is refused in a txn before anything is looked up. Pure, so that protocols call it too. */
+
 import type { Key } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { upperBound } from '../../base/ranges.js';
 import { failure } from '../failure.js';
@@ -12,8 +14,9 @@ import type { TxnCommand } from './txn.js';
  * because only one of them runs. (etcd overlooks a put before a delete in sibling nested txns; here the order does not matter.)
  * @returns undefined: valid
  */
-export function validateTxn(txn: TxnCommand): ErrorResult | undefined {
-  if (!fits(txn, txn.ownsRecords ? limits.recordsPerTxn : limits.changesPerPublish)) {
+export function validateTxn(txn: TxnCommand, level: number = since.first): ErrorResult | undefined {
+  const maxRecords = level >= since.registryTxn ? limits.recordsPerRegistryTxn : limits.recordsPerTxn;
+  if (!fits(txn, txn.ownsRecords ? maxRecords : limits.changesPerPublish)) {
     return failure(
       'TOO_MANY_CHANGES',
       `a txn has at most ${limits.changesPerPublish} compares and operations in each list`,

@@ -1,10 +1,12 @@
 /** Transactions: compare, then or else, all in one revision. */
+
 import { assert, unreachable } from '../../base/assert.js';
+import type { Key, LeaseId } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { type Need, need } from '../../model/grant.js';
 import { confinedTxn, lacksForKeys } from '../auth/key-rights.js';
 import { holds } from '../compare.js';
-import { memoryOfKey } from '../footprint.js';
+import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
 import { type Growth, growthOfPut } from '../growth.js';
 import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
@@ -15,6 +17,7 @@ import type { CommandType } from './command-type.js';
 import { type DeleteRangeCommand, runDeleteRange } from './delete-range.js';
 import { checkPutKeeps, checkPutLease, runPut } from './put.js';
 import { txnFromMessage, txnToMessage } from './txn-message.js';
+import { grantLeases, type RegistryChanges, releaseGrants, settleLeases, writeInstances } from './txn-registry.js';
 import { validateTxn } from './txn-validation.js';
 
 export interface TxnCommand {
@@ -26,6 +29,8 @@ export interface TxnCommand {
   readonly ownsRecords?: true;
   /** With ownsRecords: what the caller must be allowed, since only the protocol knows what its records mean. Undefined: everything. */
   readonly needs?: readonly Need[] | undefined;
+  /** With ownsRecords, from feature level `registryTxn` on: applied together with `success`. */
+  readonly registry?: RegistryChanges | undefined;
 }
 
 export const txn: CommandType<'txn', TxnCommand> = {
@@ -53,14 +58,22 @@ export const txn: CommandType<'txn', TxnCommand> = {
  * is checked before the first one changes anything: a txn is refused whole, and on every member alike, whoever waits for its results.
  */
 function runTxn(parts: Parts, txn: TxnCommand, detail: boolean): TxnResult | ErrorResult {
-  const invalid = validateTxn(txn);
+  const invalid = validateTxn(txn, parts.level);
   if (invalid !== undefined) return invalid;
   const path = new Path();
   decide(parts.keys, txn, path);
+  const registry = txn.ownsRecords && parts.level >= since.registryTxn && path.next() ? txn.registry : undefined;
+  const notGranted = registry && grantLeases(parts, registry);
+  if (notGranted) return notGranted;
   const refused = checkPath(parts, txn, path, checkWrite) ?? checkPath(parts, txn, path, checkRead);
-  if (refused !== undefined) return refused;
+  if (refused !== undefined) {
+    if (registry) releaseGrants(parts, registry.grants);
+    return refused;
+  }
   path.rewind();
+  if (registry) writeInstances(parts, registry);
   const result = run(parts, txn, path, detail);
+  if (registry) settleLeases(parts, registry);
   parts.keys.commit();
   return result;
 }
@@ -177,22 +190,30 @@ class Balance {
   }
 
   /** The branch that would be taken: all compares, nested ones too, are decided on the state before the txn. */
-  add({ compares, success, failure }: TxnCommand): void {
+  add({ compares, success, failure, registry }: TxnCommand): void {
     const succeeded = compares.every((compare) => holds(this.parts.keys, compare));
     for (const operation of succeeded ? success : failure) {
       if (operation.kind === 'txn') this.add(operation);
       else if (operation.kind === 'deleteRange') this.delete(operation);
-      else if (operation.kind === 'put') {
-        const { kind, bytes, surcharge } = growthOfPut(this.parts, operation.key, operation.value, operation.lease);
-        if (kind === 'new') this.born++;
-        else this.replaced++;
-        this.bytes += bytes;
-        this.surcharge += surcharge;
-      }
+      else if (operation.kind === 'put') this.put(operation.key, operation.value, operation.lease);
+    }
+    if (!succeeded || !registry) return;
+    this.bytes += LEASE_BYTES * (registry.grants.length - registry.releases.length);
+    for (const { action, key, json } of registry.instances) {
+      if (action === 'deregister') this.delete({ key, end: undefined });
+      else this.put(key, json);
     }
   }
 
-  private delete({ key, end }: DeleteRangeCommand): void {
+  private put(key: Key, value: Uint8Array, lease?: LeaseId): void {
+    const { kind, bytes, surcharge } = growthOfPut(this.parts, key, value, lease);
+    if (kind === 'new') this.born++;
+    else this.replaced++;
+    this.bytes += bytes;
+    this.surcharge += surcharge;
+  }
+
+  private delete({ key, end }: Pick<DeleteRangeCommand, 'key' | 'end'>): void {
     const { keys } = this.parts;
     eachKey(keys, key, end, (each, entry) => {
       if (!entry.live) return true;

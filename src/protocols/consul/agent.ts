@@ -1,28 +1,18 @@
 /** Agent endpoints that register, update and remove the calling host's services and checks. */
 
-import { type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { instanceNeed } from '../../model/instance-need.js';
 import { parseInstanceKey } from '../../model/registry-keys.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
-import { deregisterService, placeOf, type ReportedChecks, removeCheck } from './checks.js';
+import { addChecks, removeCheck, setChecks, withLastResult } from './check-writes.js';
+import { ownCheckToChange, type ReportedChecks } from './checks.js';
 import { checkBody, checkRecord, checksOfService, serviceBody, serviceDefinition, statusOf } from './definitions.js';
-import { onlyWithId } from './index-records.js';
 import { struct, text } from './json-body.js';
-import { allServices, checkKey, ttlKey } from './names.js';
 import { refusal } from './refusal.js';
-import {
-  ensureNode,
-  findRegistration,
-  putChecks,
-  putNode,
-  type Registration,
-  registerService,
-  registrationOf,
-} from './registrations.js';
+import { ensureNode, findRegistration, type Registration, registrationOf } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
 import { ServiceRights, serviceNamed, someService, toChangeNodes } from './service-rights.js';
-import { endSessionsOn, newLease } from './sessions.js';
+import { deregisterService, registerService } from './service-writes.js';
 import { nodeMaintenance } from './views.js';
 
 export function agentEndpoints(reported: ReportedChecks): Endpoints {
@@ -57,34 +47,29 @@ function onRegister(request: ConsulRequest): void {
   const checks = checksOfService(definition.agent, body, now);
   const replacesChecks = request.has('replace-existing-checks');
   call.require(serviceNamed(request, 'register', definition.agent.name));
-  const leases = new Map<string, LeaseId>();
   transact(
     call,
     (txn) => {
       const rights = new ServiceRights(request, txn);
       rights.register(definition, checks);
-      registerService(txn, request.namespace, rights.ownAddress(), definition, checks, {
+      const continued = checks.map((check) => withLastResult(txn, machine.node, check));
+      registerService(txn, definition, continued, {
+        namespace: request.namespace,
+        address: rights.ownAddress(),
         replacesChecks,
         now,
         maxBytes: call.maxRecordBytes,
-        ttlLease({ id, definition: check }) {
-          const lease = leases.get(id) ?? newLease(call, check?.ttlMs ?? 0);
-          leases.set(id, lease);
-          return lease;
-        },
       });
     },
     () => request.done(),
   );
 }
 
-/** That of the calling machine, else the only one of this id. */
+/** The calling host's service. Other hosts may use the same ID, and their services never count. */
 function serviceIn(txn: RecordTxn, request: ConsulRequest): Registration {
   const { name: id, machine } = request;
   const own = findRegistration(txn, machine.node, id);
   if (own) return own;
-  const only = onlyWithId(txn.machine, allServices, id, (node) => registrationOf(txn, node, id));
-  if (only) return only;
   throw refusal(404, `Unknown service ID "${id}". Ensure that the service ID is passed, not the service name.`);
 }
 
@@ -96,7 +81,7 @@ function onDeregister(request: ConsulRequest): void {
     (txn) => {
       const registration = serviceIn(txn, request);
       new ServiceRights(request, txn).remove(registration);
-      deregisterService(txn, registration, (ms) => newLease(call, ms));
+      deregisterService(txn, registration);
     },
     () => request.done(),
   );
@@ -146,7 +131,8 @@ function onNodeMaintenance(request: ConsulRequest): void {
       const node = ensureNode(txn, { name: machine.node, address: machine.address });
       const others = (node.checks ?? []).filter(({ id }) => id !== nodeMaintenance);
       const own = { id: nodeMaintenance, name: 'Node Maintenance Mode', status: 'critical', notes: reason } as const;
-      putNode(txn, { ...node, checks: enable ? [...others, { ...own, changedAtMs: now }] : others }, now);
+      const checks = enable ? [...others, { ...own, changedAtMs: now }] : others;
+      setChecks(txn, { node: node.name, nodeRecord: node }, checks, now);
     },
     () => request.done(),
   );
@@ -159,7 +145,6 @@ function onCheckRegister(request: ConsulRequest): void {
   if (name === '') throw refusal(400, 'Missing check name');
   const now = Date.now();
   const given = checkRecord(body.ID || body.CheckID || name, name, body, now);
-  let lease: LeaseId = NO_LEASE;
   call.requireAtLeast(someService('register'));
   transact(
     call,
@@ -168,18 +153,10 @@ function onCheckRegister(request: ConsulRequest): void {
       const registration = serviceId === '' ? undefined : registrationOf(txn, node, serviceId);
       if (serviceId !== '' && !registration) throw refusal(404, `ServiceID "${serviceId}" does not exist`);
       new ServiceRights(request, txn).addChecks(node, registration, [given]);
-      const record = registration ? undefined : ensureNode(txn, { name: node, address: machine.address });
-      const before = registration?.json.agent.checks ?? record?.checks ?? [];
-      const known = before.find(({ id, problem }) => id === given.id && problem === undefined);
-      const check = known ? { ...given, status: known.status, changedAtMs: known.changedAtMs } : given;
-      const checks = [...before.filter(({ id }) => id !== given.id), check];
-      if (registration) putChecks(txn, registration, checks, now, call.maxRecordBytes);
-      else if (record) putNode(txn, { ...record, checks }, now, call.maxRecordBytes);
-      txn.put(checkKey(node, check.id), registration?.key ?? '');
-      const ttlMs = check.definition?.ttlMs;
-      if (ttlMs === undefined || check.status === 'critical') return;
-      if (lease === NO_LEASE) lease = newLease(call, ttlMs);
-      txn.put(ttlKey(node, check.id), '', lease);
+      const owner = registration
+        ? { node, registration }
+        : { node, nodeRecord: ensureNode(txn, { name: node, address: machine.address }) };
+      addChecks(txn, owner, [withLastResult(txn, node, given)], now, call.maxRecordBytes);
     },
     () => request.done(),
   );
@@ -187,18 +164,9 @@ function onCheckRegister(request: ConsulRequest): void {
 
 function onCheckDeregister(request: ConsulRequest): void {
   request.call.requireAtLeast(someService('register'));
-  const { name: id, machine } = request;
-  const now = Date.now();
   transact(
     request.call,
-    (txn) => {
-      const place = placeOf(txn, machine.node, id);
-      if (!place)
-        throw refusal(404, `Unknown check ID "${id}". Ensure that the check ID is passed, not the check name.`);
-      new ServiceRights(request, txn).changeCheck(place.node, id);
-      removeCheck(txn, place, now);
-      endSessionsOn(txn, place.node, [id], (ms) => newLease(request.call, ms));
-    },
+    (txn) => removeCheck(txn, ownCheckToChange(request, txn, request.name), Date.now()),
     () => request.done(),
   );
 }

@@ -1,38 +1,26 @@
-/** The catalogue as somebody writes it who is no agent: it is taken as it is said, and nobody looks after it. */
-
-import type * as z from 'zod';
-import type { CheckRecord, NodeRecord } from '../../model/agent-record.js';
-import { type RecordTxn, transact } from '../../server/record-txn.js';
-import { findPlaceOn, removeCheck } from './checks.js';
-import { checkFields, lastOfEachId, serviceDefinition, serviceFields, statusOf } from './definitions.js';
+/** `catalog/register` and `catalog/deregister`, which write the records of any node. */
+import { transact } from '../../server/record-txn.js';
+import {
+  type CatalogCheck,
+  CatalogWriter,
+  catalogCheck,
+  catalogService,
+  idOfCheck,
+  isNodeId,
+} from './catalog-records.js';
 import { flag, listOf, struct, text, textMap } from './json-body.js';
-import { checkKey } from './names.js';
 import { checkCheckCount } from './record-limits.js';
 import { refusal } from './refusal.js';
-import {
-  findRegistration,
-  nodeIn,
-  putChecks,
-  putNode,
-  registerService,
-  registrationOf,
-  registrationsOf,
-  removeNodeRecord,
-  removeService,
-} from './registrations.js';
+import { nodeIn, ownerIn } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { ServiceRights, someService, toChangeNodes } from './service-rights.js';
-import { requireEnd } from './session-rights.js';
-import { endSessionsOn, newLease, sessionsOn } from './sessions.js';
+import { someService } from './service-rights.js';
 
 export const catalogWriteEndpoints: Endpoints = {
   'catalog/register': { PUT: onRegister },
   'catalog/deregister': { PUT: onDeregister },
 };
 
-const uuid = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
-const catalogCheck = struct({ ...checkFields, Node: text, Output: text });
 const registerBody = struct({
   Datacenter: text,
   ID: text,
@@ -41,118 +29,48 @@ const registerBody = struct({
   NodeMeta: textMap,
   TaggedAddresses: textMap,
   SkipNodeUpdate: flag,
-  Service: struct({ ...serviceFields, Service: text }),
+  Service: catalogService,
   Check: catalogCheck,
   Checks: listOf(catalogCheck, checkCheckCount),
 });
 const deregisterBody = struct({ Datacenter: text, Node: text, ServiceID: text, CheckID: text });
 
-type CatalogCheck = z.output<typeof catalogCheck>;
-type RegisterBody = z.output<typeof registerBody>;
-
 function onRegister(request: ConsulRequest): void {
   request.call.requireAtLeast(someService('register'));
   const body = request.json(registerBody);
-  const maxBytes = request.call.maxRecordBytes;
   const { Node: name = '', Address: address = '', Service: service, Check: one, Checks: more = [] } = body;
   request.mustBeHere(body.Datacenter);
-  if (body.ID && !uuid.test(body.ID)) throw refusal(500, `Bad node ID: ${body.ID} is no UUID`);
+  if (body.ID && !isNodeId(body.ID)) throw refusal(500, `Bad node ID: ${body.ID} is no UUID`);
   if (name === '' || (address === '' && !body.SkipNodeUpdate)) throw refusal(500, 'Must provide node and address');
-  const now = Date.now();
-  const checks = [...(one ? [one] : []), ...more];
+  const given = { name, address, id: body.ID, meta: body.NodeMeta, taggedAddresses: body.TaggedAddresses };
+  const checks = byServiceId([...(one ? [one] : []), ...more]);
+  const ownId = service && (service.ID || service.Service || service.Name || '');
   transact(
     request.call,
     (txn) => {
-      const rights = new ServiceRights(request, txn);
-      const node = writeNode(request, txn, body, name, address, now);
-      const ofNode = checks.filter(({ ServiceID }) => !ServiceID && !service);
-      const ofService = checks.filter((check) => !ofNode.includes(check));
-      if (ofNode.length > 0) {
-        rights.addChecks(
-          name,
-          undefined,
-          ofNode.map((check) => recordOf(check, now)),
-        );
-        putNode(txn, { ...node, checks: merged(node.checks, ofNode, now) }, now, maxBytes);
-      }
-      for (const check of ofNode) txn.put(checkKey(name, idOf(check)), '');
-      if (service) {
-        const definition = serviceDefinition(name, {
-          ...service,
-          Name: service.Service ?? service.Name ?? '',
-          // The Go client sends zeros for weights that are not set.
-          Weights: service.Weights?.Passing === 0 && !service.Weights.Warning ? undefined : service.Weights,
-        });
-        const own = merged([], ofService, now);
-        const options = { replacesChecks: false, takesStatus: true, now, maxBytes, ttlLease: noLease } as const;
-        rights.register(definition, own);
-        registerService(txn, request.namespace, node.address, definition, own, options);
-        return;
-      }
-      for (const check of ofService) {
-        const registration = registrationOf(txn, name, check.ServiceID ?? '');
-        if (!registration) throw refusal(500, `Unknown service ID '${check.ServiceID}' for check ID '${idOf(check)}'`);
-        rights.addChecks(name, registration, [recordOf(check, now)]);
-        putChecks(txn, registration, merged(registration.json.agent.checks, [check], now), now, maxBytes);
-        txn.put(checkKey(name, idOf(check)), registration.key);
+      const writer = new CatalogWriter(request, txn);
+      const node = (body.SkipNodeUpdate && nodeIn(txn, name)) || writer.setNode(given);
+      if (service) writer.setService(node, service, checks.get(ownId ?? ''));
+      for (const [serviceId, ofOwner] of checks) {
+        if (serviceId === ownId) continue;
+        const owner = ownerIn(txn, name, serviceId);
+        if (!owner)
+          throw refusal(500, `Unknown service ID '${serviceId}' for check ID '${idOfCheck(ofOwner[0] ?? {})}'`);
+        writer.setChecks(owner, ofOwner);
       }
     },
     () => request.reply(true),
   );
 }
 
-function noLease(): never {
-  throw refusal(500, 'checks of the catalogue have no TTL');
-}
-
-/** What is said of a node takes the place of what was known of it, but for its checks. */
-function writeNode(
-  { call }: ConsulRequest,
-  txn: RecordTxn,
-  body: RegisterBody,
-  name: string,
-  address: string,
-  now: number,
-): NodeRecord {
-  const known = nodeIn(txn, name);
-  if (known && body.SkipNodeUpdate) return known;
-  const { checks } = known ?? {};
-  const node: NodeRecord = {
-    name,
-    address,
-    // An agent of its own keeps looking after its node.
-    ...((!known || known.external) && { external: true }),
-    ...(body.ID && { id: body.ID }),
-    ...(body.NodeMeta && { meta: body.NodeMeta }),
-    ...(body.TaggedAddresses && { taggedAddresses: body.TaggedAddresses }),
-    ...(checks && { checks }),
-  };
-  if (JSON.stringify(node) === JSON.stringify(known)) return node;
-  call.require(toChangeNodes);
-  putNode(txn, node, now, call.maxRecordBytes);
-  return node;
-}
-
-function idOf({ CheckID, ID, Name = '' }: CatalogCheck): string {
-  return CheckID || ID || Name;
-}
-
-function recordOf(check: CatalogCheck, now: number): CheckRecord {
-  const { Name, Notes: notes, Output: output, Status } = check;
-  const id = idOf(check);
-  return {
-    id,
-    name: Name || id,
-    status: Status ? statusOf(Status, 'check status') : 'critical',
-    ...(notes && { notes }),
-    ...(output && { output }),
-    changedAtMs: now,
-  };
-}
-
-function merged(known: readonly CheckRecord[] = [], given: readonly CatalogCheck[], now: number): CheckRecord[] {
-  const records = lastOfEachId(given.map((check) => recordOf(check, now)));
-  return [...known.filter(({ id }) => !records.some((record) => record.id === id)), ...records];
+/** The checks of the node are under ''. If two checks have the same ID, the later one counts. */
+function byServiceId(checks: readonly CatalogCheck[]): ReadonlyMap<string, readonly CatalogCheck[]> {
+  const groups = new Map<string, CatalogCheck[]>();
+  for (const check of new Map(checks.map((each) => [idOfCheck(each), each])).values()) {
+    const { ServiceID: id = '' } = check;
+    groups.set(id, [...(groups.get(id) ?? []), check]);
+  }
+  return groups;
 }
 
 function onDeregister(request: ConsulRequest): void {
@@ -160,36 +78,14 @@ function onDeregister(request: ConsulRequest): void {
   const { Node: node = '', ServiceID: serviceId = '', CheckID: checkId = '' } = body;
   request.mustBeHere(body.Datacenter);
   if (node === '') throw refusal(500, 'Must provide node');
-  const now = Date.now();
-  const { call } = request;
-  call.requireAtLeast(someService('register'));
+  request.call.requireAtLeast(someService('register'));
   transact(
-    call,
+    request.call,
     (txn) => {
-      const rights = new ServiceRights(request, txn);
-      const gone: string[] = [];
-      const remove = (registration: ReturnType<typeof registrationOf>): void => {
-        if (!registration) return;
-        rights.remove(registration);
-        gone.push(...(registration.json.agent.checks ?? []).map(({ id }) => id));
-        removeService(txn, registration);
-      };
-      if (serviceId !== '') remove(findRegistration(txn, node, serviceId));
-      else if (checkId !== '') {
-        const place = findPlaceOn(txn, node, checkId);
-        if (!place) return;
-        rights.changeCheck(node, checkId);
-        removeCheck(txn, place, now);
-        gone.push(checkId);
-      } else {
-        call.require(toChangeNodes);
-        for (const session of sessionsOn(txn.machine, node)) requireEnd(call, session);
-        for (const registration of registrationsOf(txn, node)) remove(registration);
-        removeNodeRecord(txn, node, now);
-        endSessionsOn(txn, node, 'all', (ms) => newLease(call, ms));
-        return;
-      }
-      endSessionsOn(txn, node, gone, (ms) => newLease(call, ms));
+      const writer = new CatalogWriter(request, txn);
+      if (serviceId !== '') writer.deleteService(node, serviceId);
+      else if (checkId !== '') writer.deleteCheck(node, checkId);
+      else writer.deleteNode(node);
     },
     () => request.reply(true),
   );

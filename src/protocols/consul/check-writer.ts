@@ -1,7 +1,6 @@
 import { QuorateError } from '../../base/errors.js';
 import type { Boundary } from '../../base/faults.js';
-import { type Key, type LeaseId, MEMBER } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
+import type { Key } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
 import type { Clock } from '../../health/clock.js';
 import { current, previous } from '../../instances/range-query.js';
@@ -9,11 +8,12 @@ import type { CheckRecord, CheckStatus } from '../../model/agent-record.js';
 import type { CommandQueue } from '../../replica/command-queue.js';
 import type { Replica } from '../../replica/types.js';
 import { type RecordTxn, transactAlone } from '../../server/record-txn.js';
-import { deregisterService, findPlaceOn, outputEveryMs, type Place, replaceCheck, reported } from './checks.js';
+import { replaceCheck, reported } from './check-writes.js';
+import { outputEveryMs } from './checks.js';
 import { indexKeysOf, indexTarget } from './index-records.js';
 import { mayBeConsulInstance, serviceKey, ttlKey } from './names.js';
-import { parseRegistration } from './registrations.js';
-import { endSessionsOn, leaseGrant } from './sessions.js';
+import { findPlaceOn, type Place, parseRegistration } from './registrations.js';
+import { deregisterService } from './service-writes.js';
 
 /** Writes what this member finds of checks, as far as it is still true when it is written. */
 export class CheckWriter {
@@ -38,8 +38,8 @@ export class CheckWriter {
   /** A service did not tell it in time. */
   lapsed(node: string, id: string): void {
     this.change(node, id, nothing, (txn, place) => {
-      const { status, output = '' } = place.check;
-      if (status === 'critical' || txn.get(ttlKey(node, id))) return;
+      const { status, output = '', definition } = place.check;
+      if (status === 'critical' || definition?.ttlMs === undefined || txn.get(ttlKey(node, id))) return;
       const last = output.replace(/^TTL expired.*?follows\): /s, '');
       this.write(txn, place, 'critical', `TTL expired (last output before timeout follows): ${last}`);
     });
@@ -50,7 +50,7 @@ export class CheckWriter {
     this.change(node, id, nothing, (txn, place) => {
       const { status, changedAtMs } = place.check;
       if (!('registration' in place) || status !== 'critical' || this.clock.wallMs() - changedAtMs < afterMs) return;
-      deregisterService(txn, place.registration, (ms) => this.newLease(ms));
+      deregisterService(txn, place.registration);
       this.log.info(
         { node, service: place.registration.json.agent.id, check: id },
         'a service was critical for too long and is deregistered',
@@ -73,20 +73,13 @@ export class CheckWriter {
     const isIndexed = registration.isValid ? index && indexTarget(index) === key : indexKeysOf(machine, key).length > 0;
     if (!isIndexed) return;
     this.transact(`cleaning up after ${key}`, nothing, (txn) => {
-      if (!txn.get(key)) deregisterService(txn, registration, (ms) => this.newLease(ms));
+      if (!txn.get(key)) deregisterService(txn, registration);
     });
   }
 
   private write(txn: RecordTxn, place: Place, status: CheckRecord['status'], output: string): void {
     const now = this.clock.wallMs();
     replaceCheck(txn, place, reported(place, { status, output }, now), now);
-    if (status === 'critical') endSessionsOn(txn, place.node, [place.check.id], (ms) => this.newLease(ms));
-  }
-
-  private newLease(ms: number): LeaseId {
-    const grant = leaseGrant(ms);
-    this.replica.submit(grant, '', performance.now() + limits.healthReportMs, nothing, this.queue, MEMBER);
-    return grant.id;
   }
 
   private change(node: string, id: string, done: () => void, act: (txn: RecordTxn, place: Place) => void): void {

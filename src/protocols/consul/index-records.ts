@@ -10,7 +10,7 @@ import { type AgentRecord, agentOfVersion, mayHaveAgent } from '../../model/agen
 import { checkRoot, ttlRoot } from '../../model/consul-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { RecordTxn } from '../../server/record-txn.js';
-import { allChecks, allServices, nodeAndId } from './names.js';
+import { allChecks, allServices } from './names.js';
 
 interface Range {
   readonly key: Key;
@@ -41,27 +41,6 @@ export function indexedAgents(machine: Machine, range: Range): readonly (readonl
   });
 }
 
-/**
- * Looks for an ID on every node. Returns undefined unless exactly one node has it.
- * @param find returns undefined if the node's index record is stale
- */
-export function onlyWithId<T>(
-  machine: Machine,
-  range: Range,
-  id: string,
-  find: (node: string) => T | undefined,
-): T | undefined {
-  const { keys } = machine.keysAt({ ...range, revision: machine.revision, limit: Number.MAX_SAFE_INTEGER });
-  let only: T | undefined;
-  for (const [node, other] of keys.map(nodeAndId)) {
-    const found = other === id ? find(node) : undefined;
-    // Stop at the second: every record that a transaction reads adds a comparison to it.
-    if (found !== undefined && only !== undefined) return undefined;
-    only ??= found;
-  }
-  return only;
-}
-
 /** Finds the index records of an instance without relying on the IDs in it. This reads the whole index. */
 export function indexKeysOf(machine: Machine, instance: Key): readonly Key[] {
   return [allServices, allChecks]
@@ -72,5 +51,22 @@ export function indexKeysOf(machine: Machine, instance: Key): readonly Key[] {
 /** Also deletes the TTL record of a check. */
 export function deleteIndex(txn: RecordTxn, key: Key): void {
   txn.delete(key);
-  if (key.startsWith(checkRoot)) txn.delete(`${ttlRoot}${key.slice(checkRoot.length)}` as Key);
+  if (key.startsWith(checkRoot)) deleteTtl(txn, `${ttlRoot}${key.slice(checkRoot.length)}` as Key);
+}
+
+/** Deletes a TTL record and its lease. */
+export function deleteTtl(txn: RecordTxn, key: Key): void {
+  const version = txn.get(key);
+  if (!version) return;
+  txn.delete(key);
+  txn.release(version.lease);
+}
+
+export function pointsTo(txn: RecordTxn, index: Key, owner: Key | ''): boolean {
+  const version = txn.get(index);
+  return version !== undefined && indexTarget(version) === owner;
+}
+
+export function pointTo(txn: RecordTxn, index: Key, owner: Key | ''): void {
+  if (!pointsTo(txn, index, owner)) txn.put(index, owner);
 }

@@ -1,5 +1,5 @@
 /** Finds and deletes invalid Consul records, which release 0.2.0 could store. */
-import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
+import type { Key } from '../../base/ids.js';
 import { agentOfVersion, nodeRecordOf, nodeRoot } from '../../model/agent-record.js';
 import { readAgentInstance } from '../../model/agent-record-reader.js';
 import { checkRoot, consulRoot, sessionRoot } from '../../model/consul-keys.js';
@@ -8,19 +8,19 @@ import { parseInstanceKey, REGISTRY_ROOT } from '../../model/registry-keys.js';
 import { StoredFields } from '../../model/stored-fields.js';
 import type { RecordRules } from '../../server/record-scan.js';
 import type { RecordTxn } from '../../server/record-txn.js';
-import { deregisterService } from './checks.js';
 import { parseEvent } from './event-record.js';
 import { deleteIndex, indexTarget } from './index-records.js';
 import { parseItemRecord } from './items.js';
 import { eventRoot, itemRoot, serviceRoot } from './names.js';
-import { registrationAt, removeNodeRecord } from './registrations.js';
-import { endSession, endSessionsOn, mostDelayMs, newLease, parseSession } from './sessions.js';
+import { registrationAt } from './registrations.js';
+import { deregisterService, removeNodeRecord } from './service-writes.js';
+import { endSession, parseSession } from './sessions.js';
 
 export const consulRecordRules: RecordRules = {
   prefixes: [consulRoot, REGISTRY_ROOT],
   problemOf: consulRecordProblem,
   isUnusable,
-  remove: (txn, key, call) => deleteConsulRecord(txn, key, (ttlMs) => newLease(call, ttlMs)),
+  remove: deleteConsulRecord,
 };
 
 /**
@@ -56,26 +56,16 @@ function isUnusable(version: KeyVersion): boolean {
 /**
  * Deletes a record together with its index and TTL records, and ends the sessions that depend on its checks.
  * Deleting a node keeps its services. Deleting a session releases its locks.
- * @param grant returns a new lease, for the lock delay of a session that ends
  */
-export function deleteConsulRecord(txn: RecordTxn, key: Key, grant: (ttlMs: number) => LeaseId): void {
+export function deleteConsulRecord(txn: RecordTxn, key: Key): void {
   const version = txn.get(key);
   if (!version) return;
   const registration = key.startsWith(REGISTRY_ROOT) ? registrationAt(txn, key) : undefined;
-  if (registration) deregisterService(txn, registration, grant);
-  else if (key.startsWith(nodeRoot)) {
-    const { name, checks = [] } = nodeRecordOf(version);
-    removeNodeRecord(txn, name, Date.now());
-    endSessionsOn(
-      txn,
-      name,
-      checks.map(({ id }) => id),
-      grant,
-    );
-  } else if (key.startsWith(sessionRoot)) {
-    const session = parseSession(version);
-    const delayMs = Math.min(session.lockDelayMs, mostDelayMs);
-    endSession(txn, session, delayMs > 0 ? grant(delayMs) : NO_LEASE);
-  } else if (key.startsWith(checkRoot)) deleteIndex(txn, key);
-  txn.delete(key);
+  if (registration) deregisterService(txn, registration);
+  else if (key.startsWith(REGISTRY_ROOT)) txn.deregister(key);
+  else {
+    if (key.startsWith(nodeRoot)) removeNodeRecord(txn, nodeRecordOf(version).name, Date.now());
+    else if (key.startsWith(sessionRoot)) endSession(txn, parseSession(version));
+    deleteIndex(txn, key);
+  }
 }

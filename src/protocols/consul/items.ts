@@ -13,7 +13,7 @@ import type { KeyVersion } from '../../model/key-version.js';
 import { StoredFields } from '../../model/stored-fields.js';
 import type { RecordTxn } from '../../server/record-txn.js';
 import type { KeyRange } from '../../watch/types.js';
-import { beside, itemRoot, keyNamed, keysBelow } from './names.js';
+import { beside, itemRoot, keyNamed, keysBelow, lastLockKey } from './names.js';
 import type { SessionRecord } from './sessions.js';
 
 export interface Item {
@@ -154,6 +154,7 @@ export class Items {
     this.write(key, { ...known, value, flags: flags ?? '0', lockIndex, session: session.id }, lease);
     if (holder === undefined) {
       this.txn.put(beside(lockRoot, key), session.id, session.lease);
+      this.txn.put(lastLockKey(session.id), '', session.lease);
       if (session.delayLease !== NO_LEASE) this.txn.put(beside(delayRoot, key), session.id, session.delayLease);
     }
     return true;

@@ -18,6 +18,10 @@ export const eventRoot = `${consulRoot}event/`;
 
 export const sessionKey = (id: string): Key => `${sessionRoot}${id}` as Key;
 export const claimKey = (id: string): Key => `${claimRoot}${id}` as Key;
+/** Written with each lock that a session takes. */
+export const lastLockKey = (id: string): Key => `${claimRoot}locks/${id}` as Key;
+/** The sessions that depend on checks of a node, by ID. */
+export const dependentsOn = (node: string) => prefixRange(`${claimRoot}checks/${part(node)}/` as Key);
 export const serviceKey = (node: string, id: string): Key => `${serviceRoot}${part(node)}/${part(id)}` as Key;
 export const checkKey = (node: string, id: string): Key => `${checkRoot}${part(node)}/${part(id)}` as Key;
 export const ttlKey = (node: string, id: string): Key => `${ttlRoot}${part(node)}/${part(id)}` as Key;

@@ -1,17 +1,13 @@
 /**
- * Services and checks that agents register. Each service is an instance of Quorate: everybody sees it, and its health follows from its checks. A node and an id
- * lead to it by records of their own. A registration has no end, so it hangs on no lease.
+ * Finds Consul's services, nodes and checks inside a txn. A service is an instance of the registry without a lease;
+ * index records lead to it from its node and ID.
  */
 
-import { isDeepStrictEqual } from 'node:util';
-import { asBuffer } from '../../base/bytes.js';
-import type { Key, LeaseId } from '../../base/ids.js';
-import { wellFormed } from '../../base/well-formed.js';
+import type { Key } from '../../base/ids.js';
 import { current } from '../../instances/range-query.js';
-import { takenName } from '../../instances/taken-name.js';
-import { parseMark, registeredStatus } from '../../machine/instance-status-json.js';
 import { type JsonObject, parseObject } from '../../machine/json-object.js';
 import type { Machine } from '../../machine/machine.js';
+import { faultOfChecks } from '../../machine/reported-health.js';
 import {
   type AgentRecord,
   type CheckRecord,
@@ -19,15 +15,13 @@ import {
   nodeKey,
   nodeRecordOf,
 } from '../../model/agent-record.js';
-import { problemOutput, readAgentInstance } from '../../model/agent-record-reader.js';
+import { readAgentInstance } from '../../model/agent-record-reader.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import { instanceKey, markKey } from '../../model/registry-keys.js';
 import { StoredFields } from '../../model/stored-fields.js';
 import type { RecordTxn } from '../../server/record-txn.js';
-import type { ServiceDefinition } from './definitions.js';
-import { deleteIndex, indexedAgents, indexKeysOf, indexTarget, recordsIn } from './index-records.js';
-import { checkKey, checksOf, instanceId, serviceKey, servicesOf, ttlKey } from './names.js';
-import { checkGrowth, type Sized } from './record-limits.js';
+import { indexedAgents, indexTarget } from './index-records.js';
+import { checkKey, serviceKey, servicesOf } from './names.js';
+import type { Sized } from './record-limits.js';
 
 /** The JSON of an instance with what its agent says of it. */
 type InstanceJson = JsonObject & { readonly agent: AgentRecord };
@@ -41,10 +35,14 @@ export interface Registration {
   readonly isValid: boolean;
 }
 
-/** Weight of an instance of which nobody says any, by this protocol's measure. */
-const weightUnit = 100;
-const mostWeight = 10_000;
-const reasonLength = 256;
+/** A service or a node, as the owner of checks. */
+export type Owner = { readonly node: string } & (
+  | { readonly registration: Registration }
+  | { readonly nodeRecord: NodeRecord }
+);
+
+/** A check and its owner. */
+export type Place = Owner & { readonly check: CheckRecord };
 
 /** What was registered as this id of this node; undefined: nothing. */
 export function registrationOf(txn: RecordTxn, node: string, id: string): Registration | undefined {
@@ -97,211 +95,59 @@ export function nodeIn(txn: RecordTxn, name: string): NodeRecord | undefined {
   return version && nodeRecordOf(version);
 }
 
-/**
- * Registers a service, or replaces that of the same id.
- * @param checks that come with it; those of the old one keep what is known of them, and stay if they are not named again
- * @param ttlLease of a check that must be told in time; it was granted for that time
- */
-export function registerService(
-  txn: RecordTxn,
-  namespace: string,
-  address: string,
-  definition: ServiceDefinition,
-  checks: readonly CheckRecord[],
-  options: {
-    readonly replacesChecks: boolean;
-    /** What the checks say counts, and not what is known of them. */
-    readonly takesStatus?: true;
-    readonly now: number;
-    readonly maxBytes: number;
-    readonly ttlLease: (check: CheckRecord) => LeaseId;
-  },
-): void {
-  const { agent, port, meta } = definition;
-  const { node, id } = agent;
-  const service = takenName(agent.name);
-  const key = instanceKey(namespace, service, instanceId(node, id));
-  const indexed = registrationOf(txn, node, id);
-  const known = indexed ?? registrationAt(txn, key);
-  // Registering again drops the checks that cannot be run.
-  const before = (known?.json.agent.checks ?? []).filter(({ problem }) => problem === undefined);
-  const previous = new Map(before.map((check) => [check.id, check]));
-  const merged = checks.map((check) => {
-    const same = previous.get(check.id);
-    if (!same || options.takesStatus) return check;
-    const { status, output, changedAtMs } = same;
-    return { ...check, status, ...(output !== undefined && { output }), changedAtMs };
-  });
-  const unnamed = before.filter((check) => !checks.some((other) => other.id === check.id));
-  const all = [...(options.replacesChecks ? [] : unnamed), ...merged];
-  checkGrowth('service', known && sized(known.json), { ...agent, checks: all, meta }, options.maxBytes);
-  if (known && options.replacesChecks) for (const check of unnamed) forgetCheck(txn, node, check, known.key);
-  if (known && !indexed?.isValid) deleteStrayIndexes(txn, known, all);
-  if (known && known.key !== key) txn.delete(known.key);
-  for (const check of all) {
-    point(txn, checkKey(node, check.id), key);
-    const ttlMs = check.definition?.ttlMs;
-    if (ttlMs === undefined || check.status === 'critical') continue;
-    // A TTL record left by an earlier check with this ID is attached to a lease of that check's length.
-    if (ttlMs !== previous.get(check.id)?.definition?.ttlMs || !txn.get(ttlKey(node, check.id)))
-      txn.put(ttlKey(node, check.id), '', options.ttlLease(check));
-  }
-  point(txn, serviceKey(node, id), key);
-  const weight = Math.min(mostWeight, weightUnit * (agent.weights?.passing ?? 1));
-  const json = {
-    namespace,
-    service,
-    id: instanceId(node, id),
-    address: agent.address ?? address,
-    ...(port > 0 && { port }),
-    weight,
-    ...(Object.keys(meta).length > 0 && { metadata: meta }),
-    registeredAtMs: String(options.now),
-  };
-  const mark = txn.get(markKey(key));
-  const status = registeredStatus({ ...json, status: 'UP' }, known?.json, mark && parseMark(mark.value));
-  const nodeFault = faultIn(ensureNode(txn, { name: node, address }).checks);
-  // Who registers the same again changes nothing, and wakes nobody.
-  const registeredAtMs =
-    known && isSameRegistration(known.json, json) ? known.json.registeredAtMs : json.registeredAtMs;
-  const registered = { ...agent, checks: all, ...(nodeFault !== undefined && { nodeFault }) };
-  putInstance(txn, key, { ...json, registeredAtMs, ...status, agent: registered }, known?.json, options.now);
+/** Writes a node. A critical check of the node makes all its services fail. */
+export function putNode(txn: RecordTxn, record: NodeRecord, now: number): void {
+  const { name, checks } = record;
+  const hadChecks = nodeIn(txn, name)?.checks?.length;
+  txn.put(nodeKey(name), JSON.stringify(record));
+  if (hadChecks || checks?.length)
+    txn.setNodeFault(name, { index: servicesOf(name).key, reason: faultOfChecks(checks) ?? '', atMs: now });
 }
 
-function sized({ agent, metadata }: InstanceJson): Sized {
+export function sized({ agent, metadata }: InstanceJson): Sized {
   return { ...agent, meta: metadata ?? {} };
 }
 
-/** Deletes the index records of a service, whatever IDs they are under, except those of the checks that it keeps. */
-function deleteStrayIndexes(txn: RecordTxn, { key, json }: Registration, kept: readonly CheckRecord[]): void {
-  const needed = new Set(kept.map(({ id }) => checkKey(json.agent.node, id)));
-  for (const index of indexKeysOf(txn.machine, key))
-    if (!needed.has(index) && pointsTo(txn, index, key)) deleteIndex(txn, index);
-}
-
-/** Writes an instance with the health that its checks say. */
-function putInstance(
-  txn: RecordTxn,
-  key: Key,
-  json: JsonObject & { agent: AgentRecord },
-  known: JsonObject | undefined,
-  now: number,
-): void {
-  const { agent, health: _, healthReason: _reason, healthChangedAtMs: _at, ...rest } = json;
-  const fault = (agent.problem && problemOutput(agent.problem)) || (faultIn(agent.checks) ?? agent.nodeFault);
-  const health = fault === undefined ? 'PASSING' : 'FAILING';
-  const told = {
-    health,
-    ...(fault !== undefined && { healthReason: oneLine(fault) }),
-    healthChangedAtMs: known?.health === health ? known.healthChangedAtMs : String(now),
-  };
-  const text = JSON.stringify({ ...rest, ...told, agent });
-  const before = txn.get(key);
-  if (!before || !isSameJson(before.value, text)) txn.put(key, text);
-}
-
-/** Ignores the order of fields, which validation may have changed. */
-function isSameJson(stored: Uint8Array, text: string): boolean {
-  if (stored.length !== Buffer.byteLength(text)) return false;
-  return asBuffer(stored).toString() === text || isDeepStrictEqual(parseObject(stored), JSON.parse(text));
-}
-
-/** What the first critical check says; undefined: there is none. */
-function faultIn(checks: readonly CheckRecord[] = []): string | undefined {
-  const critical = checks.find(({ status }) => status === 'critical');
-  return critical && oneLine(`${critical.name}: ${critical.output || critical.notes || 'critical'}`);
-}
-
-/** Lets a record lead to an instance, unless it does. */
-function point(txn: RecordTxn, from: Key, to: Key): void {
-  if (!pointsTo(txn, from, to)) txn.put(from, to);
-}
-
-export function pointsTo(txn: RecordTxn, index: Key, owner: Key | ''): boolean {
-  const version = txn.get(index);
-  return version !== undefined && indexTarget(version) === owner;
-}
-
-function isSameRegistration(known: JsonObject, now: JsonObject): boolean {
-  return ['address', 'port', 'weight', 'metadata'].every(
-    (field) => JSON.stringify(known[field]) === JSON.stringify(now[field]),
-  );
-}
-
-function oneLine(text: string): string {
-  // The cut may split a surrogate pair.
-  return wellFormed(text.replace(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').slice(0, reasonLength));
-}
-
-/**
- * Replaces the checks of a service.
- * @param maxBytes undefined for results and removals, which are never rejected
- */
-export function putChecks(
-  txn: RecordTxn,
-  registration: Registration,
-  checks: readonly CheckRecord[],
-  now: number,
-  maxBytes?: number,
-): void {
-  const { key, json } = registration;
-  const changed = { ...json, agent: { ...json.agent, checks } };
-  if (maxBytes !== undefined) checkGrowth('service', sized(json), sized(changed), maxBytes);
-  putInstance(txn, key, changed, json, now);
-}
-
-/** Deletes the index and TTL records of a check, unless another service has taken its ID since. */
-export function forgetCheck(txn: RecordTxn, node: string, { id, problem }: CheckRecord, owner: Key | ''): void {
-  if (pointsTo(txn, checkKey(node, id), owner)) deleteIndex(txn, checkKey(node, id));
-  if (problem === undefined) return;
-  // A check with an invalid ID is indexed under another one.
-  const checks = owner === '' ? nodeIn(txn, node)?.checks : registrationAt(txn, owner)?.json.agent.checks;
-  const needed = new Set(checks?.map((check) => checkKey(node, check.id)));
-  for (const { key } of recordsIn(txn.machine, checksOf(node)))
-    if (!needed.has(key) && pointsTo(txn, key, owner)) deleteIndex(txn, key);
-}
-
-/**
- * Writes a node. Its checks count for all its services.
- * @param maxBytes undefined for results and removals, which are never rejected
- */
-export function putNode(txn: RecordTxn, record: NodeRecord, now: number, maxBytes?: number): void {
-  if (maxBytes !== undefined) checkGrowth('node', nodeIn(txn, record.name), record, maxBytes);
-  txn.put(nodeKey(record.name), JSON.stringify(record));
-  const nodeFault = faultIn(record.checks);
-  for (const { key, json } of registrationsOf(txn, record.name)) {
-    const { nodeFault: before, ...agent } = json.agent;
-    if (before === nodeFault) continue;
-    putInstance(txn, key, { ...json, agent: { ...agent, ...(nodeFault !== undefined && { nodeFault }) } }, json, now);
+/** The service with this ID, or the node itself for ''. */
+export function ownerIn(txn: RecordTxn, node: string, serviceId: string): Owner | undefined {
+  if (serviceId === '') {
+    const nodeRecord = nodeIn(txn, node);
+    return nodeRecord && { node, nodeRecord };
   }
+  const registration = registrationOf(txn, node, serviceId);
+  return registration && { node, registration };
 }
 
-/** All services of a node that agents have registered. */
-export function registrationsOf(txn: RecordTxn, node: string): readonly Registration[] {
-  const range = servicesOf(node);
-  txn.unchanged(range);
-  return recordsIn(txn.machine, range).flatMap((index) => registrationAt(txn, indexTarget(index)) ?? []);
+/** The value of the index records of the owner's checks. */
+export function keyOfOwner(owner: Owner): Key | '' {
+  return 'registration' in owner ? owner.registration.key : '';
 }
 
-/** Deletes a service with its checks and index records. */
-export function removeService(txn: RecordTxn, registration: Registration): void {
-  const { key, json, isValid } = registration;
-  const { node, id, checks = [] } = json.agent;
-  txn.delete(key);
-  if (!isValid) {
-    deleteStrayIndexes(txn, registration, []);
-    return;
+export function checksOfOwner(owner: Owner): readonly CheckRecord[] {
+  return ('registration' in owner ? owner.registration.json.agent : owner.nodeRecord).checks ?? [];
+}
+
+/** The check with this ID on a node. */
+export function placeOn(txn: RecordTxn, node: string, id: string): Place | undefined {
+  const index = txn.get(checkKey(node, id));
+  return index && placeAt(txn, node, id, indexTarget(index));
+}
+
+/** Like placeOn, but also finds an invalid check that has no index record, by reading all services of the node. */
+export function findPlaceOn(txn: RecordTxn, node: string, id: string): Place | undefined {
+  const index = txn.get(checkKey(node, id));
+  const owner = index ? indexTarget(index) : ownerOfInvalidCheck(txn.machine, node, id);
+  return owner === undefined ? undefined : placeAt(txn, node, id, owner);
+}
+
+function placeAt(txn: RecordTxn, node: string, id: string, owner: Key | ''): Place | undefined {
+  const isIt = (check: CheckRecord) => check.id === id;
+  if (owner !== '') {
+    const registration = registrationAt(txn, owner);
+    const check = registration?.json.agent.checks?.find(isIt);
+    return registration && check && { node, check, registration };
   }
-  // A service whose invalid ID was repaired by a later write is still indexed under the old one.
-  if (pointsTo(txn, serviceKey(node, id), key)) txn.delete(serviceKey(node, id));
-  else deleteStrayIndexes(txn, registration, []);
-  for (const check of checks) forgetCheck(txn, node, check, key);
-}
-
-/** Deletes a node's own record and checks. Its services stay. */
-export function removeNodeRecord(txn: RecordTxn, name: string, now: number): void {
-  putNode(txn, { name, address: '' }, now);
-  txn.delete(nodeKey(name));
-  for (const index of recordsIn(txn.machine, checksOf(name)))
-    if (indexTarget(index) === '' && pointsTo(txn, index.key, '')) deleteIndex(txn, index.key);
+  const nodeRecord = nodeIn(txn, node);
+  const check = nodeRecord?.checks?.find(isIt);
+  return nodeRecord && check && { node, check, nodeRecord };
 }

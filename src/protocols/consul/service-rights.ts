@@ -8,8 +8,9 @@ import type { RecordTxn } from '../../server/record-txn.js';
 import type { ServiceDefinition } from './definitions.js';
 import { indexTarget } from './index-records.js';
 import { checkKey } from './names.js';
-import { nodeIn, ownerOfInvalidCheck, type Registration, registrationOf, registrationsOf } from './registrations.js';
+import { nodeIn, ownerOfInvalidCheck, type Registration, registrationOf } from './registrations.js';
 import type { ConsulRequest } from './request.js';
+import { instancesOn } from './service-writes.js';
 import { nodeMaintenance } from './views.js';
 
 /** The address and the checks of a node count for all its services, of whatever namespace, and for those to come. */
@@ -63,6 +64,10 @@ export class ServiceRights {
     if (owner !== undefined) this.request.call.require(owner ? instanceNeed('read', owner) : this.toReadNode(node));
   }
 
+  readNode(node: string): void {
+    this.request.call.require(this.toReadNode(node));
+  }
+
   /** The address that the caller's node is to have. One that the catalogue has given it stays, unless the caller may change nodes. */
   ownAddress(): string {
     const { call, machine } = this.request;
@@ -100,7 +105,7 @@ export class ServiceRights {
     const { rights } = this.request.call;
     const whole = wholeCatalog(this.request, 'read');
     if (rights.allows(whole)) return whole;
-    const ofServices = registrationsOf(this.txn, node).map(({ key }) => instanceNeed('read', key));
+    const ofServices = instancesOn(this.txn, node).map((key) => instanceNeed('read', key));
     return ofServices.find((each) => rights.allows(each)) ?? whole;
   }
 

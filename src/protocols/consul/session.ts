@@ -9,13 +9,12 @@ import { maxDurationMs } from '../../model/agent-record-reader.js';
 import { need } from '../../model/grant.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { answerWhenChanged } from './blocking.js';
-import { placeOn } from './checks.js';
 import { parseGoDuration } from './duration.js';
 import { decodeError, listOf, struct, text, texts } from './json-body.js';
-import { claimKey, sessionKey } from './names.js';
+import { sessionKey } from './names.js';
 import { checkCheckCount, checkRecordSize } from './record-limits.js';
 import { refusal } from './refusal.js';
-import { nodeIn } from './registrations.js';
+import { nodeIn, placeOn } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
 import { ServiceRights } from './service-rights.js';
@@ -23,10 +22,9 @@ import { requireEnd, requireUse, userOf } from './session-rights.js';
 import {
   allSessions,
   checkSessionId,
+  createSession,
   endSession,
   foreverMs,
-  mostDelayMs,
-  newLease,
   newSessionId,
   parseSession,
   type SessionRecord,
@@ -67,7 +65,6 @@ function onCreate(request: ConsulRequest): void {
   const lockDelayMs = delayOf(wanted.LockDelay);
   const { call } = request;
   const leaseMs = ttlMs === 0 ? foreverMs : 2 * ttlMs;
-  const delayMs = Math.min(lockDelayMs, mostDelayMs);
   const session = {
     id: newSessionId(),
     name,
@@ -81,19 +78,11 @@ function onCreate(request: ConsulRequest): void {
   } as const;
   checkCheckCount(session.nodeChecks.length);
   checkRecordSize('session', Buffer.byteLength(JSON.stringify(session)), call.maxRecordBytes);
-  let leases: Pick<SessionRecord, 'lease' | 'delayLease'> | undefined;
   transact(
     call,
     (txn) => {
       mustHold(request, txn, session);
-      // Not before: a refused call would leave them behind.
-      leases ??= {
-        lease: newLease(call, leaseMs),
-        delayLease: delayMs > 0 ? newLease(call, leaseMs + delayMs) : NO_LEASE,
-      };
-      const record: SessionRecord = { ...session, ...leases };
-      txn.put(sessionKey(session.id), JSON.stringify(record), leases.lease);
-      if (delayMs > 0 && txn.machine.auth.enabled) txn.put(claimKey(session.id), '', leases.delayLease);
+      createSession(txn, session, leaseMs);
     },
     () => request.reply({ ID: session.id }),
   );
@@ -165,18 +154,13 @@ function onDestroy(request: ConsulRequest): void {
   call.readAt(undefined, (machine) => {
     const version = current(machine, sessionKey(id));
     if (!version) return request.reply(true);
-    const known = parseSession(version);
-    requireEnd(call, known);
-    const delayMs = Math.min(known.lockDelayMs, mostDelayMs);
-    const delay = delayMs > 0 ? newLease(call, delayMs) : NO_LEASE;
     transact(
       call,
       (txn) => {
         const session = sessionIn(txn, id);
         if (!session) return;
-        // It may have locked more before a second try.
         requireEnd(call, session);
-        endSession(txn, session, delay);
+        endSession(txn, session);
       },
       () => request.reply(true),
     );

@@ -3,19 +3,19 @@
  * they, on all members alike. Where there is a lock delay a second lease lives on for so long, and keeps others from the keys.
  */
 
-import { randomBytes, randomUUID } from 'node:crypto';
-import { type Key, type LeaseId, NO_LEASE, type Principal, type Revision, UNKNOWN_CALLER } from '../../base/ids.js';
+import { randomUUID } from 'node:crypto';
+import { type Key, type LeaseId, NO_LEASE, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { prefixRange } from '../../base/ranges.js';
-import { rangeQuery } from '../../instances/range-query.js';
-import type { LeaseGrantCommand } from '../../machine/commands/lease-grant.js';
+import { current } from '../../instances/range-query.js';
 import type { Machine } from '../../machine/machine.js';
 import { maxDurationMs } from '../../model/agent-record-reader.js';
 import { delayRoot, lockRoot, sessionRoot } from '../../model/consul-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { printableId, StoredFields } from '../../model/stored-fields.js';
-import type { Access } from '../../server/access.js';
 import type { RecordTxn } from '../../server/record-txn.js';
-import { claimKey, sessionKey } from './names.js';
+import { recordsIn } from './index-records.js';
+import { claimKey, dependentsOn, lastLockKey, sessionKey } from './names.js';
 import { refusal } from './refusal.js';
 
 export interface SessionRecord {
@@ -38,8 +38,9 @@ export interface SessionRecord {
 /** A century: some sessions have no end. */
 export const foreverMs = 100 * 365 * 86_400_000;
 /** No lock delay lasts longer. */
-export const mostDelayMs = 60_000;
-const everything = { revision: 0 as Revision, limit: 0, keysOnly: false };
+const mostDelayMs = 60_000;
+/** The check that a session depends on by default. */
+const nodeAlive = 'serfHealth';
 const uuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
 export const allSessions = prefixRange(sessionRoot as Key);
@@ -100,17 +101,23 @@ export function sessionIn(txn: RecordTxn, id: string): SessionRecord | undefined
   return version && parseSession(version);
 }
 
-/** What asks for a lease of an id that is most likely free; should it not be, what is to hang on it is refused. */
-export function leaseGrant(ttlMs: number): LeaseGrantCommand {
-  const id = (randomBytes(8).readBigUInt64BE() >> 1n).toString(16) as LeaseId;
-  return { kind: 'leaseGrant', id, ttlMs: Math.max(1, Math.ceil(ttlMs)) };
-}
-
-/** A new lease, there before anything that is sent after this by the same connection. */
-export function newLease(call: Pick<Access, 'replicate' | 'waitUntil'>, ttlMs: number): LeaseId {
-  const grant = leaseGrant(ttlMs);
-  call.replicate(grant, '', call.waitUntil, () => {});
-  return grant.id;
+/**
+ * Stores a new session on leases of its own.
+ * @param leaseMs how long it lives without a renewal
+ */
+export function createSession(
+  txn: RecordTxn,
+  session: Omit<SessionRecord, 'lease' | 'delayLease'>,
+  leaseMs: number,
+): SessionRecord {
+  const { id, node, lockDelayMs } = session;
+  const delayMs = Math.min(lockDelayMs, mostDelayMs);
+  const lease = txn.grant(leaseMs);
+  const record = { ...session, lease, delayLease: delayMs > 0 ? txn.grant(leaseMs + delayMs) : NO_LEASE };
+  txn.put(sessionKey(id), JSON.stringify(record), lease);
+  if (delayMs > 0) txn.put(claimKey(id), '', record.delayLease);
+  if (dependsOnChecks(record)) txn.put(`${dependentsOn(node).key}${id}` as Key, '', lease);
+  return record;
 }
 
 /** What hangs on a lease now, other than the session itself. */
@@ -118,41 +125,76 @@ export function heldBy(machine: Machine, { lease }: SessionRecord): readonly Key
   return (machine.lease(lease)?.keys ?? []).filter((key) => !key.startsWith(sessionRoot));
 }
 
-/**
- * Ends a session: its keys are free, or gone, after the lock delay.
- * @param delayLease a new one of the length of the lock delay
- */
-export function endSession(txn: RecordTxn, session: SessionRecord, delayLease: LeaseId): void {
+/** Ends a session. Its keys are free, or gone, after the lock delay. */
+export function endSession(txn: RecordTxn, session: SessionRecord): void {
+  // The txn is planned again if the session takes another lock meanwhile.
+  txn.get(lastLockKey(session.id));
   txn.delete(sessionKey(session.id));
   txn.delete(claimKey(session.id));
-  for (const key of heldBy(txn.machine, session)) {
-    if (!txn.get(key)) continue;
+  const delayMs = Math.min(session.lockDelayMs, mostDelayMs);
+  let delayLease: LeaseId | undefined;
+  for (const key of txn.keysOn(session.lease)) {
+    if (key.startsWith(sessionRoot)) continue;
     txn.delete(key);
-    if (key.startsWith(lockRoot) && delayLease !== NO_LEASE)
-      txn.put(`${delayRoot}${key.slice(lockRoot.length)}` as Key, session.id, delayLease);
+    if (!key.startsWith(lockRoot) || delayMs === 0) continue;
+    delayLease ??= txn.grant(delayMs);
+    txn.put(`${delayRoot}${key.slice(lockRoot.length)}` as Key, session.id, delayLease);
+  }
+  txn.release(session.lease);
+  txn.release(session.delayLease);
+}
+
+/** Ends the sessions that depend on one of these checks of a node, which are critical or gone; `all`: the node is gone. */
+export function endSessionsOn(txn: RecordTxn, node: string, checks: readonly string[] | 'all'): void {
+  if (checks.length === 0) return;
+  const isAll = checks === 'all' || checks.includes(nodeAlive);
+  if (isAll) txn.unchanged(allSessions);
+  for (const session of isAll ? sessionsOn(txn.machine, node) : dependentSessions(txn, node)) {
+    const isAffected = checks === 'all' || checkIdsOf(session).some((id) => checks.includes(id));
+    if (isAffected && txn.get(sessionKey(session.id))) endSession(txn, session);
   }
 }
 
-/**
- * Ends the sessions that rest on one of these checks of a node, which has failed or is gone; `all`: the node is gone.
- * @param grant a lease of so many milliseconds
- */
-export function endSessionsOn(
-  txn: RecordTxn,
-  node: string,
-  checks: readonly string[] | 'all',
-  grant: (ttlMs: number) => LeaseId,
-): void {
-  for (const session of sessionsOn(txn.machine, node)) {
-    const restsOn = [...(session.nodeChecks ?? []), ...(session.serviceChecks ?? []).map(({ ID }) => ID)];
-    if (!(checks === 'all' || restsOn.some((id) => checks.includes(id)))) continue;
-    if (!txn.get(sessionKey(session.id))) continue;
-    const delayMs = Math.min(session.lockDelayMs, mostDelayMs);
-    endSession(txn, session, delayMs > 0 ? grant(delayMs) : NO_LEASE);
-  }
+function checkIdsOf({ nodeChecks, serviceChecks }: SessionRecord): readonly string[] {
+  return [...(nodeChecks ?? []), ...(serviceChecks ?? []).map(({ ID }) => ID)];
+}
+
+/** Most sessions name only the default check, which is hardly ever written. They are left out of the index. */
+function dependsOnChecks(session: SessionRecord): boolean {
+  return checkIdsOf(session).some((id) => id !== nodeAlive);
+}
+
+/** The txn is planned again if another dependent session is created on the node meanwhile. */
+function dependentSessions(txn: RecordTxn, node: string): readonly SessionRecord[] {
+  const { machine } = txn;
+  const range = dependentsOn(node);
+  const indexed = txn.list(range).map(({ key }) => key.slice(range.key.length));
+  return [...indexed, ...unindexedSessions(machine).flatMap((each) => (each.node === node ? [each.id] : []))].flatMap(
+    (id) => {
+      const version = current(machine, sessionKey(id));
+      return version ? [parseSession(version)] : [];
+    },
+  );
+}
+
+const unindexed = new WeakMap<Machine, readonly SessionRecord[]>();
+
+/** Dependent sessions that release 0.2.0 has created. Once no member runs it there are no new ones, so one scan is enough. */
+function unindexedSessions(machine: Machine): readonly SessionRecord[] {
+  const found =
+    unindexed.get(machine) ??
+    storedSessions(machine).filter(
+      (session) =>
+        dependsOnChecks(session) && !current(machine, `${dependentsOn(session.node).key}${session.id}` as Key),
+    );
+  if (machine.level >= since.registryTxn) unindexed.set(machine, found);
+  return found;
+}
+
+function storedSessions(machine: Machine): readonly SessionRecord[] {
+  return recordsIn(machine, allSessions).map((version) => parseSession(version));
 }
 
 export function sessionsOn(machine: Machine, node: string): readonly SessionRecord[] {
-  const { items } = machine.range(rangeQuery(allSessions.key, allSessions.end, everything));
-  return items.map((version) => parseSession(version)).filter((session) => session.node === node);
+  return storedSessions(machine).filter((session) => session.node === node);
 }

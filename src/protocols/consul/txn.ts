@@ -1,12 +1,9 @@
 /** Several operations at once, all or none (https://developer.hashicorp.com/consul/api-docs/txn). */
 
 import * as z from 'zod';
-import type { CheckStatus } from '../../model/agent-record.js';
 import { type Need, need } from '../../model/grant.js';
 import { ReadFilter } from '../../model/read-filter.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
-import { placeOn, replaceCheck, reported } from './checks.js';
-import { checkFields, statusOf } from './definitions.js';
 import { filteredHeader } from './filtered.js';
 import { type Item, Items, itemJson } from './items.js';
 import { decodeBody, listOf, struct, text } from './json-body.js';
@@ -15,10 +12,10 @@ import { keyNamed } from './names.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints } from './router.js';
-import { ServiceRights, someService } from './service-rights.js';
 import { requireUse } from './session-rights.js';
-import { checkSessionId, endSessionsOn, newLease, sessionIn } from './sessions.js';
-import { checkJson } from './views.js';
+import { checkSessionId, sessionIn } from './sessions.js';
+import { CatalogOperations, checkOperation, nodeOperation, serviceOperation } from './txn-catalog.js';
+import { Failure, indexField, type Result } from './txn-operation.js';
 
 export const txnEndpoints: Endpoints = { txn: { PUT: onTxn } };
 
@@ -29,10 +26,6 @@ const maxResultBytes = 64 * 1024 * 1024;
 /** The overhead of one result, beyond its key and value. */
 const resultOverheadBytes = 100;
 
-/** Not z.int: an index is a uint64, and may exceed the safe integers. */
-const indexField = z
-  .number('expected an index')
-  .refine((index) => Number.isInteger(index) && index >= 0, 'expected an index');
 const kvOperation = struct({
   Verb: text,
   Key: text,
@@ -41,28 +34,22 @@ const kvOperation = struct({
   Index: indexField,
   Session: text,
 });
-const checkOperation = struct({
-  Verb: text,
-  Check: struct({ ...checkFields, Node: text, Output: text, ModifyIndex: indexField }),
+const operationBody = struct({
+  KV: kvOperation,
+  Node: nodeOperation,
+  Service: serviceOperation,
+  Check: checkOperation,
 });
-const operationBody = struct({ KV: kvOperation, Check: checkOperation });
 const txnBody = listOf(operationBody, (count) => {
   if (count > mostOperations)
     throw refusal(413, `Transaction contains too many operations (${count} > ${mostOperations})`);
 });
 
 type KvOperation = z.output<typeof kvOperation>;
-type CheckOperation = z.output<typeof checkOperation>;
 type Operation = z.output<typeof operationBody>;
 
 /** Flags too large for a JavaScript number are quoted before the body is parsed. */
 const largeFlags = /"(flags)"\s*:\s*(\d{16,20})(?=\s*[,}])/gi;
-
-/** One result, written once it is known which index the txn has made, and what the caller may read then. Undefined: it is left out. */
-type Result = (index: number, readable: ReadFilter) => string | undefined;
-
-/** An operation that fails lets all of them fail. */
-class Failure extends Error {}
 
 function onTxn(request: ConsulRequest): void {
   request.call.requireAtLeast(need.status);
@@ -95,6 +82,7 @@ function onTxn(request: ConsulRequest): void {
 
 class Run {
   private readonly items: Items;
+  private readonly catalog: CatalogOperations;
   private resultBytes = 0;
 
   constructor(
@@ -102,12 +90,15 @@ class Run {
     private readonly request: ConsulRequest,
   ) {
     this.items = new Items(txn);
+    this.catalog = new CatalogOperations(request, txn);
   }
 
-  run({ KV: kv, Check: check }: Operation): readonly Result[] {
+  run({ KV: kv, Node: node, Service: service, Check: check }: Operation): readonly Result[] {
     if (kv) return this.onKey(kv);
-    if (check) return this.onCheck(check);
-    throw refusal(400, 'Only operations on keys and checks are taken in a txn');
+    if (node) return this.catalog.onNode(node);
+    if (service) return this.catalog.onService(service);
+    if (check) return this.catalog.onCheck(check);
+    throw refusal(400, 'Each operation of a txn needs one of the fields KV, Node, Service and Check');
   }
 
   private onKey({
@@ -203,34 +194,6 @@ class Run {
     if (this.resultBytes > maxResultBytes)
       throw refusal(413, `Transaction reads more than ${maxResultBytes} bytes; split it, or use GET /v1/kv/?recurse`);
     return item;
-  }
-
-  /** Programs that look after checks from elsewhere report so. */
-  private onCheck({ Verb: verb = '', Check: check = {} }: CheckOperation): readonly Result[] {
-    const { Node: node = '', CheckID: id = '', Status = '', Output = '', Notes: notes, ModifyIndex: index = 0 } = check;
-    const place = placeOn(this.txn, node, id);
-    if (!place) {
-      this.request.call.require(someService('read'));
-      throw new Failure(`check "${id}" not found on node "${node}"`);
-    }
-    const rights = new ServiceRights(this.request, this.txn);
-    if (verb === 'get') rights.readCheck(node, id);
-    else rights.changeCheck(node, id);
-    const version = 'registration' in place ? this.txn.get(place.registration.key) : undefined;
-    const at = version?.modRevision ?? 0;
-    const service = 'registration' in place ? place.registration.json.agent : undefined;
-    const view = { ...place.check, node, service, createIndex: at, modifyIndex: at };
-    if (verb === 'get') return [() => `{"Check":${JSON.stringify(checkJson(view))}}`];
-    if (verb !== 'set' && verb !== 'cas') throw new Failure(`unknown Check verb "${verb}"`);
-    if (verb === 'cas' && version && index !== at)
-      throw new Failure(`failed to set check "${id}" on node "${node}", index is stale`);
-    const status: CheckStatus = statusOf(Status, 'check status');
-    const now = Date.now();
-    const changed = { ...reported(place, { status, output: Output }, now), ...(notes && { notes }) };
-    const hasNewNotes = changed.notes !== place.check.notes;
-    replaceCheck(this.txn, place, changed, now, hasNewNotes ? this.request.call.maxRecordBytes : undefined);
-    if (status === 'critical') endSessionsOn(this.txn, node, [id], (ms) => newLease(this.request.call, ms));
-    return [(revision) => `{"Check":${JSON.stringify(checkJson({ ...view, ...changed, modifyIndex: revision }))}}`];
   }
 }
 

@@ -28,7 +28,7 @@ export function serveInvalidRecords(table: Handlers, scan: RecordScan): void {
     call.require(need.admin);
     transact(
       call,
-      (txn) => scan.remove(txn, keyOfText(key), call),
+      (txn) => scan.remove(txn, keyOfText(key)),
       (deleted, revision) => call.reply({ header: headerOf(call.replica, revision), deleted }),
     );
   });

@@ -3,7 +3,7 @@ import { Resolver } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { AnonymousCallers } from '../../../src/auth/anonymous-callers.js';
-import { type Key, NO_LEASE } from '../../../src/base/ids.js';
+import type { Key } from '../../../src/base/ids.js';
 import { silentLog } from '../../../src/base/log.js';
 import { prefixRange } from '../../../src/base/ranges.js';
 import { DnsServer } from '../../../src/dns/server.js';
@@ -158,7 +158,7 @@ describe('the records of a poisoned cluster', () => {
 
   it('are deleted one by one with their index records', () => {
     for (const version of records('/quorate/'))
-      if (consulRecordProblem(version)) write((txn) => deleteConsulRecord(txn, version.key, () => NO_LEASE));
+      if (consulRecordProblem(version)) write((txn) => deleteConsulRecord(txn, version.key));
     expect(keys('/quorate/')).toEqual(['/quorate/consul/node/localhost']);
   });
 

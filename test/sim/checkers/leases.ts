@@ -1,6 +1,8 @@
 /** Leases end when the cluster clock says so: not before, and with the first entry that is stamped later. The clock itself does not run ahead of time. */
+
 import { type Key, type LeaseId, NO_LEASE } from '../../../src/base/ids.js';
 import { MARK_KEPT_MS } from '../../../src/machine/bounds.js';
+import type { Command } from '../../../src/machine/commands/all.js';
 import type { Applied, Batch, LeaseState, RevisionChanges, Write } from '../../../src/machine/types.js';
 import type { KeyVersion } from '../../../src/model/key-version.js';
 import type { World } from '../world.js';
@@ -115,7 +117,7 @@ export class Leases {
     }
     // One of the machine goes with its last key; what hangs on none that lives is checked for all.
     if (known.ofMachine) return;
-    if (batch.runs.some(({ requests }) => requests.some(({ command }) => ending.has(command.kind)))) return;
+    if (batch.runs.some(({ requests }) => requests.some(({ command }) => mayEnd(command, id)))) return;
     if (known.deadline > clock)
       this.world.violated('leases', `lease ${id} ended at ${clock}, before its deadline ${known.deadline}`);
     const promised = this.promised.get(id);
@@ -124,6 +126,12 @@ export class Leases {
     if (lived < known.ttlMs / this.fastest - 1)
       this.world.violated('leases', `lease ${id} of ${known.ttlMs} ms ended ${lived} ms after it was renewed`);
   }
+}
+
+function mayEnd(command: Command, lease: LeaseId): boolean {
+  if (command.kind !== 'txn' || !command.registry) return ending.has(command.kind);
+  const { grants, releases } = command.registry;
+  return releases.includes(lease) || grants.some(({ id }) => id === lease);
 }
 
 /** Where the guard writes: what it remembers, and what it lists again. */

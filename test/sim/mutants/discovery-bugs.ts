@@ -9,9 +9,9 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/machine/commands/deregister.ts',
-        find: '    deleteLeased(parts, key, entry);\n    removeIfIdle(parts, lease, false);\n    keys.commit();\n',
+        find: '  deleteLeased(parts, key, entry);\n',
         replace:
-          '  const own = parts.leases.ofClients(lease);\n  if (own?.ofRegistration) parts.leases.shorten(own, parts.clock);\n  else keys.delete(key, entry);\n  removeIfIdle(parts, lease, false);\n  keys.commit();\n',
+          '  const own = parts.leases.ofClients(lease);\n  if (own?.ofRegistration) parts.leases.shorten(own, parts.clock);\n  else parts.keys.delete(key, entry);\n',
       },
     ],
     seeds: 30,
@@ -24,9 +24,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/machine/commands/deregister.ts',
-        find: '    deleteLeased(parts, key, entry);\n    removeIfIdle(parts, lease, false);\n    keys.commit();\n',
-        replace:
-          '  if (!parts.leases.get(lease)?.ofMachine) keys.delete(key, entry);\n  removeIfIdle(parts, lease, false);\n  keys.commit();\n',
+        find: '  deleteLeased(parts, key, entry);\n',
+        replace: '  if (!parts.leases.get(lease)?.ofMachine) parts.keys.delete(key, entry);\n',
       },
     ],
     seeds: 100,
@@ -171,7 +170,7 @@ export const discoveryBugs: readonly Mutant[] = [
     name: 'registered-again-and-still-remembered',
     plants: 'The guard still remembers an instance as vanished after it has registered again.',
     why: 'Who comes back in time is remembered as ended all the same: the guard counts it twice, and lists what was there before over it.',
-    edits: [{ file: 'src/machine/commands/register.ts', find: '    forget(parts, key);\n', replace: '' }],
+    edits: [{ file: 'src/machine/commands/register.ts', find: '  forget(parts, key);\n', replace: '' }],
     seeds: 30,
     expect: ['guards'],
   },

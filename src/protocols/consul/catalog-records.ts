@@ -1,0 +1,121 @@
+/** Writes of nodes, services and checks that `catalog/register` and `txn` share. Members do not run these checks. */
+import { isDeepStrictEqual } from 'node:util';
+import type * as z from 'zod';
+import type { CheckRecord, NodeRecord } from '../../model/agent-record.js';
+import { instanceNeed } from '../../model/instance-need.js';
+import type { RecordTxn } from '../../server/record-txn.js';
+import { addChecks, removeCheck } from './check-writes.js';
+import { checkFields, lastOfEachId, serviceDefinition, serviceFields, statusOf } from './definitions.js';
+import { struct, text } from './json-body.js';
+import { checkGrowth } from './record-limits.js';
+import { findPlaceOn, findRegistration, nodeIn, type Owner, placeOn, putNode } from './registrations.js';
+import type { ConsulRequest } from './request.js';
+import { ServiceRights, toChangeNodes } from './service-rights.js';
+import { deregisterNode, deregisterService, instancesOn, registerService } from './service-writes.js';
+import { requireEnd } from './session-rights.js';
+import { sessionsOn } from './sessions.js';
+
+export const catalogServiceFields = { ...serviceFields, Service: text };
+export const catalogCheckFields = { ...checkFields, Node: text, Output: text };
+export const catalogService = struct(catalogServiceFields);
+export const catalogCheck = struct(catalogCheckFields);
+
+export type CatalogService = z.output<typeof catalogService>;
+export type CatalogCheck = z.output<typeof catalogCheck>;
+
+export function isNodeId(id: string): boolean {
+  return /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(id);
+}
+
+export function idOfCheck({ CheckID, ID, Name = '' }: CatalogCheck): string {
+  return CheckID || ID || Name;
+}
+
+/** Each method requires the permissions that its change needs. */
+export class CatalogWriter {
+  private readonly rights: ServiceRights;
+  private readonly now = Date.now();
+
+  constructor(
+    private readonly request: ConsulRequest,
+    private readonly txn: RecordTxn,
+  ) {
+    this.rights = new ServiceRights(request, txn);
+  }
+
+  /** Replaces everything but the node's checks. */
+  setNode({ name, address, id, meta, taggedAddresses }: Omit<NodeRecord, 'checks' | 'external'>): NodeRecord {
+    const { call } = this.request;
+    const known = nodeIn(this.txn, name);
+    const node: NodeRecord = {
+      name,
+      address,
+      // A node whose host uses the agent API stays that host's.
+      ...((!known || known.external) && { external: true }),
+      ...(id && { id }),
+      ...(meta && { meta }),
+      ...(taggedAddresses && { taggedAddresses }),
+      ...(known?.checks && { checks: known.checks }),
+    };
+    if (known && isDeepStrictEqual(JSON.parse(JSON.stringify(node)), JSON.parse(JSON.stringify(known)))) return node;
+    call.require(toChangeNodes);
+    checkGrowth('node', known, node, call.maxRecordBytes);
+    putNode(this.txn, node, this.now);
+    return node;
+  }
+
+  /** The service keeps the checks that it has. */
+  setService({ name, address }: NodeRecord, service: CatalogService, checks: readonly CatalogCheck[] = []): void {
+    const { namespace, call } = this.request;
+    const definition = serviceDefinition(name, {
+      ...service,
+      Name: service.Service ?? service.Name ?? '',
+      // The Go client sends zeros for weights that are not set.
+      Weights: service.Weights?.Passing === 0 && !service.Weights.Warning ? undefined : service.Weights,
+    });
+    const records = this.recordsOf(name, checks);
+    this.rights.register(definition, records);
+    const options = { namespace, address, replacesChecks: false, now: this.now, maxBytes: call.maxRecordBytes };
+    registerService(this.txn, definition, records, options);
+  }
+
+  setChecks(owner: Owner, checks: readonly CatalogCheck[]): void {
+    const records = this.recordsOf(owner.node, checks);
+    this.rights.addChecks(owner.node, 'registration' in owner ? owner.registration : undefined, records);
+    addChecks(this.txn, owner, records, this.now, this.request.call.maxRecordBytes);
+  }
+
+  deleteNode(node: string): void {
+    const { call } = this.request;
+    call.require(toChangeNodes, ...instancesOn(this.txn, node).map((key) => instanceNeed('register', key)));
+    for (const session of sessionsOn(this.txn.machine, node)) requireEnd(call, session);
+    deregisterNode(this.txn, node);
+  }
+
+  deleteService(node: string, id: string): void {
+    const registration = findRegistration(this.txn, node, id);
+    if (!registration) return;
+    this.rights.remove(registration);
+    deregisterService(this.txn, registration);
+  }
+
+  deleteCheck(node: string, id: string): void {
+    const place = findPlaceOn(this.txn, node, id);
+    if (!place) return;
+    this.rights.changeCheck(node, id);
+    removeCheck(this.txn, place, this.now);
+  }
+
+  private recordsOf(node: string, checks: readonly CatalogCheck[]): CheckRecord[] {
+    return lastOfEachId(
+      checks.map((check) => {
+        const { Name, Notes: notes, Output: output, Status } = check;
+        const id = idOfCheck(check);
+        const status = Status ? statusOf(Status, 'check status') : 'critical';
+        const known = placeOn(this.txn, node, id)?.check;
+        const changedAtMs = known?.status === status ? known.changedAtMs : this.now;
+        return { id, name: Name || id, status, ...(notes && { notes }), ...(output && { output }), changedAtMs };
+      }),
+    );
+  }
+}

@@ -1,0 +1,123 @@
+/** Registers and deregisters Consul's services as instances of the registry, together with their index records. */
+import type { Key } from '../../base/ids.js';
+import { takenName } from '../../instances/taken-name.js';
+import { faultOfChecks } from '../../machine/reported-health.js';
+import { type CheckRecord, nodeKey } from '../../model/agent-record.js';
+import { instanceJson } from '../../model/instance.js';
+import { instanceKey } from '../../model/registry-keys.js';
+import { InstanceStatus } from '../../proto/gen/quorate/v1/InstanceStatus.js';
+import type { RecordTxn } from '../../server/record-txn.js';
+import { setChecks, settleChecks } from './check-writes.js';
+import type { ServiceDefinition } from './definitions.js';
+import { deleteIndex, indexedInstance, indexKeysOf, indexTarget, pointsTo, pointTo } from './index-records.js';
+import { checkKey, checksOf, instanceId, serviceKey, servicesOf } from './names.js';
+import { checkGrowth } from './record-limits.js';
+import { ensureNode, nodeIn, type Registration, registrationAt, registrationOf, sized } from './registrations.js';
+import { endSessionsOn } from './sessions.js';
+
+/** The registry's weight for a Consul weight of 1. */
+const weightUnit = 100;
+const maxWeight = 10_000;
+
+export interface RegisterOptions {
+  readonly namespace: string;
+  /** The address of the service's node. */
+  readonly address: string;
+  /** Otherwise the checks that the service has and that are not named again stay. */
+  readonly replacesChecks: boolean;
+  readonly now: number;
+  readonly maxBytes: number;
+}
+
+/** Registers a service, or replaces the one with the same ID on its node. Returns the key of its instance. */
+export function registerService(
+  txn: RecordTxn,
+  definition: ServiceDefinition,
+  checks: readonly CheckRecord[],
+  { namespace, address, replacesChecks, now, maxBytes }: RegisterOptions,
+): Key {
+  const { agent, port, meta } = definition;
+  const { node, id } = agent;
+  const instance = {
+    namespace,
+    service: takenName(agent.name),
+    id: instanceId(node, id),
+    address: agent.address ?? address,
+    port,
+    ports: {},
+    weight: Math.min(maxWeight, weightUnit * (agent.weights?.passing ?? 1)),
+    metadata: meta,
+    zone: '',
+    version: '',
+    status: InstanceStatus.UP,
+    checks: [],
+  };
+  const key = instanceKey(namespace, instance.service, instance.id);
+  const indexed = registrationOf(txn, node, id);
+  const known = indexed ?? registrationAt(txn, key);
+  const all = [...(known && !replacesChecks ? checksToKeep(txn, known, checks) : []), ...checks];
+  checkGrowth('service', known && sized(known.json), { ...agent, checks: all, meta }, maxBytes);
+  const nodeFault = faultOfChecks(ensureNode(txn, { name: node, address }).checks);
+  if (known && known.key !== key) txn.deregister(known.key);
+  txn.register(key, instanceJson(instance, now, { agent: { ...agent, checks: all, nodeFault } }));
+  const before = { owner: known?.key ?? key, checks: known?.json.agent.checks ?? [] };
+  settleChecks(txn, node, before, { owner: key, checks: all }, now);
+  if (known && !indexed?.isValid) deleteStrayIndexes(txn, known, all);
+  pointTo(txn, serviceKey(node, id), key);
+  return key;
+}
+
+/** Drops the checks that cannot be run, and those that release 0.2.0 left behind when another service took their ID. */
+function checksToKeep(txn: RecordTxn, { key, json }: Registration, named: readonly CheckRecord[]): CheckRecord[] {
+  const ids = new Set(named.map(({ id }) => id));
+  return (json.agent.checks ?? []).filter(
+    ({ id, problem }) => !ids.has(id) && problem === undefined && pointsTo(txn, checkKey(json.agent.node, id), key),
+  );
+}
+
+/** Deletes a service with its checks and index records, and ends the sessions that depend on its checks. */
+export function deregisterService(txn: RecordTxn, registration: Registration): void {
+  const { key, json, isValid } = registration;
+  const { node, id, checks = [] } = json.agent;
+  txn.deregister(key);
+  settleChecks(txn, node, { owner: key, checks }, { owner: key, checks: [] }, 0);
+  // A service whose invalid ID was repaired by a later write is still indexed under the old one.
+  if (isValid && pointsTo(txn, serviceKey(node, id), key)) txn.delete(serviceKey(node, id));
+  else deleteStrayIndexes(txn, registration, []);
+}
+
+/** Deletes the index records of a service, whatever IDs they are under, except those of the checks that it keeps. */
+function deleteStrayIndexes(txn: RecordTxn, { key, json }: Registration, kept: readonly CheckRecord[]): void {
+  const needed = new Set(kept.map(({ id }) => checkKey(json.agent.node, id)));
+  for (const index of indexKeysOf(txn.machine, key))
+    if (!needed.has(index) && pointsTo(txn, index, key)) deleteIndex(txn, index);
+}
+
+/**
+ * The keys of a node's instances. Only the index is compared when the txn is applied, so check results that arrive
+ * meanwhile do not make it fail.
+ */
+export function instancesOn(txn: RecordTxn, node: string): readonly Key[] {
+  return txn.list(servicesOf(node)).flatMap((index) => {
+    const key = indexTarget(index);
+    const isNew = index.modRevision > txn.machine.revision;
+    return key !== '' && (isNew || indexedInstance(txn.machine, index)) ? [key] : [];
+  });
+}
+
+/** Deletes a node with its services, checks and sessions. */
+export function deregisterNode(txn: RecordTxn, node: string): void {
+  for (const key of instancesOn(txn, node)) txn.deregister(key);
+  for (const range of [servicesOf(node), checksOf(node)]) for (const { key } of txn.list(range)) deleteIndex(txn, key);
+  txn.delete(nodeKey(node));
+  endSessionsOn(txn, node, 'all');
+}
+
+/** Deletes a node's own record and checks. Its services stay. */
+export function removeNodeRecord(txn: RecordTxn, node: string, now: number): void {
+  const nodeRecord = nodeIn(txn, node);
+  if (nodeRecord) setChecks(txn, { node, nodeRecord }, [], now);
+  txn.setNodeFault(node, { index: servicesOf(node).key, reason: '', atMs: now });
+  txn.delete(nodeKey(node));
+  for (const index of txn.list(checksOf(node))) if (indexTarget(index) === '') deleteIndex(txn, index.key);
+}

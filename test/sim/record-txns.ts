@@ -1,0 +1,64 @@
+/** Sends a client's txns over a protocol's records, as `transact` does in a member. */
+import type { Key, LeaseId } from '../../src/base/ids.js';
+import type { Random } from '../../src/base/random.js';
+import { type RecordTxn, type Send, transactBy } from '../../src/server/record-txn.js';
+import { type LeaseCommands, sendWithLeases } from '../../src/server/registry-fallback.js';
+import type { SimMember } from './members.js';
+import type { Surroundings } from './traffic.js';
+
+const deadlineMs = 2_000;
+
+export class RecordTxns {
+  constructor(
+    private readonly around: Surroundings,
+    private readonly random: Random,
+  ) {}
+
+  /** @param plan writes something that begins with its tag, or nothing */
+  transact<T>(member: SimMember, plan: (txn: RecordTxn, tag: string) => T, done: (result: T) => void = () => {}): void {
+    const { replica, runs } = member;
+    if (!replica) return;
+    const { calls, nextTag } = this.around;
+    const leases: LeaseCommands = {
+      machine: () => replica.machine,
+      submit: (command, _by, settled) => {
+        const operation = { tag: nextTag(), command, requestId: '' };
+        calls.write(member, operation, deadlineMs, () => member.runs === runs && settled?.(), this);
+      },
+    };
+    let tag = '';
+    const send: Send = (txn, settled) =>
+      sendWithLeases(leases, txn, (command) => {
+        calls.write(
+          member,
+          { tag, command, requestId: '' },
+          deadlineMs,
+          (answer) => {
+            if (answer.kind !== 'done' || answer.outcome.result.kind !== 'txn' || member.runs !== runs) return;
+            settled(answer.outcome.result.succeeded, answer.outcome.revision);
+          },
+          this,
+        );
+      });
+    const tagged = (txn: RecordTxn): T => {
+      tag = nextTag();
+      return plan(txn, tag);
+    };
+    transactBy(
+      leases.machine,
+      send,
+      tagged,
+      done,
+      () => (1 + Math.floor(this.random() * 2 ** 48)).toString(16) as LeaseId,
+    );
+  }
+
+  /** The same for a plan that writes no tag itself. */
+  transactTagged<T>(member: SimMember, plan: (txn: RecordTxn) => T, done?: (result: T) => void): void {
+    const tagged = (txn: RecordTxn, tag: string): T => {
+      txn.put('records' as Key, `${tag} `);
+      return plan(txn);
+    };
+    this.transact(member, tagged, done);
+  }
+}
