@@ -80,6 +80,12 @@ dns:
   # How long resolvers may keep an answer, 0s to 5s. Default: 1s
   ttl: 1s
 
+# Where health checks may connect (docs/registry.md). `deny` wins over `allow`. Version 0.2.0 rejects this section. Default: anywhere
+# checks:
+#   allow: [10.0.0.0/8]
+#   deny: [10.0.0.1]
+#   ports: [443, 8000-8999]
+
 # Each of etcd, consul, zookeeper, eureka, prometheus and console can be switched off with `enabled: false` in a section of its name, such as
 # `zookeeper: { enabled: false }` (docs/protocols.md). Version 0.2.0 rejects that field. Default: all are enabled
 

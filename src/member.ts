@@ -23,7 +23,7 @@ import { HealthChecks } from './health/health-checks.js';
 import { InstanceMirror } from './instances/mirror.js';
 import { type Joining, openJoining, openOwn, type Start } from './open-member.js';
 import { ClientPort } from './protocols/client-port.js';
-import { AgentChecks } from './protocols/consul/probing/agent-checks.js';
+import { CheckSource } from './protocols/consul/check-source.js';
 import { censusOf } from './protocols/quorate/inquiry/census.js';
 import { ConsulCheckers } from './protocols/quorate/inquiry/consul-checkers.js';
 import { Inquirer } from './protocols/quorate/inquiry/inquirer.js';
@@ -108,7 +108,7 @@ export class Member {
     const snapshots = await this.snapshotSchedule(replica);
     const instances = new InstanceMirror(replica);
     const isConnected = (member: MemberId) => transport.isConnected(member);
-    const checks = new HealthChecks({ replica, instances, isConnected, log, probes });
+    const checks = new HealthChecks({ replica, instances, isConnected, log, probes, targets: settings.checks });
     const api = new ClientPort({
       address: boundAddress(self.clientAddress, settings),
       replica,
@@ -136,8 +136,8 @@ export class Member {
     });
     const reset = new ResetListener(self.dataDirectory, api.calls, log);
     const [dns, consulDns] = this.dnsServers(replica, instances, connections, api);
-    const checkers = new ConsulCheckers(replica, isConnected);
-    const agentChecks = new AgentChecks({ replica, instances, isConnected: checkers.includes, log, probes });
+    const checkers = new ConsulCheckers(replica);
+    const consulChecks = new CheckSource({ replica, instances, engine: checks, isEligible: checkers.includes, log });
     const releaseGuard = new ReleaseGuard({
       replica,
       census: censusOf(replica),
@@ -152,7 +152,7 @@ export class Member {
     await replica.start();
     audit.start();
     checks.start();
-    if (settings.enabled.consul) agentChecks.start();
+    if (settings.enabled.consul) consulChecks.start();
     const ticker = new Ticker(tickMs, heartbeatTicks, performance.now());
     const ticks = setInterval(() => {
       for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
@@ -181,7 +181,7 @@ export class Member {
       else log.info({ signal }, 'stopping');
       const late = setTimeout(() => this.fail(stuck(self)), stopLimitMs);
       checks.stop();
-      agentChecks.stop();
+      consulChecks.stop();
       const stopped = async () => {
         dns?.stop();
         consulDns?.stop();
@@ -203,7 +203,7 @@ export class Member {
       clearTimeout(late);
     } finally {
       checks.stop();
-      agentChecks.stop();
+      consulChecks.stop();
       clearInterval(ticks);
       clearInterval(filesChecks);
     }

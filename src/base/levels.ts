@@ -60,6 +60,8 @@ export const since = {
   leaseOwners: 11,
   /** A txn over a protocol's records can change instances and leases, and stored check results outrank a service's checks. */
   registryTxn: 11,
+  /** Native checks have HTTP and TLS options, and a check of "localhost" is run by a member on that host. */
+  checkOptions: 11,
 } as const;
 
 /** The highest level that this version knows. */

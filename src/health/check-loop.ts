@@ -1,6 +1,7 @@
 /** Runs one check of one instance over and over. */
 import type { Boundary } from '../base/faults.js';
-import type { Check } from './check.js';
+import { limits } from '../base/limits.js';
+import type { Timing } from './check.js';
 import type { Clock } from './clock.js';
 import type { Gate } from './gate.js';
 import { failed, type Guard, type Probe, type ProbeResult } from './probe.js';
@@ -13,7 +14,7 @@ const graceMs = 200;
 const crashed = failed('the probe ended with an internal error; see the log of the member');
 
 export interface CheckLoopOptions {
-  readonly check: Check;
+  readonly check: Timing;
   readonly probe: Probe;
   readonly clock: Clock;
   readonly gate: Gate;
@@ -28,6 +29,9 @@ export class CheckLoop {
   private cancel: () => void = () => {};
   private probing = false;
   private stopped = false;
+  private hasTimedOut = false;
+  /** How the current probe entered the gate. */
+  private isSlow = false;
 
   constructor(private readonly options: CheckLoopOptions) {}
 
@@ -48,16 +52,17 @@ export class CheckLoop {
     const { boundary, subject } = this.options;
     boundary.clear(subject);
     boundary.guard(subject, this.cancel);
-    if (this.probing) this.options.gate.leave();
+    if (this.probing) this.options.gate.leave(this.isSlow);
     this.options.probe.close();
   }
 
   private readonly wait = (): void => {
     let entered = false;
+    this.isSlow = this.hasTimedOut || this.options.check.timeoutMs > limits.maxCheckTimeoutMs;
     const leaveLine = this.options.gate.enter(() => {
       entered = true;
       this.attempt();
-    });
+    }, this.isSlow);
     if (!entered) this.cancel = leaveLine;
   };
 
@@ -83,7 +88,12 @@ export class CheckLoop {
         if (boundary.guard(subject, () => listener(...args)) || isOver) return;
         giveUp(crashed);
       };
-    const timeOut = (): void => giveUp(failed(`no answer within ${check.timeoutMs} ms`));
+    const timeOut = (): void => {
+      const why = `no answer within ${check.timeoutMs} ms`;
+      this.hasTimedOut = true;
+      giveUp(failed(probe.dialer?.explain(why) ?? why));
+    };
+    this.hasTimedOut = false;
     this.probing = true;
     this.cancel = () => {
       isOver = true;
@@ -108,7 +118,7 @@ export class CheckLoop {
     this.cancel = () => {};
     const pause = check.intervalMs * (1 - jitter * clock.random()) - (clock.now() - begin);
     this.cancel = clock.after(Math.max(0, pause), this.wait);
-    gate.leave();
+    gate.leave(this.isSlow);
     if (boundary.guard(subject, () => onResult(result)) && result !== crashed) boundary.clear(subject);
   }
 }

@@ -1,26 +1,66 @@
 /** What a health check of an instance is, with its defaults filled in. */
 
 import { formatAddress } from '../base/address.js';
+import type { CheckRecord } from '../model/agent-record.js';
 import { checkDefaults } from '../model/health-check.js';
 import type { HealthCheck, Instance } from '../proto/quorate.js';
+import type { HttpRequest } from './http-request.js';
+import type { Thresholds } from './tally.js';
 
-interface Timing {
-  readonly host: string;
-  readonly port: number;
-  /** From the begin of one probe to the begin of the next. */
+export interface Timing extends Thresholds {
+  /** From the start of one probe to the start of the next. */
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  /** Probes in a row that must pass before what failed passes, and that must fail before what passed fails. */
-  readonly rise: number;
-  readonly fall: number;
 }
 
-export type Check = Timing &
+interface Target extends Timing {
+  readonly host: string;
+  readonly port: number;
+  /** The address that `localhost` and its other spellings stand for. Undefined: the host of this member. */
+  readonly thisHost?: string;
+  readonly tls?: boolean;
+  /** Verifies the certificate against the CAs that Node trusts. */
+  readonly verifyTls?: boolean;
+  /** For SNI and verification. Default: the host. */
+  readonly serverName?: string;
+  /** The target as the output names it. */
+  readonly label?: string;
+}
+
+interface HttpOptions extends HttpRequest {
+  readonly followRedirects?: boolean;
+  /** A status code that is a warning instead of a failure. */
+  readonly warningStatus?: number;
+  /** The result includes the status line and the start of the body. */
+  readonly keepsResponse?: boolean;
+}
+
+/** A check that connects to its target. */
+export type Check = Target &
   (
-    | { readonly kind: 'grpc' /** '' is the server as a whole. */; readonly service: string; readonly tls?: boolean }
-    | { readonly kind: 'http'; readonly path: string; readonly tls?: boolean }
+    | {
+        readonly kind: 'grpc';
+        /** '' is the server as a whole. */
+        readonly service: string;
+        /** Opens a new connection for every probe, instead of keeping one. */
+        readonly reconnects?: boolean;
+      }
+    | ({ readonly kind: 'http' } & HttpOptions)
     | { readonly kind: 'tcp' }
+    | { readonly kind: 'udp' }
+    | { readonly kind: 'h2ping' }
   );
+
+export interface AliasCheck extends Timing {
+  readonly kind: 'alias';
+  /** The checks of the target. If they are confidential, only their status is copied. */
+  readonly read: () =>
+    | { readonly checks: readonly Pick<CheckRecord, 'name' | 'status' | 'output'>[]; readonly isConfidential: boolean }
+    | { readonly missing: string };
+}
+
+/** An invalid check always fails. */
+export type AnyCheck = Check | AliasCheck | (Timing & { readonly kind: 'invalid'; readonly why: string });
 
 /** The checks of an instance: its own, or else those that its service has for all. */
 export function checksOf(instance: Instance, ofService: readonly HealthCheck[]): readonly Check[] {
@@ -29,7 +69,7 @@ export function checksOf(instance: Instance, ofService: readonly HealthCheck[]):
 }
 
 function checkOf({ address, port }: Instance, check: HealthCheck): Check {
-  const timing: Timing = {
+  const timing: Target = {
     host: address,
     port: check.port || port,
     intervalMs: check.intervalMs || checkDefaults.intervalMs,

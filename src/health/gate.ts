@@ -1,7 +1,13 @@
+/** The share of the slots that slow probes may hold. The rest keeps the checks of responsive targets on time. */
+const slowShare = 0.75;
+
 /** Lets a bounded number of probes run at once; the others wait in line. */
 export class Gate {
   private readonly line = new Set<() => void>();
+  private readonly slowLine = new Set<() => void>();
   private inside = 0;
+  private slowInside = 0;
+  private isSlowTurn = false;
 
   constructor(private readonly most: number) {}
 
@@ -11,26 +17,37 @@ export class Gate {
   }
 
   /**
-   * Calls `start` at once or when it is its turn; whoever started says leave() once.
-   * @returns what takes back the wish of one that has not started yet
+   * Calls `start` at once or when it is its turn. Every caller that has started calls leave() once, with the same `isSlow`.
+   * @param isSlow the probe is expected to hold its slot for long
+   * @returns a function that leaves the line
    */
-  enter(start: () => void): () => void {
+  enter(start: () => void, isSlow = false): () => void {
+    const line = isSlow ? this.slowLine : this.line;
     // A place in line is its own, even of a function that waits twice.
     const turn = () => start();
-    if (this.inside < this.most) {
-      this.inside++;
-      turn();
-    } else this.line.add(turn);
-    return () => this.line.delete(turn);
+    line.add(turn);
+    this.admit();
+    return () => line.delete(turn);
   }
 
-  leave(): void {
-    const [next] = this.line;
-    if (!next) {
-      this.inside--;
-      return;
-    }
-    this.line.delete(next);
+  leave(isSlow = false): void {
+    this.inside--;
+    if (isSlow) this.slowInside--;
+    this.admit();
+  }
+
+  /** The two lines take turns. */
+  private admit(): void {
+    if (this.inside >= this.most) return;
+    const maySlowEnter = this.slowLine.size > 0 && this.slowInside < this.most * slowShare;
+    const isSlow = maySlowEnter && (this.isSlowTurn || this.line.size === 0);
+    const line = isSlow ? this.slowLine : this.line;
+    const [next] = line;
+    if (!next) return;
+    line.delete(next);
+    this.isSlowTurn = !isSlow;
+    this.inside++;
+    if (isSlow) this.slowInside++;
     next();
   }
 }

@@ -5,20 +5,18 @@
 
 import {
   type ClientHttp2Session,
-  connect,
   constants,
   type IncomingHttpHeaders,
   type IncomingHttpStatusHeader,
 } from 'node:http2';
-import { connect as connectSocket } from 'node:net';
-import { connect as encrypted } from 'node:tls';
 import { present } from '../base/assert.js';
-import { sharedLookup } from '../base/host-lookup.js';
 import { limits } from '../base/limits.js';
 import { load } from '../base/load.js';
 import { percentDecoded } from '../grpc/answer.js';
 import { type Check, checkedAddress } from './check.js';
-import { failed, type Probe, type ProbeResult, passed, resultOf, unguarded } from './probe.js';
+import type { Dialer } from './dialer.js';
+import { openSession } from './http2-session.js';
+import { connectionEnded, failed, type Probe, type ProbeResult, passed, unguarded } from './probe.js';
 
 /** Before each message: whether it is compressed, and its length. */
 const frameHeadBytes = 5;
@@ -43,7 +41,10 @@ interface Answer {
 export class GrpcProbe implements Probe {
   private connection: Connection | undefined;
 
-  constructor(private readonly check: Check & { readonly kind: 'grpc' }) {}
+  constructor(
+    private readonly check: Check & { readonly kind: 'grpc' },
+    readonly dialer: Dialer,
+  ) {}
 
   run(done: (result: ProbeResult) => void, guard = unguarded): () => void {
     let over = false;
@@ -57,6 +58,7 @@ export class GrpcProbe implements Probe {
           if (result) {
             over = true;
             connection.used = true;
+            if (this.check.reconnects) this.drop(connection);
             done(result);
             return;
           }
@@ -65,7 +67,8 @@ export class GrpcProbe implements Probe {
           if (connection.used) ask();
           else {
             over = true;
-            done(brokenBy(connection.error ?? answer.error));
+            const error = connection.error ?? answer.error;
+            done(error ? this.dialer.resultOf(error) : connectionEnded);
           }
         }),
       );
@@ -85,16 +88,7 @@ export class GrpcProbe implements Probe {
     const { connection: kept, check } = this;
     // One that has just broken says so a little later, and takes no requests meanwhile.
     if (kept && !kept.session.closed && !kept.session.destroyed) return kept;
-    const { host, port, tls } = check;
-    // Not every address fits into a URL, for which "host.1" is a wrong IPv4 address: the library gets one that says nothing.
-    const session = connect('http://instance', {
-      createConnection: () => {
-        const socket = connectSocket({ host, port, lookup: sharedLookup });
-        // Whether it works is asked, not whose it is.
-        return tls ? encrypted({ socket, ALPNProtocols: ['h2'], rejectUnauthorized: false }) : socket;
-      },
-      settings: { enablePush: false, maxHeaderListSize: limits.healthHeadBytes },
-    });
+    const session = openSession(check, this.dialer);
     const connection: Connection = { session, error: undefined, used: false };
     this.connection = connection;
     session.on('error', (error) => {
@@ -189,8 +183,4 @@ function servingStatus(body: Buffer): string {
   } catch {
     return 'something else';
   }
-}
-
-function brokenBy(error: Error | undefined): ProbeResult {
-  return error ? resultOf(error) : failed('the connection ended without an answer');
 }

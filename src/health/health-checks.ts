@@ -1,8 +1,8 @@
 /**
- * The health checks that this member runs. Every member knows of all checks; each is run by one of the members that are alive, found by hashing, and
+ * The health-check engine, for all protocols. Every member knows of all checks; each is run by one of the members that are alive, found by hashing, and
  * only while it hears from a leader. Nothing but changes of health goes through the log.
  */
-import type { Boundary } from '../base/faults.js';
+import { parseAddress } from '../base/address.js';
 import type { Key, LeaseId, MemberId } from '../base/ids.js';
 import { MEMBER } from '../base/ids.js';
 import { limits } from '../base/limits.js';
@@ -13,13 +13,17 @@ import type { Instance } from '../proto/quorate.js';
 import { CommandQueue } from '../replica/command-queue.js';
 import type { Replica } from '../replica/types.js';
 import { Catalogue, type CatalogueListener } from './catalogue.js';
-import type { Check } from './check.js';
-import { CheckedInstance, type LastProbe } from './checked-instance.js';
+import type { AnyCheck, Check } from './check.js';
+import { CheckedInstance } from './checked-instance.js';
 import { type Clock, systemClock } from './clock.js';
 import { Gate } from './gate.js';
 import { openProbe, type Probe } from './probes.js';
-import { Shares } from './shares.js';
+import type { CheckRuntime, LastProbe } from './running-check.js';
+import { type Pool, Shares } from './shares.js';
+import { type CheckPlan, type CheckState, type CheckStore, StoredCheck } from './stored-check.js';
 import type { Verdict } from './tally.js';
+import { TargetPolicy, type TargetRules } from './target-policy.js';
+import { isThisHost } from './this-host.js';
 
 /** Its complaints about what it cannot probe are at least so far apart. */
 const complainMs = 60_000;
@@ -33,8 +37,19 @@ export interface HealthChecksOptions {
   readonly log: Log;
   /** Most probes at once. */
   readonly probes?: number;
+  /** Where checks may connect. Default: anywhere. */
+  readonly targets?: TargetRules;
   readonly clock?: Clock;
-  readonly openProbe?: (check: Check) => Probe;
+  readonly openProbe?: (check: AnyCheck) => Probe;
+}
+
+/** A check that a protocol stores in a record of its own. */
+export interface StoredCheckOptions {
+  readonly plan: CheckPlan;
+  readonly state: CheckState;
+  readonly store: CheckStore;
+  /** The address of the host that registered the check; '' if it is unknown. */
+  readonly host: string;
 }
 
 /** What is kept of an instance: its metadata would take as much memory as it likes. */
@@ -53,9 +68,10 @@ interface Subject {
 
 export class HealthChecks implements CatalogueListener {
   private readonly subjects = new Map<Key, Subject>();
-  private readonly clock: Clock;
-  private readonly gate: Gate;
-  private readonly boundary: Boundary;
+  readonly clock: Clock;
+  private readonly runtime: CheckRuntime;
+  /** The checks of native instances. */
+  private readonly pool: Pool;
   /** What checks find out must not wait for clients. */
   private readonly queue = new CommandQueue(true);
   private readonly catalogue: Catalogue;
@@ -64,10 +80,18 @@ export class HealthChecks implements CatalogueListener {
 
   constructor(private readonly options: HealthChecksOptions) {
     this.clock = options.clock ?? systemClock;
-    this.gate = new Gate(options.probes ?? limits.healthProbesAtOnce);
     const { replica, isConnected } = options;
-    this.boundary = replica.faults.boundary('health-checks');
-    this.shares = new Shares({ replica, isConnected, clock: this.clock, boundary: this.boundary });
+    const boundary = replica.faults.boundary('health-checks');
+    const policy = new TargetPolicy(options.targets ?? {});
+    this.pool = { boundary };
+    this.runtime = {
+      clock: this.clock,
+      gate: new Gate(options.probes ?? limits.healthProbesAtOnce),
+      boundary,
+      openProbe: options.openProbe ?? ((check) => openProbe(check, policy)),
+      onUnable: (subject, why) => this.complain(subject, why),
+    };
+    this.shares = new Shares({ replica, isConnected, clock: this.clock, boundary });
     const { instances = new InstanceMirror(replica, (callback) => this.clock.after(0, callback)) } = options;
     this.catalogue = new Catalogue(instances, this);
   }
@@ -86,7 +110,8 @@ export class HealthChecks implements CatalogueListener {
 
   /** Instances with checks, and how many of them this member checks. */
   status(): { readonly instances: number; readonly own: number } {
-    return { instances: this.shares.size, own: this.shares.own };
+    const { all, own } = this.shares.count(this.pool);
+    return { instances: all, own };
   }
 
   /** Of each check of an instance; none unless this member checks it. */
@@ -102,7 +127,7 @@ export class HealthChecks implements CatalogueListener {
     if (!known) {
       const subject = { key, instance, checks, signature, checked: undefined };
       this.subjects.set(key, subject);
-      this.shares.add(key, { begin: () => this.begin(subject), end: () => this.end(subject) });
+      this.shares.add(key, { begin: () => this.begin(subject), end: () => this.end(subject) }, this.pool);
       return;
     }
     known.instance = instance;
@@ -122,18 +147,38 @@ export class HealthChecks implements CatalogueListener {
     this.subjects.delete(key);
   }
 
+  /** Runs a stored check on one member of the pool, until delete(). */
+  add(key: Key, id: string, { plan, state, store, host }: StoredCheckOptions, pool: Pool): StoredCheck {
+    const { check } = plan;
+    const located = 'host' in check ? { ...plan, check: this.locate(check, host) } : plan;
+    const stored = new StoredCheck(located, state, store, { ...this.runtime, boundary: pool.boundary });
+    // Only a member on the same host reaches a service that is bound to loopback.
+    const preferredHost = 'host' in check && isThisHost(check.host) ? host : undefined;
+    this.shares.add(storedName(key, id), stored, pool, preferredHost);
+    return stored;
+  }
+
+  delete(key: Key, id: string): void {
+    this.shares.delete(storedName(key, id));
+  }
+
+  /** Makes "localhost" mean the host that registered the check. */
+  private locate(check: Check, host: string): AnyCheck {
+    const { members, memberId } = this.options.replica;
+    const own = parseAddress(members.find(({ id }) => id === memberId)?.clientAddress ?? '')?.host;
+    if (host !== '') return host === own || isThisHost(host) ? check : { ...check, thisHost: host };
+    // If the members use loopback addresses, everything is on this host.
+    if (!isThisHost(check.host) || (own !== undefined && isThisHost(own))) return check;
+    return { ...check, kind: 'invalid', why: `cannot check ${check.host}: the address of the node is unknown` };
+  }
+
   private begin(subject: Subject): void {
-    const { clock, gate, boundary, options } = this;
     subject.checked = new CheckedInstance({
+      ...this.runtime,
       checks: subject.checks,
       known: verdictOf(subject.instance),
-      clock,
-      gate,
-      boundary,
       key: subject.key,
-      openProbe: options.openProbe ?? openProbe,
       report: (verdict, reason, done) => this.report(subject.instance, verdict, reason, done),
-      onUnable: (check, why) => this.complain(check, why),
     });
     subject.checked.start();
   }
@@ -171,12 +216,17 @@ export class HealthChecks implements CatalogueListener {
     );
   }
 
-  private complain({ host, port }: Check, why: string): void {
+  private complain(subject: string, why: string): void {
     const now = this.clock.now();
     if (now - this.complainedAt < complainMs) return;
     this.complainedAt = now;
-    this.options.log.warn({ host, port, why }, 'health checks of this member cannot be run');
+    this.options.log.warn({ subject, why }, 'health checks of this member cannot be run');
   }
+}
+
+/** Members of version 0.2.0 hash the same name, so both versions agree on the owner. */
+function storedName(key: Key, id: string): string {
+  return `${key}\0${id}`;
 }
 
 function verdictOf({ health }: Registered): Verdict {

@@ -2,9 +2,11 @@
  * Shares work out among the members. Each piece is done by one of those that are alive, found by hashing, and only while that one hears from a leader; when it
  * goes, another takes over.
  */
+import { parseAddress } from '../base/address.js';
 import type { Boundary } from '../base/faults.js';
 import { fnv1a } from '../base/hash.js';
 import type { MemberId } from '../base/ids.js';
+import { since } from '../base/levels.js';
 import type { Replica } from '../replica/types.js';
 import type { Clock } from './clock.js';
 import { ownerOf } from './ownership.js';
@@ -22,26 +24,43 @@ export interface Work {
   end(): void;
 }
 
+/** Work that the same members share. */
+export interface Pool {
+  /** Work that fails to begin is begun again with backoff. */
+  readonly boundary: Boundary;
+  /** Whether another member takes part. Default: all do. */
+  readonly isEligible?: (member: MemberId) => boolean;
+}
+
+interface Owner {
+  readonly id: MemberId;
+  /** Undefined while some members may not know about preferred hosts. */
+  readonly host: string | undefined;
+}
+
 interface Piece {
   readonly name: string;
   readonly hash: number;
   readonly work: Work;
+  readonly pool: Pool;
+  readonly preferredHost: string | undefined;
   isOwn: boolean;
 }
 
 export interface SharesOptions {
-  readonly replica: Pick<Replica, 'memberId' | 'members' | 'status'>;
+  readonly replica: Pick<Replica, 'memberId' | 'members' | 'status' | 'machine'>;
   /** Whether this member can reach another one. */
   readonly isConnected: (member: MemberId) => boolean;
   readonly clock: Clock;
-  /** Work that fails to begin is begun again with backoff. */
   readonly boundary: Boundary;
 }
 
 export class Shares {
   private readonly pieces = new Map<string, Piece>();
-  /** Those that share the work; empty while this member takes no part. */
-  private owners: readonly MemberId[] = [];
+  /** The live voters; empty while this member takes no part. */
+  private voters: readonly Owner[] = [];
+  /** The members that share the work of each pool that has any. */
+  private readonly pools = new Map<Pool, { owners: readonly Owner[]; pieces: number }>();
   private ledAt = Number.NEGATIVE_INFINITY;
   private sweep: Iterator<Piece> | undefined;
   private stopTimer: (() => void) | undefined;
@@ -49,20 +68,21 @@ export class Shares {
 
   constructor(private readonly options: SharesOptions) {}
 
-  get size(): number {
-    return this.pieces.size;
+  /** The pieces of a pool, and how many of them this member does. */
+  count(pool: Pool): { readonly all: number; readonly own: number } {
+    const pieces = [...this.pieces.values()].filter((piece) => piece.pool === pool);
+    return { all: pieces.length, own: pieces.filter(({ isOwn }) => isOwn).length };
   }
 
-  /** Pieces that this member does. */
-  get own(): number {
-    let own = 0;
-    for (const { isOwn } of this.pieces.values()) if (isOwn) own++;
-    return own;
-  }
-
-  /** @param name the same on all members */
-  add(name: string, work: Work): void {
-    const piece = { name, hash: fnv1a(name), work, isOwn: false };
+  /**
+   * @param name the same on all members, and in all versions
+   * @param preferredHost if live members are on this host, one of them does the work
+   */
+  add(name: string, work: Work, pool: Pool, preferredHost?: string): void {
+    const piece = { name, hash: fnv1a(name), work, pool, preferredHost, isOwn: false };
+    const shared = this.pools.get(pool) ?? { owners: this.ownersOf(pool), pieces: 0 };
+    shared.pieces++;
+    this.pools.set(pool, shared);
     this.pieces.set(name, piece);
     if (!this.stopTimer) this.lookAround();
     this.settle(piece);
@@ -71,8 +91,11 @@ export class Shares {
   /** Ends the work if it is done here. */
   delete(name: string): void {
     const piece = this.pieces.get(name);
+    if (!piece) return;
     this.pieces.delete(name);
-    if (piece?.isOwn) this.end(piece);
+    const shared = this.pools.get(piece.pool);
+    if (shared && --shared.pieces === 0) this.pools.delete(piece.pool);
+    if (piece.isOwn) this.end(piece);
   }
 
   /** Ends all work: the others take over when they see that this member is gone. */
@@ -92,24 +115,38 @@ export class Shares {
   };
 
   private updateOwners(): void {
-    const owners = this.alive();
-    if (owners.length === this.owners.length && owners.every((id, i) => id === this.owners[i])) return;
-    this.owners = owners;
+    this.voters = this.alive();
+    let hasChanged = false;
+    for (const [pool, shared] of this.pools) {
+      const owners = this.ownersOf(pool);
+      hasChanged ||= JSON.stringify(owners) !== JSON.stringify(shared.owners);
+      shared.owners = owners;
+    }
+    if (!hasChanged) return;
     const sweeping = this.sweep !== undefined;
     this.sweep = this.pieces.values();
     if (!sweeping) this.sweepOn();
   }
 
+  private ownersOf({ isEligible }: Pool): readonly Owner[] {
+    return this.voters.filter(({ id }) => id === this.options.replica.memberId || (isEligible?.(id) ?? true));
+  }
+
   /** Voters that this member believes alive, itself among them; none while it cannot tell the cluster anything. */
-  private alive(): readonly MemberId[] {
+  private alive(): readonly Owner[] {
     const { replica, isConnected, clock } = this.options;
     const { leader, recovering } = replica.status();
     const now = clock.now();
-    if (leader === undefined) return now - this.ledAt < leaderlessMs ? this.owners : [];
+    if (leader === undefined) return now - this.ledAt < leaderlessMs ? this.voters : [];
     this.ledAt = now;
     if (recovering) return [];
     const alive = replica.members.filter(({ id, learner }) => !learner && (id === replica.memberId || isConnected(id)));
-    return alive.some(({ id }) => id === replica.memberId) ? alive.map(({ id }) => id) : [];
+    if (!alive.some(({ id }) => id === replica.memberId)) return [];
+    const knowsHosts = replica.machine.level >= since.checkOptions;
+    return alive.map(({ id, clientAddress }) => ({
+      id,
+      host: knowsHosts ? parseAddress(clientAddress)?.host : undefined,
+    }));
   }
 
   private readonly sweepOn = (): void => {
@@ -127,15 +164,19 @@ export class Shares {
 
   /** Begins or ends a piece of work, as is due. */
   private settle(piece: Piece): void {
-    const isOwn = ownerOf(piece.hash, this.owners) === this.options.replica.memberId;
+    const { hash, pool, preferredHost } = piece;
+    const owners = this.pools.get(pool)?.owners ?? [];
+    const preferred = preferredHost === undefined ? [] : owners.filter(({ host }) => host === preferredHost);
+    const candidates = (preferred.length > 0 ? preferred : owners).map(({ id }) => id);
+    const isOwn = ownerOf(hash, candidates) === this.options.replica.memberId;
     if (isOwn === piece.isOwn) return;
     piece.isOwn = isOwn;
     if (isOwn) this.begin(piece);
     else this.end(piece);
   }
 
-  private begin({ name, work }: Piece): void {
-    this.options.boundary.retry(name, () => {
+  private begin({ name, work, pool }: Piece): void {
+    pool.boundary.retry(name, () => {
       try {
         work.begin();
       } catch (error) {
@@ -145,8 +186,8 @@ export class Shares {
     });
   }
 
-  private end({ name, work }: Piece): void {
-    this.options.boundary.clear(name);
-    this.options.boundary.guard(name, () => work.end());
+  private end({ name, work, pool }: Piece): void {
+    pool.boundary.clear(name);
+    pool.boundary.guard(name, () => work.end());
   }
 }

@@ -1,14 +1,15 @@
-import { connect } from 'node:net';
-import { sharedLookup } from '../base/host-lookup.js';
 import type { Check } from './check.js';
-import { type Probe, type ProbeResult, passed, resultOf, unguarded } from './probe.js';
+import type { Dialer } from './dialer.js';
+import { type Probe, type ProbeResult, passed, unguarded } from './probe.js';
 
-/** Passes when a connection can be opened. */
+/** Passes when a connection can be opened, including the handshake if the check uses TLS. */
 export class TcpProbe implements Probe {
-  constructor(private readonly check: Check) {}
+  constructor(
+    private readonly check: Check,
+    readonly dialer: Dialer,
+  ) {}
 
   run(done: (result: ProbeResult) => void, guard = unguarded): () => void {
-    const { host, port } = this.check;
     let over = false;
     const finish = (result: ProbeResult) => {
       if (over) return;
@@ -16,14 +17,14 @@ export class TcpProbe implements Probe {
       socket.destroy();
       done(result);
     };
-    const socket = connect({ host, port, lookup: sharedLookup });
+    const socket = this.dialer.connect(this.check);
     socket.on(
-      'connect',
+      this.check.tls ? 'secureConnect' : 'connect',
       guard(() => finish(passed)),
     );
     socket.on(
       'error',
-      guard((error: Error) => finish(resultOf(error))),
+      guard((error: Error) => finish(this.dialer.resultOf(error))),
     );
     return () => {
       over = true;

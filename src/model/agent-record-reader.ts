@@ -157,6 +157,7 @@ function readDefinition(fields: StoredFields): CheckDefinition | string {
     grpc: fields.text('grpc'),
     h2ping: fields.text('h2ping'),
     tls: fields.flag('tls'),
+    strictTls: fields.flag('strictTls'),
     tlsServerName: fields.text('tlsServerName'),
     tlsSkipVerify: fields.flag('tlsSkipVerify'),
     disableRedirects: fields.flag('disableRedirects'),

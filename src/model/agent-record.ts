@@ -24,6 +24,8 @@ export interface CheckDefinition {
   readonly h2ping?: string;
   /** Over TLS, where the kind can be both. */
   readonly tls?: boolean;
+  /** Absent in checks stored by 0.2.0, which ignored TLS for TCP checks and verified no certificate for gRPC checks. */
+  readonly strictTls?: boolean;
   readonly tlsServerName?: string;
   readonly tlsSkipVerify?: boolean;
   readonly disableRedirects?: boolean;

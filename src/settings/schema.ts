@@ -167,14 +167,32 @@ const addresses = z.string({ error: 'must be an address; put it in quotes' }).re
   return longest > 0 && more.length === 0 && (bits === undefined || (/^\d+$/.test(bits) && Number(bits) <= longest));
 }, 'must be an IP address or a network, such as 10.0.0.7 or 10.0.0.0/8');
 
+const addressList = z.array(addresses, {
+  error: (issue) => (issue.input === undefined ? undefined : 'must be a list of addresses'),
+});
+
+const portsHelp = 'must be a port from 1 to 65535 or a range of ports, such as 443 or 8000-8999';
+const portRange = z.union([z.int(), z.string()], { error: portsHelp }).transform((value, context) => {
+  const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(String(value)) ?? [];
+  const [first, last] = [Number(from), Number(to)];
+  if (first >= 1 && first <= last && last <= 65_535) return [first, last] as const;
+  context.addIssue({ code: 'custom', message: portsHelp });
+  return z.NEVER;
+});
+
+/** Where health checks may connect. */
+const checks = section({
+  allow: addressList.optional(),
+  deny: addressList.optional(),
+  ports: z.array(portRange, { error: 'must be a list of ports' }).optional(),
+});
+
 const tls = section({
   cert: file('a certificate').default(`certs/${memberPlaceholder}.crt`),
   key: file('a key').default(`certs/${memberPlaceholder}.key`),
   ca: file('the certificate of the CA').default('certs/ca.crt'),
   clients: choice(['none', 'optional', 'required']).default('none'),
-  plain: z
-    .array(addresses, { error: (issue) => (issue.input === undefined ? undefined : 'must be a list of addresses') })
-    .optional(),
+  plain: addressList.optional(),
   members: choice(['accept', 'prefer', 'require']).default('require'),
   names: z
     .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be a text') })
@@ -289,6 +307,7 @@ export const settingsSchema = section({
   raft: raft.prefault({}),
   retention: retention.prefault({}),
   http: http.prefault({}),
+  checks: checks.optional(),
   dns: dns.prefault({}),
   etcd: etcd.prefault({}),
   consul: consul.prefault({}),

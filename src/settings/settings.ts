@@ -103,6 +103,8 @@ export interface Settings {
     /** That one address may have open there. */
     readonly connections: number;
   };
+  /** Where health checks may connect. Undefined: anywhere. */
+  readonly checks?: SettingsFile['checks'];
   readonly eureka: Omit<SettingsFile['eureka'], 'enabled'>;
   readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
     /** Absolute path of the directory that holds one for each member; undefined: each has it in its data directory. */
@@ -289,6 +291,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Pe
       logBytes: settings.retention.log,
     },
     http: settings.http,
+    checks: settings.checks,
     dns: { namespace: settings.dns.namespace, ttlSeconds: settings.dns.ttl / 1_000 },
     enabled: {
       etcd: settings.etcd.enabled,

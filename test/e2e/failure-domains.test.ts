@@ -12,7 +12,7 @@ import { Client } from '../zookeeper/client.js';
 const background = {
   dns: 'dns/follower#RegistryFollower.onInstance',
   'health-checks': 'health/tcp-probe#TcpProbe.run',
-  'consul-checks': 'protocols/consul/probing/url-probe#UrlProbe.run',
+  'consul-checks': 'health/http-probe#HttpProbe.run',
   'eureka-registry': 'protocols/eureka/directory#Directory.onInstance',
   'eureka-peers': 'protocols/eureka/peers/peer-link#PeerLink.replicate',
   'service-catalog': 'protocols/quorate/http/catalog#Catalog.list',

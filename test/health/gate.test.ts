@@ -23,3 +23,15 @@ it('lets so many in at once, the others in the order in which they came', () => 
   enter('f');
   expect(started.at(-1)).toBe('f');
 });
+
+it('slow probes leave a quarter of the slots to the others', () => {
+  const gate = new Gate(4);
+  const started: string[] = [];
+  for (let i = 0; i < 10; i++) gate.enter(() => started.push('slow'), true);
+  for (let i = 0; i < 2; i++) gate.enter(() => started.push('fast'));
+  gate.leave();
+  gate.leave();
+  expect(started).toEqual(['slow', 'slow', 'slow', 'fast', 'fast']);
+  gate.leave(true);
+  expect(started.slice(5)).toEqual(['slow']);
+});

@@ -5,7 +5,6 @@ import { type AddressInfo, createServer, Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { ProbeResult } from '../../src/health/probe.js';
 import { openProbe } from '../../src/health/probes.js';
-import { UrlProbe } from '../../src/protocols/consul/probing/url-probe.js';
 import { PeerClient } from '../../src/protocols/eureka/peers/peer-client.js';
 import { dial } from '../../src/transport/dial.js';
 
@@ -39,7 +38,8 @@ test('a member dials its peer, and a healthy name passes, while lookups of every
       openProbe({ ...target, kind: 'tcp' }),
       openProbe({ ...target, kind: 'http', path: '/', tls }),
       openProbe({ ...target, kind: 'grpc', service: '', tls }),
-      new UrlProbe({ intervalMs: 1_000, timeoutMs: 1_000, http: `http${tls ? 's' : ''}://${target.host}:${port}/` }),
+      openProbe({ ...target, kind: 'h2ping', tls }),
+      openProbe({ ...target, kind: 'udp' }),
     ]);
     for (const probe of probes) onTestFinished(probe.run(() => {}));
     const peer = new PeerClient(`http://${target.host}:${port}/eureka`);

@@ -43,7 +43,7 @@ class Member {
       isConnected: (other) => world.members.some((member) => member.id === other && member.leader !== undefined),
       log: silentLog,
       clock,
-      openProbe: (check) => this.open(check),
+      openProbe: (check) => ('port' in check ? this.open(check) : new FakeProbe(clock)),
     });
   }
 

@@ -61,3 +61,9 @@ describe('the verdict of several checks', () => {
     expect(verdictOfAll(all)).toBe(verdict);
   });
 });
+
+it('a tally with `warnAfter` warns before it fails, and counts a warning towards `rise`', () => {
+  const tally = new Tally({ rise: 2, fall: 3, warnAfter: 2 }, 'passing');
+  const results = [false, false, false, 'warning', 'warning', true] as const;
+  expect(results.map((each) => tally.add(each)).join(' ')).toBe('passing warning failing failing warning passing');
+});

@@ -191,7 +191,7 @@ function definitionOf(body: CheckBody): CheckDefinition {
     ...(udp && { udp }),
     ...(grpc && { grpc }),
     ...(h2ping && { h2ping }),
-    ...((body.GRPCUseTLS || body.TCPUseTLS || (h2ping && body.H2PingUseTLS !== false)) && { tls: true }),
+    ...(usesTls(body) && { tls: true, strictTls: true }),
     ...(body.TLSServerName && { tlsServerName: body.TLSServerName }),
     ...(body.TLSSkipVerify && { tlsSkipVerify: true }),
     ...(body.DisableRedirects && { disableRedirects: true }),
@@ -206,6 +206,13 @@ function definitionOf(body: CheckBody): CheckDefinition {
     ...(body.FailuresBeforeCritical && { failuresBeforeCritical: body.FailuresBeforeCritical }),
     ...(deregisterMs > 0 && { deregisterAfterMs: Math.max(leastDeregisterMs, deregisterMs) }),
   };
+}
+
+/** For the kinds whose target does not say it. */
+function usesTls(body: CheckBody): boolean {
+  if (body.HTTP) return false;
+  if (body.TCP) return body.TCPUseTLS === true;
+  return body.GRPC ? body.GRPCUseTLS === true : Boolean(body.H2PING) && body.H2PingUseTLS !== false;
 }
 
 /** Which kind of check it is, as clients are told. */

@@ -3,16 +3,14 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { silentLog } from '../../../src/base/log.js';
 import { systemClock } from '../../../src/health/clock.js';
-import { InstanceMirror } from '../../../src/instances/mirror.js';
-import { AgentChecks } from '../../../src/protocols/consul/probing/agent-checks.js';
 import { until } from '../../support/until.js';
 import { Users } from '../../support/users.js';
 import { ConsulApi } from './consul-api.js';
+import { runChecks } from './run-checks.js';
 
 let consul: ConsulApi;
-let checks: AgentChecks;
+let checks: { stop(): void };
 /** Time runs this much ahead. */
 let aheadMs = 0;
 let answer = 200;
@@ -24,16 +22,7 @@ beforeEach(async () => {
   const { replica } = consul.api;
   aheadMs = 0;
   const clock = { ...systemClock, wallMs: () => Date.now() + aheadMs };
-  const isConnected = () => false;
-  checks = new AgentChecks({
-    replica,
-    instances: new InstanceMirror(replica),
-    isConnected,
-    probes: 8,
-    log: silentLog,
-    clock,
-  });
-  checks.start();
+  checks = runChecks(replica, { clock });
   server = createServer((request, response) => {
     response.statusCode = request.headers['x-test'] === 'no' ? 500 : answer;
     response.end('all well');
@@ -110,14 +99,7 @@ describe('other checks', () => {
     await add('told', { TTL: '10s', Status: 'passing' });
     consul.api.replica.advance(10_000);
     const { replica } = consul.api;
-    checks = new AgentChecks({
-      replica,
-      instances: new InstanceMirror(replica),
-      isConnected: () => false,
-      probes: 8,
-      log: silentLog,
-    });
-    checks.start();
+    checks = runChecks(replica);
     await becomes('told', 'critical');
   });
 });

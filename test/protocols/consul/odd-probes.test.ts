@@ -1,12 +1,10 @@
 /** No check definition and no reply of a checked service makes a member throw. */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { silentLog } from '../../../src/base/log.js';
 import { systemClock } from '../../../src/health/clock.js';
-import { InstanceMirror } from '../../../src/instances/mirror.js';
-import { AgentChecks } from '../../../src/protocols/consul/probing/agent-checks.js';
 import { until } from '../../support/until.js';
 import { ConsulApi } from './consul-api.js';
+import { runChecks } from './run-checks.js';
 
 const redirect = (location: string) => `HTTP/1.1 302 Found\r\nLocation: ${location}\r\nContent-Length: 0\r\n\r\n`;
 /** By path. */
@@ -23,7 +21,7 @@ const replies: Readonly<Record<string, string>> = {
 };
 
 let consul: ConsulApi;
-let checks: AgentChecks;
+let checks: { stop(): void };
 let server: Server;
 let address: string;
 let requests: string[];
@@ -33,9 +31,7 @@ const clock = { ...systemClock };
 beforeEach(async () => {
   consul = await ConsulApi.start();
   const { replica } = consul.api;
-  const instances = new InstanceMirror(replica);
-  checks = new AgentChecks({ replica, instances, isConnected: () => false, probes: 64, log: silentLog, clock });
-  checks.start();
+  checks = runChecks(replica, { clock });
   requests = [];
   server = createServer((socket) => {
     sockets.add(socket);
@@ -92,14 +88,13 @@ it('a check that cannot be run is critical', async () => {
     [{ HTTP, Method: 'G T' }, 'Method'],
     [{ HTTP, Header: { 'a b': ['c'] } }, 'Header name'],
     [{ HTTP, Header: { a: ['b\r\nc: d'] } }, 'Invalid character'],
-    [{ HTTP, Header: { Trailer: ['a'] } }, 'Trailers'],
     [{ TCP: '9900' }, 'invalid address'],
     [{ TCP: '127.0.0.1:70000' }, 'invalid address'],
     [{ GRPC: '[::1' }, 'invalid address'],
     [{ GRPC: `${address}/a b\n` }, 'gRPC check'],
     [{ GRPC: address, GRPCUseTLS: true }, 'gRPC check'],
-    [{ UDP: address }, 'not supported'],
-    [{ H2PING: address }, 'not supported'],
+    [{ UDP: address }, 'connection refused'],
+    [{ H2PING: address }, 'HTTP2 ping of'],
     [{ AliasService: 'none/%', Interval: null }, 'no service'],
   ];
   for (const [check, output] of cases) expect(await resultOf(check)).toMatchObject(critical(output));
@@ -108,7 +103,7 @@ it('a check that cannot be run is critical', async () => {
 it('an HTTP check sends a Host header, and ignores a negative timeout', async () => {
   const check = { HTTP: `http://${address}/ok`, Header: { Host: ['web.example'] }, Timeout: '-1s' };
   expect(await resultOf(check, 'critical')).toMatchObject({ Status: 'passing' });
-  expect(requests[0]).toContain('host: web.example\r\n');
+  expect(requests[0]).toContain('Host: web.example\r\n');
   expect(await resultOf(check)).toMatchObject({ Timeout: '10s' });
 });
 

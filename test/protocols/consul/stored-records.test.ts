@@ -7,13 +7,11 @@ import type { Key } from '../../../src/base/ids.js';
 import { silentLog } from '../../../src/base/log.js';
 import { prefixRange } from '../../../src/base/ranges.js';
 import { DnsServer } from '../../../src/dns/server.js';
-import { InstanceMirror } from '../../../src/instances/mirror.js';
 import { current } from '../../../src/instances/range-query.js';
 import { instanceFromVersion, isUsable } from '../../../src/model/instance.js';
 import { registryService } from '../../../src/proto/quorate.js';
 import { recordsIn } from '../../../src/protocols/consul/index-records.js';
 import { consulRecordProblem, deleteConsulRecord } from '../../../src/protocols/consul/invalid-records.js';
-import { AgentChecks } from '../../../src/protocols/consul/probing/agent-checks.js';
 import { RecordTxn } from '../../../src/server/record-txn.js';
 import type { FakeReplica } from '../../support/fake-replica.js';
 import { freePort } from '../../support/ports.js';
@@ -21,18 +19,17 @@ import { until } from '../../support/until.js';
 import { Users } from '../../support/users.js';
 import { ConsulApi } from './consul-api.js';
 import { poisonedServices } from './poison.js';
+import { runChecks } from './run-checks.js';
 
 let consul: ConsulApi;
 let replica: FakeReplica;
-let checks: AgentChecks;
+let checks: { stop(): void };
 let dns: DnsServer;
 
 beforeEach(async () => {
   consul = await ConsulApi.start();
   replica = consul.api.replica;
-  const instances = new InstanceMirror(replica);
-  checks = new AgentChecks({ replica, instances, isConnected: () => false, probes: 8, log: silentLog });
-  checks.start();
+  checks = runChecks(replica);
   dns = new DnsServer({
     address: { host: '127.0.0.1', port: await freePort() },
     nameServers: [],

@@ -12,10 +12,7 @@ export class ConsulCheckers {
   private readonly boundary: Boundary;
   private askedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(
-    private readonly replica: Pick<Replica, 'members' | 'inquiries' | 'faults'>,
-    private readonly isConnected: (member: MemberId) => boolean,
-  ) {
+  constructor(private readonly replica: Pick<Replica, 'members' | 'inquiries' | 'faults'>) {
     this.inquirer = new Inquirer(replica, 'status');
     this.boundary = replica.faults.boundary('consul-checks');
   }
@@ -27,8 +24,7 @@ export class ConsulCheckers {
       this.askedAt = now;
       void this.boundary.round('members', () => this.refresh());
     }
-    const isDisabled = this.replica.members.some(({ id, name }) => id === member && this.disabledOn.has(name));
-    return !isDisabled && this.isConnected(member);
+    return !this.replica.members.some(({ id, name }) => id === member && this.disabledOn.has(name));
   };
 
   private async refresh(): Promise<void> {

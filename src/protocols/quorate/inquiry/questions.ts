@@ -6,7 +6,7 @@ import type { Page } from '../../../audit/list.js';
 import type { Key } from '../../../base/ids.js';
 import type { Places, PlacesQuery, WatchRow } from '../../../config/releases/census.js';
 import type { UptakeQuery } from '../../../config/uptake.js';
-import type { LastProbe } from '../../../health/checked-instance.js';
+import type { LastProbe } from '../../../health/running-check.js';
 import type { MasterKeyId } from '../../../model/secret.js';
 import type { ListAuditRequest } from '../../../proto/audit.js';
 import type { Uptake } from '../../../proto/consumer.js';

@@ -1,0 +1,36 @@
+/** The output of a check whose result is stored, in Consul's format. */
+import { hiddenValue } from '../model/check-secrets.js';
+import { type AnyCheck, checkedAddress } from './check.js';
+import { credentialsOf } from './http-request.js';
+import type { ProbeResult } from './probe.js';
+
+const shownBodyBytes = 4 * 1024;
+/** Shorter values would match unrelated text. */
+const minCredentialLength = 4;
+
+export function outputOf(check: AnyCheck, result: ProbeResult): string {
+  const why = result.kind === 'passed' ? undefined : result.why;
+  if (check.kind === 'invalid') return check.why;
+  if (check.kind === 'alias') return why ?? 'All checks passing.';
+  const target = check.label ?? checkedAddress(check);
+  switch (check.kind) {
+    case 'http': {
+      const request = `HTTP ${check.method ?? 'GET'} ${target}`;
+      if (!result.response) return `${request}: ${why}`;
+      const { status, body } = result.response;
+      // Some servers echo the request.
+      const text = credentialsOf(check)
+        .filter(({ length }) => length >= minCredentialLength)
+        .reduce((shown, credential) => shown.replaceAll(credential, hiddenValue), body.toString());
+      return `${request}: ${status} Output: ${Buffer.from(text).subarray(0, shownBodyBytes).toString()}`;
+    }
+    case 'tcp':
+      return `TCP connect ${target}: ${why ?? 'Success'}`;
+    case 'udp':
+      return `UDP connect ${target}: ${why ?? 'Success'}`;
+    case 'grpc':
+      return `gRPC check ${target}: ${why ?? 'Success'}`;
+    case 'h2ping':
+      return why === undefined ? 'HTTP2 ping was successful' : `HTTP2 ping of ${target} failed: ${why}`;
+  }
+}

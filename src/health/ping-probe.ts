@@ -1,0 +1,34 @@
+import type { Check } from './check.js';
+import type { Dialer } from './dialer.js';
+import { openSession } from './http2-session.js';
+import { connectionEnded, type Probe, type ProbeResult, passed, unguarded } from './probe.js';
+
+/** Passes when the server acknowledges an HTTP/2 PING frame. */
+export class PingProbe implements Probe {
+  constructor(
+    private readonly check: Check,
+    readonly dialer: Dialer,
+  ) {}
+
+  run(done: (result: ProbeResult) => void, guard = unguarded): () => void {
+    let over = false;
+    const session = openSession(this.check, this.dialer);
+    const abort = (): void => {
+      over = true;
+      session.destroy();
+    };
+    const finish = guard((result: ProbeResult): void => {
+      if (over) return;
+      abort();
+      done(result);
+    });
+    // A ping fails only when the session does, whose error says more.
+    const ping = () => over || session.destroyed || session.ping((error) => error || setImmediate(finish, passed));
+    session.on('connect', guard(ping));
+    session.on('error', (error) => finish(this.dialer.resultOf(error)));
+    session.on('close', () => finish(connectionEnded));
+    return abort;
+  }
+
+  close(): void {}
+}

@@ -1,0 +1,103 @@
+/** Translates a Consul check definition into a check of the health-check engine. */
+import { type Address, parseAddress } from '../../base/address.js';
+import type { AliasCheck, AnyCheck, Timing } from '../../health/check.js';
+import { requestOfUrl, withDefaults } from '../../health/http-request.js';
+import type { CheckPlan } from '../../health/stored-check.js';
+import { canonicalHost } from '../../health/this-host.js';
+import { current } from '../../instances/range-query.js';
+import type { Machine } from '../../machine/machine.js';
+import { type CheckDefinition, type CheckRecord, nodeKey } from '../../model/agent-record.js';
+import { withoutLogins } from '../../model/check-secrets.js';
+import { indexedInstance } from './index-records.js';
+import { serviceKey } from './names.js';
+import { nodeOfVersion, serviceOf } from './views.js';
+
+const aliasMs = 1_000;
+/** How often storing the critical status of an invalid check is retried. */
+const invalidIntervalMs = 60_000;
+const defaultHeaders = { 'User-Agent': ['Consul Health Check'], Accept: ['text/plain, text/*, */*'] };
+
+export function planOf(node: string, record: CheckRecord, machine: () => Machine): CheckPlan {
+  const { id, definition = {} } = record;
+  return {
+    subject: `check ${id} of node ${node}`,
+    check: definition.ttlMs === undefined ? checkOf(node, record, machine) : { kind: 'ttl' },
+    deregisterAfterMs: definition.deregisterAfterMs,
+  };
+}
+
+function checkOf(
+  node: string,
+  { definition = {}, problem, output = '' }: CheckRecord,
+  machine: () => Machine,
+): AnyCheck {
+  const timing = timingOf(definition);
+  if (problem !== undefined) return { ...timing, intervalMs: invalidIntervalMs, kind: 'invalid', why: output };
+  const { http, aliasNode, aliasService } = definition;
+  if (http !== undefined) return httpCheck(http, definition, timing);
+  if (aliasNode === undefined && aliasService === undefined) return connectionCheck(definition, timing);
+  return { ...timing, kind: 'alias', read: () => aliasTarget(machine(), aliasNode ?? node, aliasService) };
+}
+
+function timingOf(definition: CheckDefinition): Timing {
+  const { intervalMs = aliasMs, timeoutMs = aliasMs, failuresBeforeWarning: warnAfter } = definition;
+  const { successBeforePassing: rise = 1, failuresBeforeCritical: fall = 1 } = definition;
+  return { intervalMs, timeoutMs, rise, fall, warnAfter };
+}
+
+function httpCheck(url: string, definition: CheckDefinition, timing: Timing): AnyCheck {
+  const { method, header = {}, body, disableRedirects, tlsSkipVerify, tlsServerName } = definition;
+  try {
+    // Go reads a missing host as the local one.
+    const parsed = new URL(url.replace(/^(https?:\/\/(?:[^/?#]*@)?)(?=:\d+(?:[/?#]|$))/i, '$1localhost'));
+    return {
+      ...timing,
+      ...requestOfUrl(parsed, withDefaults(header, defaultHeaders)),
+      kind: 'http',
+      label: withoutLogins(parsed.username || parsed.password ? parsed.href : url),
+      method,
+      body,
+      followRedirects: !disableRedirects,
+      warningStatus: 429,
+      keepsResponse: true,
+      verifyTls: !tlsSkipVerify,
+      serverName: tlsServerName,
+    };
+  } catch (error) {
+    return { ...timing, kind: 'invalid', why: error instanceof Error ? error.message : String(error) };
+  }
+}
+
+function connectionCheck(definition: CheckDefinition, timing: Timing): AnyCheck {
+  const { tcp, udp, grpc, h2ping, tls = false, strictTls = false, tlsSkipVerify, tlsServerName } = definition;
+  const [label = '', ...service] = (tcp ?? udp ?? grpc ?? h2ping ?? '').split('/');
+  const address = targetOf(label);
+  if (!address)
+    return { ...timing, kind: 'invalid', why: `invalid address ${JSON.stringify(label)}: expected host:port` };
+  const common = { ...timing, ...address, label, verifyTls: strictTls && !tlsSkipVerify, serverName: tlsServerName };
+  if (tcp !== undefined) return { ...common, kind: 'tcp', tls: tls && strictTls };
+  if (udp !== undefined) return { ...common, kind: 'udp' };
+  if (grpc !== undefined) return { ...common, kind: 'grpc', service: service.join('/'), tls, reconnects: true };
+  return { ...common, kind: 'h2ping', tls };
+}
+
+/** Also accepts `:8080`, `127.1:8080` and a name that ends with a dot. */
+function targetOf(text: string): Address | undefined {
+  const colon = text.lastIndexOf(':');
+  if (colon < 0 || text.startsWith('[')) return parseAddress(text);
+  const host = canonicalHost(text.slice(0, colon) || 'localhost');
+  const address = parseAddress(`${host.replace(/\.$/, '')}${text.slice(colon)}`);
+  return address && { host, port: address.port };
+}
+
+function aliasTarget(machine: Machine, node: string, serviceId: string | undefined): ReturnType<AliasCheck['read']> {
+  const version = current(machine, nodeKey(node));
+  const ofNode = version ? nodeOfVersion(version).checks : [];
+  // The readers of the alias may not be allowed to read its target.
+  const isConfidential = machine.auth.enabled;
+  if (serviceId === undefined) return { checks: ofNode, isConfidential };
+  const index = current(machine, serviceKey(node, serviceId));
+  const instance = index && indexedInstance(machine, index);
+  if (!instance) return { missing: `there is no service ${serviceId} on ${node}` };
+  return { checks: [...ofNode, ...serviceOf(instance).checks], isConfidential };
+}

@@ -1,0 +1,204 @@
+/** Follows the checks in Consul's service and node records, and hands them to the health-check engine. */
+import type { Key, MemberId } from '../../base/ids.js';
+import type { Log } from '../../base/log.js';
+import { Gate } from '../../health/gate.js';
+import type { HealthChecks } from '../../health/health-checks.js';
+import type { Pool } from '../../health/shares.js';
+import type { CheckStore, StoredCheck } from '../../health/stored-check.js';
+import type { InstanceMirror, InstanceSubscriber } from '../../instances/mirror.js';
+import { current } from '../../instances/range-query.js';
+import { agentOfVersion, type CheckRecord, nodeKey, nodeRecordOf } from '../../model/agent-record.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import { CommandQueue } from '../../replica/command-queue.js';
+import type { Replica } from '../../replica/types.js';
+import type { Watcher, WatchSink } from '../../watch/types.js';
+import { planOf } from './check-plan.js';
+import { CheckWriter } from './check-writer.js';
+import { allNodes, nodeAndId, ttlKey, ttlSpan } from './names.js';
+
+export interface CheckSourceOptions {
+  readonly replica: Replica;
+  readonly instances: InstanceMirror;
+  readonly engine: HealthChecks;
+  /** Whether another member runs Consul's checks. */
+  readonly isEligible: (member: MemberId) => boolean;
+  readonly log: Log;
+}
+
+/** The checks of one service or node. */
+interface Holder {
+  readonly node: string;
+  readonly nodeAddress: string;
+  readonly checks: Map<string, { record: CheckRecord; readonly handle: StoredCheck }>;
+  /** Concurrent writes to one record would conflict and be retried, so they take turns. */
+  readonly writes: Gate;
+}
+
+export class CheckSource implements InstanceSubscriber {
+  readonly task = 'consul-checks';
+  private readonly pool: Pool;
+  private readonly writer: CheckWriter;
+  private readonly holders = new Map<Key, Holder>();
+  /** The keys of the holders, by node. */
+  private readonly onNode = new Map<string, Set<Key>>();
+  /** TTL checks, by the key that exists while they are renewed in time. */
+  private readonly byTtlKey = new Map<Key, StoredCheck>();
+  private unsubscribe: () => void = () => {};
+  private watcher: Watcher | undefined;
+
+  constructor(private readonly options: CheckSourceOptions) {
+    const { replica, engine, isEligible, log } = options;
+    this.pool = { boundary: replica.faults.boundary(this.task), isEligible };
+    this.writer = new CheckWriter(replica, new CommandQueue(true), engine.clock, log, this.pool.boundary);
+  }
+
+  /** Call it after the replica has started. */
+  start(): void {
+    this.unsubscribe = this.options.instances.subscribe(this);
+    this.startWatch();
+  }
+
+  stop(): void {
+    this.unsubscribe();
+    this.watcher?.cancel();
+    for (const key of this.holders.keys()) this.drop(key);
+    this.pool.boundary.clearAll();
+  }
+
+  onInstance(version: KeyVersion): void {
+    const agent = agentOfVersion(version);
+    this.settle(version.key, agent?.node ?? '', agent?.checks ?? []);
+  }
+
+  onGone(key: Key): void {
+    this.drop(key);
+    this.writer.cleanUpAfter(key);
+  }
+
+  private startWatch(): void {
+    this.pool.boundary.retry('reading nodes', () => this.watch());
+  }
+
+  /** Watches nodes, which have checks of their own, and the keys of TTLs. */
+  private watch(): void {
+    const { machine, hub } = this.options.replica;
+    const everything = { revision: machine.revision, limit: Number.MAX_SAFE_INTEGER };
+    const sink: WatchSink = {
+      isOwn: true,
+      onChanges: (_revision, changes) => {
+        for (const change of changes) this.take(change.current);
+        return true;
+      },
+      onCompacted: () => this.startWatch(),
+    };
+    this.watcher?.cancel();
+    this.watcher = hub.watch([allNodes, ttlSpan], machine.revision, sink);
+    for (const key of machine.keysAt({ ...allNodes, ...everything }).keys) {
+      const version = current(machine, key);
+      if (version) this.take(version);
+    }
+    // After a compaction, deletions may have been missed.
+    for (const key of this.holders.keys()) if (key.startsWith(allNodes.key) && !current(machine, key)) this.drop(key);
+    for (const handle of this.byTtlKey.values()) handle.checkTtl();
+  }
+
+  private take(version: KeyVersion): void {
+    const { key, deleted } = version;
+    this.pool.boundary.retry(key, () => {
+      if (key.startsWith(ttlSpan.key)) {
+        if (deleted) this.byTtlKey.get(ttlKey(...nodeAndId(key)))?.checkTtl();
+      } else if (deleted) this.drop(key);
+      else this.onNodeRecord(version);
+    });
+  }
+
+  private onNodeRecord(version: KeyVersion): void {
+    const { name, address, checks = [] } = nodeRecordOf(version);
+    const own = checks.filter(({ id }) => id !== 'serfHealth');
+    this.settle(version.key, name, own);
+    // Checks of "localhost" follow the node to a new address.
+    for (const key of [...(this.onNode.get(name) ?? [])]) {
+      const holder = this.holders.get(key);
+      if (!holder || holder.nodeAddress === address) continue;
+      const records = [...holder.checks.values()].map(({ record }) => record);
+      this.settle(key, name, records);
+    }
+  }
+
+  /** Brings the engine up to date with the checks of a service or node. */
+  private settle(key: Key, node: string, records: readonly CheckRecord[]): void {
+    const wanted = new Map(records.filter(({ definition }) => definition).map((record) => [record.id, record]));
+    if (wanted.size === 0) {
+      this.drop(key);
+      return;
+    }
+    const holder = this.holderOf(key, node);
+    for (const [id, known] of holder.checks) {
+      const record = wanted.get(id);
+      if (record && JSON.stringify(record.definition) === JSON.stringify(known.record.definition)) {
+        known.record = record;
+        known.handle.update(record);
+      } else this.remove(key, holder, id);
+    }
+    for (const [id, record] of wanted) if (!holder.checks.has(id)) this.add(key, holder, record);
+  }
+
+  private holderOf(key: Key, node: string): Holder {
+    const version = current(this.options.replica.machine, nodeKey(node));
+    const nodeAddress = version ? nodeRecordOf(version).address : '';
+    const known = this.holders.get(key);
+    if (known?.node === node && known.nodeAddress === nodeAddress) return known;
+    this.drop(key);
+    const holder: Holder = { node, nodeAddress, checks: new Map(), writes: new Gate(1) };
+    this.holders.set(key, holder);
+    this.onNode.set(node, (this.onNode.get(node) ?? new Set<Key>()).add(key));
+    return holder;
+  }
+
+  private add(key: Key, holder: Holder, record: CheckRecord): void {
+    const { engine, replica } = this.options;
+    const plan = planOf(holder.node, record, () => replica.machine);
+    const store = this.storeOf(holder, record);
+    const handle = engine.add(key, record.id, { plan, state: record, store, host: holder.nodeAddress }, this.pool);
+    holder.checks.set(record.id, { record, handle });
+    if (plan.check.kind === 'ttl') this.byTtlKey.set(ttlKey(holder.node, record.id), handle);
+  }
+
+  private storeOf({ node, checks, writes }: Holder, { id, definition }: CheckRecord): CheckStore {
+    const { writer } = this;
+    const { boundary } = this.pool;
+    const isCurrent = () => JSON.stringify(checks.get(id)?.record.definition) === JSON.stringify(definition);
+    return {
+      report: (status, output, done) =>
+        writes.enter(() => {
+          // In a later turn, so that a line of writes that finish at once does not recurse.
+          const finish = () =>
+            setImmediate(() => {
+              done();
+              writes.leave();
+            });
+          const write = () => writer.report(node, id, status, output, finish);
+          if (!isCurrent() || !boundary.guard(`writing check ${id} of node ${node}`, write)) finish();
+        }),
+      isRenewed: () => current(this.options.replica.machine, ttlKey(node, id)) !== undefined,
+      expire: () => writer.lapsed(node, id),
+      deregister: (afterMs) => writer.removeCritical(node, id, afterMs),
+    };
+  }
+
+  private remove(key: Key, { node, checks }: Holder, id: string): void {
+    // Another service may have taken the ID.
+    if (this.byTtlKey.get(ttlKey(node, id)) === checks.get(id)?.handle) this.byTtlKey.delete(ttlKey(node, id));
+    checks.delete(id);
+    this.options.engine.delete(key, id);
+  }
+
+  private drop(key: Key): void {
+    const holder = this.holders.get(key);
+    if (!holder) return;
+    for (const id of holder.checks.keys()) this.remove(key, holder, id);
+    this.holders.delete(key);
+    const siblings = this.onNode.get(holder.node);
+    if (siblings?.delete(key) && siblings.size === 0) this.onNode.delete(holder.node);
+  }
+}

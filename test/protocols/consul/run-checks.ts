@@ -1,0 +1,20 @@
+import { silentLog } from '../../../src/base/log.js';
+import { HealthChecks, type HealthChecksOptions } from '../../../src/health/health-checks.js';
+import { InstanceMirror } from '../../../src/instances/mirror.js';
+import { CheckSource } from '../../../src/protocols/consul/check-source.js';
+import type { Replica } from '../../../src/replica/types.js';
+
+/** Starts the health-check engine with Consul's checks, as a member that reaches no other does. */
+export function runChecks(replica: Replica, options: Partial<HealthChecksOptions> = {}): { stop(): void } {
+  const common = { replica, instances: new InstanceMirror(replica), log: silentLog };
+  const engine = new HealthChecks({ ...common, isConnected: () => false, ...options });
+  const source = new CheckSource({ ...common, engine, isEligible: () => true });
+  engine.start();
+  source.start();
+  return {
+    stop() {
+      source.stop();
+      engine.stop();
+    },
+  };
+}
