@@ -5,9 +5,11 @@ import { callCommand, callSettings } from '../call.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { EtcdServer, Refused } from '../import/etcd-server.js';
 import { rangeOf } from '../import/key-range.js';
+import { Listing } from '../import/listing.js';
 import { countKeys } from '../import/pages.js';
 import { documentsRoot } from '../lines/content-types.js';
 import { type Exported, exportDocuments, exportKeys } from '../lines/export-lines.js';
+import { omissions } from '../lines/omissions.js';
 import { writeContent } from '../printable.js';
 import type { Terminal } from '../terminal.js';
 
@@ -29,8 +31,8 @@ Prints one JSON object a line: {"key":"a","value":"1"} or {"document":"prod/db/u
 no UTF-8 stands in base64 under key64 and value64. All lines show one revision. With one of the options only raw keys, or only
 documents, are printed.
 
-Left out are histories, the values of secrets, keys that hang on leases, and services with their instances:
-"quorate snapshot save" keeps all of it.
+Standard error lists what the export leaves out, such as histories, schemas, the values of secrets, keys attached to leases,
+services and users. "quorate snapshot save" keeps all of it.
 
 Examples:
   quorate export > everything.jsonl
@@ -56,7 +58,14 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
   const client = connect({ ...servers, timeoutMs });
   const withKeys = prefix !== undefined || documents === undefined;
   const withDocuments = documents !== undefined || prefix === undefined;
-  const exported: Exported = { keys: 0, documents: 0, leased: 0, secrets: 0 };
+  const exported: Exported = {
+    keys: 0,
+    documents: 0,
+    leased: new Listing(),
+    secrets: new Listing(),
+    completeNamespaces: 0,
+    hasZnodes: false,
+  };
   try {
     // Both are asked for before a line is printed: half an export must not pass for a backup.
     let revision = '0';
@@ -69,11 +78,14 @@ async function runExport(options: ExportOptions, command: Command, terminal: Ter
     if (withDocuments)
       for await (const line of exportDocuments(cluster, client.config, documents ?? '', revision, exported))
         writeContent(terminal, `${line}\n`);
-    const left = exported.leased > 0 ? `; left out: ${exported.leased} keys that hang on leases` : '';
-    const sealed = exported.secrets > 0 ? `; secrets without their values: ${exported.secrets}` : '';
+    const { leased, secrets } = exported;
+    const left = leased.count > 0 ? `; left out: ${leased.count} keys that hang on leases` : '';
+    const sealed = secrets.count > 0 ? `; secrets without their values: ${secrets.count}` : '';
     terminal.complain(
       `exported: ${exported.keys} keys, ${exported.documents} documents, at revision ${revision}${left}${sealed}`,
     );
+    for await (const line of omissions({ cluster, auth: client.auth, revision }, options, exported))
+      terminal.complain(line);
   } catch (error) {
     throw error instanceof Refused ? new CommandError(error.message) : error;
   } finally {

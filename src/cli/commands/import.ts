@@ -42,6 +42,7 @@ export function importCommand(terminal: Terminal): Command {
       'where it notes how far it came (default: quorate-import-ID.json, by the id of the etcd)',
       filePath,
     )
+    .option('--keep-extra', 'from etcd or ZooKeeper: accept keys or nodes that only the cluster has, and keep them')
     .option('--author <name>', 'of a file: who publishes its documents (default: the user)')
     .option('--comment <text>', 'of a file: why')
     .addOption(encodingOption('a file, or the entries of a zip that are not UTF-8,'));
@@ -53,11 +54,11 @@ From a file: writes its lines in order, each exactly once (also {"key":"a","dele
 the rest goes on. --author and --comment are for the history of documents.
 
 From an etcd: copies to the cluster of --endpoints. Keys keep their values and leases; revisions and versions are the cluster's own. A lease
-keeps its id, unless the cluster has one of that id. Without --follow it gets the time that it has left; with --follow it gets its whole
-TTL, and lasts as long as it does at the etcd and then one TTL after the end of the import.
+keeps its id, unless the cluster has one of that id. Without --follow it gets its remaining time, with --follow its full TTL. The import
+keeps it alive while the etcd has it.
 
-A run that was interrupted goes on where it was; a later run copies what changed and deletes what was deleted at the etcd. At the end
-both sides are compared. Keys under ${reservedRoot} are the cluster's own and are left out.
+A run that was interrupted goes on where it was; a later run copies what changed and deletes its own copies of deleted keys. It ends by
+comparing both sides, and exits with 0 only if they are equal. Keys under ${reservedRoot} are the cluster's own and are left out.
 
 Users and roles that the cluster lacks are added, without passwords; those that it has are left alone. Users are never turned on.
 

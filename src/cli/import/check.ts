@@ -1,10 +1,11 @@
-/** Whether both sides hold the same. */
+/** Compares the etcd's current state with the cluster's, in both directions. */
 import { createHash } from 'node:crypto';
 import type { KeyValue } from '../../proto/etcd.js';
-import type { CopyParties } from './copy.js';
-import { countKeys, pages } from './pages.js';
-
-const mostExamples = 5;
+import { type CopyParties, sourceNow } from './copy.js';
+import { shown } from './key-range.js';
+import { unknownOrigin } from './ledger.js';
+import { Listing } from './listing.js';
+import { countKeys, pairs, scan } from './pages.js';
 
 export interface Side {
   readonly revision: string;
@@ -14,61 +15,72 @@ export interface Side {
 }
 
 export interface Check {
+  readonly same: boolean;
   readonly etcd: Side;
   readonly cluster: Side;
-  /** Keys of the etcd that the cluster lacks, or has with another value or lease. */
-  readonly missing: number;
-  readonly different: number;
-  /** Some of both. */
-  readonly examples: readonly Buffer[];
-  /** Keys that are only in the cluster; they do not count in its side. */
-  readonly others: number;
-  /** Keys whose lease has ended in the cluster or at the etcd meanwhile; they count on neither side. */
-  readonly ended: number;
+  /** Keys of the etcd that the cluster lacks. */
+  readonly missing: Listing;
+  /** Keys that have another value or lease in the cluster. */
+  readonly different: Listing;
+  /** Keys that the etcd has deleted and the cluster still has. */
+  readonly stale: Listing;
+  /** Keys that only the cluster has, and that an earlier import may have written. */
+  readonly unknown: Listing;
+  /** Keys that only the cluster has, written by its other clients. They are no difference. */
+  readonly others: Listing;
+  /** Keys in the range were written or deleted at the etcd during the comparison. */
+  readonly changing: boolean;
 }
 
 /**
- * Compares the etcd at the state's revision with the cluster as it is now.
- * @throws Refused when that revision was compacted
+ * @param keepExtra keys that only the cluster has, and that the import may not delete, become those of other clients
+ * @throws Refused if the revision is compacted meanwhile
  */
-export async function check({ etcd, cluster, range, state, leases }: CopyParties): Promise<Check> {
-  const { revision } = state.progress;
+export async function check(parties: CopyParties, keepExtra: boolean): Promise<Check> {
+  const { etcd, cluster, range, ledger, leases } = parties;
+  const { revision } = await sourceNow(parties);
   const { revision: clusterRevision } = await countKeys(cluster, range);
-  const sources = leases.sources;
-  const sides = [new Tally(revision), new Tally(clusterRevision)] as const;
-  const result = { missing: 0, different: 0, others: 0, ended: 0, examples: [] as Buffer[] };
-  const wrong = (key: Buffer) => {
-    if (result.examples.length < mostExamples) result.examples.push(key);
+  const sourceLeases = leases.sources;
+  const [there, here] = [new Tally(revision), new Tally(clusterRevision)];
+  const differences = {
+    missing: new Listing(),
+    different: new Listing(),
+    stale: new Listing(),
+    unknown: new Listing(),
   };
-  const copies = each(pages(cluster, range, { revision: clusterRevision }));
-  let copy = await copies.next();
-  for await (const kv of each(pages(etcd, range, { revision }))) {
-    while (!copy.done && Buffer.compare(copy.value.key, kv.key) < 0) {
-      result.others++;
-      copy = await copies.next();
+  const others = new Listing();
+  const both = pairs(scan(etcd, range, { revision }), scan(cluster, range, { revision: clusterRevision }));
+  for await (const { key, source, target } of both) {
+    if (source) there.add(source, source.lease);
+    if (!target) differences.missing.add(shown(key));
+    else if (source) {
+      const lease = sourceLeases.get(target.lease) ?? target.lease;
+      here.add(target, lease);
+      if (!target.value.equals(source.value) || lease !== source.lease) differences.different.add(shown(key));
+    } else {
+      if (keepExtra && !ledger.owns(target)) ledger.delete(key);
+      const entry = ledger.get(key);
+      if (!entry) others.add(shown(key));
+      else differences[entry.fingerprint === unknownOrigin.fingerprint ? 'unknown' : 'stale'].add(shown(key));
     }
-    const found = !copy.done && copy.value.key.equals(kv.key) ? copy.value : undefined;
-    if (found) copy = await copies.next();
-    else if (kv.lease !== '0' && !(await leases.isAlive(kv.lease))) {
-      result.ended++;
-      continue;
-    }
-    sides[0].add(kv, kv.lease);
-    if (!found) result.missing++;
-    else {
-      const lease = sources.get(found.lease) ?? found.lease;
-      sides[1].add(found, lease);
-      if (found.value.equals(kv.value) && lease === kv.lease) continue;
-      result.different++;
-    }
-    wrong(kv.key);
   }
-  for (; !copy.done; copy = await copies.next()) result.others++;
-  return { etcd: sides[0].side, cluster: sides[1].side, ...result };
+  await ledger.save();
+  const sides = { etcd: there.finish(), cluster: here.finish() };
+  const changing = await hasChangedSince(sides.etcd, parties);
+  const same = !changing && Object.values(differences).every(({ count }) => count === 0);
+  return { same, ...sides, ...differences, others, changing };
 }
 
-async function* each(all: AsyncIterable<readonly KeyValue[]>): AsyncGenerator<KeyValue, undefined> {
-  for await (const page of all) yield* page;
+/** Writes outside the range also advance the etcd's revision, so the keys themselves have to be looked at. */
+async function hasChangedSince(compared: Side, parties: CopyParties): Promise<boolean> {
+  const { revision } = await sourceNow(parties);
+  if (revision === compared.revision) return false;
+  let keys = 0;
+  for await (const { mod_revision } of scan(parties.etcd, parties.range, { revision, keysOnly: true })) {
+    if (BigInt(mod_revision) > BigInt(compared.revision)) return true;
+    keys++;
+  }
+  return keys !== compared.keys;
 }
 
 class Tally {
@@ -82,7 +94,7 @@ class Tally {
     this.hash.update(`${key.length} ${value.length} ${lease}\n`).update(key).update(value);
   }
 
-  get side(): Side {
+  finish(): Side {
     return { revision: this.revision, keys: this.keys, sha256: this.hash.digest('hex') };
   }
 }

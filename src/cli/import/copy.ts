@@ -1,15 +1,24 @@
-/** Brings the cluster to the etcd's state at one revision: everything the first time, later what changed since. */
+/**
+ * Brings the cluster to the etcd's current state by comparing both sides with the ledger. It does not rely on the etcd's
+ * history, so it also works after a compaction, a restore or an interrupted run.
+ */
 import type { QuorateClient } from '../../client/index.js';
+import type { KeyValue } from '../../proto/etcd.js';
+import { CommandError } from '../exit-codes.js';
 import { BulkWrites } from './bulk-writes.js';
-import type { EtcdServer } from './etcd-server.js';
-import { Refused } from './etcd-server.js';
+import { type EtcdServer, Refused } from './etcd-server.js';
 import type { ImportState } from './import-state.js';
-import { type KeyRange, rangeAfter } from './key-range.js';
+import { type KeyRange, shown } from './key-range.js';
 import type { Leases } from './leases.js';
-import { countKeys, pages } from './pages.js';
+import { fingerprintOf, type Ledger, type Put } from './ledger.js';
+import type { Listing } from './listing.js';
+import { countKeys, pairs, scan } from './pages.js';
+import { Writes } from './writes.js';
 
-/** The next copy may begin while this one is not at its end: at least these many keys are written again. */
-const saveEveryPages = 10;
+const batchKeys = 2_000;
+const batchBytes = 8 * 1024 * 1024;
+/** An etcd that compacts faster than it can be read would restart the scan forever. */
+const maxScans = 5;
 
 export interface CopyParties {
   readonly etcd: EtcdServer;
@@ -18,46 +27,47 @@ export interface CopyParties {
   readonly client: QuorateClient;
   readonly range: KeyRange;
   readonly state: ImportState;
+  readonly ledger: Ledger;
   readonly leases: Leases;
 }
 
 export interface Copied {
   puts: number;
   deletes: number;
-  /** What was deleted at the etcd since the last copy cannot be known. */
-  deletionsUnknown: boolean;
+  /** Keys whose value in the cluster was not the import's, and was replaced by the etcd's. */
+  readonly overwritten: Listing;
 }
 
 export interface CopyListener {
-  /** A copy of so many keys begins; `since` '0': of all. */
+  /** `since` is the revision of the previous copy, or '0'. */
   onBegin(keys: number, revision: string, since: string): void;
   onKeys(keys: number): void;
 }
 
-/**
- * Copies, and remembers how far it came. When it returns, the state's revision is that of the copy.
- * @throws whatever `signal` was aborted with, when it is
- */
-export async function copy(
-  parties: CopyParties,
-  copied: Copied,
-  listener: CopyListener,
-  signal: AbortSignal,
-): Promise<void> {
-  const { state } = parties;
-  for (;;) {
-    const continued = state.progress.copying !== undefined;
+/** Returns the etcd's current revision and the number of keys in the range. */
+export async function sourceNow({ etcd, range, state }: CopyParties): Promise<{ revision: string; count: number }> {
+  const now = await countKeys(etcd, range);
+  if (BigInt(now.clusterId).toString(16) === state.parties.etcd) return now;
+  throw new CommandError('the cluster id of the etcd changed during the import: check --from-etcd and run it again');
+}
+
+/** Repeats a scan whose revision is compacted while it runs. */
+export async function despiteCompaction<T>(run: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
     try {
-      await copyOnce(parties, copied, listener, signal);
-      // What was interrupted is of an old revision: what changed since comes next.
-      if (!continued) return;
+      return await run();
     } catch (error) {
-      if (!(error instanceof Refused && error.compacted)) throw error;
-      // The revision that was copied, or the one of the last copy, is gone: all that lives now is copied.
-      copied.deletionsUnknown ||= state.progress.revision !== '0' || state.progress.copying !== undefined;
-      await state.save({ revision: '0' });
+      if (!(error instanceof Refused && error.revisionUnavailable) || attempt === maxScans) throw error;
     }
   }
+}
+
+/**
+ * When it returns, the state's revision is that of the copy.
+ * @throws the reason of `signal`, if it is aborted
+ */
+export function copy(parties: CopyParties, copied: Copied, listener: CopyListener, signal: AbortSignal): Promise<void> {
+  return despiteCompaction(() => copyOnce(parties, copied, listener, signal));
 }
 
 async function copyOnce(
@@ -66,49 +76,82 @@ async function copyOnce(
   listener: CopyListener,
   signal: AbortSignal,
 ): Promise<void> {
-  const { etcd, range, state } = parties;
-  const { revision: since, copying } = state.progress;
-  const revision = copying?.revision ?? (await countKeys(etcd, range)).revision;
-  if (revision === since) return;
-  const rest = copying ? rangeAfter(range, Buffer.from(copying.after, 'base64')) : range;
-  listener.onBegin((await countKeys(etcd, rest, revision)).count, revision, since);
-  const writes = new BulkWrites(parties.client, parties.leases);
+  const { etcd, cluster, range, state, ledger, leases } = parties;
+  const { revision, count } = await sourceNow(parties);
+  listener.onBegin(count, revision, state.progress.revision);
+  leases.recheck();
+  const puts = new Puts(parties, copied);
+  const deletes = new Writes(parties, copied);
+  const unseen = ledger.names();
   try {
-    let count = 0;
-    let page = 0;
-    for await (const kvs of pages(etcd, rest, { revision, changedAfter: since })) {
+    let done = 0;
+    const both = pairs(scan(etcd, range, { revision }), scan(cluster, range, { revision: '0' }));
+    for await (const { key, source, target } of both) {
       signal.throwIfAborted();
-      for (const kv of kvs) if (await writes.put(kv)) copied.puts++;
-      count += kvs.length;
-      listener.onKeys(count);
-      const last = kvs.at(-1);
-      if (!last || ++page % saveEveryPages !== 0) continue;
-      await writes.flush();
-      await state.save({ revision: since, copying: { revision, after: last.key.toString('base64') } });
+      unseen.delete(key.toString('base64'));
+      if (source) {
+        await puts.add(source, target);
+        listener.onKeys(++done);
+      } else if (target && ledger.owns(target)) await deletes.delete(key);
     }
-    if (since !== '0') {
-      for await (const key of gone(etcd, range, since, revision)) {
-        await writes.delete(key);
-        copied.deletes++;
-      }
-    }
-    await writes.flush();
+    await puts.flush();
+    await deletes.flush();
+    for (const name of unseen) ledger.delete(Buffer.from(name, 'base64'));
+    state.progress = { revision };
   } finally {
-    writes.close();
-  }
-  await state.save({ revision });
-}
-
-/** Keys that lived at one revision and do not at a later one. */
-async function* gone(etcd: EtcdServer, range: KeyRange, before: string, now: string): AsyncGenerator<Buffer> {
-  const living = keys(etcd, range, now);
-  let next = await living.next();
-  for await (const key of keys(etcd, range, before)) {
-    while (!next.done && Buffer.compare(next.value, key) < 0) next = await living.next();
-    if (next.done || !next.value.equals(key)) yield key;
+    puts.close();
+    await ledger.save();
+    await state.save(state.progress);
   }
 }
 
-async function* keys(etcd: EtcdServer, range: KeyRange, revision: string): AsyncGenerator<Buffer> {
-  for await (const page of pages(etcd, range, { revision, keysOnly: true })) for (const { key } of page) yield key;
+/** Decides which keys of the etcd to write, and writes them in batches. */
+class Puts {
+  private readonly bulk: BulkWrites;
+  private batch: Put[] = [];
+  private bytes = 0;
+
+  constructor(
+    private readonly parties: CopyParties,
+    private readonly copied: Copied,
+  ) {
+    this.bulk = new BulkWrites(parties.client);
+  }
+
+  async add({ key, value, lease: sourceLease }: KeyValue, target: KeyValue | undefined): Promise<void> {
+    const { ledger, leases } = this.parties;
+    const lease = await leases.idFor(sourceLease);
+    if (lease === undefined) return;
+    const put = { key, value, lease };
+    if (!this.isDue(put, target)) return;
+    if (target && !target.value.equals(value) && !ledger.owns(target)) this.copied.overwritten.add(shown(key));
+    this.batch.push(put);
+    this.bytes += key.length + value.length;
+    if (this.batch.length >= batchKeys || this.bytes >= batchBytes) await this.flush();
+  }
+
+  async flush(): Promise<void> {
+    const { batch, parties } = this;
+    if (batch.length === 0) return;
+    this.batch = [];
+    this.bytes = 0;
+    await parties.leases.save();
+    await parties.ledger.record(batch, () => this.bulk.write(batch));
+    this.copied.puts += batch.length;
+  }
+
+  close(): void {
+    this.bulk.close();
+  }
+
+  private isDue({ key, value, lease }: Put, target: KeyValue | undefined): boolean {
+    const { ledger, state } = this.parties;
+    const entry = ledger.get(key);
+    if (entry?.fingerprint !== fingerprintOf(value, lease) || entry.revision === 0) return true;
+    if (target?.value.equals(value) && target.lease === lease) return false;
+    // The copy of a lease expires between two runs, and takes its keys along.
+    if (!target && lease !== '0') return true;
+    // Only another client has changed the key. That is reported, not undone, unless this is the first complete copy.
+    return state.progress.revision === '0';
+  }
 }

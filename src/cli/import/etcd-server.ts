@@ -36,9 +36,9 @@ export class Refused extends Error {
     super(text);
   }
 
-  /** The revision that was asked for is no longer kept. */
-  get compacted(): boolean {
-    return this.code === Code.OUT_OF_RANGE && this.message.includes('compacted');
+  /** The requested revision was compacted, or is in the future because the server was restored. */
+  get revisionUnavailable(): boolean {
+    return this.code === Code.OUT_OF_RANGE && /compacted|future revision/.test(this.message);
   }
 }
 

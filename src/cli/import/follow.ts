@@ -20,14 +20,14 @@ export interface FollowListener {
 
 /**
  * Applies every change after the state's revision until it is aborted.
- * @returns 'compacted': changes were missed, so a copy must come first; 'stopped': it was aborted
+ * @returns 'missed' if the etcd was compacted or restored, so that a copy must come first; 'stopped' if it was aborted
  */
 export async function follow(
   parties: CopyParties,
   copied: Copied,
   listener: FollowListener,
   signal: AbortSignal,
-): Promise<'compacted' | 'stopped'> {
+): Promise<'missed' | 'stopped'> {
   let troubled = false;
   while (!signal.aborted) {
     const watch = new Watch(parties, copied, listener, () => {
@@ -35,7 +35,7 @@ export async function follow(
       troubled = false;
     });
     try {
-      if ((await watch.run(signal)) === 'compacted') return 'compacted';
+      if ((await watch.run(signal)) === 'missed') return 'missed';
     } catch (thrown) {
       const error = refusal(thrown);
       if (signal.aborted) break;
@@ -49,6 +49,7 @@ export async function follow(
       await pause(pauseMs, signal);
     }
   }
+  await parties.ledger.save();
   await parties.state.save(parties.state.progress);
   return 'stopped';
 }
@@ -64,7 +65,7 @@ class Watch {
   ) {}
 
   /** Ends when it is aborted, with an error when the stream does. */
-  async run(signal: AbortSignal): Promise<'compacted' | 'ended'> {
+  async run(signal: AbortSignal): Promise<'missed' | 'ended'> {
     const { etcd, range, state } = this.parties;
     const stream = await etcd.stream(watchService.watch);
     const cancel = () => stream.cancel();
@@ -75,8 +76,11 @@ class Watch {
       stream.write({ request_union: 'create_request', create_request: { ...range, start_revision } });
       for await (const message of messages(stream)) {
         if (message.created) this.onCreated();
+        // A restored etcd accepts a watch on a future revision, and sends nothing until it gets there.
+        const current = message.created && !message.canceled ? message.header?.revision : undefined;
+        if (current !== undefined && BigInt(current) < BigInt(state.progress.revision)) return 'missed';
         if (message.canceled) {
-          if (message.compact_revision !== '0') return 'compacted';
+          if (message.compact_revision !== '0') return 'missed';
           throw new CommandError(`the etcd has ended the watch: ${message.cancel_reason}`);
         }
         await this.apply(message);
@@ -91,17 +95,15 @@ class Watch {
 
   /** A message holds whole revisions. */
   private async apply({ events }: WatchResponse): Promise<void> {
-    const { cluster, leases, state } = this.parties;
-    const writes = new Writes(cluster, leases);
+    const { leases, ledger, state } = this.parties;
+    const writes = new Writes(this.parties, this.copied);
+    leases.recheck();
     let { revision } = state.progress;
     for (const { type, kv } of events) {
       if (!kv) continue;
       revision = kv.mod_revision;
       if (isReserved(kv.key)) continue;
-      if (type === DELETE) {
-        await writes.delete(kv.key);
-        this.copied.deletes++;
-      } else if (await writes.put(kv)) this.copied.puts++;
+      await (type === DELETE ? writes.delete(kv.key) : writes.put(kv));
     }
     if (revision === state.progress.revision) return;
     await writes.flush();
@@ -109,6 +111,7 @@ class Watch {
     this.listener.onChanges(events.length, revision);
     if (Date.now() - this.savedAt < saveMs) return;
     this.savedAt = Date.now();
+    await ledger.save();
     await state.save(state.progress);
   }
 }

@@ -3,20 +3,24 @@ import { createHash } from 'node:crypto';
 import { parseEndpoint, wantTls } from '../../client/endpoint-list.js';
 import { connect } from '../../client/index.js';
 import { readPem } from '../../client/tls.js';
-import type { Format } from '../call.js';
-import { answer, type CallSettings, type Servers } from '../call.js';
-import { CommandError, CommandExit } from '../exit-codes.js';
+import { leaseService } from '../../proto/etcd.js';
+import type { CallSettings, Format, Servers } from '../call.js';
+import { CommandError, CommandExit, exitCodeOf } from '../exit-codes.js';
 import { escapeControls } from '../table.js';
 import type { Terminal } from '../terminal.js';
 import { type Check, check } from './check.js';
-import { type Copied, type CopyParties, copy } from './copy.js';
+import { type Copied, type CopyParties, copy, despiteCompaction } from './copy.js';
+import { recordEarlierImports } from './earlier-imports.js';
 import { type EtcdLoginOptions, etcdCredentials } from './etcd-credentials.js';
+import { report } from './etcd-report.js';
 import { EtcdServer, Refused } from './etcd-server.js';
 import { follow } from './follow.js';
 import { ImportState } from './import-state.js';
 import { rangeOf, shown } from './key-range.js';
-import { Leases } from './leases.js';
-import { countKeys } from './pages.js';
+import { Leases, leaseHex } from './leases.js';
+import { Ledger } from './ledger.js';
+import { Listing } from './listing.js';
+import { countKeys, scan } from './pages.js';
 import { ProgressBar } from './progress.js';
 import { type ImportedUsers, UsersImport } from './users.js';
 
@@ -25,6 +29,7 @@ export interface EtcdOptions extends EtcdLoginOptions {
   readonly fromEtcd: readonly string[];
   readonly prefix: string;
   readonly follow?: boolean;
+  readonly keepExtra?: boolean;
   readonly state?: string;
   readonly etcdCacert?: string;
   readonly etcdCert?: string;
@@ -32,8 +37,8 @@ export interface EtcdOptions extends EtcdLoginOptions {
 }
 
 const reservedRoot = '/quorate/';
-/** An etcd that compacts all the time could make it begin for ever. */
-const mostChecks = 5;
+/** An etcd whose writers are still running would never be caught up with. */
+const maxCatchUps = 3;
 
 function etcdServers({ fromEtcd, etcdCacert, etcdCert, etcdKey }: EtcdOptions): Servers {
   const file = (name: string | undefined, option: string) => (name === undefined ? undefined : readPem(name, option));
@@ -62,10 +67,10 @@ export async function importEtcd(options: EtcdOptions, settings: CallSettings, t
     if (from === to) throw new CommandError('both sides are the same cluster', CommandExit.USAGE);
     const parties = { etcd: hex(from), cluster: hex(to), prefix: options.prefix };
     const state = await ImportState.open(options.state ?? stateFile(parties.etcd, options.prefix), parties);
-    const keepAlive = options.follow === true;
-    const leases = new Leases(etcd, cluster, state, keepAlive);
-    if (keepAlive) void leases.keepUp(leasesEnd.signal);
-    await new Import({ etcd, cluster, client, range, state, leases }, options, settings.format, terminal).run();
+    const ledger = await Ledger.open(state.file, parties);
+    const leases = new Leases(etcd, cluster, state, options.follow === true);
+    void leases.keepUp(leasesEnd.signal);
+    await new Import({ etcd, cluster, client, range, state, ledger, leases }, options, settings.format, terminal).run();
   } catch (error) {
     throw error instanceof Refused ? new CommandError(error.message) : error;
   } finally {
@@ -86,10 +91,9 @@ function stateFile(etcd: string, prefix: string): string {
 }
 
 class Import {
-  private readonly copied: Copied = { puts: 0, deletes: 0, deletionsUnknown: false };
+  private readonly copied: Copied = { puts: 0, deletes: 0, overwritten: new Listing() };
   private readonly bar: ProgressBar;
   private readonly interrupted: AbortSignal;
-  private skipped = 0;
   private auth: ImportedUsers | undefined;
 
   constructor(
@@ -103,18 +107,38 @@ class Import {
   }
 
   async run(): Promise<void> {
-    await this.countSkipped();
+    const { parties, options, copied } = this;
+    if (parties.ledger.isNew) await recordEarlierImports(parties);
     await this.copy();
-    if (this.options.users && this.options.prefix === '') await this.copyUsers();
-    if (this.options.follow) await this.follow();
-    this.report(await this.check());
+    if (options.users && options.prefix === '') await this.copyUsers();
+    if (options.follow) await this.follow();
+    const skipped = await this.reservedKeys();
+    const skippedLeases = await this.leasesWithoutKeys();
+    const check = await this.catchUpAndCheck();
+    report({ check, copied, skipped, skippedLeases, auth: this.auth }, parties, this.format, this.terminal);
   }
 
-  private async countSkipped(): Promise<void> {
-    if (!reservedRoot.startsWith(this.options.prefix)) return;
-    this.skipped = (await countKeys(this.parties.etcd, rangeOf(reservedRoot))).count;
-    if (this.skipped > 0)
-      this.bar.line(`left out: ${this.skipped} keys under ${reservedRoot}, which are for the cluster's own`);
+  private async reservedKeys(): Promise<Listing> {
+    const keys = new Listing();
+    if (!reservedRoot.startsWith(this.options.prefix)) return keys;
+    const options = { revision: '0', keysOnly: true, reserved: true };
+    for await (const { key } of scan(this.parties.etcd, rangeOf(reservedRoot), options)) keys.add(shown(key));
+    return keys;
+  }
+
+  /** A lease is copied with its first key. The holder of any other has to grant it again after the move. */
+  private async leasesWithoutKeys(): Promise<Listing> {
+    const { etcd, state } = this.parties;
+    const ids = new Listing();
+    if (this.options.prefix !== '') return ids;
+    try {
+      const { leases } = await etcd.call(leaseService.leaseLeases, {});
+      for (const { ID } of leases) if (!state.leases.has(ID)) ids.add(leaseHex(ID));
+    } catch (error) {
+      if (!(error instanceof Refused) && exitCodeOf(error) !== CommandExit.DENIED) throw error;
+      this.terminal.complain('warning: the etcd does not list its leases; any that have no keys are left out');
+    }
+    return ids;
   }
 
   private async copy(signal = this.interrupted): Promise<void> {
@@ -126,11 +150,11 @@ class Import {
         this.copied,
         {
           onBegin(keys, revision, since) {
-            total = since === '0' ? keys : 0;
+            total = keys;
             bar.line(
               since === '0'
                 ? `copying ${keys} keys of the etcd's revision ${revision}`
-                : `copying what changed at the etcd from revision ${since} to ${revision}`,
+                : `copying what changed at the etcd (last copied revision ${since}, current revision ${revision})`,
             );
           },
           onKeys: (done) => bar.show(done, total),
@@ -159,7 +183,7 @@ class Import {
   private async follow(): Promise<void> {
     const { bar, terminal } = this;
     let changes = 0;
-    let result: 'compacted' | 'stopped';
+    let result: 'missed' | 'stopped';
     bar.line('following the etcd; Ctrl-C ends it');
     do {
       result = await follow(
@@ -176,66 +200,23 @@ class Import {
         this.interrupted,
       );
       bar.clear();
-      if (result === 'compacted') await this.copy();
-    } while (result === 'compacted');
+      if (result === 'missed') await this.copy();
+    } while (result === 'missed');
   }
 
-  /** Copies again as long as the etcd compacts away what is compared. */
-  private async check(): Promise<Check> {
-    for (let attempt = 1; ; attempt++) {
-      try {
-        return await check(this.parties);
-      } catch (error) {
-        if (!(error instanceof Refused && error.compacted) || attempt === mostChecks) throw error;
-        await this.copy(new AbortController().signal);
-      }
+  /** The watch may have been behind when it was stopped, and a copy is of the revision at which it started. */
+  private async catchUpAndCheck(): Promise<Check> {
+    const { parties, options } = this;
+    // With --follow, Ctrl-C has been pressed already.
+    const signal = options.follow ? new AbortController().signal : this.interrupted;
+    let previous: Check | undefined;
+    for (let catchUps = 0; ; catchUps++) {
+      const result = await despiteCompaction(() => check(parties, options.keepExtra === true));
+      const isBehind = result.changing || result.etcd.sha256 !== previous?.etcd.sha256;
+      if (result.same || !isBehind) return result;
+      if (catchUps === maxCatchUps) return { ...result, changing: true };
+      previous = result;
+      await this.copy(signal);
     }
-  }
-
-  private report(result: Check): void {
-    const { copied, skipped, format, terminal } = this;
-    const { file, leases } = this.parties.state;
-    const same = result.missing === 0 && result.different === 0;
-    const { examples, ...counts } = result;
-    const names = examples.map(shown);
-    const { renamed, granted } = this.parties.leases;
-    const document = {
-      same,
-      ...copied,
-      leases: granted,
-      leasesRenamed: renamed,
-      skipped,
-      ...counts,
-      examples: names,
-      state: file,
-      auth: this.auth,
-    };
-    answer(terminal, format, document, () => {
-      const lines = [`copied: ${copied.puts} keys, ${granted} leases; deleted: ${copied.deletes} keys`];
-      if (renamed > 0) lines.push(`${renamed} leases have another id than at the etcd, because theirs was taken`);
-      if (result.ended > 0) lines.push(`not compared: ${result.ended} keys whose lease has ended meanwhile`);
-      if (result.others > 0) lines.push(this.othersLine(result.others));
-      const { etcd, cluster } = result;
-      if (same)
-        lines.push(
-          `checked: ${etcd.keys} keys are equal (etcd revision ${etcd.revision}, cluster revision ${cluster.revision}, sha256 ${etcd.sha256})`,
-        );
-      lines.push(
-        `what changes at the etcd from now on is copied by the same command (it has noted how far it came in ${file})`,
-      );
-      return lines.join('\n');
-    });
-    if (leases.size > 0 && !same) terminal.complain('leases that end during the import take their keys along');
-    if (same) return;
-    throw new CommandError(
-      `the sides differ: of ${result.etcd.keys} keys the cluster lacks ${result.missing} and has ${result.different} with another value or lease (${names.join(', ')}${result.missing + result.different > names.length ? ', …' : ''}): somebody else may have written them; remove ${file} and run the command again to copy everything anew`,
-    );
-  }
-
-  private othersLine(others: number): string {
-    const why = this.copied.deletionsUnknown
-      ? ': the etcd had compacted what the last run ended with, so some may have been deleted there since'
-      : '';
-    return `left alone: ${others} keys that are only in the cluster${why}`;
   }
 }

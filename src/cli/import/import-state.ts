@@ -6,8 +6,8 @@ import { CommandError, CommandExit } from '../exit-codes.js';
 export interface Progress {
   /** Everything up to this revision of the etcd is copied; '0': nothing is yet. */
   readonly revision: string;
-  /** A copy under way: of which revision, and the last key that is copied, in base64. */
-  readonly copying?: { readonly revision: string; readonly after: string };
+  /** An interrupted copy of this revision. Only versions up to 0.2.0 write it. */
+  readonly copying?: { readonly revision: string };
 }
 
 interface Content extends Progress {
@@ -23,13 +23,16 @@ export type Parties = Pick<Content, 'etcd' | 'cluster' | 'prefix'>;
 
 export class ImportState {
   readonly leases: Map<string, string>;
+  /** There was no state file. */
+  readonly isNew: boolean;
   progress: Progress;
 
   private constructor(
     readonly file: string,
-    private readonly parties: Parties,
+    readonly parties: Parties,
     found: Content | undefined,
   ) {
+    this.isNew = found === undefined;
     this.leases = new Map(Object.entries(found?.leases ?? {}));
     this.progress = found?.copying
       ? { revision: found.revision, copying: found.copying }
@@ -84,9 +87,19 @@ function isContent(found: unknown): found is Content {
   if (typeof found !== 'object' || found === null) return false;
   const fields = new Map<string, unknown>(Object.entries(found));
   const leases = fields.get('leases');
+  const copying = fields.get('copying') ?? { revision: '0' };
   return (
-    ['etcd', 'cluster', 'prefix', 'revision'].every((name) => typeof fields.get(name) === 'string') &&
+    ['etcd', 'cluster', 'prefix'].every((name) => typeof fields.get(name) === 'string') &&
+    isInteger(fields.get('revision')) &&
+    typeof copying === 'object' &&
+    'revision' in copying &&
+    isInteger(copying.revision) &&
     typeof leases === 'object' &&
-    leases !== null
+    leases !== null &&
+    Object.entries(leases).flat().every(isInteger)
   );
+}
+
+function isInteger(text: unknown): boolean {
+  return typeof text === 'string' && /^-?\d{1,19}$/.test(text);
 }

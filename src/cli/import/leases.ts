@@ -4,53 +4,76 @@ import { leaseService } from '../../proto/etcd.js';
 import { type EtcdServer, pause, Refused, refusal } from './etcd-server.js';
 import type { ImportState } from './import-state.js';
 
-/** How often leases are looked at that are kept alive; the shortest lease lasts 2 s. */
-const roundMs = 500;
-/** A lease is looked at after this part of the time that it had left. */
+/** How often due leases are looked for. */
+const roundMs = 250;
+/** A lease is renewed after this part of its TTL. */
 const share = 1 / 3;
+/** The shortest TTL that etcd grants by default. */
+const minTtl = 2;
+const renewalsAtOnce = 32;
+
+/** A lease id as etcdctl and the native API write it. */
+export function leaseHex(id: string): string {
+  return BigInt.asUintN(64, BigInt(id)).toString(16);
+}
+
+/**
+ * etcd truncates the remaining time to whole seconds, so a live lease reports TTL 0 in its last second, and a negative
+ * one while it waits to be revoked. Only a lease that does not exist reports -1 without a granted TTL.
+ */
+function exists({ TTL, grantedTTL }: { readonly TTL: string; readonly grantedTTL: string }): boolean {
+  return Number(TTL) >= 0 || Number(grantedTTL) > 0;
+}
 
 export class Leases {
-  /** When the lease of the etcd is looked at again; milliseconds of the wall clock. */
+  /** The etcd's leases whose copies are kept alive, with the wall-clock time of the next renewal. */
   private readonly due = new Map<string, number>();
-  /** Live in the cluster as far as this run knows. */
-  private readonly verified = new Set<string>();
-  /** Ended at the etcd while its keys were copied. */
+  /** Leases that the etcd no longer had when a key referred to them. */
   private readonly ended = new Set<string>();
+  private isSaved = true;
   /** Got another id, because theirs was taken. */
   renamed = 0;
   granted = 0;
 
-  /** @param keepAlive leases last as long as they do at the etcd: they get the whole TTL and are kept alive by keepUp() */
+  /** @param fullTtl a copy is granted the lease's full TTL instead of its remaining time */
   constructor(
     private readonly etcd: EtcdServer,
     private readonly cluster: EtcdServer,
     private readonly state: ImportState,
-    private readonly keepAlive: boolean,
-  ) {
-    for (const id of state.leases.keys()) this.due.set(id, 0);
-  }
+    private readonly fullTtl: boolean,
+  ) {}
 
-  /** The lease of the cluster that stands for one of the etcd, granted when it is first met. Undefined: it has ended, and its keys with it. */
+  /** Returns the cluster's copy of a lease of the etcd, granting it if necessary, or undefined if the lease has ended. */
   async idFor(lease: string): Promise<string | undefined> {
     if (lease === '0') return '0';
     if (this.ended.has(lease)) return undefined;
     const known = this.state.leases.get(lease);
-    if (known !== undefined && (this.verified.has(lease) || (await this.livesInCluster(known)))) {
-      this.verified.add(lease);
-      return known;
-    }
-    const { TTL, grantedTTL } = await this.etcd.call(leaseService.leaseTimeToLive, { ID: lease });
-    const ttl = this.keepAlive ? grantedTTL : TTL;
-    if (Number(TTL) <= 0) {
+    if (known !== undefined && (this.due.has(lease) || (await this.resume(lease, known)))) return known;
+    const found = await this.etcd.call(leaseService.leaseTimeToLive, { ID: lease });
+    if (!exists(found)) {
       this.ended.add(lease);
       this.state.leases.delete(lease);
       return undefined;
     }
-    const id = await this.grant(lease, ttl, known === lease);
+    const full = Number(found.grantedTTL);
+    const ttl = Math.max(minTtl, this.fullTtl ? full : Math.min(full, Number(found.TTL)));
+    const id = await this.grant(lease, String(ttl), known === lease);
     this.state.leases.set(lease, id);
-    this.verified.add(lease);
-    this.due.set(lease, Date.now() + Number(TTL) * 1_000 * share);
+    this.isSaved = false;
+    this.schedule(lease, ttl);
     return id;
+  }
+
+  /** Forgets which leases have ended, since a client may grant the same id again. */
+  recheck(): void {
+    this.ended.clear();
+  }
+
+  /** Saves new leases. Without a record of them, the next run would find their ids taken. */
+  async save(): Promise<void> {
+    if (this.isSaved) return;
+    this.isSaved = true;
+    await this.state.save(this.state.progress);
   }
 
   /** Leases of the cluster with those of the etcd that they stand for. */
@@ -58,58 +81,65 @@ export class Leases {
     return new Map([...this.state.leases].map(([source, id]) => [id, source]));
   }
 
-  /** Whether keys of this lease of the etcd can still be in the cluster. */
-  async isAlive(lease: string): Promise<boolean> {
-    const id = this.state.leases.get(lease);
-    return id !== undefined && (await this.livesInCluster(id));
-  }
-
-  /** Until it is aborted, keeps leases alive that live at the etcd. */
+  /** Keeps each copy alive while the etcd has its lease, until the signal is aborted. */
   async keepUp(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      for (const [lease, at] of [...this.due]) if (at <= Date.now() && !signal.aborted) await this.renew(lease, signal);
+      const now = Date.now();
+      const leases = [...this.due].filter(([, at]) => at <= now).map(([lease]) => lease);
+      while (leases.length > 0 && !signal.aborted)
+        await Promise.all(leases.splice(0, renewalsAtOnce).map((lease) => this.renew(lease, signal)));
       await pause(roundMs, signal);
     }
   }
 
-  private async livesInCluster(id: string): Promise<boolean> {
-    const { TTL } = await this.cluster.call(leaseService.leaseTimeToLive, { ID: id });
-    return Number(TTL) > 0;
+  /** Resumes the renewal of a copy from an earlier run. Returns false if it has expired. */
+  private async resume(lease: string, id: string): Promise<boolean> {
+    const found = await this.cluster.call(leaseService.leaseTimeToLive, { ID: id });
+    if (!exists(found)) return false;
+    // In its last second it could expire before the next round.
+    if (Number(found.TTL) <= 0) return this.keepAlive(lease, id);
+    this.schedule(lease, Number(found.TTL));
+    return true;
+  }
+
+  private schedule(lease: string, ttl: number): void {
+    this.due.set(lease, Date.now() + ttl * 1_000 * share);
   }
 
   private async renew(lease: string, signal: AbortSignal): Promise<void> {
     const id = this.state.leases.get(lease);
     try {
-      const { TTL } = await this.etcd.call(leaseService.leaseTimeToLive, { ID: lease }, signal);
-      // Its keys are deleted by what the watch says.
-      if (id === undefined || Number(TTL) <= 0) this.due.delete(lease);
-      else if (await this.keptAlive(id)) this.due.set(lease, Date.now() + Number(TTL) * 1_000 * share);
-      else {
-        this.verified.delete(lease);
-        this.due.delete(lease);
-      }
+      const isLive = exists(await this.etcd.call(leaseService.leaseTimeToLive, { ID: lease }, signal));
+      if (id === undefined || !isLive || !(await this.keepAlive(lease, id))) this.due.delete(lease);
     } catch (error) {
       // The next round tries again; whoever copies meets the same trouble and says so.
       if (!(error instanceof Error)) throw error;
     }
   }
 
-  /** False: the cluster does not know it any more. */
-  private async keptAlive(id: string): Promise<boolean> {
+  /** Returns false if the cluster no longer has the copy. */
+  private async keepAlive(lease: string, id: string): Promise<boolean> {
+    const ttl = await this.renewInCluster(id);
+    if (ttl > 0) this.schedule(lease, ttl);
+    return ttl > 0;
+  }
+
+  /** Returns the TTL of the lease, or 0 if it does not exist. */
+  private async renewInCluster(id: string): Promise<number> {
     const stream = await this.cluster.stream(leaseService.leaseKeepAlive).catch((error: unknown) => {
       this.cluster.moveOn();
       throw error;
     });
     return new Promise((resolve, reject) => {
       stream.on('data', ({ TTL }: { TTL: string }) => {
-        resolve(Number(TTL) > 0);
+        resolve(Number(TTL));
         stream.end();
       });
       stream.on('error', (error) => {
         this.cluster.moveOn();
         reject(refusal(error));
       });
-      stream.on('end', () => resolve(false));
+      stream.on('end', () => resolve(0));
       stream.write({ ID: id });
     });
   }

@@ -1,38 +1,114 @@
 /** The keys of a range at one revision, page by page. */
-import { type KeyValue, kVService, type RangeRequestIn, type RangeResponse } from '../../proto/etcd.js';
+import { type Key, keyBytes, keyOf } from '../../base/ids.js';
+import { prefixEnd, RESERVED_BOUND, upperBound } from '../../base/ranges.js';
+import { type KeyValue, kVService } from '../../proto/etcd.js';
 import type { EtcdServer } from './etcd-server.js';
 import { isReserved, type KeyRange, rangeAfter } from './key-range.js';
 
 /** Values are up to 1.5 MiB, and a page is held in memory. */
 const pageKeys = 100;
-const pageKeysWithoutValues = 5_000;
+const pageKeysWithoutValues = 1_000;
+/** A window that holds more pages than this is narrowed. */
+const windowPages = 10;
 
 export interface PageOptions {
   /** 0: the current one of each page. */
   readonly revision: string;
   readonly keysOnly?: boolean;
-  /** Only keys that were written after this revision. */
-  readonly changedAfter?: string;
+  /** Includes the keys under /quorate/. */
+  readonly reserved?: boolean;
 }
 
-/** Pages without reserved keys; the next one is on its way while one is used. @throws Refused when the revision is compacted meanwhile */
+interface Page {
+  readonly kvs: KeyValue[];
+  readonly next: Window | undefined;
+}
+
+/** The keys from `from` on that share its first `depth` bytes. */
+interface Window {
+  readonly from: Buffer;
+  readonly depth: number;
+}
+
+/**
+ * Yields the pages in key order, and prefetches one.
+ *
+ * Two things would make a scan quadratic for etcd. It ignores `limit` and loads the whole range if a request has a sort
+ * order or a revision filter, so none is sent. It also walks its index to the end of the range to fill in `count`, so
+ * each request covers only a window, which narrows while it holds many keys and widens when it is exhausted.
+ * @throws Refused if the revision is compacted meanwhile
+ */
 export async function* pages(server: EtcdServer, range: KeyRange, options: PageOptions): AsyncGenerator<KeyValue[]> {
-  const { revision, keysOnly = false, changedAfter = '0' } = options;
-  const ask = (from: KeyRange) => {
-    const limit = keysOnly ? pageKeysWithoutValues : pageKeys;
-    const request: RangeRequestIn = { ...from, revision, limit, keys_only: keysOnly };
-    if (changedAfter !== '0') request.min_mod_revision = (BigInt(changedAfter) + 1n).toString();
-    const answer = server.call(kVService.range, request);
-    answer.catch(() => {});
-    return answer;
+  const read = (window: Window) => {
+    const page = readPage(server, range, window, options);
+    page.catch(() => {});
+    return page;
   };
-  let next: ReturnType<typeof ask> | undefined = ask(range);
-  while (next) {
-    const { kvs, more }: RangeResponse = await next;
-    const last = kvs.at(-1);
-    next = more && last ? ask(rangeAfter(range, last.key)) : undefined;
-    yield kvs.filter(({ key }) => !isReserved(key));
+  // All keys of the range share these bytes, so the first window is the whole range.
+  const depth = Math.max(
+    0,
+    range.key.findIndex((byte, i) => byte !== range.range_end[i]),
+  );
+  let pending: Promise<Page> | undefined = read({ from: range.key, depth });
+  while (pending) {
+    const { kvs, next }: Page = await pending;
+    pending = next && read(next);
+    yield options.reserved ? kvs : kvs.filter(({ key }) => !isReserved(key));
   }
+}
+
+async function readPage(
+  server: EtcdServer,
+  range: KeyRange,
+  { from, depth }: Window,
+  { revision, keysOnly = false, reserved = false }: PageOptions,
+): Promise<Page> {
+  const key = !reserved && isReserved(from) ? RESERVED_BOUND : keyOf(from);
+  const bound = upperBound(key, keyOf(range.range_end));
+  if (key >= bound) return { kvs: [], next: undefined };
+  const windowEnd = prefixEnd(key.slice(0, depth) as Key);
+  const isLast = upperBound(key, windowEnd) >= bound;
+  const range_end = isLast ? range.range_end : keyBytes(windowEnd);
+  const limit = keysOnly ? pageKeysWithoutValues : pageKeys;
+  const request = { key: keyBytes(key), range_end, revision, limit, keys_only: keysOnly };
+  const { kvs, more, count } = await server.call(kVService.range, request);
+  const last = kvs.at(-1);
+  if (!more || !last) return { kvs, next: isLast ? undefined : { from: range_end, depth: depth - 1 } };
+  const isCrowded = Number(count) > windowPages * limit;
+  return { kvs, next: { from: rangeAfter(range, last.key).key, depth: isCrowded ? depth + 1 : depth } };
+}
+
+/** Like pages(), one key at a time. */
+export async function* scan(
+  server: EtcdServer,
+  range: KeyRange,
+  options: PageOptions,
+): AsyncGenerator<KeyValue, undefined> {
+  for await (const page of pages(server, range, options)) yield* page;
+}
+
+/** A key that exists on at least one side. */
+export interface Pair {
+  readonly key: Buffer;
+  readonly source?: KeyValue;
+  readonly target?: KeyValue;
+}
+
+/** Merges two scans by key. */
+export async function* pairs(
+  sources: AsyncIterable<KeyValue>,
+  targets: AsyncIterator<KeyValue, undefined>,
+): AsyncGenerator<Pair> {
+  let target = (await targets.next()).value;
+  for await (const source of sources) {
+    for (; target && Buffer.compare(target.key, source.key) < 0; target = (await targets.next()).value)
+      yield { key: target.key, target };
+    if (target?.key.equals(source.key)) {
+      yield { key: source.key, source, target };
+      target = (await targets.next()).value;
+    } else yield { key: source.key, source };
+  }
+  for (; target; target = (await targets.next()).value) yield { key: target.key, target };
 }
 
 /** Current revision, and how many keys there are at it. */

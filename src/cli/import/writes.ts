@@ -1,69 +1,113 @@
-/** Writes to the cluster, gathered into txns. */
+/** Writes to the cluster in transactions, which unlike bulk writes can make a delete conditional. */
 import { Code } from '../../base/errors.js';
-import { type KeyValue, kVService, type RequestOpIn } from '../../proto/etcd.js';
+import { type KeyValue, kVService, type RequestOpIn, type TxnResponse } from '../../proto/etcd.js';
 import { CommandError } from '../exit-codes.js';
-import { type EtcdServer, Refused } from './etcd-server.js';
+import type { Copied, CopyParties } from './copy.js';
+import { Refused } from './etcd-server.js';
 import { shown } from './key-range.js';
-import type { Leases } from './leases.js';
+import type { Put } from './ledger.js';
 
 /** The cluster takes 128 operations and 1.5 MiB at once. */
 const mostOperations = 100;
 const mostBytes = 1024 * 1024;
 const overheadBytes = 64;
+/** etcdserverpb.Compare.CompareTarget and CompareResult. */
+const MOD = 2;
+const EQUAL = 0;
 
 export class Writes {
-  private operations: RequestOpIn[] = [];
+  private puts: Put[] = [];
+  private deletes: Buffer[] = [];
   private readonly keys = new Set<string>();
   private bytes = 0;
 
   constructor(
-    private readonly cluster: EtcdServer,
-    private readonly leases: Leases,
+    private readonly parties: CopyParties,
+    private readonly copied: Copied,
   ) {}
 
-  /** False: its lease has ended, and so will the key. */
-  async put({ key, value, lease: source }: KeyValue): Promise<boolean> {
-    const lease = await this.leases.idFor(source);
-    if (lease === undefined) return false;
-    await this.add(key, { request: 'request_put', request_put: { key, value, lease } }, value.length);
-    return true;
+  /** Skips a key whose lease has ended at the etcd, which deletes the key too. */
+  async put({ key, value, lease: source }: KeyValue): Promise<void> {
+    const lease = await this.parties.leases.idFor(source);
+    if (lease === undefined) return;
+    await this.reserve(key, key.length + value.length);
+    this.puts.push({ key, value, lease });
   }
 
-  delete(key: Buffer): Promise<void> {
-    return this.add(key, { request: 'request_delete_range', request_delete_range: { key } }, 0);
+  /** Deletes the key only if the cluster still has the version that the import wrote. */
+  async delete(key: Buffer): Promise<void> {
+    await this.reserve(key, 2 * key.length);
+    this.deletes.push(key);
   }
 
-  /** Writes what was gathered. @throws CommandError when the cluster refuses it */
+  /** @throws CommandError if the cluster rejects the transaction */
   async flush(): Promise<void> {
-    const { operations } = this;
-    if (operations.length === 0) return;
-    const first = [...this.keys][0] ?? '';
-    this.operations = [];
+    const { puts } = this;
+    const { ledger } = this.parties;
+    const owned = await this.ownedVersions(this.deletes);
+    this.puts = [];
+    this.deletes = [];
     this.keys.clear();
     this.bytes = 0;
+    const [first] = [...owned, ...puts];
+    if (!first) return;
+    await ledger.record(puts, async () => {
+      const operations = [...owned.map(deleteIfUnchanged), ...puts.map(putOperation)];
+      const { header, responses } = await this.commit(operations, first.key);
+      for (const [i, { key }] of owned.entries()) {
+        if (!responses[i]?.response_txn?.succeeded) continue;
+        ledger.delete(key);
+        this.copied.deletes++;
+      }
+      return Number(header?.revision ?? 0);
+    });
+    this.copied.puts += puts.length;
+  }
+
+  private async ownedVersions(keys: readonly Buffer[]): Promise<KeyValue[]> {
+    const { cluster, ledger } = this.parties;
+    const read = async (key: Buffer) => {
+      const { kvs } = await cluster.call(kVService.range, { key });
+      if (kvs.length === 0) ledger.delete(key);
+      return kvs.filter((kv) => ledger.owns(kv));
+    };
+    return (await Promise.all(keys.map(read))).flat();
+  }
+
+  private async commit(operations: RequestOpIn[], first: Buffer): Promise<TxnResponse> {
     try {
-      await this.cluster.call(kVService.txn, { success: operations });
+      return await this.parties.cluster.call(kVService.txn, { success: operations });
     } catch (error) {
       if (error instanceof Refused && error.code === Code.NOT_FOUND)
-        throw new CommandError(
-          'a lease ended in the cluster while its keys were copied: run the import again; --follow keeps leases alive',
-        );
+        throw new CommandError('a lease ended in the cluster while its keys were copied: run the import again');
       if (error instanceof Refused)
         throw new CommandError(
-          `the cluster refuses ${operations.length === 1 ? 'the key' : `${operations.length} keys from`} ${shown(Buffer.from(first, 'latin1'))}: ${error.message}`,
+          `the cluster refuses ${operations.length === 1 ? 'the key' : `${operations.length} keys from`} ${shown(first)}: ${error.message}`,
         );
       throw error;
     }
   }
 
-  private async add(key: Buffer, operation: RequestOpIn, valueBytes: number): Promise<void> {
+  private async reserve(key: Buffer, payloadBytes: number): Promise<void> {
     const name = key.toString('latin1');
-    const bytes = key.length + valueBytes + overheadBytes;
+    const bytes = payloadBytes + overheadBytes;
     // A txn may write a key once.
-    if (this.operations.length >= mostOperations || this.bytes + bytes > mostBytes || this.keys.has(name))
-      await this.flush();
+    if (this.keys.size >= mostOperations || this.bytes + bytes > mostBytes || this.keys.has(name)) await this.flush();
     this.keys.add(name);
     this.bytes += bytes;
-    this.operations.push(operation);
   }
+}
+
+function putOperation(put: Put): RequestOpIn {
+  return { request: 'request_put', request_put: put };
+}
+
+function deleteIfUnchanged({ key, mod_revision }: KeyValue): RequestOpIn {
+  return {
+    request: 'request_txn',
+    request_txn: {
+      compare: [{ key, target: MOD, result: EQUAL, target_union: 'mod_revision', mod_revision }],
+      success: [{ request: 'request_delete_range', request_delete_range: { key } }],
+    },
+  };
 }

@@ -1,24 +1,28 @@
 /** `quorate export`: what the cluster holds at one revision, line by line. */
 
+import { keyOf } from '../../base/ids.js';
 import { reasonOf } from '../../client/errors.js';
 import type { ConfigClient } from '../../client/index.js';
 import { looksSealed } from '../../model/secret.js';
-import { kVService, type RangeResponse } from '../../proto/etcd.js';
+import { isZnode } from '../../model/znode-path.js';
 import type { EtcdServer } from '../import/etcd-server.js';
-import { type KeyRange, rangeAfter, rangeOf } from '../import/key-range.js';
+import { rangeOf, shown } from '../import/key-range.js';
+import type { Listing } from '../import/listing.js';
 import { pages } from '../import/pages.js';
 import { ContentTypes, documentNameOf, documentsRoot } from './content-types.js';
 import { formatLine } from './line.js';
 
-const pageDocuments = 100;
-
 export interface Exported {
   keys: number;
   documents: number;
-  /** Keys that hang on leases: they are not taken along. */
-  leased: number;
+  /** Keys that are attached to leases, and therefore left out. */
+  readonly leased: Listing;
   /** Documents that are named without their values. */
-  secrets: number;
+  readonly secrets: Listing;
+  /** Namespaces whose only setting is the merge rules, which the export carries. */
+  completeNamespaces: number;
+  /** An exported key is also a znode. */
+  hasZnodes: boolean;
 }
 
 /** Raw keys that begin with the prefix, in order. */
@@ -31,10 +35,11 @@ export async function* exportKeys(
   for await (const kvs of pages(cluster, rangeOf(prefix), { revision })) {
     for (const { key, value, lease } of kvs) {
       if (lease !== '0') {
-        exported.leased++;
+        exported.leased.add(shown(key));
         continue;
       }
       exported.keys++;
+      exported.hasZnodes ||= isZnode(keyOf(key));
       yield formatLine({ kind: 'key', key, value });
     }
   }
@@ -49,32 +54,28 @@ export async function* exportDocuments(
   exported: Exported,
 ): AsyncGenerator<string> {
   const contentTypes = new ContentTypes(cluster, config, revision);
-  let range: KeyRange | undefined = rangeOf(documentsRoot + prefix);
   let namespace = '';
-  while (range) {
-    const page: RangeResponse = await cluster.call(kVService.range, { ...range, revision, limit: pageDocuments });
-    const { kvs, more } = page;
+  for await (const kvs of pages(cluster, rangeOf(documentsRoot + prefix), { revision, reserved: true })) {
     const types = await contentTypes.of(kvs);
     for (const [i, document] of kvs.entries()) {
       exported.documents++;
       const name = documentNameOf(document);
       if (!name.startsWith(`${namespace}/`)) {
         namespace = name.slice(0, name.indexOf('/'));
-        yield* namespaceLines(config, namespace);
+        yield* namespaceLines(config, namespace, exported);
       }
       if (looksSealed(document.value)) {
-        exported.secrets++;
+        exported.secrets.add(name);
         yield formatLine({ kind: 'secret', name });
       } else yield formatLine({ kind: 'document', name, value: document.value, contentType: types[i] ?? '' });
     }
-    const last = kvs.at(-1);
-    range = more && last ? rangeAfter(range, last.key) : undefined;
   }
 }
 
-async function* namespaceLines(config: ConfigClient, namespace: string): AsyncGenerator<string> {
+async function* namespaceLines(config: ConfigClient, namespace: string, exported: Exported): AsyncGenerator<string> {
   try {
-    const { merge } = await config.namespace(namespace);
+    const { merge, checkForm, approvals } = await config.namespace(namespace);
+    if (merge && !checkForm && approvals === 0) exported.completeNamespaces++;
     if (merge) yield formatLine({ kind: 'namespace', namespace, merge });
   } catch (error) {
     // Version 0.1.0 has no namespace settings.

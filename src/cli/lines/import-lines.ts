@@ -12,8 +12,6 @@ import type { Terminal } from '../terminal.js';
 import { type AnyLine, type Line, parseLine } from './line.js';
 import { readLines } from './read-lines.js';
 
-const mostExamples = 5;
-
 interface Input {
   readonly file: string;
   readonly encoding: string | undefined;
@@ -33,7 +31,6 @@ export async function importLines(
   terminal: Terminal,
 ): Promise<void> {
   const { client, format, answer } = session;
-  const refusals: BulkRefusal[] = [];
   let noSpace: BulkRefusal | undefined;
   const bar = new ProgressBar(terminal, format !== undefined);
   const bulk = client.bulk({
@@ -41,7 +38,10 @@ export async function importLines(
     timeoutMs,
     onRefused: (refusal) => {
       if (refusal.error.reason === 'NO_SPACE') noSpace ??= refusal;
-      else if (refusals.length < mostExamples) refusals.push(refusal);
+      else {
+        bar.clear();
+        terminal.complain(escapeControls(`refused: ${nameOf(refusal)}: ${refusal.error.message}`));
+      }
     },
     onAcknowledged: ({ number }) => bar.show(number, 0),
   });
@@ -64,8 +64,6 @@ export async function importLines(
   const written = number - refused;
   answer({ written, refused, revision }, () => `written: ${written} lines, up to revision ${revision}`);
   if (refused === 0) return;
-  for (const refusal of refusals)
-    terminal.complain(escapeControls(`refused: ${nameOf(refusal)}: ${refusal.error.message}`));
   if (noSpace) throw quotaError(nameOf(noSpace), noSpace.error.message);
   throw new CommandError(`the cluster refused ${refused} of ${number} lines`);
 }

@@ -1,8 +1,9 @@
 /** From one member in this process to another; `npm run verify:zookeeper` imports from a real ZooKeeper. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { CommandExit } from '../../../src/cli/exit-codes.js';
+import { ZooKeeperServer } from '../../../src/cli/import/zookeeper/zookeeper-server.js';
 import { run } from '../../../src/cli/program.js';
 import { put } from '../../machine/words.js';
 import { startMember } from '../../protocols/zookeeper/fixture.js';
@@ -75,6 +76,55 @@ test('what cannot be imported is named', async () => {
   expect((await importing(['--prefix', '/none'])).code).toBe(CommandExit.NOT_FOUND);
   source.replica.apply(put('/large', 'x'.repeat(1 << 20)));
   expect(await importing()).toEqual({ code: 1, said: expect.stringContaining('past a limit: "/large"') });
+});
+
+test('a node that was deleted at the source between two runs is a difference, and is not deleted', async () => {
+  const { there, here, importing } = await setUp();
+  expect((await importing()).code).toBe(0);
+  await there.must('delete', '/app/é');
+  const second = await importing();
+  expect(second).toEqual({ code: 1, said: expect.stringContaining('since an earlier import: "/app/é"') });
+  expect(second.said).not.toContain('equal');
+  expect(await importing(['--keep-extra'])).toEqual({ code: 0, said: expect.stringContaining('equal') });
+  expect((await here.must('getData', '/app/é')).data).toBeNull();
+});
+
+test('a deleted node is noticed below a parent whose ACL hides its children in the cluster', async () => {
+  const { there, importing } = await setUp();
+  await there.must('auth', '', { data: 'ann:secret' });
+  await there.must('setAcl', '/app', { acl: [{ permissions: 31, scheme: 'auth', id: '' }] });
+  const directory = mkdtempSync(`${tmpdir()}/quorate-import-`);
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(`${directory}/auth`, 'ann:secret', { mode: 0o600 });
+  const options = ['--zookeeper-auth-file', `${directory}/auth`];
+  expect((await importing(options)).code).toBe(0);
+  await there.must('delete', '/app/é');
+  expect(await importing(options)).toEqual({ code: 1, said: expect.stringContaining('1 node below "/app"') });
+});
+
+test('ephemeral nodes and keys of other protocols in the cluster are listed, and are no difference', async () => {
+  const { target, here, importing } = await setUp();
+  target.replica.apply(put('/registry/pod', '1'));
+  await here.must('create', '/lock', { mode: Mode.ephemeral });
+  const { code, said } = await importing(['--json']);
+  expect([code, JSON.parse(said).names.others.sort()]).toEqual([0, ['"/lock"', '"/registry"']]);
+});
+
+test('a persistent node whose path is ephemeral in the cluster is a difference', async () => {
+  const { here, importing } = await setUp();
+  await here.must('create', '/other', { mode: Mode.ephemeral });
+  expect(await importing()).toEqual({ code: 1, said: expect.stringContaining('different: 1 nodes\n  "/other"') });
+});
+
+test('children that the source does not list are a difference', async () => {
+  const { importing } = await setUp();
+  const { children } = ZooKeeperServer.prototype;
+  const spy = vi.spyOn(ZooKeeperServer.prototype, 'children');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(async function (this: ZooKeeperServer, path) {
+    return path === '/app' ? [] : children.call(this, path);
+  });
+  expect(await importing()).toEqual({ code: 1, said: expect.stringContaining('not list all children of "/app"') });
 });
 
 test('stops at the quota and says so', async () => {

@@ -48,9 +48,12 @@ test('everything that is exported is imported, and prints alike again', async ()
 
   const first = await quorate(source, 'export');
   expect(first.code).toBe(0);
-  expect(first.errors).toMatch(
-    /^exported: 251 keys, 151 documents, at revision \d+; left out: 1 keys that hang on leases$/,
-  );
+  expect(first.errors.split('\n')).toEqual([
+    expect.stringMatching(/^exported: 251 keys, 151 documents, at revision \d+; left out: 1 keys that hang on leases$/),
+    'left out: keys attached to leases',
+    '  "leased"',
+    'left out: other versions of documents (3)',
+  ]);
   expect(first.output.split('\n')).toHaveLength(251 + 151 + 1);
   expect(first.output).toContain('{"document":"app/doc/1","value":"newer","contentType":"text/plain"}\n');
   expect(first.output).toContain('{"document":"app/doc/2","value":"text 2","contentType":"text/plain"}\n');
@@ -86,6 +89,42 @@ test('what the cluster refuses is told, and the rest is written', async () => {
     /refused: "\/quorate\/x": .+\nrefused: app\/none: .+\nerror: the cluster refused 2 of 3 lines$/,
   );
   expect((await quorate(target, 'export --prefix fine')).output).toBe('{"key":"fine","value":"2"}\n');
+});
+
+test('every rejected line is listed', async () => {
+  const input = Array.from({ length: 8 }, (_, i) => `{"key":"/quorate/${i}","value":"1"}\n`).join('');
+  expect((await quorate(target, 'import -', input)).errors.match(/^refused: /gm)).toHaveLength(8);
+});
+
+test('an export lists what it cannot carry, within its scope', async () => {
+  const consul = (route: string, body: string) =>
+    fetch(`http://${source.endpoints[0]}/v1/${route}`, { method: 'PUT', body });
+  await consul('kv/flagged?flags=7', '1');
+  await consul('session/create', '{}');
+  await consul('agent/service/register', '{"Name":"web","Port":80}');
+  const client = source.client();
+  await client.config.put('strict/a', '1');
+  await client.config.putNamespace('strict', { checkForm: true });
+  await client.config.put('spring/a', '1');
+  await client.config.putNamespace('spring', { merge: 'spring' });
+  await client.auth.addRole('reader', ['key read *']);
+  await client.auth.addUser('ann', { roles: ['reader'] });
+  await quorate(source, 'import -', '{"key":"/solr/a","value":"1"}');
+  const leftOut = async (line: string) => (await quorate(source, line)).errors.split('\n').slice(1);
+  expect(await leftOut('export')).toEqual(
+    expect.arrayContaining([
+      "left out: Consul's flags and lock indexes of keys (1)",
+      'left out: namespace settings (1)',
+      'left out: service instances (1)',
+      'left out: Consul sessions (1)',
+      'left out: users and their tokens (1)',
+      'left out: roles (1)',
+      expect.stringContaining('znodes'),
+    ]),
+  );
+  expect(await leftOut('export --prefix flag')).toEqual(["left out: Consul's flags and lock indexes of keys (1)"]);
+  expect(await leftOut('export --documents strict/')).toEqual(['left out: namespace settings (1)']);
+  expect(await leftOut('export --documents spring/')).toEqual([]);
 });
 
 test('a line that is none ends it, with its number', async () => {

@@ -1,5 +1,5 @@
 /** `quorate import --from-zookeeper`. */
-import { type Key, keyOfText } from '../../../base/ids.js';
+import { keyOfText } from '../../../base/ids.js';
 import { parseEndpoint, wantTls } from '../../../client/endpoint-list.js';
 import { readSecretFile } from '../../../client/secret-file.js';
 import { isPath, isSetApart } from '../../../model/znode-path.js';
@@ -7,9 +7,10 @@ import { answer, type CallSettings, type Servers } from '../../call.js';
 import { asUsage } from '../../credentials.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { Terminal } from '../../terminal.js';
+import type { Listing } from '../listing.js';
 import { ProgressBar } from '../progress.js';
 import { TreeCopy } from './tree-copy.js';
-import { shownPath, ZooKeeperServer } from './zookeeper-server.js';
+import { ZooKeeperServer } from './zookeeper-server.js';
 
 const mostExamples = 5;
 
@@ -17,6 +18,7 @@ export interface ZooKeeperOptions {
   readonly fromZookeeper?: readonly string[];
   readonly zookeeperAuthFile?: string;
   readonly prefix?: string;
+  readonly keepExtra?: boolean;
 }
 
 export async function importZooKeeper(
@@ -33,7 +35,7 @@ export async function importZooKeeper(
   const copy = new TreeCopy(source, cluster, (nodes) => bar.status(`${nodes} nodes copied`));
   try {
     await copy.run(top).finally(() => bar.clear());
-    await report(copy, settings, terminal);
+    await report(copy, options.keepExtra === true, settings, terminal);
   } finally {
     await Promise.all([source.close(), cluster.close()]);
   }
@@ -47,29 +49,47 @@ function sourceOf({ fromZookeeper = [], zookeeperAuthFile: file }: ZooKeeperOpti
   return { ...servers, user, password };
 }
 
-async function report(copy: TreeCopy, { format }: CallSettings, terminal: Terminal): Promise<void> {
-  const { differing, others } = await copy.check();
-  const { nodes, ephemeral, foreignAcls, unfit } = copy;
-  const same = differing.length + unfit.length === 0;
-  const document = { same, nodes, ephemeral, others, foreignAcls, differing: differing.length, unfit: unfit.length };
-  answer(terminal, format, document, () => {
-    const lines = [`copied: ${nodes} nodes`];
-    if (ephemeral > 0) lines.push(`left out: ${ephemeral} ephemeral nodes`);
-    if (others > 0) lines.push(`left alone: ${others} nodes that are only in the cluster`);
-    if (same) lines.push('checked: versions, times and sizes are equal on both sides');
-    return lines.join('\n');
-  });
-  if (foreignAcls > 0)
-    terminal.complain(
-      `${foreignAcls} nodes have ACL entries of a scheme such as sasl or x509, which match nobody here`,
-    );
-  if (unfit.length > 0)
-    throw new CommandError(`left out with all below them, as reserved or past a limit: ${examplesOf(unfit)}`);
-  if (differing.length > 0)
-    throw new CommandError(`changed meanwhile: ${examplesOf(differing)}; stop the clients and run the command again`);
+async function report(copy: TreeCopy, keepExtra: boolean, { format }: CallSettings, terminal: Terminal): Promise<void> {
+  const { differing, hidden, extra, others } = await copy.check();
+  const { nodes, ephemeral, foreignAcls, unfit, quotas } = copy;
+  const problems = [
+    unfit.count > 0 && `left out with all below them, as reserved or past a limit: ${examplesOf(unfit)}`,
+    differing.count > 0 && `changed meanwhile: ${examplesOf(differing)}; stop the clients and run the command again`,
+    hidden.count > 0 &&
+      `ZooKeeper does not list all children of ${examplesOf(hidden)}: give --zookeeper-auth-file for a user who may read them`,
+    extra.count > 0 &&
+      !keepExtra &&
+      `only in the cluster, and possibly deleted in ZooKeeper since an earlier import: ${examplesOf(extra)}; delete them yourself, or accept them with --keep-extra`,
+  ].filter((problem) => problem !== false);
+  const same = problems.length === 0;
+  const listings = Object.entries({ ephemeral, foreignAcls, differing, unfit, hidden, extra, others, quotas });
+  const onlyHere = others.count + extra.count;
+  const document = {
+    same,
+    nodes,
+    ...Object.fromEntries(listings.map(([kind, { count }]) => [kind, count])),
+    others: onlyHere,
+    names: Object.fromEntries(listings.map(([kind, { names }]) => [kind, names])),
+  };
+  answer(terminal, format, document, () =>
+    [
+      `copied: ${nodes} nodes`,
+      ...ephemeral.lines(`left out: ${ephemeral.count} ephemeral nodes`),
+      ...quotas.lines(`left out: the quotas of ${quotas.count} subtrees`),
+      ...unfit.lines(`left out: ${unfit.count} subtrees that the cluster cannot hold`),
+      ...others.lines(`left alone: ${others.count} nodes that other clients wrote in the cluster`),
+      ...extra.lines(`left alone: ${extra.count} nodes that are only in the cluster`),
+      ...differing.lines(`different: ${differing.count} nodes`),
+      ...hidden.lines(`incomplete: ${hidden.count} nodes with hidden children`),
+      ...(same ? [`checked: ${nodes} nodes are equal on both sides`] : []),
+    ].join('\n'),
+  );
+  const aclWarning = `${foreignAcls.count} nodes have ACL entries of a scheme such as sasl or x509, which match nobody here`;
+  for (const line of foreignAcls.lines(aclWarning)) terminal.complain(line);
+  if (!same) throw new CommandError(problems.join('. '));
 }
 
-function examplesOf(paths: readonly Key[]): string {
-  const more = paths.length > mostExamples ? ` and ${paths.length - mostExamples} more` : '';
-  return paths.slice(0, mostExamples).map(shownPath).join(', ') + more;
+function examplesOf({ names, count }: Listing): string {
+  const more = count > mostExamples ? ` and ${count - mostExamples} more` : '';
+  return names.slice(0, mostExamples).join(', ') + more;
 }

@@ -1,25 +1,44 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import type { Stat } from '../../../model/znode.js';
 import { fitsLimits, isKnownIdentity } from '../../../model/znode-acl.js';
 import { isBuiltIn, isPath, isSetApart, parentOf, ROOT } from '../../../model/znode-path.js';
-import { CommandError, CommandExit } from '../../exit-codes.js';
+import { CommandError, CommandExit, exitCodeOf } from '../../exit-codes.js';
+import { counted } from '../../table.js';
+import { Listing } from '../listing.js';
 import { type CopiedNode, shownPath, type ZooKeeperServer } from './zookeeper-server.js';
 
 const atOnce = 128;
 /** Header, lengths and Stat of a restore, and numbers of an entry of its ACL. */
 const requestBytes = 88;
 const entryBytes = 12;
+const quotaRoot = '/zookeeper/quota' as Key;
+
+type StatOnly = Pick<CopiedNode, 'stat'>;
+
+export interface TreeCheck {
+  /** Nodes that have changed on either side since they were copied. */
+  readonly differing: Listing;
+  /** Nodes that have more children at the source than it lists. */
+  readonly hidden: Listing;
+  /** Subtrees that only the cluster has. They were deleted at the source after an earlier run, or created here. */
+  readonly extra: Listing;
+  /** Subtrees that only the cluster has, and that no import can have written. */
+  readonly others: Listing;
+}
 
 /** Copies a tree level by level, parents first. */
 export class TreeCopy {
-  ephemeral = 0;
+  readonly ephemeral = new Listing();
   /** Nodes with an ACL of a scheme that the cluster does not know. */
-  foreignAcls = 0;
+  readonly foreignAcls = new Listing();
   /** Nodes that the cluster cannot hold, with all that is below them. */
-  readonly unfit: Key[] = [];
-  /** What each was like, and how many of its children came along. */
-  private readonly copied = new Map<Key, { readonly stat: Stat; children: number }>();
+  readonly unfit = new Listing();
+  readonly quotas = new Listing();
+  private readonly copied = new Map<Key, Stat>();
+  /** The children that the source listed for each parent. */
+  private readonly listed = new Map<Key, readonly Key[]>();
 
   constructor(
     private readonly source: ZooKeeperServer,
@@ -36,21 +55,55 @@ export class TreeCopy {
     if (!(await this.source.stat(top)))
       throw new CommandError(`ZooKeeper has no node ${shownPath(top)}`, CommandExit.NOT_FOUND);
     await this.addMissing(parentOf(top));
+    if (top === ROOT) await this.listQuotas();
     for (let level = [top]; level.length > 0; ) level = (await inGroups(level, (path) => this.copy(path))).flat();
   }
 
-  /** @returns nodes that were changed on either side since they were read, and how many the cluster has beside those that were copied */
-  async check(): Promise<{ differing: Key[]; others: number }> {
-    const differing: Key[] = [];
-    let others = 0;
-    await this.source.sync(ROOT);
-    await inGroups([...this.copied], async ([path, { stat, children }]) => {
-      const [there, here] = await Promise.all([this.source.stat(path), this.cluster.stat(path)]);
-      const isUnchanged = isAlike(stat, there) && there?.cversion === stat.cversion;
-      if (!isUnchanged || !isAlike(stat, here)) differing.push(path);
-      others += Math.max(0, (here?.children ?? 0) - children);
+  /** Reads both sides again and compares them in both directions. */
+  async check(): Promise<TreeCheck> {
+    const result = { differing: new Listing(), hidden: new Listing(), extra: new Listing(), others: new Listing() };
+    await Promise.all([this.source.sync(ROOT), this.cluster.sync(ROOT)]);
+    await inGroups([...this.copied], async ([path, { cversion }]) => {
+      const [there, here] = await Promise.all([this.source.read(path), this.readCopy(path)]);
+      if (!there || !here || !isEqual(there, here) || there.stat.cversion !== cversion)
+        result.differing.add(shownPath(path));
+      else if (there.stat.children > (this.listed.get(path)?.length ?? 0)) result.hidden.add(shownPath(path));
+      if (here && here.stat.children > 0) await this.findExtraChildren(path, here.stat, result);
     });
-    return { differing, others };
+    return result;
+  }
+
+  /** Without authentication there are no administrators, so a copied ACL may leave only the node's Stat visible. */
+  private async readCopy(path: Key): Promise<CopiedNode | StatOnly | undefined> {
+    try {
+      return await this.cluster.read(path);
+    } catch (error) {
+      ignoreDenial(error);
+      const stat = await this.cluster.stat(path);
+      return stat && { stat };
+    }
+  }
+
+  private async findExtraChildren(parent: Key, stat: Stat, { extra, others }: TreeCheck): Promise<void> {
+    const isExpected = (path: Key) => this.copied.has(path) || isBuiltIn(path);
+    const children = await this.cluster.children(parent).catch(ignoreDenial);
+    if (!children) {
+      const unexpected = stat.children - (this.listed.get(parent) ?? []).filter(isExpected).length;
+      if (unexpected > 0) extra.add(`${counted(unexpected, 'node')} below ${shownPath(parent)}`);
+      return;
+    }
+    const uncopied = children.filter((path) => !isExpected(path));
+    await inGroups(uncopied, async (path) => {
+      const child = await this.cluster.stat(path);
+      if (!child) return;
+      // An import writes no ephemeral nodes, and a key from another protocol has no creation time.
+      const mayBeImported = child.owner === NO_LEASE && child.ctime !== 0;
+      (mayBeImported ? extra : others).add(shownPath(path));
+    });
+  }
+
+  private async listQuotas(): Promise<void> {
+    for (const path of await this.source.children(quotaRoot)) this.quotas.add(shownPath(path));
   }
 
   private async addMissing(path: Key): Promise<void> {
@@ -65,21 +118,21 @@ export class TreeCopy {
     const node = path !== ROOT && isBuiltIn(path) ? undefined : await this.source.read(path);
     if (!node) return [];
     if (node.stat.owner !== NO_LEASE) {
-      this.ephemeral++;
+      this.ephemeral.add(shownPath(path));
       return [];
     }
     if (!fits(node)) {
-      this.unfit.push(path);
+      this.unfit.add(shownPath(path));
       return [];
     }
     await this.cluster.restore(node);
-    if (!node.acl.every(isKnownIdentity)) this.foreignAcls++;
-    const parent = this.copied.get(parentOf(path));
-    if (parent) parent.children++;
-    // Both sides have /zookeeper.
-    this.copied.set(path, { stat: node.stat, children: path === ROOT ? 1 : 0 });
+    if (!node.acl.every(isKnownIdentity)) this.foreignAcls.add(shownPath(path));
+    this.copied.set(path, node.stat);
     this.onProgress(this.nodes);
-    return node.stat.children > 0 ? this.source.children(path) : [];
+    if (node.stat.children === 0) return [];
+    const children = await this.source.children(path);
+    this.listed.set(path, children);
+    return children;
   }
 }
 
@@ -89,8 +142,14 @@ function fits({ path, data, acl }: CopiedNode): boolean {
   return isPath(path) && !isSetApart(path) && fitsLimits(acl) && bytes <= limits.zookeeperRequestBytes;
 }
 
-function isAlike(a: Stat, b: Stat | undefined): boolean {
-  return (['ctime', 'mtime', 'version', 'aversion', 'dataLength'] as const).every((field) => a[field] === b?.[field]);
+function isEqual(source: CopiedNode, copy: CopiedNode | StatOnly): boolean {
+  const fields = ['ctime', 'mtime', 'version', 'aversion', 'dataLength', 'owner'] as const;
+  if (fields.some((field) => source.stat[field] !== copy.stat[field])) return false;
+  return !('acl' in copy) || isDeepStrictEqual([source.data, source.acl], [copy.data, copy.acl]);
+}
+
+function ignoreDenial(error: unknown): undefined {
+  if (exitCodeOf(error) !== CommandExit.DENIED) throw error;
 }
 
 async function inGroups<T, R>(items: readonly T[], step: (item: T) => Promise<R>): Promise<R[]> {

@@ -1,0 +1,39 @@
+/** Fills a new ledger for a cluster that an earlier import may have written to. */
+import type { CopyParties } from './copy.js';
+import { Refused } from './etcd-server.js';
+import { fingerprintOf, unknownOrigin } from './ledger.js';
+import { countKeys, pairs, scan } from './pages.js';
+
+/**
+ * A state file without a ledger, or an unrecorded key that both sides have, suggests an earlier import. A key that only
+ * the cluster has may then be a copy of one that the etcd has deleted since, so it is marked as being of unknown origin.
+ */
+export async function recordEarlierImports(parties: CopyParties): Promise<void> {
+  const { etcd, cluster, range, state, ledger } = parties;
+  if ((await countKeys(cluster, range)).count === 0) return;
+  const earlier = state.progress.copying?.revision ?? state.progress.revision;
+  if (earlier !== '0') await recordCopyOf(earlier, parties);
+  let wasImported = !state.isNew;
+  const unrecorded: Buffer[] = [];
+  const options = { revision: '0', keysOnly: true };
+  for await (const { key, source, target } of pairs(scan(etcd, range, options), scan(cluster, range, options))) {
+    if (!target || ledger.get(key)) continue;
+    if (source) wasImported = true;
+    else unrecorded.push(key);
+  }
+  if (wasImported) for (const key of unrecorded) ledger.set(key, unknownOrigin);
+}
+
+/** Versions up to 0.2.0 recorded only the revision that they had copied. The etcd may still have it. */
+async function recordCopyOf(revision: string, { etcd, cluster, range, state, ledger }: CopyParties): Promise<void> {
+  const both = pairs(scan(etcd, range, { revision }), scan(cluster, range, { revision: '0' }));
+  try {
+    for await (const { key, source, target } of both) {
+      if (!source || !target) continue;
+      const fingerprint = fingerprintOf(source.value, state.leases.get(source.lease) ?? source.lease);
+      ledger.set(key, { fingerprint, revision: Number(target.mod_revision) });
+    }
+  } catch (error) {
+    if (!(error instanceof Refused && error.revisionUnavailable)) throw error;
+  }
+}

@@ -1,0 +1,103 @@
+/** The result of an import from etcd, and its exit code. */
+import { RESERVED_ROOT } from '../../base/ranges.js';
+import { answer, type Format } from '../call.js';
+import { CommandError } from '../exit-codes.js';
+import type { Terminal } from '../terminal.js';
+import type { Check } from './check.js';
+import type { Copied, CopyParties } from './copy.js';
+import type { Listing } from './listing.js';
+import type { ImportedUsers } from './users.js';
+
+const maxExamples = 5;
+
+export interface Outcome {
+  readonly check: Check;
+  readonly copied: Copied;
+  /** Keys of the etcd under /quorate/. */
+  readonly skipped: Listing;
+  /** Leases of the etcd without keys. */
+  readonly skippedLeases: Listing;
+  readonly auth: ImportedUsers | undefined;
+}
+
+/** @throws CommandError unless both sides are equal */
+export function report(outcome: Outcome, parties: CopyParties, format: Format, terminal: Terminal): void {
+  const { check } = outcome;
+  answer(terminal, format, documentOf(outcome, parties), () => linesOf(outcome, parties).join('\n'));
+  if (check.same) return;
+  if (format === undefined) for (const line of differenceLines(check)) terminal.complain(line);
+  throw new CommandError(`the sides differ: ${problemsOf(check, parties.state.file).join('; ')}`);
+}
+
+function documentOf({ check, copied, skipped, skippedLeases, auth }: Outcome, { leases, state }: CopyParties) {
+  const { same, etcd, cluster, changing, missing, different, stale, unknown, others } = check;
+  const { puts, deletes, overwritten } = copied;
+  const listings = Object.entries({ missing, different, stale, unknown, others, overwritten, skipped, skippedLeases });
+  return {
+    same,
+    puts,
+    deletes,
+    deletionsUnknown: unknown.count > 0,
+    leases: leases.granted,
+    leasesRenamed: leases.renamed,
+    etcd,
+    cluster,
+    changing,
+    // Part of the released output. Every key is compared now, whatever has become of its lease.
+    ended: 0,
+    ...Object.fromEntries(listings.map(([kind, { count }]) => [kind, count])),
+    names: Object.fromEntries(listings.map(([kind, { names }]) => [kind, names])),
+    examples: [missing, different, stale, unknown]
+      .flatMap(({ names }) => names)
+      .sort()
+      .slice(0, maxExamples),
+    state: state.file,
+    auth,
+  };
+}
+
+function linesOf({ check, copied, skipped, skippedLeases }: Outcome, { leases, state }: CopyParties): string[] {
+  const { etcd, cluster, others } = check;
+  const { puts, deletes, overwritten } = copied;
+  const lines = [
+    `copied: ${puts} keys, ${leases.granted} leases; deleted: ${deletes} keys`,
+    ...overwritten.lines(`overwritten: ${overwritten.count} keys that had another value in the cluster`),
+    ...skipped.lines(`left out: ${skipped.count} keys under ${RESERVED_ROOT}, which are for the cluster's own`),
+    ...skippedLeases.lines(`left out: ${skippedLeases.count} leases without keys`),
+    ...others.lines(`left alone: ${others.count} keys that are only in the cluster`),
+  ];
+  if (leases.renamed > 0)
+    lines.push(`${leases.renamed} leases have another id than at the etcd, because theirs was taken`);
+  if (check.same)
+    lines.push(
+      `checked: ${etcd.keys} keys are equal (etcd revision ${etcd.revision}, cluster revision ${cluster.revision}, sha256 ${etcd.sha256})`,
+    );
+  lines.push(`run the same command to copy later changes (its state is in ${state.file})`);
+  return lines;
+}
+
+function differenceLines({ missing, different, stale, unknown }: Check): string[] {
+  return [
+    ...missing.lines('missing in the cluster:'),
+    ...different.lines('another value or lease in the cluster:'),
+    ...stale.lines('deleted at the etcd, but still in the cluster:'),
+    ...unknown.lines('only in the cluster, and possibly from an earlier import:'),
+  ];
+}
+
+function problemsOf({ etcd, missing, different, stale, unknown, changing }: Check, stateFile: string): string[] {
+  const problems: string[] = [];
+  const extra = stale.count + unknown.count;
+  if (missing.count + different.count > 0)
+    problems.push(
+      `of ${etcd.keys} keys the cluster lacks ${missing.count} and has ${different.count} with another value or lease`,
+    );
+  if (extra > 0) problems.push(`${extra} keys that the etcd has deleted, or may have, are still in the cluster`);
+  if (changing) return [...problems, 'the etcd is still changing: stop its writers and run the command again'];
+  if (missing.count + different.count > 0)
+    problems.push(
+      `to overwrite what other clients wrote in the cluster, remove ${stateFile} and run the command again`,
+    );
+  if (extra > 0) problems.push('delete the extra keys yourself, or accept them with --keep-extra');
+  return problems;
+}

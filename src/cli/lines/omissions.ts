@@ -1,0 +1,94 @@
+/** Lists what the cluster holds and an export does not carry. */
+import { reasonOf } from '../../client/errors.js';
+import type { QuorateClient } from '../../client/index.js';
+import { nodeRoot } from '../../model/agent-record.js';
+import { HISTORY_ROOT } from '../../model/config-keys.js';
+import { SCHEMA_ROOT } from '../../model/config-schema.js';
+import { consulRoot, sessionRoot } from '../../model/consul-keys.js';
+import { LAYERS_ROOT } from '../../model/layers.js';
+import { NAMESPACE_ROOT } from '../../model/namespace-settings.js';
+import { PROPOSAL_ROOT } from '../../model/proposal.js';
+import { MARK_ROOT, REGISTRY_ROOT, SERVICE_ROOT } from '../../model/registry-keys.js';
+import { RELEASE_ROOT } from '../../model/release.js';
+import { ROOT_ROLE } from '../../model/users.js';
+import { CommandExit, exitCodeOf } from '../exit-codes.js';
+import { type EtcdServer, Refused } from '../import/etcd-server.js';
+import { type KeyRange, rangeAfter, rangeOf } from '../import/key-range.js';
+import { countKeys } from '../import/pages.js';
+import type { Exported } from './export-lines.js';
+
+interface Source {
+  readonly cluster: EtcdServer;
+  readonly auth: QuorateClient['auth'];
+  readonly revision: string;
+}
+
+/** With neither prefix, the export is of the whole cluster. */
+interface Scope {
+  readonly prefix?: string;
+  readonly documents?: string;
+}
+
+/** A kind of data, and how to count it. */
+type Kind = readonly [name: string, count: () => Promise<number>];
+
+/** Yields lines for standard error. Kinds that the user may not count are named as such. */
+export async function* omissions(source: Source, scope: Scope, exported: Exported): AsyncGenerator<string> {
+  yield* exported.leased.lines('left out: keys attached to leases');
+  yield* exported.secrets.lines('left out: the values of secrets');
+  const unchecked: string[] = [];
+  for (const [name, count] of kindsOf(source, scope, exported)) {
+    try {
+      const found = await count();
+      if (found > 0) yield `left out: ${name} (${found})`;
+    } catch (error) {
+      // The export itself is complete, so a compaction or a cluster of an older version must not fail it.
+      const isUnsupported = ['LEVEL_NOT_KNOWN', 'UNIMPLEMENTED'].includes(reasonOf(error) ?? '');
+      if (!isUnsupported && !(error instanceof Refused) && exitCodeOf(error) !== CommandExit.DENIED) throw error;
+      if (!isUnsupported) unchecked.push(name);
+    }
+  }
+  // No API tells whether a ZooKeeper client has written a key.
+  if (exported.hasZnodes) yield 'left out, if ZooKeeper clients use these keys: ACLs, versions and counters of znodes';
+  if (unchecked.length > 0) yield `left out, if there are any (they could not be counted): ${unchecked.join('; ')}`;
+}
+
+function* kindsOf(
+  { cluster, auth, revision }: Source,
+  { prefix, documents }: Scope,
+  exported: Exported,
+): Generator<Kind> {
+  const inRange = async (range: KeyRange) => (await countKeys(cluster, range, revision)).count;
+  const under =
+    (root: string, carried = 0) =>
+    async () =>
+      (await inRange(rangeOf(root))) - carried;
+  const isWhole = prefix === undefined && documents === undefined;
+  if (isWhole || prefix !== undefined)
+    yield ["Consul's flags and lock indexes of keys", under(`${consulRoot}item/${prefix ?? ''}`)];
+  if (isWhole || documents !== undefined) {
+    const start = documents ?? '';
+    // Some records belong to a whole namespace.
+    const [namespace = '', key] = start.split('/');
+    const namespaces = key === undefined ? namespace : `${namespace}/`;
+    const matching = rangeOf(NAMESPACE_ROOT + namespace);
+    const settings = key === undefined ? matching : { ...matching, range_end: rangeAfter(matching, matching.key).key };
+    yield ['other versions of documents', under(HISTORY_ROOT + start, exported.documents)];
+    yield ['layers of documents, which are exported merged', under(LAYERS_ROOT + start)];
+    yield ['schemas', under(SCHEMA_ROOT + namespaces)];
+    yield ['namespace settings', async () => (await inRange(settings)) - exported.completeNamespaces];
+    yield ['releases', under(RELEASE_ROOT + namespaces)];
+    yield ['proposals and their changes', under(PROPOSAL_ROOT + namespaces)];
+  }
+  if (!isWhole) return;
+  yield ['service instances', under(REGISTRY_ROOT)];
+  yield ['service settings', under(SERVICE_ROOT)];
+  yield ['status overrides', under(MARK_ROOT)];
+  yield ['Consul nodes', under(nodeRoot)];
+  yield ['Consul sessions', under(sessionRoot)];
+  yield ['users and their tokens', async () => (await auth.users()).length];
+  yield [
+    'roles',
+    async () => (await auth.roles()).filter(({ name, grants }) => name !== ROOT_ROLE && grants.length > 0).length,
+  ];
+}

@@ -1,0 +1,352 @@
+/** Imports from a second member in this process, and from a real etcd where one is installed. */
+import { appendFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { EtcdServer } from '../../../src/cli/import/etcd-server.js';
+import { rangeOf } from '../../../src/cli/import/key-range.js';
+import { scan } from '../../../src/cli/import/pages.js';
+import { run } from '../../../src/cli/program.js';
+import { kVService, leaseService, watchService } from '../../../src/proto/etcd.js';
+import { EtcdCluster, missingEtcd } from '../../etcd/etcd-cluster.js';
+import { type Api, startApi } from '../../server/api-client.js';
+import { until } from '../../support/until.js';
+import { Users } from '../../support/users.js';
+import { FakeTerminal } from '../fake-terminal.js';
+
+const { call, stream } = EtcdServer.prototype;
+
+/** A client of one side. */
+class Side {
+  readonly server: EtcdServer;
+
+  constructor(readonly address: string) {
+    this.server = new EtcdServer('the test', { endpoints: [address], tls: undefined }, 15_000);
+  }
+
+  put(key: string, value = '1', lease = '0') {
+    return this.server.call(kVService.put, { key: Buffer.from(key), value: Buffer.from(value), lease });
+  }
+
+  async putAll(keys: readonly Buffer[]) {
+    for (let at = 0; at < keys.length; at += 100) {
+      const success = keys
+        .slice(at, at + 100)
+        .map((key) => ({ request: 'request_put' as const, request_put: { key } }));
+      await this.server.call(kVService.txn, { success });
+    }
+  }
+
+  delete(key: string) {
+    return this.server.call(kVService.deleteRange, { key: Buffer.from(key) });
+  }
+
+  grant(ID: string, TTL: number) {
+    return this.server.call(leaseService.leaseGrant, { ID, TTL });
+  }
+
+  async contents(): Promise<Record<string, string>> {
+    const { kvs } = await this.server.call(kVService.range, rangeOf(''));
+    return Object.fromEntries(kvs.map(({ key, value }) => [key.toString(), value.toString()]));
+  }
+}
+
+let directory: string;
+let target: Api;
+let here: Side;
+let there: Side;
+let terminal: FakeTerminal;
+
+const addressOf = ({ server }: Api) => `127.0.0.1:${server.port}`;
+const stateFile = () => path.join(directory, 'state.json');
+
+beforeEach(async () => {
+  directory = await mkdtemp(path.join(tmpdir(), 'import-'));
+  target = await startApi();
+  here = new Side(addressOf(target));
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  here.server.close();
+  await Promise.all([target.stop(), rm(directory, { recursive: true })]);
+});
+
+async function startStandIn(): Promise<Api> {
+  const api = await startApi();
+  Object.assign(api.replica, { clusterId: 78 });
+  return api;
+}
+
+function start(...options: string[]): Promise<number> {
+  terminal = new FakeTerminal();
+  const sides = ['--from-etcd', there.address, '--endpoints', here.address];
+  return run(['import', ...sides, '--state', stateFile(), ...options], terminal);
+}
+
+async function importing(...options: string[]) {
+  const code = await start('--json', ...options);
+  return { code, ...JSON.parse(terminal.output || '{}') };
+}
+
+/** Starts to follow. The returned function presses Ctrl-C and returns the exit code. */
+async function following() {
+  const running = start('--follow');
+  await until('it follows', () => terminal.output.includes('following'));
+  return () => {
+    terminal.press();
+    return running;
+  };
+}
+
+/** Lets a test see and change the responses that the import gets from its source. */
+function intercept(step: (path: string, request: object, response: object) => unknown) {
+  vi.spyOn(EtcdServer.prototype, 'call').mockImplementation(async function (this: EtcdServer, method, request, signal) {
+    const response = await call.call(this, method, request, signal);
+    if (this.role === 'the etcd') await step(method.path, request, response);
+    return response;
+  });
+}
+
+function reportTtl(fields: { TTL: string; grantedTTL?: string }) {
+  intercept((path, _, response) => path === leaseService.leaseTimeToLive.path && Object.assign(response, fields));
+}
+
+async function standIn() {
+  const api = await startStandIn();
+  return { endpoints: [addressOf(api)], stop: () => api.stop() };
+}
+const sources = [
+  { name: 'a stand-in', startSource: standIn },
+  ...(missingEtcd() ? [] : [{ name: 'etcd', startSource: () => EtcdCluster.start(1) }]),
+];
+
+describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
+  let source: Awaited<ReturnType<typeof startSource>>;
+  beforeAll(async () => {
+    source = await startSource();
+    there = new Side(source.endpoints[0] ?? '');
+  }, 60_000);
+  afterAll(async () => {
+    there.server.close();
+    await source.stop();
+  });
+  beforeEach(async () => {
+    await there.server.call(kVService.deleteRange, rangeOf(''));
+    for (const key of ['a', 'b']) await there.put(key);
+  });
+
+  const compact = async () => {
+    const { header } = await there.put('a', 'compacted');
+    await there.server.call(kVService.compact, { revision: header?.revision ?? '0' });
+  };
+
+  test('a live lease that reports TTL 0 keeps its keys', async () => {
+    await there.grant('10', 600);
+    await there.put('leased', '1', '10');
+    reportTtl({ TTL: '0' });
+    expect(await importing()).toMatchObject({ code: 0, etcd: { keys: 3 } });
+    expect(await here.contents()).toHaveProperty('leased');
+  });
+
+  test('--follow copies and renews a lease that reports TTL 0', async () => {
+    reportTtl({ TTL: '0', grantedTTL: '2' });
+    const streams = vi.spyOn(EtcdServer.prototype, 'stream');
+    const stop = await following();
+    await there.grant('11', 600);
+    await there.put('leased', '1', '11');
+    await until('the key is here', async () => 'leased' in (await here.contents()));
+    await until('it is renewed', () => streams.mock.calls.some(([method]) => method === leaseService.leaseKeepAlive));
+    expect(await stop()).toBe(0);
+  });
+
+  test('a key whose lease the source does not know is reported as missing', async () => {
+    await there.grant('12', 600);
+    await there.put('leased', '1', '12');
+    reportTtl({ TTL: '-1', grantedTTL: '0' });
+    expect(await importing()).toMatchObject({ code: 1, names: { missing: ['"leased"'] } });
+  });
+
+  test('keys whose lease has expired in the cluster are copied again', async () => {
+    await there.grant('13', 600);
+    await there.put('leased', '1', '13');
+    await importing();
+    await here.server.call(leaseService.leaseRevoke, { ID: '13' });
+    expect(await importing()).toMatchObject({ code: 0, puts: 1, leases: 1, leasesRenamed: 0 });
+  });
+
+  test('leases without keys are listed', async () => {
+    await there.grant('255', 600);
+    expect((await importing()).names.skippedLeases).toContain('ff');
+  });
+
+  test('it catches up if the watch is behind at Ctrl-C', async () => {
+    vi.spyOn(EtcdServer.prototype, 'stream').mockImplementation(async function (this: EtcdServer, method) {
+      const opened = await stream.call(this, method);
+      // The request stays in the buffer, so no event arrives.
+      if (method.path === watchService.watch.path) opened.cork();
+      return opened;
+    });
+    const stop = await following();
+    await there.put('late');
+    await there.delete('b');
+    expect(await stop()).toBe(0);
+    expect(await here.contents()).toEqual({ a: '1', late: '1' });
+  });
+
+  test.each([
+    ['a', 1],
+    ['outside', 0],
+  ])('with a writer of %j that never stops, the exit code is %i', async (key, code) => {
+    let value = 0;
+    intercept(() => there.put(key, String(value++)));
+    expect(await importing('--prefix', 'a')).toMatchObject({ code, same: code === 0, changing: code === 1 });
+  });
+
+  test('deletes its own copies after a compaction, and lists the keys of other clients', async () => {
+    await here.put('own');
+    await importing();
+    await there.delete('b');
+    await compact();
+    expect(await importing()).toMatchObject({ code: 0, puts: 1, deletes: 1, names: { others: ['"own"'] } });
+    expect(await here.contents()).toEqual({ a: 'compacted', own: '1' });
+  });
+
+  test.each(['theirs', '1'])('keeps a deleted key that another client has since set to %j', async (value) => {
+    await importing();
+    await here.put('b', value);
+    await there.delete('b');
+    expect(await importing()).toMatchObject({ code: 1, deletes: 0, names: { stale: ['"b"'] } });
+    expect(await start()).toBe(1);
+    expect(terminal.errors).toContain('  "b"');
+    expect(terminal.output).not.toContain('equal');
+    expect(await importing('--keep-extra')).toMatchObject({ code: 0, others: 1 });
+    expect(await here.contents()).toEqual({ a: '1', b: value });
+  });
+
+  test('--follow deletes only its own copies', async () => {
+    const stop = await following();
+    await here.put('b', 'theirs');
+    await there.delete('b');
+    await there.delete('a');
+    await until('its copy is deleted', async () => !('a' in (await here.contents())));
+    expect(await stop()).toBe(1);
+    expect(await here.contents()).toEqual({ b: 'theirs' });
+  });
+
+  test('lists the keys that it overwrites, and undoes a later write only once the state file is removed', async () => {
+    await here.put('a', 'theirs');
+    expect(await importing()).toMatchObject({ code: 0, names: { overwritten: ['"a"'] } });
+    await here.put('a', 'again');
+    expect(await importing()).toMatchObject({ code: 1, puts: 0, changing: false, names: { different: ['"a"'] } });
+    await rm(stateFile());
+    expect(await importing()).toMatchObject({ code: 0, puts: 1 });
+  });
+
+  test('without its files, it cannot rule out that an extra key is its own copy', async () => {
+    await importing();
+    await there.delete('b');
+    await Promise.all([rm(stateFile()), rm(`${stateFile()}.keys`)]);
+    const unknown = { code: 1, deletes: 0, deletionsUnknown: true, names: { unknown: ['"b"'] } };
+    expect([await importing(), await importing()]).toMatchObject([unknown, unknown]);
+    await here.delete('b');
+    expect(await importing()).toMatchObject({ code: 0 });
+  });
+
+  test('a full import takes over from the import of a prefix', async () => {
+    await here.put('own');
+    await importing('--prefix', 'b', '--state', path.join(directory, 'b.json'));
+    await there.delete('b');
+    expect(await importing()).toMatchObject({ code: 0, deletes: 1, others: 1 });
+  });
+
+  test.each([
+    [false, { code: 0, deletes: 1 }],
+    [true, { code: 1, names: { unknown: ['"b"'] } }],
+  ])('continues from a state file of 0.2.0 (compacted: %s)', async (isCompacted, expected) => {
+    await importing();
+    await rm(`${stateFile()}.keys`);
+    await there.delete('b');
+    if (isCompacted) await compact();
+    expect(await importing()).toMatchObject(expected);
+  });
+
+  test('continues after an interruption and a torn write, and rejects a damaged state file', async () => {
+    await there.putAll(Array.from({ length: 2_500 }, (_, i) => Buffer.from(`many/${i}`)));
+    intercept(() => target.replica.machine.status().keys > 0 && terminal.press());
+    expect(await start()).toBe(1);
+    vi.restoreAllMocks();
+    await appendFile(`${stateFile()}.keys`, 'YQ');
+    expect(await importing()).toMatchObject({ code: 0, puts: 502 });
+    await writeFile(stateFile(), JSON.stringify({ ...JSON.parse(await readFile(stateFile(), 'utf8')), revision: 'x' }));
+    expect(await start()).toBe(2);
+  });
+
+  test('a second run sends no option that makes etcd ignore the limit', async () => {
+    await importing();
+    await there.put('a', '2');
+    const fields = new Set<string>();
+    intercept((path, request) => path === kVService.range.path && Object.keys(request).map((name) => fields.add(name)));
+    expect(await importing()).toMatchObject({ code: 0, puts: 1 });
+    expect([...fields].sort()).toEqual(['count_only', 'key', 'keys_only', 'limit', 'range_end', 'revision']);
+  });
+
+  test('a scan returns every key, and the keys that the server counts grow linearly', async () => {
+    const server = new EtcdServer('the etcd', { endpoints: [there.address], tls: undefined }, 15_000);
+    const keys = Array.from({ length: 20_000 }, (_, i) =>
+      i % 10 === 0 ? Buffer.of(0xff, 0xff, i >> 8, i & 0xff) : Buffer.from(`/p/${i}`),
+    );
+    await there.putAll(keys);
+    let counted = 0;
+    intercept((_path, _request, response) => {
+      if ('count' in response) counted += Number(response.count);
+    });
+    const found: string[] = [];
+    for await (const { key } of scan(server, rangeOf(''), { revision: '0' })) found.push(key.toString('latin1'));
+    server.close();
+    expect(found).toEqual([...keys.map((key) => key.toString('latin1')), 'a', 'b'].sort());
+    // Requests that reach to the end of the range count each key 100 times.
+    expect(counted / keys.length).toBeLessThan(25);
+  });
+});
+
+describe('from a source that changes its identity or hides keys', () => {
+  const started: { api: Api; side: Side }[] = [];
+  async function replaceSource(contents: Record<string, string>): Promise<Api> {
+    const api = await startStandIn();
+    there = new Side(addressOf(api));
+    started.push({ api, side: there });
+    for (const [key, value] of Object.entries(contents)) await there.put(key, value);
+    return api;
+  }
+  afterEach(async () => {
+    for (const { api, side } of started.splice(0)) {
+      side.server.close();
+      await api.stop();
+    }
+  });
+
+  test.each([
+    ['an earlier', { a: 'old' }],
+    ['the same', { a: 'old', c: '1' }],
+    ['a later', { a: 'old', c: '1', d: '1' }],
+  ])('follows a restore to %s revision', async (_, restored) => {
+    await replaceSource({ a: '1', b: '1' });
+    await importing();
+    await replaceSource(restored);
+    expect(await importing()).toMatchObject({ code: 0, deletes: 1 });
+    expect(await here.contents()).toEqual(restored);
+  });
+
+  test('a user who may read only part of the range is denied', async () => {
+    const { replica } = await replaceSource({ a: '1', b: '1' });
+    const users = new Users(replica).enable();
+    const token = users.with('key read a*').secret;
+    const limited = new EtcdServer('the test', { endpoints: [there.address], tls: undefined, token }, 15_000);
+    vi.spyOn(EtcdServer.prototype, 'call').mockImplementation(function (this: EtcdServer, ...request) {
+      return call.apply(this.role === 'the etcd' ? limited : this, request);
+    });
+    expect([await start(), terminal.output]).toEqual([6, '']);
+    expect(await importing('--prefix', 'a')).toMatchObject({ code: 0, puts: 1 });
+    limited.close();
+  });
+});
