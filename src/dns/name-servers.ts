@@ -23,9 +23,13 @@ export function nameServerHosts(
   const addresses = [self, ...others.filter(({ name }) => names.has(name)).map(({ address }) => address)];
   const hosts = new Map<string, Host>();
   for (const { host: text } of addresses) {
-    // Only this machine's own resolver knows the name.
-    const host = hostOf(text.toLowerCase() === 'localhost' ? '127.0.0.1' : text);
+    const host = hostOfMember(text);
     if (host) hosts.set(host.text, host);
   }
   return [...hosts.values()];
+}
+
+/** Replaces `localhost`, which only a host's own resolver knows, with its address. */
+export function hostOfMember(host: string): Host | undefined {
+  return hostOf(host.toLowerCase() === 'localhost' ? '127.0.0.1' : host);
 }

@@ -22,7 +22,7 @@ export interface Reply {
   /** Of the zone, where there is no answer: how long that may be remembered (RFC 2308). */
   readonly authorities: readonly SoaRecord[];
   /** Addresses of what the answers name. */
-  readonly additionals: readonly AddressRecord[];
+  readonly additionals: readonly Resource[];
   /** There are more answers than could fit at all. */
   readonly isPart?: boolean;
 }

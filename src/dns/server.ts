@@ -26,10 +26,11 @@ import { membersService, type NodeRecord, nodeKey, nodeRecordOf } from '../model
 import { need } from '../model/grant.js';
 import { ReadFilter } from '../model/read-filter.js';
 import type { Replica } from '../replica/types.js';
+import { memberEndpoints } from './consul/members.js';
 import type { Host } from './endpoints.js';
 import { RegistryFollower } from './follower.js';
 import { answerTo, failureAnswer, isNameError, type Way } from './message.js';
-import { type NameServer, nameServerHosts } from './name-servers.js';
+import { hostOfMember, type NameServer, nameServerHosts } from './name-servers.js';
 import { TcpConversation } from './tcp.js';
 import { answerDatagrams } from './udp.js';
 
@@ -146,6 +147,7 @@ export class DnsServer {
               directory: this.follower.consul,
               datacenter: this.options.consul.datacenter,
               nodeOf: (name) => this.nodeOf(name, filter),
+              members: () => memberEndpoints(replica, this.options.consul.namespace, filter),
             },
       ttlSeconds,
       random,
@@ -169,7 +171,7 @@ export class DnsServer {
     const member = members.find((each) => each.name.toLowerCase() === name);
     const address = member && parseAddress(member.clientAddress);
     const toRead = need.service('read', this.options.consul.namespace, membersService);
-    return address && filter.shows(toRead) ? { name, address: address.host } : undefined;
+    return address && filter.shows(toRead) ? { name, address: hostOfMember(address.host)?.text ?? '' } : undefined;
   }
 
   private nameServers(): readonly Host[] {

@@ -19,7 +19,10 @@ function knowing(...instances: readonly object[]) {
     });
   }
   const nodes = new Map([['n1', { name: 'n1', address: '10.0.0.1', meta: { zone: 'a' } }]]);
-  return { ...knowledgeOf(), consul: { directory, datacenter: 'dc1', nodeOf: (name: string) => nodes.get(name) } };
+  return {
+    ...knowledgeOf(),
+    consul: { directory, datacenter: 'dc1', nodeOf: (name: string) => nodes.get(name), members: () => [] },
+  };
 }
 
 const agent = (more: object = {}) => ({ agent: { node: 'n1', id: 'web', name: 'web', ...more } });
@@ -83,5 +86,49 @@ describe('names of the zone consul', () => {
       [],
       [],
     ]);
+  });
+});
+
+describe('an address that is a name in the zone', () => {
+  const at = (service: string, address: string) => ({ service, address, ...agent({ name: service, address }) });
+  const aliased = knowing(
+    at('db', '10.0.0.8'),
+    at('db', 'fd00::8'),
+    at('alias', 'DB.service.consul.'),
+    at('chain', 'alias.service.dc1.consul'),
+    at('on-node', 'n1.node.consul'),
+    at('dangling', 'missing.service.consul'),
+    at('self', 'self.service.consul'),
+    at('ping', 'pong.service.consul'),
+    at('pong', 'ping.service.consul'),
+    ...[1, 2, 3, 4, 5].map((step) => at(`step${step}`, `step${step + 1}.service.consul`)),
+  );
+
+  test.each([
+    ['alias', 'A', ['A 10.0.0.8', 'CNAME DB.service.consul']],
+    ['alias', 'AAAA', ['AAAA fd00::8', 'CNAME DB.service.consul']],
+    ['alias', 'CNAME', ['CNAME DB.service.consul']],
+    ['chain', 'A', ['A 10.0.0.8', 'CNAME DB.service.consul', 'CNAME alias.service.dc1.consul']],
+    ['on-node', 'ANY', ['A 10.0.0.1', 'CNAME n1.node.consul']],
+    ['dangling', 'A', ['CNAME missing.service.consul']],
+    ['self', 'A', ['A 10.0.0.1']],
+    ['ping', 'A', ['CNAME ping.service.consul', 'CNAME pong.service.consul']],
+    ['step1', 'A', [2, 3, 4, 5].map((step) => `CNAME step${step}.service.consul`)],
+  ])('%s %s', (service, type, expected) => {
+    const { rcode, answers } = ask(aliased, `${service}.service.consul`, type);
+    expect([rcode, dataOf(answers)]).toEqual(['NOERROR', expected]);
+  });
+
+  test('has its CNAME before the records of the target', () => {
+    expect(ask(aliased, 'on-node.service.consul', 'A').answers).toMatchObject([
+      { type: 'CNAME', name: 'on-node.service.consul' },
+      { type: 'A', name: 'n1.node.consul' },
+    ]);
+  });
+
+  test('is resolved in the additional section of an SRV response', () => {
+    const { answers, additionals } = ask(aliased, 'alias.service.consul', 'SRV');
+    expect(dataOf(answers)).toEqual(['SRV 1 80 DB.service.consul']);
+    expect(dataOf(additionals)).toEqual(['A 10.0.0.8', 'AAAA fd00::8']);
   });
 });

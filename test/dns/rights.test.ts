@@ -116,3 +116,30 @@ test('the audit hears of what is hidden, and not of what is told or is not there
     [{ from: '127.0.0.1', protocol: 'dns' }, { action: 'service read', name: 'default/db' }, 'PERMISSION_DENIED'],
   ]);
 });
+
+test('the service consul has the members, if it may be read', async () => {
+  expect(await ask('consul.service.consul')).toBe('ENOTFOUND');
+  users.grant('dns', 'service read default/consul');
+  expect(await ask('consul.service.consul')).toEqual(['127.0.0.1']);
+  expect(await ask('tagged.consul.service.consul')).toBe('ENOTFOUND');
+  const records = replica.members.map(({ name, peerAddress }) =>
+    expect.objectContaining({ name: `${name}.node.dc1.consul`, port: Number(peerAddress.split(':')[1]) }),
+  );
+  expect(await ask('consul.service.consul', 'SRV')).toEqual(expect.arrayContaining(records));
+});
+
+test('the service consul leaves out a member whose connection was lost', async () => {
+  users.grant('dns', 'service read default/consul');
+  for (const { id } of replica.members.slice(1)) replica.inquiries.onDisconnected(id, true);
+  expect(await ask('consul.service.consul', 'SRV')).toMatchObject([{ name: 'n1.node.dc1.consul' }]);
+});
+
+test('a CNAME does not reveal the address of a hidden service', async () => {
+  const root = consul.showing({ 'x-consul-token': users.session('root') });
+  await root.put('agent/service/register', { Name: 'alias', Address: 'db.service.consul' });
+  users.grant('dns', 'service read default/alias');
+  await until('it has the alias', async () => Array.isArray(await ask('alias.service.consul', 'CNAME')));
+  expect(await ask('alias.service.consul')).not.toContain('10.0.0.1');
+  users.grant('dns', 'service read default/db');
+  expect(await ask('alias.service.consul')).toEqual(['10.0.0.1']);
+});

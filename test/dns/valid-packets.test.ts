@@ -35,7 +35,7 @@ function knowing(registered: Registered): Knowledge {
     deleted: false,
   });
   const nodeOf = (asked: string) => (asked === node ? { name: node, address, meta } : undefined);
-  const consul = { directory, datacenter: 'dc1', nodeOf };
+  const consul = { directory, members: () => [], datacenter: 'dc1', nodeOf };
   return { ...knowledgeOf({ service: 'web', address, port, weight }), consul };
 }
 

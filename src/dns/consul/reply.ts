@@ -1,4 +1,4 @@
-import type { NodeRecord } from '../../model/agent-record.js';
+import { membersService, type NodeRecord } from '../../model/agent-record.js';
 import { hexOf } from '../addresses.js';
 import { draw } from '../draw.js';
 import { type Host, hostOf } from '../endpoints.js';
@@ -9,18 +9,24 @@ import { isSrvPort, srvWeight } from '../srv.js';
 import type { AddressRecord, Resource, SoaRecord, SrvRecord } from '../writer.js';
 import { ZoneReply } from '../zone-reply.js';
 import type { ConsulDirectory, ConsulEndpoint } from './directory.js';
-import { type ConsulMeaning, consulZone } from './names.js';
+import { type ConsulMeaning, consulMeaning, consulZone } from './names.js';
 
 export interface ConsulKnowledge {
   readonly directory: ConsulDirectory;
   readonly datacenter: string;
   /** Undefined: there is no such node, or it is hidden. */
   readonly nodeOf: (name: string) => Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined;
+  /** The instances of the service `consul`. Empty if it is hidden. */
+  readonly members: () => readonly ConsulEndpoint[];
 }
 
 /** Nobody is to keep an answer, as from Consul. */
 const ttl = 0;
 const priority = 1;
+/** The longest chain of CNAME records that is followed, as in Consul. */
+const maxAliases = 3;
+/** Bounds the work for one SRV query. Resolvers look up the remaining targets themselves. */
+const maxResolvedTargets = 16;
 
 /** @param most records that could fit at all */
 export function replyOfConsul(
@@ -43,6 +49,8 @@ class Answering {
     private readonly consul: ConsulKnowledge,
     private readonly knowledge: Pick<Knowledge, 'serial' | 'random' | 'filter'>,
     private readonly most: number,
+    /** The lower-case names whose CNAME records led to this name. */
+    private readonly aliases: readonly string[] = [],
   ) {}
 
   to(meaning: ConsulMeaning): Reply {
@@ -58,8 +66,22 @@ class Answering {
       case 'reverse':
         return this.ofReverse(meaning.address);
       case 'service':
-        return this.ofService(this.consul.directory.find(meaning.service, meaning.tag, this.knowledge.filter));
+        return this.ofService(this.endpointsOf(meaning.service, meaning.tag));
     }
+  }
+
+  private endpointsOf(service: string, tag: string | undefined): readonly ConsulEndpoint[] {
+    const found = this.consul.directory.find(service, tag, this.knowledge.filter);
+    const members = service === membersService && tag === undefined ? this.consul.members() : [];
+    return [...found, ...members].map((endpoint) => this.withoutSelfReference(endpoint));
+  }
+
+  /** A service whose address is the queried name itself is reached at its node, as in Consul. */
+  private withoutSelfReference(endpoint: ConsulEndpoint): ConsulEndpoint {
+    const { host, node } = endpoint;
+    if (host?.kind !== 'name' || node === undefined || host.text.toLowerCase() !== this.name.toLowerCase())
+      return endpoint;
+    return { ...endpoint, hasOwnAddress: false, host: hostOf(this.consul.nodeOf(node)?.address ?? '') };
   }
 
   private ofNode(asked: string): Reply {
@@ -106,12 +128,30 @@ class Answering {
     }
     const names = hosts.filter(({ kind }) => kind === 'name');
     const [alias] = draw(names, 1, this.knowledge.random);
-    return this.reply.answer(alias ? [{ type: 'CNAME', name: this.name, ttl, data: alias.text }] : []);
+    if (!alias) return this.reply.empty();
+    const record: Resource = { type: 'CNAME', name: this.name, ttl, data: alias.text };
+    const target = this.type === Type.CNAME ? undefined : this.resolve(alias.text);
+    return this.reply.answer([record, ...(target?.answers ?? [])], [], target?.isPart);
+  }
+
+  /**
+   * Looks up the addresses of another name in this zone: stub resolvers do not follow a CNAME themselves. Returns
+   * undefined for a name outside the zone, a loop, or a chain that is too long.
+   */
+  private resolve(name: string): Pick<Reply, 'answers' | 'isPart'> | undefined {
+    const aliases = [...this.aliases, this.name.toLowerCase()];
+    if (aliases.length > maxAliases || aliases.includes(name.toLowerCase())) return undefined;
+    const meaning = consulMeaning(name, this.consul.datacenter);
+    if (!meaning) return undefined;
+    const type = this.type === Type.A || this.type === Type.AAAA ? this.type : Type.ANY;
+    const reply = new Answering(name, type, this.consul, this.knowledge, this.most, aliases).to(meaning);
+    return { ...reply, answers: reply.answers.filter((record) => ['A', 'AAAA', 'CNAME'].includes(record.type)) };
   }
 
   private srv(endpoints: readonly ConsulEndpoint[]): Reply {
     const answers = new Map<string, SrvRecord>();
-    const additionals = new Map<string, AddressRecord>();
+    const additionals = new Map<string, readonly Resource[]>();
+    let resolved = 0;
     for (const endpoint of draw(endpoints, this.most, this.knowledge.random)) {
       const { host, port } = endpoint;
       if (!host || !isSrvPort(port)) continue;
@@ -119,9 +159,11 @@ class Answering {
       const target = this.targetOf(endpoint, host);
       const data = { priority, weight, port, target };
       answers.set(`${port} ${weight} ${target}`, { type: 'SRV', name: this.name, ttl, data });
-      if (host.kind !== 'name') additionals.set(target, addressRecord(target, host));
+      if (host.kind !== 'name') additionals.set(target, [addressRecord(target, host)]);
+      else if (!additionals.has(target) && resolved++ < maxResolvedTargets)
+        additionals.set(target, this.resolve(target)?.answers ?? []);
     }
-    return this.reply.answer([...answers.values()], [...additionals.values()], endpoints.length > this.most);
+    return this.reply.answer([...answers.values()], [...additionals.values()].flat(), endpoints.length > this.most);
   }
 
   private targetOf({ hasOwnAddress, node }: ConsulEndpoint, host: Host): string {
