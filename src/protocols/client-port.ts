@@ -58,6 +58,7 @@ import { serveProposals } from './quorate/config/proposals/proposals.js';
 import { serveReleases } from './quorate/config/releases/releases.js';
 import { serveConfigRules } from './quorate/config/rules.js';
 import { serveSecrets } from './quorate/config/secrets.js';
+import { ClusterSurvey } from './quorate/http/cluster-survey.js';
 import { answerInquiries } from './quorate/inquiry/answers.js';
 import { serveInvalidRecords } from './quorate/invalid-records.js';
 import { serveRegistry } from './quorate/registry.js';
@@ -237,7 +238,10 @@ export class ClientPort {
         log,
       });
     if (!this.isEnabled('consul')) rejectBelow(this.http, '/v1/', 'consul');
-    else serveConsul(this.consul ? [this.http, this.consul.side] : [this.http], this.calls, consul);
+    else {
+      const sides = this.consul ? [this.http, this.consul.side] : [this.http];
+      serveConsul(sides, this.calls, consul, new ClusterSurvey(replica, options.clusterName ?? ''), log);
+    }
     if (!this.isEnabled('eureka')) rejectBelow(this.http, '/eureka/', 'eureka');
     else if (!options.eureka?.peers.length) this.http.routeLater('/eureka/', () => this.startEureka());
     this.listener = new Listener(address, connections, (accepted, slot) =>

@@ -1,44 +1,51 @@
-/** What clients ask to learn whom they talk to. */
+/** Endpoints that describe the agent and the cluster. */
 
+import { parseAddress } from '../../base/address.js';
+import { current } from '../../instances/range-query.js';
+import { nodeKey } from '../../model/agent-record.js';
 import { need } from '../../model/grant.js';
+import { ReadFilter } from '../../model/read-filter.js';
+import type { MemberInfo } from '../../replica/types.js';
+import { goDuration } from './duration.js';
+import { filteredHeader } from './filtered.js';
 import { idOfNode } from './names.js';
-import { membersOf } from './reading.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest, Json } from './request.js';
 import type { Endpoints, Handler } from './router.js';
+import { nodeOfVersion } from './views.js';
 
 /** The release of Consul whose behaviour is followed. */
-const version = '1.16.2';
+export const consulVersion = '1.16.2';
+export const raftProtocol = '3';
 const revision = 'quorate';
+const serfStatus = { alive: 1, failed: 4 } as const;
+
+/** Clients know this response. Those that probe for ACLs with a read get it word for word. */
+const aclsDisabled = 'ACL support disabled';
+const onAclWrite = rejectAcl(`${aclsDisabled}: use "quorate auth", "quorate user", "quorate role" and "quorate token"`);
 
 export const aboutEndpoints: Endpoints = {
   'agent/self': { GET: onSelf },
-  'acl/': { GET: onAcl, PUT: onAcl, DELETE: onAcl },
-  'agent/members': { GET: telling(serverList) },
-  'catalog/datacenters': { GET: telling(({ settings }) => [settings.datacenter]) },
-  'status/leader': { GET: onLeader },
-  'status/peers': {
-    GET: telling(({ call }) => call.replica.members.map(({ peerAddress }) => peerAddress)),
-  },
+  'acl/': { GET: rejectAcl(aclsDisabled), PUT: onAclWrite, POST: onAclWrite, DELETE: onAclWrite },
+  'agent/members': { GET: onMembers },
+  'catalog/datacenters': { GET: forEveryone(({ settings }) => [settings.datacenter]) },
+  'status/leader': { GET: forEveryone(leaderOf) },
+  'status/peers': { GET: forEveryone(({ call }) => call.replica.members.map(({ peerAddress }) => peerAddress)) },
 };
 
-function telling(about: (request: ConsulRequest) => Json): Handler {
+/** These need no token in Consul either, and readiness probes send none. */
+function forEveryone(about: (request: ConsulRequest) => Json): Handler {
   return (request) => {
-    request.call.require(need.status);
+    request.call.require();
     request.reply(about(request));
   };
 }
 
-/** For everybody, as in Consul: readiness probes ask without a token. */
-function onLeader(request: ConsulRequest): void {
-  request.call.require();
-  request.reply(leaderOf(request));
-}
-
-/** Users and tokens are not managed here: clients know this answer. */
-function onAcl({ call }: ConsulRequest): void {
-  call.require();
-  throw refusal(401, 'ACL support disabled');
+function rejectAcl(message: string): Handler {
+  return ({ call }) => {
+    call.require();
+    throw refusal(401, message);
+  };
 }
 
 function leaderOf({ call }: ConsulRequest): string {
@@ -46,48 +53,144 @@ function leaderOf({ call }: ConsulRequest): string {
   return call.replica.members.find(({ id }) => id === leader)?.peerAddress ?? '';
 }
 
-function serverList(request: ConsulRequest): Json[] {
-  return membersOf(request).map(({ node, service }) => ({
-    Name: node.name,
-    Addr: node.address,
-    Port: service.port,
-    Tags: {
+/** A member's Raft ID is the ID of its node, as in Consul. A member has no name until its first start. */
+export function serverId({ name, peerAddress }: Pick<MemberInfo, 'name' | 'peerAddress'>): string {
+  return idOfNode(name || peerAddress);
+}
+
+/** An entry of `agent/members`. */
+interface Agent {
+  readonly name: string;
+  readonly id: string;
+  readonly address: string;
+  readonly port: number;
+  readonly role: 'consul' | 'node';
+  readonly status: keyof typeof serfStatus;
+}
+
+function servers({ call: { replica } }: ConsulRequest): readonly Agent[] {
+  return replica.members
+    .filter(({ name }) => name !== '')
+    .map((member) => ({
+      name: member.name,
+      id: serverId(member),
+      address: parseAddress(member.clientAddress)?.host ?? '',
+      port: parseAddress(member.peerAddress)?.port ?? 0,
       role: 'consul',
-      dc: request.settings.datacenter,
-      build: `${version}:${revision}`,
-      port: String(service.port),
-    },
-    Status: 1,
+      status: replica.inquiries.linkTo(member.id).lostAtMs === undefined ? 'alive' : 'failed',
+    }));
+}
+
+/** The node that the caller's registrations belong to. It is a client agent, unless a member has the same name. */
+function ownAgent(request: ConsulRequest): Agent {
+  const { call, machine } = request;
+  const all = servers(request);
+  const server = all.find(({ name }) => name === machine.node);
+  if (server) return server;
+  const version = current(call.machine, nodeKey(machine.node));
+  const node = version && nodeOfVersion(version);
+  return {
+    name: machine.node,
+    id: node?.id || idOfNode(machine.node),
+    address: node?.address || machine.address,
+    port: all.find(({ name }) => name === call.replica.memberName)?.port ?? 0,
+    role: 'node',
+    status: 'alive',
+  };
+}
+
+function agentJson({ name, id, address, port, role, status }: Agent, datacenter: string): Json {
+  return {
+    Name: name,
+    Addr: address,
+    Port: port,
+    Tags: { role, dc: datacenter, id, build: `${consulVersion}:${revision}`, port: String(port), vsn: '2' },
+    Status: serfStatus[status],
     ProtocolMin: 1,
     ProtocolMax: 5,
     ProtocolCur: 2,
     DelegateMin: 2,
     DelegateMax: 5,
     DelegateCur: 4,
-  }));
+  };
+}
+
+function onMembers(request: ConsulRequest): void {
+  const { call, settings } = request;
+  call.requireOrFilter(need.status);
+  const readable = new ReadFilter(call.rights);
+  const agents = readable.shows(need.status) ? agentsOf(request) : [];
+  request.reply(
+    agents.map((agent) => agentJson(agent, settings.datacenter)),
+    filteredHeader(request, readable),
+  );
+}
+
+function agentsOf(request: ConsulRequest): readonly Agent[] {
+  const all = servers(request);
+  if (request.text('wan') !== '')
+    return all.map((server) => ({ ...server, name: `${server.name}.${request.settings.datacenter}` }));
+  const own = ownAgent(request);
+  return own.role === 'node' ? [...all, own] : all;
 }
 
 function onSelf(request: ConsulRequest): void {
-  const { settings, machine, call } = request;
-  call.require(need.status);
-  const { datacenter } = settings;
+  request.call.require(need.status);
+  const { datacenter } = request.settings;
   const leastSession = 10_000_000_000;
-  const [self] = serverList(request).filter((_, at) => call.replica.members[at]?.id === call.replica.memberId);
+  const own = ownAgent(request);
   request.reply({
     Config: {
       Datacenter: datacenter,
       PrimaryDatacenter: datacenter,
-      NodeName: machine.node,
-      NodeID: idOfNode(machine.node),
+      NodeName: own.name,
+      NodeID: own.id,
       Revision: revision,
       Server: true,
-      Version: version,
+      Version: consulVersion,
       BuildDate: '1970-01-01T00:00:01Z',
       SessionTTLMin: leastSession,
     },
-    DebugConfig: { Datacenter: datacenter, NodeName: machine.node, SessionTTLMin: leastSession, ServerMode: true },
-    Member: self ?? {},
-    Stats: { agent: { checks: '0' }, consul: { leader: String(leaderOf(request) !== ''), server: 'true' } },
+    DebugConfig: { Datacenter: datacenter, NodeName: own.name, SessionTTLMin: leastSession, ServerMode: true },
+    Member: agentJson(own, datacenter),
+    Stats: statsOf(request),
     Meta: {},
   });
+}
+
+const raftStates = { leader: 'Leader', follower: 'Follower', candidate: 'Candidate', preCandidate: 'Candidate' };
+
+/** The sections that `consul info` prints, for the member that answers. Every value is a string. */
+function statsOf(request: ConsulRequest): Json {
+  const { replica, version } = request.call;
+  const status = replica.status();
+  const configuration = replica.members.map(
+    (member) =>
+      `{Suffrage:${member.learner ? 'Nonvoter' : 'Voter'} ID:${serverId(member)} Address:${member.peerAddress}}`,
+  );
+  return {
+    agent: { checks: '0' },
+    build: { prerelease: '', revision, version: consulVersion, version_metadata: '' },
+    consul: {
+      acl: 'disabled',
+      bootstrap: 'false',
+      known_datacenters: '1',
+      leader: String(status.role === 'leader'),
+      leader_addr: leaderOf(request),
+      server: 'true',
+    },
+    quorate: { member: replica.memberName, version },
+    raft: {
+      applied_index: String(status.appliedIndex),
+      commit_index: String(status.commitIndex),
+      fsm_pending: String(Math.max(0, status.commitIndex - status.appliedIndex)),
+      last_contact: status.role === 'leader' ? '0' : goDuration(Math.round(status.leaderContactAgeMs)),
+      last_log_index: String(status.lastIndex),
+      latest_configuration: `[${configuration.join(' ')}]`,
+      num_peers: String(replica.members.filter(({ id, learner }) => !learner && id !== replica.memberId).length),
+      protocol_version: raftProtocol,
+      state: raftStates[status.role],
+      term: String(status.term),
+    },
+  };
 }

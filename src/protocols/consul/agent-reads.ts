@@ -1,15 +1,21 @@
 /** Agent endpoints that read the services and checks registered from the calling host. */
 
+import { createHash } from 'node:crypto';
+import type { Key } from '../../base/ids.js';
+import { prefixRange } from '../../base/ranges.js';
 import { current } from '../../instances/range-query.js';
+import { isObject } from '../../machine/json-object.js';
 import { nodeKey } from '../../model/agent-record.js';
 import { instanceNeed } from '../../model/instance-need.js';
 import { ReadFilter } from '../../model/read-filter.js';
+import { REGISTRY_ROOT } from '../../model/registry-keys.js';
+import { answerWhenHashChanged, type Look } from './blocking.js';
 import { filterIn } from './filter.js';
 import { filteredHeader } from './filtered.js';
 import { indexedInstance, recordsIn } from './index-records.js';
-import { servicesOf } from './names.js';
+import { serviceKey, servicesOf } from './names.js';
 import { refusal } from './refusal.js';
-import type { ConsulRequest } from './request.js';
+import type { ConsulRequest, Json } from './request.js';
 import type { Endpoints } from './router.js';
 import { someService, wholeCatalog } from './service-rights.js';
 import { agentServiceJson, checkJson, nodeOfVersion, type ServiceView, serviceOf } from './views.js';
@@ -29,11 +35,12 @@ export function ownServices({ call, machine }: ConsulRequest): readonly ServiceV
 }
 
 function readableServices(request: ConsulRequest, readable: ReadFilter): readonly ServiceView[] {
+  if (!readable.shows(someService('read'))) return [];
   return ownServices(request).filter(({ key }) => readable.shows(instanceNeed('read', key)));
 }
 
 function onServices(request: ConsulRequest): void {
-  request.call.require(someService('read'));
+  request.call.requireOrFilter(someService('read'));
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   request.call.readAt(undefined, () => {
@@ -46,22 +53,43 @@ function onServices(request: ConsulRequest): void {
   });
 }
 
+/** A service can be registered again under another name or namespace, which moves its instance. */
+const allInstances = prefixRange(REGISTRY_ROOT as Key);
+
 function onService(request: ConsulRequest): void {
-  request.call.requireAtLeast(someService('read'));
-  const { datacenter } = request.settings;
-  request.call.readAt(undefined, () => {
-    const view = ownServices(request).find(({ agent }) => agent.id === request.name);
-    if (!view) throw refusal(404, `unknown service ID: ${request.name}`);
-    request.call.require(instanceNeed('read', view.key));
-    request.reply({
-      ...agentServiceJson(view, datacenter),
-      ContentHash: view.modifyIndex.toString(16).padStart(16, '0'),
-    });
-  });
+  const { call, name: id, machine: host } = request;
+  call.requireAtLeast(someService('read'));
+  const indexKey = serviceKey(host.node, id);
+  let authorized: Key | undefined;
+  const look: Look = (machine, found) => {
+    const index = current(machine, indexKey);
+    const version = index && indexedInstance(machine, index);
+    const view = version && serviceOf(version);
+    if (view?.agent.id !== id) throw refusal(404, `unknown service ID: ${id}`);
+    // The call keeps what it has required and checks it again before each read.
+    if (view.key !== authorized) call.require(instanceNeed('read', view.key));
+    authorized = view.key;
+    const service = agentServiceJson(view, request.settings.datacenter);
+    const contentHash = hashOf(service);
+    found({ index: view.modifyIndex, contentHash, body: JSON.stringify({ ...service, ContentHash: contentHash }) });
+  };
+  answerWhenHashChanged(
+    request,
+    [{ key: indexKey, end: undefined }, allInstances],
+    look,
+    `${request.question} ${host.node}`,
+  );
+}
+
+/** Does not depend on the order of keys in maps such as Meta. */
+function hashOf(definition: Json): string {
+  const sorted = (_key: string, value: unknown): unknown =>
+    isObject(value) ? Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)) : value;
+  return createHash('sha256').update(JSON.stringify(definition, sorted)).digest('hex').slice(0, 16);
 }
 
 function onChecks(request: ConsulRequest): void {
-  request.call.require(someService('read'));
+  request.call.requireOrFilter(someService('read'));
   const filter = filterIn(request);
   request.call.readAt(undefined, (state) => {
     const version = current(state, nodeKey(request.machine.node));

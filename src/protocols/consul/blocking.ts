@@ -28,6 +28,8 @@ export interface Found {
   readonly index: number;
   /** It says nothing of the order: whoever has another one has something else. */
   readonly isHash?: true;
+  /** Set by endpoints that block on `?hash=`. It is sent in place of the index. */
+  readonly contentHash?: string;
   readonly body: string | Uint8Array;
   readonly status?: number;
   /** Of the body: that it is no JSON, or that something is left out. */
@@ -47,13 +49,30 @@ export function answerWhenChanged(
   look: Look,
   question = request.question,
 ): void {
-  new BlockingRead(request, ranges, look, question).run();
+  new BlockingRead(request, ranges, look, question, indexIn(request) || undefined).run();
+}
+
+/** Like answerWhenChanged, but blocks while `?hash=` equals the content hash. */
+export function answerWhenHashChanged(
+  request: ConsulRequest,
+  ranges: readonly KeyRange[],
+  look: Look,
+  question: string,
+): void {
+  new BlockingRead(request, ranges, look, question, request.text('hash') || undefined).run();
+}
+
+/** The index or content hash that the caller already has. Undefined if the request does not block. */
+type Known = number | string | undefined;
+
+function isNewer({ index, isHash, contentHash }: Found, known: Known): boolean {
+  if (typeof known !== 'number') return known === undefined || contentHash !== known;
+  return isHash ? index !== known : index > known;
 }
 
 class BlockingRead implements Asker, Sleeper, Waiting {
   readonly call: HttpCall;
   rights = Rights.none;
-  private readonly known: number;
   private readonly end: number;
   private readonly form: AnswerForm;
   /** What the caller has. */
@@ -66,12 +85,12 @@ class BlockingRead implements Asker, Sleeper, Waiting {
     readonly ranges: readonly KeyRange[],
     readonly look: Look,
     readonly question: string,
+    private readonly known: Known,
   ) {
     this.call = request.call;
     this.form = formOf(request);
-    this.known = indexIn(request);
     const waitMs = waitIn(request);
-    this.end = this.known > 0 ? performance.now() + waitMs : 0;
+    this.end = known === undefined ? 0 : performance.now() + waitMs;
   }
 
   run(): void {
@@ -108,9 +127,7 @@ class BlockingRead implements Asker, Sleeper, Waiting {
       this.wake();
       return;
     }
-    const { found } = answer;
-    const isLater = found.isHash ? found.index !== this.known : found.index > this.known;
-    const isNews = this.seen ? answer.differsFrom(this.seen) : isLater;
+    const isNews = this.seen ? answer.differsFrom(this.seen) : isNewer(answer.found, this.known);
     if (isNews || performance.now() >= this.end) {
       call.reply(answer.in(this.form, this.request.answers.knowsLeader(call.replica)));
       return;

@@ -1,6 +1,6 @@
 import { filterIn } from './filter.js';
 import { answerNodes, answerServices, type Located } from './reading.js';
-import type { ConsulRequest } from './request.js';
+import type { ConsulRequest, Json } from './request.js';
 import type { Endpoints } from './router.js';
 import { byNodeAndId, catalogServiceJson, type NodeView, nodeJson, serviceJson } from './views.js';
 
@@ -8,7 +8,11 @@ export const catalogEndpoints: Endpoints = {
   'catalog/services': { GET: onServices },
   'catalog/service/': { GET: onService },
   'catalog/nodes': { GET: onNodes },
-  'catalog/node/': { GET: onNode },
+  'catalog/node/': { GET: (request) => answerNode(request, 'null', Object.fromEntries) },
+  'catalog/node-services/': {
+    GET: (request) =>
+      answerNode(request, '{"Node":null,"Services":null}', (services) => services.map(([, service]) => service)),
+  },
 };
 
 function onServices(request: ConsulRequest): void {
@@ -68,16 +72,21 @@ function onNodes(request: ConsulRequest): void {
   });
 }
 
-function onNode(request: ConsulRequest): void {
+/** @param unknown the response if there is no such node */
+function answerNode(
+  request: ConsulRequest,
+  unknown: string,
+  collect: (services: readonly (readonly [id: string, service: Json])[]) => Json,
+): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   const wanted = request.nameOf('node');
   answerNodes(request, (nodes, located) => {
     const node = nodes.find(({ name }) => name === wanted);
-    if (!node) return 'null';
+    if (!node) return unknown;
     const own = located.filter(({ service }) => service.agent.node === wanted);
     const services = own.map(({ service }) => [service.agent.id, serviceJson(service)] as const);
     const listed = services.filter(([, item]) => filter(() => item));
-    return JSON.stringify({ Node: nodeJson(node, datacenter), Services: Object.fromEntries(listed) });
+    return JSON.stringify({ Node: nodeJson(node, datacenter), Services: collect(listed) });
   });
 }

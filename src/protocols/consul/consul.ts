@@ -1,4 +1,5 @@
 /** Consul's HTTP API under /v1/ (docs/consul-compatibility.md), on the registry and the key space that all protocols share. */
+import type { Log } from '../../base/log.js';
 import type { Calls } from '../../server/calls.js';
 import type { HttpSide } from '../../server/http/http-side.js';
 import { KeepAliveBatcher } from '../../server/keep-alive.js';
@@ -10,14 +11,22 @@ import { catalogWriteEndpoints } from './catalog-writes.js';
 import { ReportedChecks } from './checks.js';
 import { eventEndpoints } from './events.js';
 import { agentHealthEndpoints, healthEndpoints } from './health.js';
+import { IgnoredInput } from './ignored-input.js';
 import { kvEndpoints } from './kv.js';
+import { operatorEndpoints, type Survey } from './operator.js';
 import type { ConsulSettings } from './request.js';
 import { Router } from './router.js';
 import { sessionEndpoints } from './session.js';
 import { txnEndpoints } from './txn.js';
 
-export function serveConsul(sides: readonly HttpSide[], calls: Calls, settings: ConsulSettings): void {
-  const router = new Router(calls, settings);
+export function serveConsul(
+  sides: readonly HttpSide[],
+  calls: Calls,
+  settings: ConsulSettings,
+  survey: Survey,
+  log: Log,
+): void {
+  const router = new Router(calls, settings, new IgnoredInput(log));
   router.add(aboutEndpoints);
   router.add(agentEndpoints(new ReportedChecks(new KeepAliveBatcher(calls.replica))));
   router.add(agentReadEndpoints);
@@ -29,6 +38,7 @@ export function serveConsul(sides: readonly HttpSide[], calls: Calls, settings: 
   router.add(sessionEndpoints);
   router.add(txnEndpoints);
   router.add(eventEndpoints);
+  router.add(operatorEndpoints(survey));
   for (const side of sides) router.serve(side);
 }
 

@@ -58,13 +58,17 @@ export class EncodedAnswer {
 }
 
 function encoded(found: Found, { isPretty, consistency }: AnswerForm, knowsLeader: boolean): ReadyAnswer {
-  const { index, body, status = 200 } = found;
+  const { index, contentHash, body, status = 200 } = found;
   const isJson = typeof body === 'string' && status === 200;
   const headers = {
     ...(isJson && { 'content-type': 'application/json' }),
-    'x-consul-index': String(Math.max(1, index)),
-    'x-consul-knownleader': String(knowsLeader),
-    'x-consul-lastcontact': '0',
+    ...(contentHash === undefined
+      ? {
+          'x-consul-index': String(Math.max(1, index)),
+          'x-consul-knownleader': String(knowsLeader),
+          'x-consul-lastcontact': '0',
+        }
+      : { 'x-consul-contenthash': contentHash }),
     ...(consistency !== undefined && { 'x-consul-effective-consistency': consistency }),
     ...found.headers,
   };

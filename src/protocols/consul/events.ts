@@ -7,8 +7,9 @@ import { instanceNeed } from '../../model/instance-need.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { transact } from '../../server/record-txn.js';
 import { ownServices } from './agent-reads.js';
-import { answerWhenChanged, type Look } from './blocking.js';
+import { answerWhenChanged } from './blocking.js';
 import { compileFilters, type EventPatterns, eventNumber, parseEvent } from './event-record.js';
+import { filteredLook } from './filtered.js';
 import { recordsIn } from './index-records.js';
 import { eventRoot } from './names.js';
 import { checkRecordSize } from './record-limits.js';
@@ -61,16 +62,15 @@ function onFire(request: ConsulRequest): void {
 }
 
 function onList(request: ConsulRequest): void {
-  request.call.require(wholeCatalog(request, 'read'));
   const wanted = request.text('name');
-  const look: Look = (machine, found) => {
+  const look = filteredLook(request, wholeCatalog(request, 'read'), { body: '[]' }, (machine, found) => {
     const events = recordsIn(machine, all)
       .flatMap((version) => cachedEvent(version) ?? [])
       .filter(({ event, patterns }) => (wanted === '' || event.Name === wanted) && isFor(patterns, request))
       .map(({ event }) => event);
     const last = events.at(-1);
     found({ index: last ? hashOf(last.ID) : 1, isHash: true, body: JSON.stringify(events) });
-  };
+  });
   answerWhenChanged(request, [all], look, `${request.question} ${request.machine.node}`);
 }
 

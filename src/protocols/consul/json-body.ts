@@ -59,7 +59,7 @@ export function struct<Shape extends z.ZodRawShape>(shape: Shape) {
   return z.preprocess(renamed, z.object(shape, 'expected an object').partial());
 }
 
-function folded(name: string): string {
+export function folded(name: string): string {
   return name.toLowerCase().replaceAll('_', '');
 }
 

@@ -20,6 +20,8 @@ import { checkSessionId, sessionIn } from './sessions.js';
 
 export const kvEndpoints: Endpoints = { 'kv/': { GET: onGet, PUT: onPut, DELETE: onDelete } };
 
+const notFound = { status: 404, body: '' };
+
 function onGet(request: ConsulRequest): void {
   if (request.has('keys')) onKeys(request);
   else if (request.has('recurse')) onRecurse(request);
@@ -50,8 +52,7 @@ function rawAnswer({ modifyIndex, value }: Item): Found {
 
 function onRecurse(request: ConsulRequest): void {
   const { name } = request;
-  request.call.require(toListBelow(name));
-  const look = filteredLook(request, (machine, found, readable) => {
+  const look = filteredLook(request, toListBelow(name), notFound, (machine, found, readable) => {
     const items: string[] = [];
     visit(
       request,
@@ -72,8 +73,8 @@ function onRecurse(request: ConsulRequest): void {
 function onKeys(request: ConsulRequest): void {
   const { name } = request;
   const separator = request.text('separator') || request.text('seperator');
-  request.call.require(toListBelow(name));
-  const look = filteredLook(request, (machine, found, readable) => {
+  const empty = name === '' ? { body: '[]' } : notFound;
+  const look = filteredLook(request, toListBelow(name), empty, (machine, found, readable) => {
     const names = new Set<string>();
     visit(
       request,
@@ -133,7 +134,7 @@ function indexBelow(machine: Machine, prefix: string): number {
 
 function nothing(machine: Machine, ranges: readonly KeyRange[]): Found {
   const last = Math.max(...ranges.map((range) => machine.lastChange(range)));
-  return { index: last > 0 ? last : machine.revision, status: 404, body: '' };
+  return { index: last > 0 ? last : machine.revision, ...notFound };
 }
 
 function keyIn(request: ConsulRequest): Key {

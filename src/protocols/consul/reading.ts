@@ -29,14 +29,17 @@ function rangeOfService({ namespace }: ConsulRequest, service: string): Key {
   return servicePrefix(namespace, takenName(service));
 }
 
-export function membersOf({ call }: ConsulRequest): readonly Located[] {
-  return call.replica.members.map(({ name, clientAddress, peerAddress }) => {
-    const [host = '', port = 0] = [parseAddress(clientAddress)?.host, parseAddress(peerAddress)?.port];
-    const node = nodeOfRecord({ name, address: host, meta: { 'quorate-member': 'true' } }, 1, 1);
-    const agent = { node: name, id: membersService, name: membersService };
-    const own = { agent, port, meta: {}, checks: [], createIndex: 1, modifyIndex: 1 };
-    return { node, service: { key: '' as Key, nodeAddress: host, ...own } };
-  });
+function membersOf({ call }: ConsulRequest): readonly Located[] {
+  // A member has no name until its first start.
+  return call.replica.members
+    .filter(({ name }) => name !== '')
+    .map(({ name, clientAddress, peerAddress }) => {
+      const [host = '', port = 0] = [parseAddress(clientAddress)?.host, parseAddress(peerAddress)?.port];
+      const node = nodeOfRecord({ name, address: host, meta: { 'quorate-member': 'true' } }, 1, 1);
+      const agent = { node: name, id: membersService, name: membersService };
+      const own = { agent, port, meta: {}, checks: [], createIndex: 1, modifyIndex: 1 };
+      return { node, service: { key: '' as Key, nodeAddress: host, ...own } };
+    });
 }
 
 function rangeOfAll({ namespace }: ConsulRequest): Key {
@@ -52,9 +55,9 @@ export function answerServices(
   name: string | undefined,
   made: (services: readonly Located[]) => string,
 ): void {
-  request.call.require(name === undefined ? toList(request) : serviceNamed(request, 'read', name));
+  const toRead = name === undefined ? toList(request) : serviceNamed(request, 'read', name);
   const prefix = name === undefined ? rangeOfAll(request) : rangeOfService(request, name);
-  const look = filteredLook(request, (machine, found, readable) =>
+  const look = filteredLook(request, toRead, { body: made([]) }, (machine, found, readable) =>
     readServices(request, machine, prefix, readable, (services, index) => found({ index, body: made(services) })),
   );
   answerWhenChanged(request, [prefixRange(prefix), allNodes], look);
@@ -65,11 +68,10 @@ export function answerNodes(
   request: ConsulRequest,
   made: (nodes: readonly NodeView[], services: readonly Located[]) => string,
 ): void {
-  request.call.require(toList(request));
   const toReadAll = wholeCatalog(request, 'read');
   const prefix = rangeOfAll(request);
   const { node: name, address } = request.machine;
-  const look = filteredLook(request, (machine, found, readable) =>
+  const look = filteredLook(request, toList(request), { body: made([], []) }, (machine, found, readable) =>
     readServices(request, machine, prefix, readable, (services, index) => {
       const nodes = new Map(services.map(({ node }) => [node.name, node]));
       scan(

@@ -11,6 +11,7 @@ export function refusal(status: number, text: string): QuorateError {
 export function failureAnswer({ reason, message, metadata }: Failure): HttpAnswer {
   const text = reason === 'NO_QUORUM' ? 'No cluster leader' : message;
   const headers = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' };
+  if (reason === 'INVALID_TOKEN') return { status: 403, headers, body: 'ACL not found' };
   if (isDenial(reason)) return { status: 403, headers, body: 'Permission denied' };
   if (reason === 'OVERLOADED' && metadata.limit !== undefined) return { status: 429, headers, body: text };
   // Consul has no status for this, and our importer must not retry it.

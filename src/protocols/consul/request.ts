@@ -31,7 +31,8 @@ export class ConsulRequest {
     readonly call: ConsulCall,
     readonly settings: ConsulSettings,
     readonly answers: SharedAnswers,
-    private readonly path: string,
+    /** The endpoint, without /v1/. */
+    readonly path: string,
     /** What the path says after the name of the endpoint. */
     readonly name: string,
     readonly body: Buffer,
@@ -80,7 +81,7 @@ export class ConsulRequest {
   /** What is asked for, the same for all that wait for the same. */
   get question(): string {
     const query = new URLSearchParams(this.call.query);
-    for (const name of ['index', 'wait', 'token', 'pretty', 'stale', 'consistent']) query.delete(name);
+    for (const name of ['index', 'hash', 'wait', 'token', 'pretty', 'stale', 'consistent']) query.delete(name);
     return `${this.path} ${this.name}?${query} ${this.namespace}`;
   }
 

@@ -10,9 +10,11 @@ import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { HttpMethod, HttpSide } from '../../server/http/http-side.js';
 import { targetOf } from '../../server/http/target.js';
 import { ConsulCall } from './consul-call.js';
+import type { IgnoredInput } from './ignored-input.js';
 import { refusal } from './refusal.js';
 import { ConsulRequest, type ConsulSettings } from './request.js';
 import { SharedAnswers } from './shared-answers.js';
+import { unsupportedMessage } from './unsupported-endpoints.js';
 
 export type Handler = (request: ConsulRequest) => void;
 /** By method. */
@@ -36,6 +38,7 @@ export class Router {
   constructor(
     private readonly calls: Calls,
     private readonly settings: ConsulSettings,
+    private readonly ignored: IgnoredInput,
   ) {}
 
   add(endpoints: Endpoints): void {
@@ -59,14 +62,20 @@ export class Router {
     }
     const clean = cleaned(written);
     const handler = found?.handlers[method];
+    const unsupported = handler ? undefined : unsupportedMessage(asked);
     if (clean !== written) tellAnybody(call, redirection(clean, query));
     else if (!found && this.endpoints.has(`${asked}/`)) tellAnybody(call, redirection(`${clean}/`, query));
-    else if (!found) call.fail(refusal(404, 'Invalid URL path: not a recognized HTTP API endpoint'));
+    else if (!found) call.fail(refusal(404, unsupported ?? 'Invalid URL path: not a recognized HTTP API endpoint'));
     else if (method === 'OPTIONS') tellAnybody(call, { status: 200, headers: { allow: allowed(found.handlers) } });
+    else if (unsupported !== undefined) call.fail(refusal(404, unsupported));
     else if (!handler) tellAnybody(call, otherMethods(method, found.handlers));
     else {
       const begin = (body: Buffer): void =>
-        call.serve(() => handler(new ConsulRequest(call, this.settings, this.answers, found.path, found.name, body)));
+        call.serve(() => {
+          const parsed = new ConsulRequest(call, this.settings, this.answers, found.path, found.name, body);
+          call.onAccepted = () => this.ignored.warnAbout(parsed);
+          handler(parsed);
+        });
       if (method === 'GET' || method === 'DELETE') begin(Buffer.alloc(0));
       else this.withBody(request, call, begin);
     }

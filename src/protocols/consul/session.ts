@@ -10,6 +10,7 @@ import { need } from '../../model/grant.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { answerWhenChanged } from './blocking.js';
 import { parseGoDuration } from './duration.js';
+import { filteredLook } from './filtered.js';
 import { decodeError, listOf, struct, text, texts } from './json-body.js';
 import { sessionKey } from './names.js';
 import { checkCheckCount, checkRecordSize } from './record-limits.js';
@@ -178,8 +179,7 @@ function ofId(request: ConsulRequest): (session: SessionRecord) => boolean {
 }
 
 function answerSessions(request: ConsulRequest, wants: (session: SessionRecord) => boolean): void {
-  request.call.require(need.session);
-  answerWhenChanged(request, [allSessions], (machine, found) => {
+  const look = filteredLook(request, need.session, { body: '[]' }, (machine, found) => {
     const sessions: string[] = [];
     const page = { keysOnly: false, pageKeys: 100, pageBytes: 1 << 20 };
     const pages = new KeyPages([allSessions], machine.revision, page);
@@ -195,6 +195,7 @@ function answerSessions(request: ConsulRequest, wants: (session: SessionRecord) 
       return pages.done;
     });
   });
+  answerWhenChanged(request, [allSessions], look);
 }
 
 function sessionJson(session: SessionRecord, createIndex: number): string {

@@ -16,6 +16,7 @@ import { requireUse } from './session-rights.js';
 import { checkSessionId, sessionIn } from './sessions.js';
 import { CatalogOperations, checkOperation, nodeOperation, serviceOperation } from './txn-catalog.js';
 import { Failure, indexField, type Result } from './txn-operation.js';
+import { lackedToRead, unlessAllFiltered } from './txn-reads.js';
 
 export const txnEndpoints: Endpoints = { txn: { PUT: onTxn } };
 
@@ -52,8 +53,12 @@ type Operation = z.output<typeof operationBody>;
 const largeFlags = /"(flags)"\s*:\s*(\d{16,20})(?=\s*[,}])/gi;
 
 function onTxn(request: ConsulRequest): void {
-  request.call.requireAtLeast(need.status);
   const operations = decodeBody(request.body.toString().replace(largeFlags, '"$1":"$2"'), txnBody);
+  unlessAllFiltered(request, operations, () => runTxn(request, operations));
+}
+
+function runTxn(request: ConsulRequest, operations: readonly Operation[]): void {
+  request.call.requireAtLeast(need.status);
   transact(
     request.call,
     (txn) => {
@@ -94,6 +99,8 @@ class Run {
   }
 
   run({ KV: kv, Node: node, Service: service, Check: check }: Operation): readonly Result[] {
+    const lacked = lackedToRead(this.request, kv);
+    if (lacked) return [filteredResult(lacked)];
     if (kv) return this.onKey(kv);
     if (node) return this.catalog.onNode(node);
     if (service) return this.catalog.onService(service);
@@ -222,6 +229,13 @@ function bytesOf(base64: string): Buffer {
   if (/^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/.test(base64))
     return Buffer.from(base64, 'base64');
   throw refusal(400, 'Failed to parse body: illegal base64 data');
+}
+
+function filteredResult(lacked: Need): Result {
+  return (_revision, readable) => {
+    readable.lacked ??= lacked;
+    return undefined;
+  };
 }
 
 function resultIfReadable(item: Item): Result {

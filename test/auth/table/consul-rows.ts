@@ -15,54 +15,57 @@ function consul(route: string, needs: Needs, { json, ...options }: HttpOptions &
 const finds = ['service read default/web'];
 const registers = ['service register default/web'];
 const ofNodes = ['service manage *'];
-const lists = { lists: true } as const;
+const emptyList = { empty: '200 []' };
+const lists = (empty: string) => ({ lists: true, empty }) as const;
 const node = { Node: 'localhost', Address: '127.0.0.1' };
 
 export const consulRows: readonly Row[] = [
-  consul('GET status/leader', 'nothing'),
+  ...['status/leader', 'status/peers', 'catalog/datacenters'].map((path) => consul(`GET ${path}`, 'nothing')),
   // As a Consul without ACLs: 401 for everybody.
-  ...['GET', 'PUT', 'DELETE'].map((method) => consul(`${method} acl/ token`, 'nothing', { fails: /denied/ })),
-  ...['status/peers', 'catalog/datacenters', 'agent/self', 'agent/members'].map((path) =>
-    consul(`GET ${path}`, 'a name'),
+  ...['GET', 'PUT', 'POST', 'DELETE'].map((method) => consul(`${method} acl/ token`, 'nothing', { fails: /denied/ })),
+  ...['agent/self', 'operator/raft/configuration', 'operator/autopilot/state', 'operator/autopilot/configuration'].map(
+    (path) => consul(`GET ${path}`, 'a name'),
   ),
+  // The other members of a fake replica do not answer.
+  consul('GET operator/autopilot/health', 'a name', { fails: /^429 / }),
+  consul('GET agent/members', 'a name', emptyList),
 
   consul('GET kv/ k', ['key read k']),
-  consul('GET kv/ k?recurse', ['key read k'], lists),
-  consul('GET kv/ ?keys', ['key read k'], lists),
+  consul('GET kv/ k?recurse', ['key read k'], lists('404 ')),
+  consul('GET kv/ ?keys', ['key read k'], lists('200 []')),
   consul('PUT kv/ k', ['key write k']),
   consul('PUT kv/ l?acquire=SESSION', ['key write l', 'session']),
   consul('DELETE kv/ k', ['key write k']),
   consul('DELETE kv/ k?recurse', ['key write k*']),
-  consul('PUT txn', ['key read k', 'key write l'], {
-    json: [{ KV: { Verb: 'get', Key: 'k' } }, { KV: { Verb: 'set', Key: 'l' } }],
+  consul('PUT txn', ['key read m', 'key write l'], {
+    json: [{ KV: { Verb: 'check-not-exists', Key: 'm' } }, { KV: { Verb: 'set', Key: 'l' } }],
+  }),
+  consul('PUT txn', ['key read k'], {
+    json: [{ KV: { Verb: 'get', Key: 'k' } }],
+    empty: '200 {"Results":[],"Errors":null}',
   }),
 
-  ...[
-    'PUT session/create',
-    'PUT session/renew/ SESSION',
-    'PUT session/destroy/ SESSION',
-    'GET session/info/ SESSION',
-    'GET session/node/ localhost',
-    'GET session/list',
-  ].map((route) => consul(route, ['session'])),
+  ...['PUT session/create', 'PUT session/renew/ SESSION', 'PUT session/destroy/ SESSION'].map((route) =>
+    consul(route, ['session']),
+  ),
+  ...['info/ SESSION', 'node/ localhost', 'list'].map((path) => consul(`GET session/${path}`, ['session'], emptyList)),
 
-  ...[
-    'catalog/service/',
-    'health/service/',
-    'health/checks/',
-    'agent/service/',
-    'agent/health/service/name/',
-    'agent/health/service/id/',
-  ].map((path) => consul(`GET ${path} web`, finds)),
-  ...[
-    'catalog/services',
-    'catalog/nodes',
-    'catalog/node/ localhost',
-    'health/node/ localhost',
-    'health/state/ any',
-    'agent/services',
-    'agent/checks',
-  ].map((path) => consul(`GET ${path}`, finds, lists)),
+  ...['catalog/service/', 'health/service/', 'health/checks/'].map((path) =>
+    consul(`GET ${path} web`, finds, emptyList),
+  ),
+  ...['agent/service/', 'agent/health/service/name/', 'agent/health/service/id/'].map((path) =>
+    consul(`GET ${path} web`, finds),
+  ),
+  ...Object.entries({
+    'catalog/services': '{}',
+    'catalog/nodes': '[]',
+    'catalog/node/ localhost': 'null',
+    'catalog/node-services/ localhost': '{"Node":null,"Services":null}',
+    'health/node/ localhost': '[]',
+    'health/state/ any': '[]',
+    'agent/services': '{}',
+    'agent/checks': '{}',
+  }).map(([path, empty]) => consul(`GET ${path}`, finds, lists(`200 ${empty}`))),
 
   consul('PUT agent/service/register', registers, { json: { Name: 'web', ID: 'second' } }),
   consul('PUT agent/service/register', [...registers, 'service register default/db'], {
@@ -83,6 +86,6 @@ export const consulRows: readonly Row[] = [
   // The node has a session, which ends with it.
   consul('PUT catalog/deregister', [...ofNodes, 'session'], { json: node }),
 
-  consul('GET event/list', ['service read default/*']),
+  consul('GET event/list', ['service read default/*'], emptyList),
   consul('PUT event/fire/ deploy', ['service manage default/*']),
 ];

@@ -32,10 +32,12 @@ export interface Row {
   readonly streams?: true;
   /** It lists what the caller may see, so any name of that kind is enough. */
   readonly lists?: true;
+  /** Without the permission it returns an empty list with this status and body, and no error. */
+  readonly empty?: string;
   send(world: World, secret: string | undefined): Exchange;
 }
 
-export type Options = Pick<Row, 'variant' | 'fails' | 'streams' | 'lists'>;
+export type Options = Pick<Row, 'variant' | 'fails' | 'streams' | 'lists' | 'empty'>;
 
 /** As the protocols say it: in statuses, and in messages of streams that go on. */
 const denial = /permission.denied|user name is empty|INVALID_TOKEN/i;
@@ -90,7 +92,8 @@ export function http(route: string, needs: Needs, { url, body, header, ...option
         let text = '';
         const judge = (chunk = '') => {
           text += chunk;
-          const isDenied = status === 401 || status === 403 || denial.test(text);
+          const isDenied =
+            status === 401 || status === 403 || denial.test(text) || `${status} ${text}` === options.empty;
           exchange.outcome = isDenied ? 'denied' : status === 200 || status === 204 ? 'ok' : `${status} ${text}`;
         };
         response.on('data', judge).on('end', judge);

@@ -25,6 +25,7 @@ async function record(): Promise<{ commands: readonly Command[]; session: string
     await client.call(configService.put, { ...document, value: Buffer.from('1') });
     await client.call(registryService.register, registration);
     await put('agent/service/register', { Name: 'web', Check: { TTL: '60s', Status: 'passing' } });
+    await put('event/fire/deploy', {});
     await new Rest(`http://127.0.0.1:${server.port}/eureka/`).register('SHOP', 'shop');
     const { ID: session } = (await (await put('session/create', { TTL: '60s' })).json()) as { ID: string };
     return { commands: replica.submitted, session, passwordHash: await hasher.hash('right') };

@@ -69,8 +69,8 @@ export class Stage {
     return until("a member answers Consul's clients", async () => {
       try {
         if (JSON.parse(await this.call('GET', 'status/leader')) === '') return undefined;
-        const { Member } = JSON.parse(await this.call('GET', 'agent/self')) as { Member: { Name: string } };
-        return Member.Name;
+        const self = JSON.parse(await this.call('GET', 'agent/self')) as { Stats: { quorate: { member: string } } };
+        return self.Stats.quorate.member;
       } catch {
         return undefined;
       }

@@ -153,7 +153,7 @@ it('sends nothing ahead to one whose token has ended', async () => {
   const later = Date.now() + 1_200_000;
   watchSends(() => vi.spyOn(Date, 'now').mockReturnValue(later));
   await root.put('kv/k', '2');
-  expect([await first.answers(1), await second.answers(1)]).toEqual([['200 2'], ['403 Permission denied']]);
+  expect([await first.answers(1), await second.answers(1)]).toEqual([['200 2'], ['403 ACL not found']]);
 });
 
 it('gives no second answer when a call fails after its first', async () => {

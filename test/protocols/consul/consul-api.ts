@@ -1,5 +1,7 @@
 /** Consul's API of a fake member, as programs call it. */
+
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import type { Log } from '../../../src/base/log.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { until } from '../../support/until.js';
 
@@ -17,8 +19,8 @@ export class ConsulApi {
     private readonly headers: Record<string, string> = {},
   ) {}
 
-  static async start(): Promise<ConsulApi> {
-    const api = await startApi();
+  static async start(log?: Log): Promise<ConsulApi> {
+    const api = await startApi(log);
     api.replica.level = KNOWN_LEVEL;
     api.replica.advance(1);
     return new ConsulApi(api);

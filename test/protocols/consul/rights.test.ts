@@ -55,7 +55,10 @@ describe('credentials', () => {
     await ok(by('wrong').put(`kv/a?token=${token}`));
     await ok(by(token).put('kv/a?token='));
     await ok(nobody.showing(bearer).put('kv/a'));
-    await denied(nobody.showing({ ...bearer, 'x-consul-token': 'wrong' }).put('kv/a'));
+    expect(await nobody.showing({ ...bearer, 'x-consul-token': 'wrong' }).put('kv/a')).toMatchObject({
+      status: 403,
+      text: 'ACL not found',
+    });
     await denied(nobody.put('kv/a'));
   });
 
@@ -220,7 +223,7 @@ describe('lists', () => {
     expect((await fewer.answer).json).toEqual(['hidden/a']);
     const none = await wait();
     users.revoke('user1', 'key read hidden/a');
-    await denied(none.answer);
+    expect((await none.answer).json).toEqual([]);
   });
 
   it('in a txn go by the rights that hold when it is applied', async () => {

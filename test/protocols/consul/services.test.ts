@@ -268,7 +268,12 @@ describe('the catalogue', () => {
     ]);
     expect((await consul.get('status/leader')).json).toBe('127.0.0.1:7201');
     expect((await consul.get('status/peers')).json).toHaveLength(3);
-    expect((await consul.get('agent/members')).json).toMatchObject([{ Name: 'n1', Status: 1 }, {}, {}]);
+    expect((await consul.get('agent/members')).json).toMatchObject([
+      { Name: 'n1', Status: 1 },
+      {},
+      {},
+      { Name: 'localhost' },
+    ]);
     expect((await consul.get('agent/self')).json).toMatchObject({
       Config: { Datacenter: 'dc1', NodeName: 'localhost' },
     });

@@ -16,6 +16,7 @@ const toleratedEntries = 500;
 
 /** The state of all members, as this one finds it by asking them. */
 export class ClusterSurvey {
+  readonly maxTrailingEntries = toleratedEntries;
   private readonly inquirer: Inquirer<'status'>;
   private latest: Promise<Survey> | undefined;
   private staleAt = 0;

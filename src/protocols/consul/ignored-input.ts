@@ -1,0 +1,128 @@
+/** Warns about fields and query parameters of Consul's API that are accepted but have no effect. */
+
+import { Complaints } from '../../base/complaints.js';
+import type { Log } from '../../base/log.js';
+import { isObject } from '../../machine/json-object.js';
+import { folded } from './json-body.js';
+import type { ConsulRequest } from './request.js';
+
+/** By field name: why the field is ignored, or the ignored fields of its value. The value may be an object or a list of objects. */
+interface Fields {
+  readonly [name: string]: string | Fields;
+}
+
+const noMesh = 'there is no service mesh';
+const onePartition = 'there are no admin partitions';
+const noPeering = 'there is no cluster peering';
+const noLocality = 'there is no locality-aware routing';
+const tokenElsewhere = 'only the token of the request counts';
+
+const scope: Fields = { Namespace: 'name the namespace with ?ns= or X-Consul-Namespace', Partition: onePartition };
+const check: Fields = {
+  ...scope,
+  OSService: 'operating system services cannot be checked',
+  Shell: 'script checks are not run',
+  OutputMaxSize: 'the size limit for check output is fixed',
+  Token: tokenElsewhere,
+};
+const catalogCheck: Fields = {
+  ...scope,
+  Definition: 'checks registered in the catalog are not run',
+  PeerName: noPeering,
+};
+const service: Fields = {
+  ...scope,
+  Connect: { SidecarService: noMesh, Native: noMesh, Proxy: noMesh },
+  SidecarService: noMesh,
+  Proxy: noMesh,
+  SocketPath: 'a service is reached by its address and port',
+  Ports: 'a service has one port',
+  Locality: noLocality,
+  PeerName: noPeering,
+  Token: tokenElsewhere,
+};
+const node: Fields = { Partition: onePartition, Locality: noLocality, PeerName: noPeering };
+
+const fieldsByPath = new Map<string, Fields>([
+  ['agent/service/register', { ...service, Check: check, Checks: check }],
+  ['agent/check/register', check],
+  ['catalog/register', { ...scope, ...node, Service: service, Check: catalogCheck, Checks: catalogCheck }],
+  ['catalog/deregister', { ...scope, PeerName: noPeering }],
+  ['session/create', scope],
+  ['txn', { Node: { Node: node }, Service: { Service: service }, Check: { Check: catalogCheck } }],
+]);
+
+const parameters = new Map([
+  ['near', 'results are not sorted by round-trip time'],
+  ['cached', 'there is no agent cache'],
+  ['max_stale', 'the age of a stale read is not limited'],
+  ['partition', onePartition],
+  ['peer', noPeering],
+  ['sameness-group', noPeering],
+  ['segment', 'there are no network segments'],
+  ['merge-central-config', noMesh],
+]);
+
+/** Most transactions only have KV operations, and are not worth parsing twice. */
+const catalogOperation = /"(?:node|service|check)"\s*:/i;
+/** Consul's own structures are shallower than this. */
+const maxDepth = 8;
+const maxLoggedLength = 100;
+
+export class IgnoredInput {
+  private readonly complaints: Complaints;
+
+  constructor(log: Log) {
+    this.complaints = new Complaints(log);
+  }
+
+  /** Logs each name at most once a minute, and never its value. Call it only for a request that was accepted, whose body is valid JSON. */
+  warnAbout(request: ConsulRequest): void {
+    for (const [name, value] of request.call.query) {
+      const why = parameters.get(name);
+      if (why !== undefined && !isDefaultScope(request, name, value)) this.warn(request, `?${name}`, name, why);
+    }
+    const fields = fieldsByPath.get(request.path);
+    if (!fields || request.body.length === 0) return;
+    const json = request.body.toString();
+    if (request.path !== 'txn' || catalogOperation.test(json)) this.visit(request, JSON.parse(json), fields, '');
+  }
+
+  private visit(request: ConsulRequest, value: unknown, fields: Fields, prefix: string): void {
+    const names = new Map(Object.keys(fields).map((name) => [folded(name), name]));
+    for (const object of Array.isArray(value) ? value : [value]) {
+      if (!isObject(object)) continue;
+      for (const [key, given] of Object.entries(object)) {
+        const name = names.get(folded(key));
+        const rule = name && fields[name];
+        if (!name || !rule || given === null) continue;
+        if (typeof rule !== 'string') this.visit(request, given, rule, `${prefix}${name}.`);
+        // An empty SidecarService asks for a sidecar with default settings.
+        else if (name === 'SidecarService' || !(isZero(given) || isDefaultScope(request, name, given)))
+          this.warn(request, prefix + name, key, rule);
+      }
+    }
+  }
+
+  private warn({ path, call }: ConsulRequest, field: string, sentAs: string, why: string): void {
+    const details = {
+      field,
+      sentAs: sentAs.slice(0, maxLoggedLength),
+      endpoint: `/v1/${path}`,
+      from: call.origin.address,
+    };
+    this.complaints.tell(field, details, `ignoring ${field} in a Consul API request: ${why}`);
+  }
+}
+
+/** Go clients send zero values for the fields that they do not use. */
+function isZero(value: unknown, depth = 0): boolean {
+  if (typeof value !== 'object' || value === null) return !value;
+  return depth < maxDepth && Object.values(value).every((each) => isZero(each, depth + 1));
+}
+
+/** Naming the namespace or partition that is used anyway loses nothing. */
+function isDefaultScope(request: ConsulRequest, name: string, value: unknown): boolean {
+  if (name === 'Namespace') return value === request.namespace;
+  return folded(name) === 'partition' && (value === 'default' || value === '');
+}

@@ -1,0 +1,124 @@
+/** Read-only views of the cluster for `consul operator`, made from the same survey as the console's. */
+
+import type { Cluster, Member } from '../../api/cluster.js';
+import { limits } from '../../base/limits.js';
+import { need } from '../../model/grant.js';
+import { consulVersion, raftProtocol, serverId } from './about.js';
+import { goDuration } from './duration.js';
+import type { ConsulRequest } from './request.js';
+import type { Endpoints, Handlers } from './router.js';
+
+/** Asks all members for their state. */
+export interface Survey {
+  /** A member that lags by more log entries than this is behind. */
+  readonly maxTrailingEntries: number;
+  read(): Promise<{ readonly cluster: Cluster }>;
+}
+
+export function operatorEndpoints(survey: Survey): Endpoints {
+  const surveying = (answer: (request: ConsulRequest, cluster: Cluster) => void): Handlers => ({
+    GET(request) {
+      request.call.require(need.status);
+      request.call.after(survey.read(), ({ cluster }) => answer(request, cluster));
+    },
+  });
+  return {
+    'operator/raft/configuration': surveying(onRaftConfiguration),
+    'operator/autopilot/health': surveying(onHealth),
+    'operator/autopilot/state': surveying(onState),
+    'operator/autopilot/configuration': { GET: (request) => onAutopilotConfiguration(request, survey) },
+  };
+}
+
+function onRaftConfiguration(request: ConsulRequest, cluster: Cluster): void {
+  const servers = cluster.members.map((member) => ({
+    ID: serverId(member),
+    Node: member.name || '(unknown)',
+    Address: member.peerAddress,
+    Leader: member.name === cluster.leader,
+    ProtocolVersion: raftProtocol,
+    Voter: !member.learner,
+    LastIndex: lastIndexOf(member, cluster),
+  }));
+  request.reply({ Servers: servers, Index: 0 });
+}
+
+function onHealth(request: ConsulRequest, cluster: Cluster): void {
+  const servers = cluster.members.map((member) => ({
+    ...serverJson(member, cluster),
+    SerfStatus: statusOf(member),
+    Leader: member.name === cluster.leader,
+    Voter: !member.learner,
+  }));
+  const summary = summaryOf(cluster);
+  request.replyText(JSON.stringify({ ...summary, Servers: servers }), {}, summary.Healthy ? 200 : 429);
+}
+
+function onState(request: ConsulRequest, cluster: Cluster): void {
+  const leader = cluster.members.find(({ name }) => name === cluster.leader);
+  const servers = cluster.members.map((member) => ({
+    ...serverJson(member, cluster),
+    NodeStatus: statusOf(member),
+    ReadReplica: false,
+    Status: member === leader ? 'leader' : member.learner ? 'non-voter' : 'voter',
+    Meta: {},
+    NodeType: 'voter',
+  }));
+  request.reply({
+    ...summaryOf(cluster),
+    OptimisticFailureTolerance: cluster.canLose,
+    Servers: Object.fromEntries(servers.map((server) => [server.ID, server])),
+    Leader: leader ? serverId(leader) : '',
+    Voters: cluster.members.filter(({ learner }) => !learner).map(serverId),
+  });
+}
+
+/** The fixed thresholds of the survey. Dead members are never removed automatically. */
+function onAutopilotConfiguration(request: ConsulRequest, survey: Survey): void {
+  request.call.require(need.status);
+  request.reply({
+    CleanupDeadServers: false,
+    LastContactThreshold: goDuration(limits.inquiryMs),
+    MaxTrailingLogs: survey.maxTrailingEntries,
+    MinQuorum: 0,
+    ServerStabilizationTime: '0s',
+    RedundancyZoneTag: '',
+    DisableUpgradeMigration: false,
+    UpgradeVersionTag: '',
+    CreateIndex: 1,
+    ModifyIndex: 1,
+  });
+}
+
+function summaryOf({ hasQuorum, members, canLose }: Cluster) {
+  return { Healthy: hasQuorum && members.every(isHealthy), FailureTolerance: canLose };
+}
+
+function serverJson(member: Member, cluster: Cluster) {
+  const { name, peerAddress, report, silentSinceMs } = member;
+  return {
+    ID: serverId(member),
+    Name: name,
+    Address: peerAddress,
+    Version: consulVersion,
+    LastContact: goDuration(Math.max(0, cluster.atMs - (silentSinceMs ?? cluster.atMs))),
+    LastTerm: report?.term ?? 0,
+    LastIndex: lastIndexOf(member, cluster),
+    Healthy: isHealthy(member),
+    StableSince: new Date(silentSinceMs ?? report?.startedAtMs ?? cluster.atMs).toISOString(),
+  };
+}
+
+function isHealthy({ state }: Member): boolean {
+  return state === 'upToDate' || state === 'unknown';
+}
+
+function statusOf({ state }: Member): string {
+  return state === 'silent' ? 'failed' : 'alive';
+}
+
+/** Never above the leader's: members report at different moments, and Consul's CLI subtracts these as unsigned numbers. */
+function lastIndexOf({ report }: Member, { members, leader }: Cluster): number {
+  const own = report?.commitIndex ?? 0;
+  return Math.min(own, members.find(({ name }) => name === leader)?.report?.commitIndex ?? own);
+}

@@ -1,0 +1,46 @@
+/** KV reads in a transaction are filtered, not forbidden: those that the caller may not make have no result. */
+
+import { type Need, need } from '../../model/grant.js';
+import { ReadFilter } from '../../model/read-filter.js';
+import { filteredHeader } from './filtered.js';
+import { toListBelow } from './kv.js';
+import { keyNamed } from './names.js';
+import type { ConsulRequest } from './request.js';
+
+interface KvOperation {
+  readonly Verb?: string;
+  readonly Key?: string;
+}
+
+/** Returns the permission that the caller lacks for a read. Returns undefined if it has it, and for other operations. */
+export function lackedToRead(
+  { call }: ConsulRequest,
+  { Verb: verb, Key: name = '' }: KvOperation = {},
+): Need | undefined {
+  if (name === '') return undefined;
+  if (verb === 'get-tree') return call.rights.lacks(toListBelow(name));
+  if (verb === 'get' || verb === 'get-or-empty') return call.rights.lacks(need.keys('read', keyNamed(name)));
+  return undefined;
+}
+
+/** Calls `run` unless every operation is a filtered read. Such a transaction stays out of the Raft log, since anyone can send it. */
+export function unlessAllFiltered(
+  request: ConsulRequest,
+  operations: readonly { readonly KV?: KvOperation }[],
+  run: () => void,
+): void {
+  const isAllFiltered = (): boolean => operations.every(({ KV }) => lackedToRead(request, KV));
+  const lacked = lackedToRead(request, operations[0]?.KV);
+  if (!lacked || !isAllFiltered()) {
+    run();
+    return;
+  }
+  request.call.requireOrFilter(lacked);
+  // This member may not have applied a recent grant yet.
+  request.call.readAt(undefined, () => {
+    if (!isAllFiltered()) return run();
+    const readable = new ReadFilter(request.call.rights);
+    readable.lacked = lacked;
+    request.reply({ Results: [], Errors: null }, filteredHeader(request, readable));
+  });
+}
