@@ -15,7 +15,7 @@ const startMs = 60_000;
 const settleMs = 10_000;
 
 /** CONSUL_PROGRAM, or where judge/build.mjs leaves it. */
-const program =
+export const program =
   process.env.CONSUL_PROGRAM ??
   path.join(process.env.XDG_CACHE_HOME ?? path.join(homedir(), '.cache'), 'quorate-consul/consul');
 

@@ -3,7 +3,7 @@
  * one beside other temporary files, and nothing else of the system changes. What is there stays; remove the folder to begin anew.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -36,6 +36,18 @@ const programs = {
     const plugin = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies';
     run('mvn', ['--batch-mode', '--quiet', plugin, '-DoutputDirectory=jars'], place);
     script('consul-api-java', `exec java -cp '${place}/jars/*' "$@"`);
+  },
+  /** The application in spring/. After changing it, remove the program from `bin` and install it again. */
+  'spring-cloud-consul'(place) {
+    cpSync(fileURLToPath(new URL('spring', import.meta.url)), place, { recursive: true });
+    run(
+      'mvn',
+      ['--batch-mode', '--quiet', 'compile', 'dependency:build-classpath', '-Dmdep.outputFile=classpath'],
+      place,
+    );
+    const classpath = `${place}/target/classes:${readFileSync(path.join(place, 'classpath'), 'utf8')}`;
+    const flags = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m';
+    script('spring-cloud-consul', `exec java ${flags} -cp '${classpath}' verify.Application "$@"`);
   },
   /** PostgreSQL itself comes from the system. */
   patroni(place) {

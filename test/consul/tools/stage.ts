@@ -1,12 +1,16 @@
 /** A cluster of three members on one machine, which Consul's clients reach at one port, and the programs that use it. */
+
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { connect, type QuorateClient } from '../../../src/client/index.js';
 import { TestCluster } from '../../support/cluster.js';
 import { freePort } from '../../support/ports.js';
 import { Programs } from '../../support/programs.js';
 import { until } from '../../support/until.js';
 import { folder } from './install.mjs';
+
+const password = 'a password for the tests';
 
 export interface Service {
   readonly name: string;
@@ -17,6 +21,8 @@ export interface Service {
 
 export class Stage {
   readonly programs = new Programs();
+  /** Set once authentication is enabled. */
+  private admin: { readonly token: string; readonly client: QuorateClient } | undefined;
 
   private constructor(
     private readonly cluster: TestCluster,
@@ -31,11 +37,32 @@ export class Stage {
     return stage;
   }
 
+  /** From now on the stage's own requests are an administrator's. */
+  async enableAuthentication(): Promise<void> {
+    const { auth } = this.cluster.client();
+    await auth.enable('root', password);
+    const { session: token } = await auth.login('root', password);
+    this.admin = { token, client: connect({ endpoints: this.cluster.endpoints, token }) };
+  }
+
+  /** Creates a user with these grants and returns a token for it. */
+  async tokenWith(user: string, grants: readonly string[]): Promise<string> {
+    const { auth } = this.client;
+    await auth.addRole(user, grants);
+    await auth.addUser(user, { roles: [user] });
+    return (await auth.createToken(user, { user })).secret;
+  }
+
+  private get client(): QuorateClient {
+    return this.admin?.client ?? this.cluster.client();
+  }
+
   /** Calls the API as somebody beside the program under test; a key's value is sent as it is. */
   async call(method: string, what: string, body?: unknown): Promise<string> {
     const sent = typeof body === 'string' ? body : JSON.stringify(body);
     const response = await fetch(`http://${this.address}/v1/${what}`, {
       method,
+      headers: this.admin ? { 'x-consul-token': this.admin.token } : {},
       ...(sent !== undefined && { body: sent }),
     });
     const text = await response.text();
@@ -58,10 +85,12 @@ export class Stage {
   /** Kills the member that leads and that all programs are connected to. */
   async loseLeader(): Promise<void> {
     const name = await this.answers();
-    if ((await this.cluster.leader()) !== name) await this.cluster.client().cluster.transferLeadership(name);
+    await this.client.cluster.transferLeadership(name);
     await this.cluster.kill(name);
-    await this.cluster.leader();
-    await this.answers();
+    await until('another member leads', async () => {
+      await this.answers();
+      return JSON.parse(await this.call('GET', 'status/leader')) !== this.cluster.member(name).peer;
+    });
   }
 
   /** Waits until a member answers at the port and knows a leader; gives the member's name. */
@@ -93,6 +122,7 @@ export class Stage {
     try {
       await this.programs.endAll();
     } finally {
+      await this.admin?.client.close();
       await this.cluster.stop();
     }
   }
