@@ -47,7 +47,8 @@ describe('an export of Apollo', () => {
       'ann/shop/PRO/shop+eu+application.properties': '[]',
       'ann/shop/PRO/shop+default+old.json': '[{"key":"content","value":"mine"}]',
     });
-    const { output } = await quorate("import --from-apollo export.zip --rename '^pro/=prod/'");
+    const { output, errors } = await quorate("import --from-apollo export.zip --rename '^pro/=prod/'");
+    expect(errors).toMatch(/^left out: metadata.*\n {2}ann\/shop\/app.metadata\n/);
     expect(output).toContain('make prod/base/T.db.properties its layer');
     expect(output).toMatch(/skip +prod\/shop\/eu\/application.properties {2}\(it has no items\)/);
     expect(output).toContain('4 documents published');
@@ -103,6 +104,11 @@ describe('an export of Nacos', () => {
       'imported from export.zip',
       'x'.repeat(1024),
     ]);
+  });
+
+  it('lists a document that the metadata names and the archive lacks', async () => {
+    exported({ '.metadata.yml': 'metadata:\n- {group: G, dataId: a}\n- {group: G, dataId: lost}\n', 'G/a': '1' });
+    expect((await quorate(nacos)).output).toMatch(/skip +prod\/G\/lost .*the archive has no such file/);
   });
 
   it('converts entries with --encoding, and leaves those in UTF-8', async () => {

@@ -21,7 +21,7 @@ const Metadata = z.object({ metadata: z.array(Entry) });
 
 export function nacosDocuments(files: Files, namespace: string, encoding: string | undefined): Exported[] {
   const metadata = metadataIn(files, encoding);
-  return [...files].flatMap(([path, value]) => {
+  const documents = [...files].flatMap(([path, value]): Exported | [] => {
     const [dataId = '', group, ...above] = path.split('/').reverse();
     if (dataId === '.metadata.yml' || dataId === '.meta.yml') return [];
     // One folder more comes of unpacking and packing again.
@@ -30,7 +30,7 @@ export function nacosDocuments(files: Files, namespace: string, encoding: string
     const dropped = [appName && `app name ${appName}`, configTags && `tags ${configTags}`].filter(Boolean);
     return {
       path,
-      name: `${namespace}/${group === 'DEFAULT_GROUP' ? '' : `${group}/`}${dataId}`,
+      name: nameOf(namespace, group, dataId),
       value,
       // "text" is also what Nacos says where nobody has chosen a type.
       contentType: contentTypeOf(type) ?? contentTypeOf(dataId) ?? 'text/plain',
@@ -40,6 +40,18 @@ export function nacosDocuments(files: Files, namespace: string, encoding: string
       note: dropped.length > 0 ? `not imported: ${dropped.join(', ')}` : undefined,
     };
   });
+  if (documents.length === 0) return [];
+  const present = new Set(documents.map(({ path }) => path.split('/').slice(-2).join('/')));
+  for (const [path, { group, dataId }] of metadata) {
+    if (present.has(path)) continue;
+    const note = 'the metadata names it, but the archive has no such file';
+    documents.push({ path, name: nameOf(namespace, group, dataId), value: undefined, contentType: '', note });
+  }
+  return documents;
+}
+
+function nameOf(namespace: string, group: string, dataId: string): string {
+  return `${namespace}/${group === 'DEFAULT_GROUP' ? '' : `${group}/`}${dataId}`;
 }
 
 function metadataIn(files: Files, encoding: string | undefined): ReadonlyMap<string, z.output<typeof Entry>> {

@@ -4,6 +4,7 @@ import { CommandError, CommandExit } from '../../exit-codes.js';
 import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { fileToUtf8, isAlsoUtf8, keptAsUtf8 } from '../../to-utf8.js';
+import { Listing } from '../listing.js';
 import { apolloDocuments } from './apollo.js';
 import type { Exported } from './exported.js';
 import { nacosDocuments } from './nacos.js';
@@ -26,11 +27,19 @@ export async function readArchive(file: string, options: ArchiveOptions, termina
   );
   if (idle !== undefined) throw usage(`--secret ${idle} matches no whole name, such as ${documents[0]?.name}`);
   for (const doubt of doubtsOf(found, documents, options)) terminal.complain(`warning: ${escapeControls(doubt)}`);
+  const metadata = new Listing();
+  for (const path of files.keys()) if (isUnusedMetadata(path, options)) metadata.add(path);
+  for (const line of metadata.lines('left out: metadata, such as the owners and names of apps'))
+    terminal.complain(line);
   const faults = faultsOf(documents);
   for (const fault of faults) terminal.complain(escapeControls(fault));
   if (faults.length > 0)
     throw usage(`nothing was published: --rename or --skip the ${counted(faults.length, 'document')} named above`);
   return documents;
+}
+
+function isUnusedMetadata(path: string, { fromNacos }: ArchiveOptions): boolean {
+  return fromNacos === undefined ? path.endsWith('.metadata') : path.split('/').at(-1) === '.meta.yml';
 }
 
 function* doubtsOf(
