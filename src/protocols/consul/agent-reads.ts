@@ -12,6 +12,7 @@ import { REGISTRY_ROOT } from '../../model/registry-keys.js';
 import { answerWhenHashChanged, type Look } from './blocking.js';
 import { filterIn } from './filter.js';
 import { filteredHeader } from './filtered.js';
+import { isCopiedNode, isCopiedService } from './import-marks.js';
 import { indexedInstance, recordsIn } from './index-records.js';
 import { serviceKey, servicesOf } from './names.js';
 import { refusal } from './refusal.js';
@@ -30,7 +31,8 @@ export const agentReadEndpoints: Endpoints = {
 export function ownServices({ call, machine }: ConsulRequest): readonly ServiceView[] {
   return recordsIn(call.machine, servicesOf(machine.node)).flatMap((index) => {
     const version = indexedInstance(call.machine, index);
-    return version ? [serviceOf(version)] : [];
+    const view = version && serviceOf(version);
+    return view && !isCopiedService(call.machine, machine.node, view.agent.id) ? [view] : [];
   });
 }
 
@@ -93,7 +95,10 @@ function onChecks(request: ConsulRequest): void {
   const filter = filterIn(request);
   request.call.readAt(undefined, (state) => {
     const version = current(state, nodeKey(request.machine.node));
-    const ofNode = version ? nodeOfVersion(version).checks.filter(({ id }) => id !== 'serfHealth') : [];
+    const ofNode =
+      version && !isCopiedNode(state, request.machine.node)
+        ? nodeOfVersion(version).checks.filter(({ id }) => id !== 'serfHealth')
+        : [];
     const readable = new ReadFilter(request.call.rights);
     const services = readableServices(request, readable);
     const shown = ofNode.filter(() => services.length > 0 || readable.shows(wholeCatalog(request, 'read')));

@@ -6,6 +6,8 @@ import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { addChecks, removeCheck, setChecks, withLastResult } from './check-writes.js';
 import { ownCheckToChange, type ReportedChecks } from './checks.js';
 import { checkBody, checkRecord, checksOfService, serviceBody, serviceDefinition, statusOf } from './definitions.js';
+import { isCopiedService } from './import-marks.js';
+import { takeOverOwnNode, takeOverService } from './import-takeover.js';
 import { struct, text } from './json-body.js';
 import { refusal } from './refusal.js';
 import { ensureNode, findRegistration, type Registration, registrationOf } from './registrations.js';
@@ -52,6 +54,8 @@ function onRegister(request: ConsulRequest): void {
     (txn) => {
       const rights = new ServiceRights(request, txn);
       rights.register(definition, checks);
+      takeOverOwnNode(request, txn);
+      takeOverService(request, txn, definition, machine.address);
       const continued = checks.map((check) => withLastResult(txn, machine.node, check));
       registerService(txn, definition, continued, {
         namespace: request.namespace,
@@ -69,7 +73,7 @@ function onRegister(request: ConsulRequest): void {
 function serviceIn(txn: RecordTxn, request: ConsulRequest): Registration {
   const { name: id, machine } = request;
   const own = findRegistration(txn, machine.node, id);
-  if (own) return own;
+  if (own && !isCopiedService(txn.machine, machine.node, id)) return own;
   throw refusal(404, `Unknown service ID "${id}". Ensure that the service ID is passed, not the service name.`);
 }
 
@@ -128,6 +132,7 @@ function onNodeMaintenance(request: ConsulRequest): void {
   transact(
     request.call,
     (txn) => {
+      takeOverOwnNode(request, txn);
       const node = ensureNode(txn, { name: machine.node, address: machine.address });
       const others = (node.checks ?? []).filter(({ id }) => id !== nodeMaintenance);
       const own = { id: nodeMaintenance, name: 'Node Maintenance Mode', status: 'critical', notes: reason } as const;
@@ -150,8 +155,10 @@ function onCheckRegister(request: ConsulRequest): void {
     call,
     (txn) => {
       const { node } = machine;
+      takeOverOwnNode(request, txn);
       const registration = serviceId === '' ? undefined : registrationOf(txn, node, serviceId);
-      if (serviceId !== '' && !registration) throw refusal(404, `ServiceID "${serviceId}" does not exist`);
+      if (serviceId !== '' && (!registration || isCopiedService(txn.machine, node, serviceId)))
+        throw refusal(404, `ServiceID "${serviceId}" does not exist`);
       new ServiceRights(request, txn).addChecks(node, registration, [given]);
       const owner = registration
         ? { node, registration }

@@ -1,11 +1,13 @@
 /** Writes of nodes, services and checks that `catalog/register` and `txn` share. Members do not run these checks. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type * as z from 'zod';
 import type { CheckRecord, NodeRecord } from '../../model/agent-record.js';
 import { instanceNeed } from '../../model/instance-need.js';
 import type { RecordTxn } from '../../server/record-txn.js';
-import { addChecks, removeCheck } from './check-writes.js';
+import { addChecks, removeCheck, setChecks } from './check-writes.js';
 import { checkFields, lastOfEachId, serviceDefinition, serviceFields, statusOf } from './definitions.js';
+import { takeOverService } from './import-takeover.js';
 import { struct, text } from './json-body.js';
 import { checkGrowth } from './record-limits.js';
 import { findPlaceOn, findRegistration, nodeIn, type Owner, placeOn, putNode } from './registrations.js';
@@ -64,8 +66,13 @@ export class CatalogWriter {
     return node;
   }
 
-  /** The service keeps the checks that it has. */
-  setService({ name, address }: NodeRecord, service: CatalogService, checks: readonly CatalogCheck[] = []): void {
+  /** The service keeps the checks that it has, unless it is written as an import's copy. */
+  setService(
+    { name, address }: NodeRecord,
+    service: CatalogService,
+    checks: readonly CatalogCheck[] = [],
+    kind: 'own' | 'copy' = 'own',
+  ): void {
     const { namespace, call } = this.request;
     const definition = serviceDefinition(name, {
       ...service,
@@ -75,7 +82,14 @@ export class CatalogWriter {
     });
     const records = this.recordsOf(name, checks);
     this.rights.register(definition, records);
-    const options = { namespace, address, replacesChecks: false, now: this.now, maxBytes: call.maxRecordBytes };
+    if (kind === 'own') takeOverService(this.request, this.txn, definition, address);
+    const options = {
+      namespace,
+      address,
+      replacesChecks: kind === 'copy',
+      now: this.now,
+      maxBytes: call.maxRecordBytes,
+    };
     registerService(this.txn, definition, records, options);
   }
 
@@ -83,6 +97,15 @@ export class CatalogWriter {
     const records = this.recordsOf(owner.node, checks);
     this.rights.addChecks(owner.node, 'registration' in owner ? owner.registration : undefined, records);
     addChecks(this.txn, owner, records, this.now, this.request.call.maxRecordBytes);
+  }
+
+  /** Replaces all checks of an import's copy of a node. Unlike `setChecks`, this needs no administrator for `serfHealth`. */
+  setCopiedNodeChecks(nodeRecord: NodeRecord, checks: readonly CatalogCheck[]): void {
+    const { call } = this.request;
+    const { name: node } = nodeRecord;
+    call.require(toChangeNodes);
+    for (const session of sessionsOn(this.txn.machine, node)) requireEnd(call, session);
+    setChecks(this.txn, { node, nodeRecord }, this.recordsOf(node, checks), this.now, call.maxRecordBytes);
   }
 
   deleteNode(node: string): void {

@@ -7,6 +7,7 @@ import { instanceNeed } from '../../model/instance-need.js';
 import type { KeepAliveBatcher } from '../../server/keep-alive.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { type Report, replaceCheck, reported, restartTtl } from './check-writes.js';
+import { isCopiedOwner } from './import-marks.js';
 import { indexedInstance } from './index-records.js';
 import { checkKey, ttlKey } from './names.js';
 import { refusal } from './refusal.js';
@@ -24,7 +25,8 @@ export const outputEveryMs = 300_000;
  */
 export function ownCheckToChange(request: ConsulRequest, txn: RecordTxn, id: string): Place {
   const place = findPlaceOn(txn, request.machine.node, id);
-  if (!place) throw refusal(404, `Unknown check ID "${id}". Ensure that the check ID is passed, not the check name.`);
+  if (!place || isCopiedOwner(txn.machine, place))
+    throw refusal(404, `Unknown check ID "${id}". Ensure that the check ID is passed, not the check name.`);
   new ServiceRights(request, txn).changeCheck(place.node, id);
   return place;
 }

@@ -1,5 +1,6 @@
 /** Consul's HTTP API under /v1/ (docs/consul-compatibility.md), on the registry and the key space that all protocols share. */
 import type { Log } from '../../base/log.js';
+
 import type { Calls } from '../../server/calls.js';
 import type { HttpSide } from '../../server/http/http-side.js';
 import { KeepAliveBatcher } from '../../server/keep-alive.js';
@@ -12,6 +13,7 @@ import { ReportedChecks } from './checks.js';
 import { eventEndpoints } from './events.js';
 import { agentHealthEndpoints, healthEndpoints } from './health.js';
 import { IgnoredInput } from './ignored-input.js';
+import { importEndpoints } from './import-endpoint.js';
 import { kvEndpoints } from './kv.js';
 import { operatorEndpoints, type Survey } from './operator.js';
 import type { ConsulSettings } from './request.js';
@@ -34,6 +36,7 @@ export function serveConsul(
   router.add(catalogWriteEndpoints);
   router.add(healthEndpoints);
   router.add(agentHealthEndpoints);
+  router.add(importEndpoints);
   router.add(kvEndpoints);
   router.add(sessionEndpoints);
   router.add(txnEndpoints);

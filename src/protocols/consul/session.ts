@@ -11,6 +11,7 @@ import { type RecordTxn, transact } from '../../server/record-txn.js';
 import { answerWhenChanged } from './blocking.js';
 import { parseGoDuration } from './duration.js';
 import { filteredLook } from './filtered.js';
+import { takeOverOwnNode } from './import-takeover.js';
 import { decodeError, listOf, struct, text, texts } from './json-body.js';
 import { sessionKey } from './names.js';
 import { checkCheckCount, checkRecordSize } from './record-limits.js';
@@ -82,6 +83,7 @@ function onCreate(request: ConsulRequest): void {
   transact(
     call,
     (txn) => {
+      if (session.node === request.machine.node) takeOverOwnNode(request, txn);
       mustHold(request, txn, session);
       createSession(txn, session, leaseMs);
     },
@@ -98,7 +100,8 @@ function mustHold(
   const record = nodeIn(txn, node);
   if (!record && node !== request.machine.node) throw refusal(500, 'Missing node registration');
   for (const id of [...(nodeChecks ?? []), ...(serviceChecks ?? []).map(({ ID }) => ID)]) {
-    if (id === 'serfHealth' && !record?.external) continue;
+    // The calling host is alive, even if its node was registered through the catalog.
+    if (id === 'serfHealth' && (!record?.external || node === request.machine.node)) continue;
     new ServiceRights(request, txn).readCheck(node, id);
     const check = placeOn(txn, node, id)?.check;
     if (!check) throw refusal(500, `Missing check '${id}' registration`);

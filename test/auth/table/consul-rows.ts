@@ -85,6 +85,8 @@ export const consulRows: readonly Row[] = [
   consul('PUT catalog/deregister', registers, { json: { ...node, ServiceID: 'web' } }),
   // The node has a session, which ends with it.
   consul('PUT catalog/deregister', [...ofNodes, 'session'], { json: node }),
+  consul('GET internal/import', ['service read default/*']),
+  consul('PUT internal/import', ofNodes, { json: { Verb: 'set', Node: 'copy', Address: '192.0.2.1' } }),
 
   consul('GET event/list', ['service read default/*'], emptyList),
   consul('PUT event/fire/ deploy', ['service manage default/*']),

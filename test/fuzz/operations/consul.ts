@@ -94,6 +94,16 @@ export const consulOperations: readonly Operation[] = [
   call('PUT /v1/catalog/deregister', { body: { Node: 'node-$n', CheckID: 'check-$n' } }, ofNode),
   call('PUT /v1/catalog/deregister', { body: { Node: 'node-$n' } }, ofNode),
   call('GET /v1/catalog/node/{node}', { node: 'node-$n', query: { dc: 'dc1', stale: '' } }, ofNode),
+  call('GET /v1/internal/import', {}),
+  call('PUT /v1/internal/import', { body: { Verb: 'set', ...node, Checks: [catalogCheck] } }),
+  ...['set', 'move', 'delete'].map((Verb) =>
+    call(
+      'PUT /v1/internal/import',
+      { body: { Verb, Node: 'node-$n', Service: { ID: 'copy-$n', Service: 'copy-$n', Port: 80 } } },
+      ofNode,
+    ),
+  ),
+  call('PUT /v1/internal/import', { body: { Verb: 'delete', Node: 'copy-$n' } }),
   call('GET /v1/catalog/nodes', { query: { 'node-meta': 'rack:r1', filter: 'Node matches "^node-1"' } }),
   call(
     'GET /v1/health/service/{name}',

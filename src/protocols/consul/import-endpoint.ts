@@ -1,0 +1,181 @@
+/**
+ * The endpoint through which `quorate import --from-consul` writes the catalog. Unlike `catalog/register`, it replaces
+ * all checks of an entry, marks the entry as a copy, and never touches one that was registered in the cluster itself.
+ */
+import type * as z from 'zod';
+import type { Key } from '../../base/ids.js';
+import { scan } from '../../instances/scan.js';
+import { type CheckRecord, textOfKeyPart } from '../../model/agent-record.js';
+import { hostsOf } from '../../model/same-instance.js';
+import { type RecordTxn, transact } from '../../server/record-txn.js';
+import { type CatalogService, CatalogWriter, catalogCheck, catalogService } from './catalog-records.js';
+import {
+  markNode,
+  markOf,
+  markServiceCopied,
+  markServiceMoved,
+  nodeMarkKey,
+  nodeMarkRoot,
+  serviceMarkKey,
+  serviceMarkRoot,
+  unmarkService,
+} from './import-marks.js';
+import { retireCopy } from './import-takeover.js';
+import { indexedAgents } from './index-records.js';
+import { listOf, struct, text, textMap } from './json-body.js';
+import { nodeAndId, servicesOf } from './names.js';
+import { checkCheckCount } from './record-limits.js';
+import { refusal } from './refusal.js';
+import { nodeIn, registrationOf } from './registrations.js';
+import type { ConsulRequest, Json } from './request.js';
+import type { Endpoints } from './router.js';
+import { toChangeNodes, wholeCatalog } from './service-rights.js';
+import { instancesOn } from './service-writes.js';
+
+export const importEndpoints: Endpoints = { 'internal/import': { GET: onList, PUT: onWrite } };
+
+/** With a service, the verb and the checks apply to it. Otherwise they apply to the node. */
+const writeBody = struct({
+  Verb: text,
+  ID: text,
+  Node: text,
+  Address: text,
+  NodeMeta: textMap,
+  TaggedAddresses: textMap,
+  Service: catalogService,
+  Checks: listOf(catalogCheck, checkCheckCount),
+});
+type WriteBody = z.output<typeof writeBody>;
+
+function onList(request: ConsulRequest): void {
+  const { call } = request;
+  call.require(wholeCatalog(request, 'read'));
+  const list = (root: Key, fieldsOf: (key: Key) => object, done: (items: Json) => void) => {
+    const items: Json[] = [];
+    scan(
+      call,
+      root,
+      (version) => void items.push({ ...fieldsOf(version.key), Moved: markOf(version) === 'moved' }),
+      () => done(items),
+    );
+  };
+  call.readAt(undefined, () =>
+    list(nodeMarkRoot, nodeFields, (Nodes) =>
+      list(serviceMarkRoot, serviceFields, (Services) => request.reply({ Nodes, Services })),
+    ),
+  );
+}
+
+function nodeFields(key: Key): object {
+  return { Node: textOfKeyPart(key.slice(nodeMarkRoot.length)) };
+}
+
+function serviceFields(key: Key): object {
+  const [Node, ID] = nodeAndId(key);
+  return { Node, ID };
+}
+
+function onWrite(request: ConsulRequest): void {
+  request.call.require(toChangeNodes);
+  const body = request.json(writeBody);
+  const { Verb: verb, Node: node = '', Service: service } = body;
+  const id = service?.ID ?? '';
+  if (node === '') throw refusal(400, 'Missing node name');
+  if (service && id === '') throw refusal(400, 'Missing service ID');
+  transact(
+    request.call,
+    (txn) => {
+      const writer = new CopyWriter(request, txn, node);
+      if (verb === 'set') return service ? writer.setService(id, service, body) : writer.setNode(body);
+      if (verb === 'delete') return service ? writer.deleteService(id) : writer.deleteNode();
+      if (verb === 'move' && service) return writer.moveService(id);
+      throw refusal(400, 'Verb must be set or delete, or move for a service');
+    },
+    (isChanged) => request.reply({ Changed: isChanged }),
+  );
+}
+
+/** Each method returns true if it has written or deleted a copy. */
+class CopyWriter {
+  private readonly catalog: CatalogWriter;
+
+  constructor(
+    private readonly request: ConsulRequest,
+    private readonly txn: RecordTxn,
+    private readonly node: string,
+  ) {
+    this.catalog = new CatalogWriter(request, txn);
+  }
+
+  setNode({ Address: address = '', ID: id, NodeMeta: meta, TaggedAddresses, Checks = [] }: WriteBody): boolean {
+    const { txn, node, catalog } = this;
+    if (address === '') throw refusal(400, 'Missing node address');
+    const isLive = this.isLiveNode();
+    markNode(txn, node, isLive ? 'moved' : 'copy');
+    if (isLive) return false;
+    const record = catalog.setNode({ name: node, address, id, meta, taggedAddresses: TaggedAddresses });
+    catalog.setCopiedNodeChecks(record, Checks);
+    return true;
+  }
+
+  deleteNode(): boolean {
+    const { txn, node } = this;
+    const isCopy = markOf(txn.get(nodeMarkKey(node))) === 'copy' && !this.isLiveNode();
+    if (isCopy && instancesOn(txn, node).length > 0) throw refusal(409, `Node "${node}" still has services`);
+    txn.delete(nodeMarkKey(node));
+    if (isCopy) this.catalog.deleteNode(node);
+    return isCopy;
+  }
+
+  setService(id: string, service: CatalogService, { Checks = [] }: WriteBody): boolean {
+    const { txn, node } = this;
+    if (this.isLiveService(id)) {
+      markServiceMoved(txn, node, id);
+      return false;
+    }
+    const record = nodeIn(txn, node);
+    if (!record) throw refusal(409, `Node "${node}" has not been imported`);
+    this.catalog.setService(record, service, Checks, 'copy');
+    const hosts = hostsOf({ nodeAddress: record.address, address: service.Address || record.address });
+    markServiceCopied(txn, node, id, service.Service ?? service.Name ?? '', hosts);
+    return true;
+  }
+
+  /** The program runs against the cluster under another node or ID. */
+  moveService(id: string): boolean {
+    if (this.isLiveService(id)) markServiceMoved(this.txn, this.node, id);
+    else retireCopy(this.request, this.txn, this.node, id);
+    return false;
+  }
+
+  deleteService(id: string): boolean {
+    const { txn, node } = this;
+    const isCopy = markOf(txn.get(serviceMarkKey(node, id))) === 'copy' && !this.isLiveService(id);
+    unmarkService(txn, node, id);
+    if (isCopy) this.catalog.deleteService(node, id);
+    return isCopy;
+  }
+
+  /** An unmarked external node may be a copy made by release 0.2.0, so it is replaced unless the cluster runs checks for it. */
+  private isLiveNode(): boolean {
+    const { txn, node } = this;
+    const record = nodeIn(txn, node);
+    if (!record) return false;
+    if (!record.external || runsChecks(record)) return true;
+    if (txn.get(nodeMarkKey(node))) return false;
+    return indexedAgents(txn.machine, servicesOf(node)).some(([, agent]) => runsChecks(agent));
+  }
+
+  private isLiveService(id: string): boolean {
+    const { txn, node } = this;
+    const mark = markOf(txn.get(serviceMarkKey(node, id)));
+    if (mark === 'moved') return true;
+    const registration = registrationOf(txn, node, id);
+    if (!registration) return false;
+    return runsChecks(registration.json.agent) || (mark === undefined && !nodeIn(txn, node)?.external);
+  }
+}
+
+function runsChecks({ checks = [] }: { readonly checks?: readonly CheckRecord[] }): boolean {
+  return checks.some(({ definition }) => definition !== undefined);
+}

@@ -1,0 +1,90 @@
+/**
+ * Marks on the nodes and services that `quorate import --from-consul` has copied. A copy is a placeholder: when its host
+ * or program registers in the cluster itself, the mark changes to `moved`, and the import no longer writes that entry.
+ */
+import type { Key } from '../../base/ids.js';
+import { prefixRange } from '../../base/ranges.js';
+import { current } from '../../instances/range-query.js';
+import type { Machine } from '../../machine/machine.js';
+import { keyPart } from '../../model/agent-record.js';
+import { consulRoot } from '../../model/consul-keys.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import { StoredFields } from '../../model/stored-fields.js';
+import type { RecordTxn } from '../../server/record-txn.js';
+import { recordsIn } from './index-records.js';
+import { nodeAndId } from './names.js';
+import type { Owner } from './registrations.js';
+
+export type Mark = 'copy' | 'moved';
+
+export const nodeMarkRoot = `${consulRoot}import/node/` as Key;
+export const serviceMarkRoot = `${consulRoot}import/service/` as Key;
+/** Finds the copies of a service on one host without reading all its instances: `{host}/{service}/{node}/{id}`. */
+const hostRoot = `${consulRoot}import/host/`;
+
+export const nodeMarkKey = (node: string) => `${nodeMarkRoot}${keyPart(node)}` as Key;
+export const serviceMarkKey = (node: string, id: string) => `${serviceMarkRoot}${keyPart(node)}/${keyPart(id)}` as Key;
+const hostPrefix = (host: string, service: string) => `${hostRoot}${keyPart(host)}/${keyPart(service)}/` as Key;
+
+export function markOf(version: KeyVersion | undefined): Mark | undefined {
+  return version && (StoredFields.parse(version.value).flag('moved') ? 'moved' : 'copy');
+}
+
+export function isCopiedNode(machine: Machine, node: string): boolean {
+  return markOf(current(machine, nodeMarkKey(node))) === 'copy';
+}
+
+export function isCopiedService(machine: Machine, node: string, id: string): boolean {
+  return markOf(current(machine, serviceMarkKey(node, id))) === 'copy';
+}
+
+export function isCopiedOwner(machine: Machine, owner: Owner): boolean {
+  if ('nodeRecord' in owner) return isCopiedNode(machine, owner.node);
+  return isCopiedService(machine, owner.node, owner.registration.json.agent.id);
+}
+
+export function markNode(txn: RecordTxn, node: string, mark: Mark): void {
+  if (markOf(txn.get(nodeMarkKey(node))) !== mark)
+    txn.put(nodeMarkKey(node), JSON.stringify({ moved: mark === 'moved' }));
+}
+
+export function markServiceCopied(
+  txn: RecordTxn,
+  node: string,
+  id: string,
+  service: string,
+  hosts: readonly string[],
+): void {
+  unmarkService(txn, node, id);
+  txn.put(serviceMarkKey(node, id), JSON.stringify({ service, hosts }));
+  for (const key of hostKeys(node, id, service, hosts)) txn.put(key, '');
+}
+
+export function markServiceMoved(txn: RecordTxn, node: string, id: string): void {
+  unmarkService(txn, node, id);
+  txn.put(serviceMarkKey(node, id), JSON.stringify({ moved: true }));
+}
+
+export function unmarkService(txn: RecordTxn, node: string, id: string): void {
+  const version = txn.get(serviceMarkKey(node, id));
+  if (!version) return;
+  const fields = StoredFields.parse(version.value);
+  txn.delete(version.key);
+  for (const key of hostKeys(node, id, fields.text('service') ?? '', fields.texts('hosts') ?? [])) txn.delete(key);
+}
+
+/** Returns the node and ID of each copy of the service that has one of the hosts. */
+export function copiesOn(
+  machine: Machine,
+  hosts: readonly string[],
+  service: string,
+): readonly (readonly [node: string, id: string])[] {
+  const copies = hosts
+    .flatMap((host) => recordsIn(machine, prefixRange(hostPrefix(host, service))))
+    .map(({ key }) => nodeAndId(key));
+  return [...new Map(copies.map((copy) => [serviceMarkKey(...copy), copy])).values()];
+}
+
+function hostKeys(node: string, id: string, service: string, hosts: readonly string[]): readonly Key[] {
+  return hosts.map((host) => `${hostPrefix(host, service)}${keyPart(node)}/${keyPart(id)}` as Key);
+}

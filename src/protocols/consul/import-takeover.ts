@@ -1,0 +1,80 @@
+/** Replaces the copies of an import when their host or program registers in the cluster itself. */
+import { current } from '../../instances/range-query.js';
+import { parseInstanceKey } from '../../model/registry-keys.js';
+import { findSameInstance, hostsOf, type Placement } from '../../model/same-instance.js';
+import type { RecordTxn } from '../../server/record-txn.js';
+import { setChecks } from './check-writes.js';
+import type { ServiceDefinition } from './definitions.js';
+import { copiesOn, isCopiedNode, isCopiedService, markNode, markServiceMoved } from './import-marks.js';
+import { indexedInstance } from './index-records.js';
+import { serviceKey } from './names.js';
+import { nodeIn, registrationOf } from './registrations.js';
+import type { ConsulRequest } from './request.js';
+import { ServiceRights } from './service-rights.js';
+import { deregisterService } from './service-writes.js';
+import { nodeOf, serviceOf } from './views.js';
+
+/**
+ * Hands a copied node over to the calling host if their names are the same, as EC2's `ip-10-0-0-5` is. The copied checks
+ * are dropped, because nothing would update them. This needs no permission: the caller's address proves that it is that host.
+ */
+export function takeOverOwnNode({ machine }: ConsulRequest, txn: RecordTxn): void {
+  const { node } = machine;
+  if (!isCopiedNode(txn.machine, node)) return;
+  markNode(txn, node, 'moved');
+  const known = nodeIn(txn, node);
+  if (!known?.external) return;
+  const { external: _external, id: _id, ...nodeRecord } = known;
+  setChecks(txn, { node, nodeRecord }, [], Date.now());
+}
+
+/** Removes the copy of the program that is about to register, if there is one. Call this before the registration. */
+export function takeOverService(
+  request: ConsulRequest,
+  txn: RecordTxn,
+  definition: ServiceDefinition,
+  nodeAddress: string,
+): void {
+  const { node, id } = definition.agent;
+  if (isCopiedService(txn.machine, node, id)) retireCopy(request, txn, node, id);
+  // A program that registers again has already replaced its copy, and must not take that of another.
+  else if (!registrationOf(txn, node, id)) {
+    const copy = findCopy(request, txn, definition, nodeAddress);
+    if (copy) retireCopy(request, txn, copy.node, copy.id);
+  }
+}
+
+/** Removes a copy, and keeps the import from writing it again. */
+export function retireCopy(request: ConsulRequest, txn: RecordTxn, node: string, id: string): void {
+  const registration = registrationOf(txn, node, id);
+  if (registration) {
+    new ServiceRights(request, txn).remove(registration);
+    deregisterService(txn, registration);
+  }
+  markServiceMoved(txn, node, id);
+}
+
+export function placementOf(
+  { agent, port }: Pick<ServiceDefinition, 'agent' | 'port'>,
+  nodeAddress: string,
+): Placement {
+  return { id: agent.id, nodeAddress, address: agent.address ?? nodeAddress, port };
+}
+
+/** Reads outside the txn, so that a registration is not retried because of an unrelated copy. */
+function findCopy(
+  { namespace }: ConsulRequest,
+  { machine }: RecordTxn,
+  definition: ServiceDefinition,
+  nodeAddress: string,
+): { readonly node: string; readonly id: string } | undefined {
+  const live = placementOf(definition, nodeAddress);
+  const candidates = copiesOn(machine, hostsOf(live), definition.agent.name).flatMap(([node, id]) => {
+    const index = current(machine, serviceKey(node, id));
+    const version = index && indexedInstance(machine, index);
+    if (!version || parseInstanceKey(version.key)?.namespace !== namespace) return [];
+    const view = serviceOf(version);
+    return [{ ...placementOf(view, nodeOf(machine, view).address), node }];
+  });
+  return findSameInstance(live, candidates);
+}
