@@ -1,9 +1,10 @@
 import type { Command } from 'commander';
-import { parseEndpoint, wantTls } from '../../client/endpoint-list.js';
 import { callCommand, callSettings } from '../call.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { type ArchiveOptions, withArchiveOptions, zipOf } from '../import/archive/options.js';
-import { type ConsulOptions, importConsul } from '../import/consul/import-consul.js';
+import { checkNotConsulExport } from '../import/consul/export-hint.js';
+import type { ConsulOptions } from '../import/consul/import-consul.js';
+import { type ConsulFlags, checkConsulFlags, consulServers, withConsulOptions } from '../import/consul/options.js';
 import { type EtcdOptions, importEtcd } from '../import/import-etcd.js';
 import { importZooKeeper, type ZooKeeperOptions } from '../import/zookeeper/import-zookeeper.js';
 import { importLines } from '../lines/import-lines.js';
@@ -13,16 +14,14 @@ import { tellCluster, withClient } from '../session.js';
 import type { Terminal } from '../terminal.js';
 import { encodingOption } from '../to-utf8.js';
 
-interface ImportOptions extends Partial<EtcdOptions>, ArchiveOptions, ZooKeeperOptions {
-  readonly fromConsul?: readonly string[];
-}
+interface ImportOptions extends Partial<EtcdOptions>, ArchiveOptions, ZooKeeperOptions, ConsulFlags {}
 
 const reservedRoot = '/quorate/';
 
 export function importCommand(terminal: Terminal): Command {
   const command = callCommand(
     'import',
-    'copy what a running etcd, Consul or ZooKeeper has; or write an export of Quorate, Apollo or Nacos',
+    'copy what a running etcd, Consul or ZooKeeper has; or write an export of Quorate, Consul, Apollo or Nacos',
   )
     .argument('[file]', 'lines that "quorate export" printed; - reads standard input', filePath)
     .option('--from-etcd <endpoints>', 'client addresses of the etcd: host:port,host:port', endpoints)
@@ -32,7 +31,6 @@ export function importCommand(terminal: Terminal): Command {
     .option('--etcd-user <name>', 'log in to the etcd as this user; the password is asked for, or is ETCDCTL_PASSWORD')
     .option('--etcd-password-file <file>', 'file with its password', filePath)
     .option('--no-users', 'leave out the users and roles of the etcd, as --prefix does')
-    .option('--from-consul <endpoints>', 'addresses of the HTTP API of a Consul: host:port,host:port', endpoints)
     .option('--from-zookeeper <endpoints>', 'client addresses of a ZooKeeper: host:port,host:port', endpoints)
     .option('--zookeeper-auth-file <file>', 'file with name:password, for nodes that ACLs protect there', filePath)
     .option('--prefix <prefix>', 'copy only keys that begin with this')
@@ -42,11 +40,11 @@ export function importCommand(terminal: Terminal): Command {
       'where it notes how far it came (default: quorate-import-ID.json, by the id of the etcd)',
       filePath,
     )
-    .option('--keep-extra', 'from etcd or ZooKeeper: accept keys or nodes that only the cluster has, and keep them')
+    .option('--keep-extra', 'from etcd, Consul or ZooKeeper: accept entries that only the cluster has, and keep them')
     .option('--author <name>', 'of a file: who publishes its documents (default: the user)')
     .option('--comment <text>', 'of a file: why')
     .addOption(encodingOption('a file, or the entries of a zip that are not UTF-8,'));
-  return withArchiveOptions(command)
+  return withArchiveOptions(withConsulOptions(command))
     .addHelpText(
       'after',
       `
@@ -62,8 +60,9 @@ comparing both sides, and exits with 0 only if they are equal. Keys under ${rese
 
 Users and roles that the cluster lacks are added, without passwords; those that it has are left alone. Users are never turned on.
 
-From a Consul: copies keys with their flags, and services with their nodes and checks; sessions and locks stay where they are. Services that
-come this way are as Consul says, until their programs register here. A token is taken from CONSUL_HTTP_TOKEN.
+From Consul: copies keys with their flags, and nodes, services and the status of their checks, and lists what it cannot import. A copy of a
+service is replaced when its program registers here. A later run deletes what Consul has deleted, if the import wrote it. The exit code is 0
+only if both sides are equal and Consul's ACLs hide nothing. The token is read from CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE.
 
 From a ZooKeeper: copies nodes with their ACLs, versions, times and sequence counters; ephemeral nodes stay where they are. --prefix names a
 node to begin with. Stop its clients first: it is not followed.
@@ -76,14 +75,17 @@ Examples:
   quorate import --from-etcd 10.0.0.1:2379,10.0.0.2:2379
   quorate import --from-etcd 10.0.0.1:2379 --prefix /service/ --follow
   quorate import --from-consul 127.0.0.1:8500 --follow
+  quorate import --from-consul-export kv.json
   quorate import --from-zookeeper 10.0.0.1:2181 --prefix /solr
   quorate import --from-apollo export.zip --rename '^pro/=prod/' --dry-run
   quorate import --from-nacos export.zip --namespace prod --secret '*/datasource*'`,
     )
     .action(async (file: string | undefined, options: ImportOptions, self: Command) => {
-      const zip = zipOf(file, options);
+      checkConsulFlags(file, options);
+      const zip = zipOf(file ?? options.fromConsulExport, options);
       checkZooKeeperOptions(file ?? zip, options);
       if (zip !== undefined) {
+        await checkNotConsulExport(zip);
         const { importArchive } = await import('../import/archive/import-archive.js');
         return withClient(self, terminal, (session) => importArchive(zip, options, session, terminal));
       }
@@ -91,9 +93,15 @@ Examples:
       const settings = callSettings(self, terminal);
       if (terminal.interactive) await withConnection(settings, (client) => tellCluster(client, settings, terminal));
       if (options.fromZookeeper) return importZooKeeper(options, settings, terminal);
-      return options.fromConsul === undefined
-        ? importEtcd(ofEtcd(options), settings, terminal)
-        : importConsul(ofConsul(options, options.fromConsul), settings, terminal);
+      if (options.fromConsulExport !== undefined) {
+        const { importConsulExport } = await import('../import/consul/export-file.js');
+        const { fromConsulExport, encoding, keepExtra = false } = options;
+        const source = { file: fromConsulExport, encoding, prefix: consulPrefix(options), keepExtra };
+        return importConsulExport(source, settings, terminal);
+      }
+      if (options.fromConsul === undefined) return importEtcd(ofEtcd(options), settings, terminal);
+      const { importConsul } = await import('../import/consul/import-consul.js');
+      return importConsul(ofConsul(options, terminal), settings, terminal);
     });
 }
 
@@ -108,20 +116,27 @@ function checkZooKeeperOptions(file: string | undefined, options: ImportOptions)
     );
 }
 
-function ofConsul(
-  { prefix = '', follow = false, ...options }: ImportOptions,
-  fromConsul: readonly string[],
-): ConsulOptions {
-  if (options.fromEtcd !== undefined || options.state !== undefined)
-    throw new CommandError('--from-etcd and --state are not for the import from a Consul', CommandExit.USAGE);
-  const tls = wantTls(fromConsul) ? {} : undefined;
-  return { servers: { endpoints: fromConsul.map(parseEndpoint), tls }, prefix, follow };
+function ofConsul(options: ImportOptions, terminal: Terminal): ConsulOptions {
+  const { fromEtcd, follow = false, state, keepExtra } = options;
+  if (fromEtcd !== undefined) throw new CommandError('give either --from-etcd or --from-consul', CommandExit.USAGE);
+  return {
+    servers: consulServers(options, terminal.environment),
+    prefix: consulPrefix(options),
+    follow,
+    state,
+    keepExtra,
+  };
+}
+
+function consulPrefix({ prefix = '' }: ImportOptions): string {
+  if (!prefix.startsWith('/')) return prefix;
+  throw new CommandError(`Consul's keys do not begin with "/": leave it out of --prefix`, CommandExit.USAGE);
 }
 
 function ofEtcd({ fromEtcd, prefix = '', ...options }: ImportOptions): EtcdOptions {
   if (fromEtcd === undefined)
     throw new CommandError(
-      'name a file, an etcd with --from-etcd, a Consul with --from-consul, a ZooKeeper with --from-zookeeper, or a zip with --from-apollo or --from-nacos',
+      'name a file, an etcd with --from-etcd, a Consul with --from-consul or --from-consul-export, a ZooKeeper with --from-zookeeper, or a zip with --from-apollo or --from-nacos',
       CommandExit.USAGE,
     );
   return { ...options, fromEtcd, prefix };

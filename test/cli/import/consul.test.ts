@@ -1,4 +1,7 @@
 /** From a Consul into a cluster. A fake member stands for Consul: it speaks the same API, which test/consul compares with the real one. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { importConsul } from '../../../src/cli/import/consul/import-consul.js';
 import { ConsulApi } from '../../protocols/consul/consul-api.js';
@@ -8,19 +11,22 @@ import { FakeTerminal } from '../fake-terminal.js';
 let consul: ConsulApi;
 let cluster: ConsulApi;
 let terminal: FakeTerminal;
+let directory: string;
 beforeEach(async () => {
   [consul, cluster] = [await ConsulApi.start(), await ConsulApi.start()];
   terminal = new FakeTerminal();
+  directory = await mkdtemp(path.join(tmpdir(), 'import-'));
 });
 afterEach(async () => {
   await consul.stop();
   await cluster.stop();
+  await rm(directory, { recursive: true });
 });
 
 const serversOf = ({ api }: ConsulApi) => ({ endpoints: [`127.0.0.1:${api.server.port}`], tls: undefined });
 const run = (options: { prefix?: string; follow?: boolean } = {}) =>
   importConsul(
-    { servers: serversOf(consul), prefix: '', follow: false, ...options },
+    { servers: serversOf(consul), prefix: '', follow: false, state: path.join(directory, 'state.json'), ...options },
     { ...serversOf(cluster), tlsEnvironment: {}, timeoutMs: 5_000, format: 'json', settingsFile: undefined },
     terminal,
   );

@@ -136,7 +136,7 @@ test('from a Consul it logs in to the cluster by password or token', async () =>
   there.change({ action: 'disable' });
   const fromConsul = async (key: string) => {
     await fetch(`http://${at(source)}/v1/kv/${key}`, { method: 'PUT', body: '1' });
-    return importing('--from-consul', at(source));
+    return importing('--from-consul', at(source), '--state', path.join(directory, 'state'));
   };
   here.enable();
   expect(await fromConsul('b')).toBe(6);

@@ -1,29 +1,45 @@
-/** A cluster that speaks Consul's HTTP API: the one that is copied, and ours. */
+/** A client for Consul's HTTP API. The import uses it for the source and for the cluster. */
+import { constants } from 'node:buffer';
 import { type IncomingMessage, request } from 'node:http';
 import { request as secureRequest } from 'node:https';
+import type * as z from 'zod';
 import { Secret } from '../../../client/credentials.js';
-import type { Servers } from '../../call.js';
+import { pem } from '../../../client/tls.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { pause } from '../etcd-server.js';
 import { quotaError } from '../quota-error.js';
+import { parseJson } from './json.js';
+import type { ConsulServers } from './options.js';
 
 const pauseMs = 200;
-/** A read that waits for news may take this much longer than it was told. */
-const patienceMs = 60_000;
+/** A request may take this much longer than its blocking time. */
+const graceMs = 60_000;
 
-export interface ConsulAnswer {
+export interface ConsulResponse {
   readonly status: number;
-  /** Of what was read; 0: there is none. */
+  /** X-Consul-Index, or 0. */
   readonly index: number;
+  /** True if the server reported that ACLs removed some results. */
+  readonly filtered: boolean;
   readonly text: string;
 }
 
-interface Ask {
-  readonly method: 'GET' | 'PUT';
+interface Request {
+  readonly method: 'GET' | 'PUT' | 'POST';
+  /** After /v1/. */
   readonly path: string;
-  readonly body?: Buffer | string | undefined;
+  readonly body?: Buffer | string;
   readonly waitMs?: number;
+  /** Returns a response of 500 or more instead of retrying. */
+  readonly acceptsErrors?: boolean;
   readonly signal?: AbortSignal | undefined;
+}
+
+/** Makes a read wait until the index has passed. */
+export interface Blocking {
+  readonly index: number;
+  readonly waitMs: number;
+  readonly signal: AbortSignal;
 }
 
 export class ConsulServer {
@@ -31,126 +47,164 @@ export class ConsulServer {
   private readonly secret: Secret | undefined;
 
   /**
-   * @param role what people call it
-   * @param timeoutMs how long a call is tried
+   * @param role names the server in messages
+   * @param timeoutMs how long a request is retried
    */
   constructor(
     readonly role: 'Consul' | 'the cluster',
-    private readonly servers: Servers,
+    private readonly servers: ConsulServers,
     private readonly timeoutMs: number,
-    private readonly token?: string,
   ) {
     this.secret = Secret.of(servers);
   }
 
-  /** @param index waits for so long until there is something newer */
+  /** A consistent read. A 404 is parsed as null. */
   async get<T>(
     path: string,
-    index = 0,
-    waitMs = 0,
-    signal?: AbortSignal,
-  ): Promise<{ readonly found: T; readonly index: number }> {
-    const joint = path.includes('?') ? '&' : '?';
-    const waiting = index > 0 ? `${joint}index=${index}&wait=${Math.ceil(waitMs / 1_000)}s` : '';
-    const answer = await this.call({ method: 'GET', path: `${path}${waiting}`, waitMs, signal });
-    // Larger than JavaScript's numbers.
-    const text = answer.status === 404 ? 'null' : answer.text.replace(/"Flags":(\d+)/g, '"Flags":"$1"');
-    return { found: JSON.parse(text) as T, index: answer.index };
+    schema: z.ZodType<T>,
+    blocking?: Blocking,
+  ): Promise<{ readonly found: T; readonly index: number; readonly filtered: boolean }> {
+    const query = blocking ? `&index=${blocking.index}&wait=${Math.ceil(blocking.waitMs / 1_000)}s` : '';
+    const fullPath = `${path}${path.includes('?') ? '&' : '?'}consistent${query}`;
+    const response = await this.send({ ...blocking, method: 'GET', path: fullPath });
+    const { status, index, filtered, text } = response;
+    // Consul's 404 for missing keys has an index. Any other 404 must not pass for an empty source.
+    const isEmpty = status === 404 && (index > 0 || text === '');
+    if (status !== 200 && !isEmpty) throw this.failure(path, response);
+    return { found: this.parse(path, isEmpty ? 'null' : text, schema), index, filtered };
   }
 
-  async put(path: string, body: Buffer | string): Promise<void> {
-    const { status, text } = await this.call({ method: 'PUT', path, body });
-    if (status !== 200) throw new CommandError(`${this.role} refuses ${path}: ${text}`);
+  /** Returns undefined if the server denies the request or has no such endpoint. */
+  async getIfAllowed<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+    const { status, text } = await this.send({ method: 'GET', path });
+    return status === 200 ? this.parse(path, text, schema) : undefined;
   }
 
-  /** Calls until it is answered. What is called must do no harm when it is done twice. */
-  private async call(ask: Ask): Promise<ConsulAnswer> {
+  /** Returns the response if it is a success, or rejects only this content. Throws for any other failure. */
+  async put(path: string, body: Buffer | string): Promise<ConsulResponse> {
+    const response = await this.sendToAny({ method: 'PUT', path, body });
+    if ([200, 400, 409, 413].includes(response.status)) return response;
+    throw this.failure(path, response);
+  }
+
+  parse<T>(path: string, text: string, schema: z.ZodType<T>): T {
+    return parseJson(
+      text,
+      schema,
+      (why) => new CommandError(`${this.role} sent an invalid response to ${path}: ${why}`),
+    );
+  }
+
+  /** Retries until the server responds with less than 500, so the request must be idempotent. */
+  async send(request: Request): Promise<ConsulResponse> {
     const deadline = Date.now() + this.timeoutMs;
     for (;;) {
       try {
-        const answer = await this.attempt(ask);
-        if (isDenied(answer) && this.secret?.reload()) continue;
-        if (answer.status < 500) return this.checked(answer, ask.path);
-        throw new Error(answer.text.trim() || `status ${answer.status}`);
+        const response = await this.attempt(request);
+        if (isDenied(response) && this.secret?.reload()) continue;
+        if (response.status !== 429 && (response.status < 500 || request.acceptsErrors)) return response;
+        throw new Error(response.text.trim() || `status ${response.status}`);
       } catch (error) {
-        ask.signal?.throwIfAborted();
+        request.signal?.throwIfAborted();
         if (error instanceof CommandError) throw error;
         if (Date.now() + pauseMs >= deadline) throw this.unreachable(error);
-        this.current = (this.current + 1) % this.servers.endpoints.length;
+        this.useNextEndpoint();
         await pause(pauseMs);
       }
     }
   }
 
-  private checked(answer: ConsulAnswer, path: string): ConsulAnswer {
-    const { status, text } = answer;
-    if (isDenied(answer) && this.role === 'the cluster')
-      throw new CommandError(
-        `the cluster does not allow ${path} (${text.trim()}): log in with --user or --token-file, as one who has the rights`,
+  /** Like `send`, but tries the other servers after a 404. During a rolling upgrade, only some have a new endpoint. */
+  async sendToAny(request: Request): Promise<ConsulResponse> {
+    let response = await this.send(request);
+    for (let tried = 1; response.status === 404 && tried < this.servers.endpoints.length; tried++) {
+      this.useNextEndpoint();
+      response = await this.send(request);
+    }
+    return response;
+  }
+
+  failure(path: string, response: ConsulResponse): CommandError {
+    const text = response.text.trim();
+    if (isDenied(response) && this.role === 'the cluster')
+      return new CommandError(
+        `the cluster does not allow ${path} (${text}): log in with --user or --token-file as a user who has the permission`,
         CommandExit.DENIED,
       );
-    if (isDenied(answer))
-      throw new CommandError(
-        `${this.role} does not allow ${path} (${text.trim()}): set CONSUL_HTTP_TOKEN`,
-        CommandExit.USAGE,
-      );
-    if (status === 200 || status === 404 || status === 409) return answer;
-    throw new CommandError(`${this.role} answers ${path} with ${status}: ${text.trim()}`);
+    if (isDenied(response))
+      return new CommandError(`Consul does not allow ${path} (${text}): set CONSUL_HTTP_TOKEN`, CommandExit.USAGE);
+    const advice = text.includes('HTTPS server') ? ' Write the address as https://host:port.' : '';
+    return new CommandError(`${this.role} answers ${path} with ${response.status}: ${text}${advice}`);
+  }
+
+  private useNextEndpoint(): void {
+    this.current = (this.current + 1) % this.servers.endpoints.length;
   }
 
   private unreachable(error: unknown): CommandError {
-    const why = error instanceof Error ? error.message : String(error);
-    const { endpoints } = this.servers;
+    const why = error instanceof Error ? error.message.trim() : String(error);
+    const { endpoints, tls } = this.servers;
+    const advice =
+      tls && this.role === 'Consul' && /certificate|alert|socket hang up|ECONNRESET/i.test(why)
+        ? ': check --consul-cacert, --consul-cert, --consul-key and CONSUL_TLS_SERVER_NAME'
+        : '';
     return new CommandError(
-      `${this.role} does not answer at ${endpoints.join(', ')} (${why})`,
+      `${this.role} does not answer at ${endpoints.join(', ')} (${why})${advice}`,
       CommandExit.UNAVAILABLE,
     );
   }
 
   private credential(): Record<string, string> {
-    const { secret, token } = this;
-    const { user } = this.servers;
-    if (!secret) return token ? { 'x-consul-token': token } : {};
+    const { secret } = this;
+    const { user, headers = {} } = this.servers;
+    if (!secret) return headers;
     if (user === undefined) return { authorization: `Bearer ${secret.reveal()}` };
     return { authorization: `Basic ${Buffer.from(`${user}:${secret.reveal()}`).toString('base64')}` };
   }
 
-  private attempt({ method, path, body = '', waitMs = 0, signal }: Ask): Promise<ConsulAnswer> {
-    const { endpoints, tls } = this.servers;
+  private async attempt({ method, path, body = '', waitMs = 0, signal }: Request): Promise<ConsulResponse> {
+    const { endpoints, tls, tlsVerification } = this.servers;
     const endpoint = endpoints[this.current] ?? '';
     const headers = { 'content-length': Buffer.byteLength(body), ...this.credential() };
-    const options = { method, headers, timeout: waitMs + patienceMs, ...(signal && { signal }) };
-    return new Promise((resolve, reject) => {
-      const onResponse = (response: IncomingMessage): void => {
-        const chunks: Buffer[] = [];
-        response.on('data', (chunk: Buffer) => chunks.push(chunk));
-        response.on('error', reject);
-        response.on('end', () => {
-          const index = Number(response.headers['x-consul-index'] ?? 0);
-          const text = Buffer.concat(chunks).toString();
-          if (response.headers['x-quorate-reason'] === 'NO_SPACE') reject(quotaError(path, text));
-          else resolve({ status: response.statusCode ?? 0, index, text });
-        });
-      };
-      const url = `${endpoint}/v1/${path}`;
-      const asked = tls
-        ? secureRequest(
-            `https://${url}`,
-            { ...options, ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) },
-            onResponse,
-          )
-        : request(`http://${url}`, options, onResponse);
-      asked.on('timeout', () => asked.destroy(new Error('no answer in time')));
-      asked.on('error', reject);
-      asked.end(body);
+    // The path is an option, because parsing it as a URL would resolve ".." in the name of a key.
+    const options = { method, path: `/v1/${path}`, headers, timeout: waitMs + graceMs, ...(signal && { signal }) };
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const files = tls && { ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) };
+      const sent = files
+        ? secureRequest(`https://${endpoint}`, { ...options, ...files, ...tlsVerification }, resolve)
+        : request(`http://${endpoint}`, options, resolve);
+      sent.on('timeout', () => sent.destroy(new Error('no answer in time')));
+      sent.on('error', reject);
+      sent.end(body);
     });
+    const text = await this.bodyOf(response, path);
+    if (response.headers['x-quorate-reason'] === 'NO_SPACE') throw quotaError(path, text);
+    return {
+      status: response.statusCode ?? 0,
+      index: Number(response.headers['x-consul-index']) || 0,
+      filtered: response.headers['x-consul-results-filtered-by-acls'] === 'true',
+      text,
+    };
+  }
+
+  private async bodyOf(response: AsyncIterable<Buffer>, path: string): Promise<string> {
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    for await (const chunk of response) {
+      bytes += chunk.length;
+      if (bytes > constants.MAX_STRING_LENGTH)
+        throw new CommandError(`${this.role} sent too large a response to ${path}: import in parts with --prefix`);
+      chunks.push(chunk);
+    }
+    return Buffer.concat(chunks).toString();
   }
 }
 
-function isDenied({ status }: ConsulAnswer): boolean {
+function isDenied({ status }: ConsulResponse): boolean {
   return status === 401 || status === 403;
 }
 
-function pem(text: string | Uint8Array | undefined): Buffer | undefined {
-  return text === undefined ? undefined : Buffer.from(text);
+/** Escapes a key or a service name for a path. */
+export function pathOf(name: string): string {
+  return name.split('/').map(encodeURIComponent).join('/');
 }

@@ -1,95 +1,225 @@
-/** `quorate import --from-consul`: brings keys and catalogue, and keeps up with them. */
+/** `quorate import --from-consul`: copies keys and the catalog, follows their changes, and compares both sides. */
 
-import { answer, type CallSettings, type Servers } from '../../call.js';
+import type { CallSettings } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
-import { escapeControls } from '../../table.js';
+import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { pause } from '../etcd-server.js';
 import { ProgressBar } from '../progress.js';
-import { ConsulCatalogue } from './catalogue.js';
-import { ConsulServer } from './consul-server.js';
-import { ConsulKeys, type Copied } from './keys.js';
+import { readCatalog, waitForChange } from './catalog.js';
+import { CatalogCopy, type SourceCatalog } from './catalog-copy.js';
+import { type Blocking, ConsulServer } from './consul-server.js';
+import { Comparison, type Copied } from './findings.js';
+import { KeyCopy, readKeys, type SourceKeys } from './keys.js';
+import { listCatalogFeatures, listOtherFeatures, readDatacenters } from './not-imported.js';
+import type { ConsulServers } from './options.js';
+import { report } from './report.js';
+import { ConsulImportState, defaultStateFile } from './state.js';
+import { whyIncomplete } from './visibility.js';
 
-/** The catalogue is read as a whole, so not more often than this. */
-const catalogueEveryMs = 500;
+/** Every round reads all keys or the whole catalog, so rounds are spaced out. */
+const keysPauseMs = 100;
+const catalogPauseMs = 500;
 const waitMs = 60_000;
 const retryMs = 1_000;
-const mostExamples = 5;
+/** Health checks keep changing the catalog after the writers have stopped, so one comparison can fail by chance. */
+const maxCatalogComparisons = 3;
 
 export interface ConsulOptions {
-  readonly servers: Servers;
+  readonly servers: ConsulServers;
+  /** If not empty, the catalog is not imported. */
   readonly prefix: string;
   readonly follow: boolean;
+  readonly state?: string | undefined;
+  readonly keepExtra?: boolean | undefined;
 }
 
 export async function importConsul(options: ConsulOptions, settings: CallSettings, terminal: Terminal): Promise<void> {
-  const { servers, prefix, follow } = options;
-  const consul = new ConsulServer('Consul', servers, settings.timeoutMs, terminal.environment.CONSUL_HTTP_TOKEN);
-  const cluster = new ConsulServer('the cluster', settings, settings.timeoutMs);
-  const keys = new ConsulKeys(consul, cluster, prefix);
-  const catalogue = new ConsulCatalogue(consul, cluster);
-  const copied = { keys: { puts: 0, deletes: 0 }, services: { puts: 0, deletes: 0 } };
-  const bar = new ProgressBar(terminal, settings.format !== undefined);
-  await keys.copy(copied.keys, 0);
-  if (keys.leftOut > 0) terminal.complain(`left out: ${keys.leftOut} keys that begin with "/"`);
-  // Who asks for a part of the keys wants no services.
-  if (prefix === '') await catalogue.copy(copied.services);
-  bar.line(`copied: ${copied.keys.puts} keys, ${copied.services.puts} services`);
-  if (follow) {
-    const interrupted = terminal.interrupted();
-    bar.line('following Consul; Ctrl-C ends it');
-    const tell = () =>
-      bar.status(`${changesOf(copied.keys)} changes of keys, ${changesOf(copied.services)} of services copied`);
-    await Promise.all([
-      keepOn(terminal, interrupted, async () => {
-        await keys.copy(copied.keys, waitMs, interrupted);
-        tell();
-      }),
-      ...(prefix === ''
-        ? [
-            keepOn(terminal, interrupted, async () => {
-              await catalogue.wait(waitMs, interrupted);
-              await catalogue.copy(copied.services);
-              tell();
-              await pause(catalogueEveryMs, interrupted);
-            }),
-          ]
-        : []),
-    ]);
-    bar.clear();
-    await keys.copy(copied.keys, 0);
+  const { servers, prefix } = options;
+  const consul = new ConsulServer('Consul', servers, settings.timeoutMs);
+  const [datacenter = ''] = await readDatacenters(consul);
+  const source = { consul: `${datacenter} at ${servers.endpoints.toSorted().join(',')}`, prefix };
+  const state = await ConsulImportState.open(options.state ?? defaultStateFile(source), source);
+  await new ConsulImport(consul, state, options, settings, terminal).run();
+}
+
+class ConsulImport {
+  private readonly keys: KeyCopy;
+  private readonly catalog: CatalogCopy;
+  private readonly hasCatalog: boolean;
+  private readonly bar: ProgressBar;
+  private readonly interrupted: AbortSignal;
+  private readonly warnings = new Set<string>();
+  /** Why the latest read of each kind may be incomplete. */
+  private readonly incomplete = new Map<'keys' | 'catalog', string>();
+  private savedVersion: string;
+
+  constructor(
+    private readonly consul: ConsulServer,
+    private readonly state: ConsulImportState,
+    private readonly options: ConsulOptions,
+    private readonly settings: CallSettings,
+    private readonly terminal: Terminal,
+  ) {
+    const cluster = new ConsulServer('the cluster', settings, settings.timeoutMs);
+    this.keys = new KeyCopy(cluster, options.prefix, state.keys, () => this.save());
+    this.catalog = new CatalogCopy(cluster, state);
+    this.hasCatalog = options.prefix === '';
+    this.bar = new ProgressBar(terminal, settings.format !== undefined);
+    this.interrupted = terminal.interrupted();
+    this.savedVersion = this.stateVersion;
   }
-  const { keys: all, differing } = await keys.differing();
-  const same = differing.length === 0;
-  const document = { same, keys: all, differing: differing.length, copied };
-  answer(terminal, settings.format, document, () =>
-    same ? `checked: ${all} keys are equal` : `checked: ${all - differing.length} of ${all} keys are equal`,
-  );
-  if (same) return;
-  const examples = differing.slice(0, mostExamples).map((key) => JSON.stringify(key));
-  throw new CommandError(
-    `the sides differ in ${differing.length} keys (${examples.join(', ')}): somebody writes them; run the command again`,
-  );
+
+  async run(): Promise<void> {
+    const { interrupted } = this;
+    let comparison: Comparison;
+    try {
+      await this.copy(interrupted);
+      if (interrupted.aborted) throw new CommandError('interrupted; run the same command again to continue');
+      const { keys, services } = this.copied;
+      const deleted =
+        keys.deletes + services.deletes > 0 ? `; deleted: ${keys.deletes} keys, ${services.deletes} services` : '';
+      this.bar.line(`copied: ${keys.puts} keys, ${services.puts} services${deleted}`);
+      if (this.options.follow) {
+        await this.follow();
+        await this.copy();
+      }
+      comparison = await this.compare();
+    } finally {
+      await this.save();
+    }
+    const { keys, nodes, services } = comparison;
+    const catalog = `, and so is the catalog (${counted(services, 'service')}, ${counted(nodes, 'node')})`;
+    const summary = {
+      fields: { copied: this.copied, state: this.state.file },
+      overwritten: this.keys.overwritten,
+      equal: `${keys} keys are equal${this.hasCatalog ? catalog : ''}`,
+      advice: 'stop the writers and run the command again; --keep-extra accepts entries that only the cluster has',
+    };
+    report(comparison, summary, this.settings.format, this.terminal);
+  }
+
+  private get copied() {
+    return { keys: this.keys.copied, ...this.catalog.copied };
+  }
+
+  private async copy(signal?: AbortSignal): Promise<void> {
+    await this.keys.sync(await this.readKeys(), signal);
+    await this.save();
+    if (this.hasCatalog && !signal?.aborted) await this.catalog.sync(await this.readCatalog(), signal);
+  }
+
+  private async follow(): Promise<void> {
+    await this.save();
+    this.bar.line('following Consul; Ctrl-C ends it');
+    const failed = new AbortController();
+    const signal = AbortSignal.any([this.interrupted, failed.signal]);
+    let index = 0;
+    const followKeys = async (): Promise<void> => {
+      const source = await this.readKeys({ index, waitMs, signal });
+      await this.keys.sync(source, signal);
+      // The index goes backwards if Consul is restored from a snapshot.
+      index = source.index < index ? 0 : source.index;
+    };
+    let catalog: SourceCatalog | undefined;
+    const followCatalog = async (): Promise<void> => {
+      if (catalog) await waitForChange(this.consul, catalog, { waitMs, signal });
+      const source = await this.readCatalog();
+      await this.catalog.sync(source, signal);
+      catalog = source;
+    };
+    const loops = [this.repeat(followKeys, keysPauseMs, signal)];
+    if (this.hasCatalog) loops.push(this.repeat(followCatalog, catalogPauseMs, signal));
+    try {
+      await Promise.all(loops);
+    } finally {
+      failed.abort();
+      await Promise.allSettled(loops);
+      this.bar.clear();
+    }
+  }
+
+  /** Runs until the signal aborts. Waits for a side that is unavailable. */
+  private async repeat(step: () => Promise<void>, pauseMs: number, signal: AbortSignal): Promise<void> {
+    const { terminal } = this;
+    let isFailing = false;
+    while (!signal.aborted) {
+      try {
+        await step();
+        if (isFailing) terminal.complain('following again');
+        isFailing = false;
+      } catch (error) {
+        if (signal.aborted) return;
+        if (!(error instanceof CommandError) || error.exitCode !== CommandExit.UNAVAILABLE) throw error;
+        if (!isFailing) terminal.complain(`${escapeControls(error.message)}; retrying`);
+        isFailing = true;
+      }
+      await this.save();
+      for (const reason of this.incomplete.values()) this.warnOnce(`${reason}; nothing is deleted until then`);
+      const { keys, services } = this.copied;
+      this.bar.status(`${changesOf(keys)} changes of keys, ${changesOf(services)} of services copied`);
+      if (!signal.aborted) await pause(isFailing ? retryMs : pauseMs, signal);
+    }
+  }
+
+  /** Reads both sides again, so that the result describes the source as it is now. */
+  private async compare(): Promise<Comparison> {
+    let comparison: Comparison;
+    for (let attempt = 1; ; attempt++) {
+      comparison = new Comparison(this.options.keepExtra === true);
+      if (!this.hasCatalog) break;
+      const source = await this.readCatalog();
+      await this.catalog.compare(source, comparison);
+      listCatalogFeatures(source, comparison.notImported);
+      if (comparison.differences.count === 0 || attempt === maxCatalogComparisons) break;
+      await this.catalog.sync(source);
+    }
+    if (this.hasCatalog) await listOtherFeatures(this.consul, comparison.notImported);
+    await this.keys.compare(await this.readKeys(), comparison);
+    for (const reason of this.incomplete.values()) comparison.incomplete.add(reason);
+    return comparison;
+  }
+
+  private async readKeys(blocking?: Blocking): Promise<SourceKeys & { readonly index: number }> {
+    const { items, index, filtered } = await readKeys(this.consul, this.options.prefix, blocking);
+    return { items, index, isComplete: await this.isComplete('keys', filtered) };
+  }
+
+  private async readCatalog(): Promise<SourceCatalog> {
+    const catalog = await readCatalog(this.consul);
+    return { ...catalog, isComplete: await this.isComplete('catalog', catalog.filtered) };
+  }
+
+  private async isComplete(kind: 'keys' | 'catalog', filtered: boolean): Promise<boolean> {
+    const reason = await whyIncomplete(this.consul, filtered);
+    if (reason === undefined) this.incomplete.delete(kind);
+    else this.incomplete.set(kind, reason);
+    return reason === undefined;
+  }
+
+  /** Changes whenever the state does. */
+  private get stateVersion(): string {
+    const { keys, nodes, services } = this.state;
+    return JSON.stringify([this.copied, keys.size, nodes.size, services.size]);
+  }
+
+  private async save(): Promise<void> {
+    if (this.stateVersion === this.savedVersion) return;
+    this.savedVersion = this.stateVersion;
+    const { file } = this.state;
+    await this.state.save((why) =>
+      this.warnOnce(
+        `${file} cannot be written (${why}), so a later run deletes nothing: name another file with --state`,
+      ),
+    );
+  }
+
+  private warnOnce(message: string): void {
+    if (!this.warnings.has(message)) this.terminal.complain(escapeControls(message));
+    this.warnings.add(message);
+  }
 }
 
 function changesOf({ puts, deletes }: Copied): number {
   return puts + deletes;
-}
-
-/** Until it is interrupted; a side that is away for a while is waited for. */
-async function keepOn(terminal: Terminal, signal: AbortSignal, step: () => Promise<void>): Promise<void> {
-  let troubled = false;
-  while (!signal.aborted) {
-    try {
-      await step();
-      if (troubled) terminal.complain('following again');
-      troubled = false;
-    } catch (error) {
-      if (signal.aborted) return;
-      if (!(error instanceof CommandError) || error.exitCode !== CommandExit.UNAVAILABLE) throw error;
-      if (!troubled) terminal.complain(`${escapeControls(error.message)}; trying on`);
-      troubled = true;
-      await pause(retryMs, signal);
-    }
-  }
 }

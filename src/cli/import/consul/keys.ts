@@ -1,109 +1,216 @@
-/** Copies the keys of a Consul, with their flags. */
-import type { ConsulServer } from './consul-server.js';
+/** Copies Consul's keys with their flags, and compares both sides. */
+import * as z from 'zod';
+import { limits } from '../../../base/limits.js';
+import { size } from '../../table.js';
+import { type Blocking, type ConsulServer, pathOf } from './consul-server.js';
+import { type Comparison, type Copied, Findings } from './findings.js';
+import { flags, listOf, orElse, text } from './json.js';
+import { digestOf, unknownOrigin, type WrittenKey } from './state.js';
 
-export interface Copied {
-  puts: number;
-  deletes: number;
+const itemSchema = z.object({
+  Key: z.string(),
+  /** Base64. */
+  Value: text,
+  Flags: orElse(flags, '0'),
+  Session: text,
+  ModifyIndex: orElse(z.number(), 0),
+});
+const itemsSchema = listOf(itemSchema);
+const txnSchema = z.object({ Results: listOf(z.object({ KV: itemSchema })) });
+
+export type Item = z.output<typeof itemSchema>;
+export type Items = ReadonlyMap<string, Item>;
+
+export interface SourceKeys {
+  readonly items: Items;
+  /** False if ACLs may have hidden keys. Nothing is deleted then. */
+  readonly isComplete: boolean;
 }
 
-interface Item {
-  readonly Key: string;
-  readonly Value: string | null;
-  readonly Flags: string;
+/** The request body of a transaction is limited to 512 KiB. */
+const maxOperations = 64;
+const maxBatchBytes = 256 * 1024;
+const operationOverheadBytes = 200;
+
+export async function readKeys(
+  server: ConsulServer,
+  prefix: string,
+  blocking?: Blocking,
+): Promise<{ readonly items: Items; readonly index: number; readonly filtered: boolean }> {
+  const { found, ...rest } = await server.get(`kv/${pathOf(prefix)}?recurse`, itemsSchema, blocking);
+  return { items: new Map(found.map((item) => [item.Key, item])), ...rest };
 }
 
-/** What a txn takes: half a MiB in all. */
-const mostOperations = 64;
-const mostBytes = 256 * 1024;
-const operationBytes = 200;
+export class KeyCopy {
+  readonly copied: Copied = { puts: 0, deletes: 0 };
+  readonly overwritten = new Findings();
+  /** The source's digest of each key that this run has handled. A key is written again only if that changes. */
+  private readonly handled = new Map<string, string>();
+  /** The cluster's error for each key that it rejected. */
+  private readonly rejected = new Map<string, string>();
 
-type Operation = { readonly KV: object };
-
-export class ConsulKeys {
-  /** As they were copied last; value and flags of each. */
-  private readonly copied = new Map<string, string>();
-  private index = 0;
-  /** Those that Quorate's side of this API does not take: what begins with a slash belongs to other programs there. */
-  leftOut = 0;
-
+  /**
+   * @param written the keys that the import owns; updated with every write
+   * @param save stores `written` before keys are added to the cluster
+   */
   constructor(
-    private readonly consul: ConsulServer,
     private readonly cluster: ConsulServer,
     private readonly prefix: string,
+    private readonly written: Map<string, WrittenKey>,
+    private readonly save: () => Promise<void> = () => Promise.resolve(),
   ) {}
 
-  /** Copies what has changed since the last time. @param waitMs until something has */
-  async copy(copied: Copied, waitMs: number, signal?: AbortSignal): Promise<void> {
-    const { items, index } = await this.read(this.consul, waitMs, signal);
-    // An older one: Consul was restored, and everything is to be looked at.
-    this.index = index < this.index ? 0 : index;
-    const gone = new Set(this.copied.keys());
-    const changed = items.filter((item) => {
-      gone.delete(item.Key);
-      return this.copied.get(item.Key) !== contentOf(item);
-    });
-    await this.write(changed, [...gone]);
-    for (const item of changed) this.copied.set(item.Key, contentOf(item));
-    for (const key of gone) this.copied.delete(key);
-    copied.puts += changed.length;
-    copied.deletes += gone.size;
-  }
-
-  /** Keys of Consul that the cluster lacks or has otherwise. */
-  async differing(): Promise<{ readonly keys: number; readonly differing: readonly string[] }> {
-    const [{ items: theirs }, { items: ours }] = [await this.read(this.consul), await this.read(this.cluster)];
-    const known = new Map(ours.map((item) => [item.Key, contentOf(item)]));
-    return {
-      keys: theirs.length,
-      differing: theirs.flatMap((item) => (known.get(item.Key) === contentOf(item) ? [] : [item.Key])),
-    };
-  }
-
-  private async read(
-    server: ConsulServer,
-    waitMs = 0,
-    signal?: AbortSignal,
-  ): Promise<{ readonly items: readonly Item[]; readonly index: number }> {
-    const path = `kv/${pathOf(this.prefix)}?recurse`;
-    const { found, index } = await server.get<readonly Item[] | null>(
-      path,
-      waitMs > 0 ? this.index : 0,
-      waitMs,
-      signal,
+  /** @param signal stops between two writes */
+  async sync({ items, isComplete }: SourceKeys, signal?: AbortSignal): Promise<void> {
+    for (const key of this.handled.keys()) if (!items.has(key)) this.handled.delete(key);
+    const changed = [...items.values()].filter(
+      (item) => whyUnsupported(item) === undefined && this.handled.get(item.Key) !== itemDigest(item),
     );
-    const items = (found ?? []).filter(({ Key }) => !Key.startsWith('/'));
-    if (server === this.consul) this.leftOut = (found ?? []).length - items.length;
-    return { items, index };
-  }
+    const gone = isComplete ? [...this.written.keys()].filter((key) => !items.has(key)) : [];
+    if (changed.length + gone.length === 0) return;
+    const { items: here } = await readKeys(this.cluster, this.prefix);
+    // Without a record, keys on both sides suggest an earlier import, which may have written the others too.
+    if (this.written.size === 0 && changed.some(({ Key }) => here.has(Key)))
+      for (const key of here.keys()) this.written.set(key, unknownOrigin);
 
-  private async write(items: readonly Item[], gone: readonly string[]): Promise<void> {
-    let operations: Operation[] = [];
-    let bytes = 0;
-    const flush = async (): Promise<void> => {
-      if (operations.length > 0) await this.cluster.put('txn', JSON.stringify(operations));
-      operations = [];
-      bytes = 0;
-    };
-    const add = async (operation: Operation, more: number): Promise<void> => {
-      if (operations.length === mostOperations || bytes + more > mostBytes) await flush();
-      operations.push(operation);
-      bytes += more;
-    };
-    for (const { Key, Value, Flags } of items) {
-      const size = operationBytes + Key.length * 3 + (Value?.length ?? 0);
-      if (size > mostBytes)
-        await this.cluster.put(`kv/${pathOf(Key)}?flags=${Flags}`, Buffer.from(Value ?? '', 'base64'));
-      else await add({ KV: { Verb: 'set', Key, Value: Value ?? '', Flags } }, size);
+    const recorded = this.written.size;
+    const toSet: Item[] = [];
+    for (const item of changed) {
+      const existing = here.get(item.Key);
+      if (!this.written.has(item.Key)) this.written.set(item.Key, unknownOrigin);
+      if (existing && isSame(existing, item)) this.handled.set(item.Key, itemDigest(item));
+      else if (!existing || this.whyProtected(item, existing) === undefined) {
+        if (existing && !this.isAsWritten(existing))
+          this.overwritten.add('keys that had another value in the cluster', item.Key);
+        toSet.push(item);
+      }
     }
-    for (const Key of gone) await add({ KV: { Verb: 'delete', Key } }, operationBytes + Key.length * 3);
-    await flush();
+    // If the process is killed from here on, the next run still knows that these keys may be copies.
+    if (this.written.size > recorded) await this.save();
+    const toDelete: Item[] = [];
+    for (const key of gone) {
+      const existing = here.get(key);
+      if (!existing) this.written.delete(key);
+      else if (this.isAsWritten(existing)) toDelete.push({ ...existing, Value: '' });
+    }
+    for (const batch of batchesOf(toDelete)) if (!signal?.aborted) await this.delete(batch);
+    for (const batch of batchesOf(toSet)) if (!signal?.aborted) await this.set(batch);
+  }
+
+  async compare({ items, isComplete }: SourceKeys, comparison: Comparison): Promise<void> {
+    const { items: here, filtered } = await readKeys(this.cluster, this.prefix);
+    const { differences, extra, leftAlone, notImported } = comparison;
+    if (filtered)
+      comparison.incomplete.add('the cluster hides some keys from this user: log in as one who can read all');
+    comparison.keys = items.size;
+    for (const item of items.values()) {
+      const difference = this.differenceOf(item, here.get(item.Key));
+      if (difference !== undefined) differences.add(difference, item.Key);
+      if (item.Session !== '') notImported.add('locks; only the values of these keys are copied', item.Key);
+    }
+    if (!isComplete) return;
+    for (const existing of here.values()) {
+      const { Key: key } = existing;
+      if (items.has(key)) continue;
+      const written = this.written.get(key);
+      if (!written) leftAlone.add('keys that other clients wrote in the cluster', key);
+      else if (written.index === unknownOrigin.index)
+        extra.add('keys that only the cluster has, possibly from an earlier import', key);
+      else if (this.isAsWritten(existing)) differences.add('keys deleted at the source during the import', key);
+      else extra.add('keys deleted at the source, but changed in the cluster and therefore kept', key);
+    }
+  }
+
+  private differenceOf(item: Item, existing: Item | undefined): string | undefined {
+    if (existing && isSame(existing, item)) return undefined;
+    const rejection = this.rejected.get(item.Key);
+    if (rejection !== undefined) return `keys that the cluster rejected with "${rejection}"`;
+    if (!existing) return whyUnsupported(item) ?? 'keys missing in the cluster';
+    return whyUnsupported(item) ?? this.whyProtected(item, existing) ?? 'keys with a different value or flags';
+  }
+
+  private whyProtected(item: Item, existing: Item): string | undefined {
+    if (existing.Session !== '') return 'keys locked in the cluster and therefore not overwritten';
+    if (this.written.get(item.Key)?.digest !== itemDigest(item)) return undefined;
+    return 'keys changed only in the cluster and therefore not overwritten; delete them there to copy them again';
+  }
+
+  private isAsWritten(existing: Item): boolean {
+    const written = this.written.get(existing.Key);
+    return written?.index === existing.ModifyIndex && written.digest === itemDigest(existing);
+  }
+
+  private async set(batch: readonly Item[]): Promise<void> {
+    const [first] = batch;
+    if (first && bytesOf(first) > maxBatchBytes) return this.setLarge(first);
+    const operations = batch.map(({ Key, Value, Flags }) => ({ KV: { Verb: 'set', Key, Value, Flags } }));
+    const response = await this.cluster.put('txn', JSON.stringify(operations));
+    if (response.status === 200) {
+      const { Results } = this.cluster.parse('txn', response.text, txnSchema);
+      for (const [at, item] of batch.entries()) this.noteWritten(item, Results[at]?.KV.ModifyIndex ?? 0);
+    } else if (first && batch.length === 1) this.rejected.set(first.Key, response.text.trim());
+    else for (const item of batch) await this.set([item]);
+  }
+
+  /** Base64 would make a large value exceed the limit of a transaction. */
+  private async setLarge(item: Item): Promise<void> {
+    // With escaped slashes, the server does not normalize a key such as a//b.
+    const path = `kv/${encodeURIComponent(item.Key)}`;
+    const response = await this.cluster.put(`${path}?flags=${item.Flags}`, Buffer.from(item.Value, 'base64'));
+    if (response.status !== 200) this.rejected.set(item.Key, response.text.trim());
+    else this.noteWritten(item, (await this.cluster.get(path, itemsSchema)).found[0]?.ModifyIndex ?? 0);
+  }
+
+  private noteWritten(item: Item, index: number): void {
+    const digest = itemDigest(item);
+    this.written.set(item.Key, { digest, index });
+    this.handled.set(item.Key, digest);
+    this.rejected.delete(item.Key);
+    this.copied.puts++;
+  }
+
+  private async delete(batch: readonly Item[]): Promise<void> {
+    const operations = batch.map(({ Key, ModifyIndex }) => ({ KV: { Verb: 'delete-cas', Key, Index: ModifyIndex } }));
+    const { status } = await this.cluster.put('txn', JSON.stringify(operations));
+    if (status === 200) {
+      for (const { Key } of batch) this.written.delete(Key);
+      this.copied.deletes += batch.length;
+    } else if (batch.length > 1) for (const item of batch) await this.delete([item]);
   }
 }
 
-function contentOf({ Value, Flags }: Item): string {
-  return `${Flags} ${Value ?? ''}`;
+function whyUnsupported({ Key, Value }: Item): string | undefined {
+  if (Key.startsWith('/')) return 'keys that begin with "/", which the cluster reserves for other protocols';
+  // Go's JSON encoder replaces invalid bytes, so the real name is unknown.
+  if (Key.includes('\uFFFD')) return 'keys whose name is not valid UTF-8';
+  if (Buffer.byteLength(Value, 'base64') > limits.consulBodyBytes)
+    return `keys whose value exceeds the limit of ${size(limits.consulBodyBytes)}`;
+  return undefined;
 }
 
-function pathOf(key: string): string {
-  return key.split('/').map(encodeURIComponent).join('/');
+function isSame(a: Item, b: Item): boolean {
+  return a.Flags === b.Flags && a.Value === b.Value;
+}
+
+function itemDigest({ Flags, Value }: Item): string {
+  return digestOf(`${Flags} ${Value}`);
+}
+
+function bytesOf({ Key, Value }: Item): number {
+  return operationOverheadBytes + Buffer.byteLength(JSON.stringify(Key)) + Value.length;
+}
+
+/** An item that exceeds the size of a batch gets a batch of its own. */
+function* batchesOf(items: readonly Item[]): Generator<readonly Item[]> {
+  let batch: Item[] = [];
+  let bytes = 0;
+  for (const item of items) {
+    if (batch.length === maxOperations || (batch.length > 0 && bytes + bytesOf(item) > maxBatchBytes)) {
+      yield batch;
+      [batch, bytes] = [[], 0];
+    }
+    batch.push(item);
+    bytes += bytesOf(item);
+  }
+  if (batch.length > 0) yield batch;
 }

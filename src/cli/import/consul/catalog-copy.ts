@@ -1,0 +1,251 @@
+/** Copies Consul's nodes, services and check results, and compares both sides. The cluster runs no checks for a copy. */
+import * as z from 'zod';
+import { findSameInstance, hostsOf, type Placement } from '../../../model/same-instance.js';
+import { CommandError } from '../../exit-codes.js';
+import {
+  type Catalog,
+  type CatalogNode,
+  type CatalogService,
+  entryDigest,
+  forEachConcurrently,
+  nodeAndIdOf,
+  readCatalog,
+  serviceKey,
+} from './catalog.js';
+import type { ConsulServer } from './consul-server.js';
+import type { Comparison } from './findings.js';
+import type { ConsulImportState } from './state.js';
+
+/** The cluster's endpoint for copies: protocols/consul/import-endpoint.ts. */
+const importPath = 'internal/import';
+const marksSchema = z.object({
+  Nodes: z.array(z.object({ Node: z.string(), Moved: z.boolean() })),
+  Services: z.array(z.object({ Node: z.string(), ID: z.string(), Moved: z.boolean() })),
+});
+const resultSchema = z.object({ Changed: z.boolean() });
+
+export interface SourceCatalog extends Catalog {
+  /** False if ACLs may have hidden entries. Nothing is deleted then. */
+  readonly isComplete: boolean;
+}
+
+type Entry = CatalogNode | CatalogService;
+
+/** The cluster's nodes, or its services. */
+interface Table<T extends Entry> {
+  readonly noun: 'nodes' | 'services';
+  readonly entries: ReadonlyMap<string, T>;
+  /** `moved`: the host or program has registered in the cluster itself, and is no longer copied. */
+  readonly marks: ReadonlyMap<string, 'copy' | 'moved'>;
+  /** The digests of the entries that this import owns. */
+  readonly written: Map<string, string>;
+}
+
+interface Target {
+  readonly nodes: Table<CatalogNode>;
+  readonly services: Table<CatalogService>;
+  readonly filtered: boolean;
+}
+
+export class CatalogCopy {
+  readonly copied = { nodes: { puts: 0, deletes: 0 }, services: { puts: 0, deletes: 0 } };
+  /** The cluster's error for each entry that it rejected. */
+  private readonly rejected = { nodes: new Map<string, string>(), services: new Map<string, string>() };
+
+  constructor(
+    private readonly cluster: ConsulServer,
+    private readonly state: Pick<ConsulImportState, 'nodes' | 'services'>,
+  ) {}
+
+  /** @param signal stops between two writes */
+  async sync(source: SourceCatalog, signal?: AbortSignal): Promise<void> {
+    const { nodes, services } = await this.readTarget();
+    const wanted = supportedServices(source);
+    const each = <T>(items: Iterable<T>, step: (item: T) => Promise<void>) =>
+      forEachConcurrently([...items], async (item) => (signal?.aborted ? undefined : step(item)));
+    const gone = (table: Table<Entry>, kept: ReadonlyMap<string, Entry>) =>
+      source.isComplete ? [...table.written.keys()].filter((key) => !kept.has(key)) : [];
+
+    // Deletions come first, because a new service may reuse the check ID of an old one.
+    await each(gone(services, wanted), (key) => this.delete(services, key));
+    await each(source.nodes, ([key, entry]) => this.put(nodes, key, entry, 'set'));
+    const moved = movedServices(wanted, services);
+    await each(wanted, ([key, entry]) => this.put(services, key, entry, moved.has(key) ? 'move' : 'set'));
+    await each(gone(nodes, source.nodes), (key) => this.delete(nodes, key));
+  }
+
+  async compare(source: SourceCatalog, comparison: Comparison): Promise<void> {
+    const { nodes, services, filtered } = await this.readTarget();
+    if (filtered)
+      comparison.incomplete.add('the cluster hides some services from this user: log in as one who can read all');
+    const wanted = supportedServices(source);
+    comparison.nodes = this.compareTable(nodes, source.nodes, comparison);
+    comparison.services = this.compareTable(services, wanted, comparison);
+    for (const key of movedServices(wanted, services))
+      comparison.differences.add(
+        'services that have registered in the cluster, but are still copied',
+        nameOf(services, key),
+      );
+    for (const [key, { node }] of wanted)
+      if (
+        services.marks.get(key) === 'copy' &&
+        nodes.marks.get(node.Node) === 'moved' &&
+        hasFailingCheck(source.nodes.get(node.Node))
+      )
+        comparison.differences.add(
+          'services whose node has moved to the cluster, but fails a check in Consul',
+          nameOf(services, key),
+        );
+    if (!source.isComplete) return;
+    for (const key of nodes.entries.keys())
+      if (!source.nodes.has(key) && nodes.marks.get(key) === 'copy') reportLeftover(nodes, key, comparison);
+    for (const [key, entry] of services.entries) {
+      const mark = services.marks.get(key);
+      if (wanted.has(key) && mark !== 'moved') continue;
+      if (mark === 'copy' || isUnmarkedCopy(entry)) reportLeftover(services, key, comparison);
+      else comparison.leftAlone.add('services registered directly in the cluster', nameOf(services, key));
+    }
+  }
+
+  /** Returns the number of entries that were compared. */
+  private compareTable(table: Table<Entry>, wanted: ReadonlyMap<string, Entry>, comparison: Comparison): number {
+    const { noun, entries, marks } = table;
+    let compared = 0;
+    for (const [key, entry] of wanted) {
+      const name = nameOf(table, key);
+      if (marks.get(key) === 'moved') {
+        comparison.leftAlone.add(`${noun} that have moved to the cluster and are no longer copied`, name);
+        continue;
+      }
+      compared++;
+      const existing = entries.get(key);
+      const rejection = this.rejected[noun].get(key);
+      if (existing && entryDigest(existing) === entryDigest(entry)) continue;
+      if (rejection !== undefined)
+        comparison.differences.add(`${noun} that the cluster rejected with "${rejection}"`, name);
+      else if (existing) comparison.differences.add(`${noun} with different fields or checks`, name);
+      else comparison.differences.add(`${noun} missing in the cluster`, name);
+    }
+    return compared;
+  }
+
+  private async put(table: Table<Entry>, key: string, entry: Entry, verb: 'set' | 'move'): Promise<void> {
+    const { noun, entries, marks, written } = table;
+    const existing = entries.get(key);
+    const mark = marks.get(key);
+    if (mark === 'moved') return;
+    if (verb === 'set' && mark === 'copy' && existing && isCurrent(existing, entry)) return;
+    const { node, checks } = entry;
+    const body = {
+      Verb: verb,
+      ...node,
+      Meta: undefined,
+      NodeMeta: node.Meta,
+      ...('service' in entry && { Service: entry.service }),
+      Checks: checks,
+    };
+    const { status, text } = await this.cluster.put(importPath, JSON.stringify(body));
+    if (status !== 200) {
+      this.rejected[noun].set(key, text.trim());
+      return;
+    }
+    this.rejected[noun].delete(key);
+    written.set(key, entryDigest(entry));
+    if (this.cluster.parse(importPath, text, resultSchema).Changed) this.copied[noun].puts++;
+  }
+
+  private async delete(table: Table<Entry>, key: string): Promise<void> {
+    const { noun, entries, marks, written } = table;
+    const existing = entries.get(key);
+    if (marks.get(key) === 'copy' && existing && entryDigest(existing) !== written.get(key)) return;
+    const { node, id } = noun === 'services' ? nodeAndIdOf(key) : { node: key, id: undefined };
+    const body = { Verb: 'delete', Node: node, ...(id !== undefined && { Service: { ID: id } }) };
+    const { status, text } = await this.cluster.put(importPath, JSON.stringify(body));
+    // The cluster keeps a node that still has services.
+    if (status !== 200) return;
+    written.delete(key);
+    if (this.cluster.parse(importPath, text, resultSchema).Changed) this.copied[noun].deletes++;
+  }
+
+  private async readTarget(): Promise<Target> {
+    const { nodes, services, filtered } = await readCatalog(this.cluster);
+    const response = await this.cluster.sendToAny({ method: 'GET', path: `${importPath}?consistent` });
+    if (response.status === 404)
+      throw new CommandError(
+        'this member is too old to import services: name an upgraded one with --endpoints, or import only keys with --prefix',
+      );
+    if (response.status !== 200) throw this.cluster.failure(importPath, response);
+    const { Nodes, Services } = this.cluster.parse(importPath, response.text, marksSchema);
+    const nodeMarks = new Map(Nodes.map(({ Node, Moved }) => [Node, Moved ? 'moved' : 'copy'] as const));
+    const serviceMarks = new Map(
+      Services.map(({ Node, ID, Moved }) => [serviceKey(Node, ID), Moved ? 'moved' : 'copy'] as const),
+    );
+    return {
+      nodes: { noun: 'nodes', entries: nodes, marks: nodeMarks, written: this.state.nodes },
+      services: { noun: 'services', entries: services, marks: serviceMarks, written: this.state.services },
+      filtered,
+    };
+  }
+}
+
+/** Proxies and gateways are of no use without Consul's service mesh. */
+function supportedServices({ services }: Catalog): ReadonlyMap<string, CatalogService> {
+  return new Map([...services].filter(([, { service }]) => service.Kind === ''));
+}
+
+/** The liveness check fails when Consul's agent is stopped, which is part of moving a host. */
+function hasFailingCheck(node: CatalogNode | undefined): boolean {
+  return node?.checks.some(({ CheckID, Status }) => CheckID !== 'serfHealth' && Status !== 'passing') ?? false;
+}
+
+function isCurrent(existing: Entry, entry: Entry): boolean {
+  // A service without an address of its own is stored with that of its node.
+  return existing.node.Address === entry.node.Address && entryDigest(existing) === entryDigest(entry);
+}
+
+/** The import of release 0.2.0 left no marks, but stored the checks of an agent's node with each of its services. */
+function isUnmarkedCopy({ checks }: CatalogService): boolean {
+  return checks.some(({ CheckID }) => CheckID === 'serfHealth');
+}
+
+function nameOf({ noun }: Table<Entry>, key: string): string {
+  return noun === 'services' ? decodeURIComponent(key) : key;
+}
+
+function reportLeftover(table: Table<Entry>, key: string, { extra }: Comparison): void {
+  const { noun, written } = table;
+  const name = nameOf(table, key);
+  if (written.has(key)) extra.add(`${noun} removed at the source, but changed or in use in the cluster`, name);
+  else extra.add(`${noun} that only the cluster has, possibly from an earlier import`, name);
+}
+
+/**
+ * Finds the services of the source that run against the cluster already, but are not marked as moved. They registered
+ * before they were copied, or through another protocol.
+ */
+function movedServices(wanted: ReadonlyMap<string, CatalogService>, here: Table<CatalogService>): ReadonlySet<string> {
+  const byHost = new Map<string, (Placement & { readonly key: string })[]>();
+  const hostKeys = (entry: CatalogService) =>
+    hostsOf(placementOf(entry)).map((host) => serviceKey(host, entry.service.Service));
+  for (const [key, entry] of wanted) {
+    const placement = { ...placementOf(entry), key };
+    for (const host of hostKeys(entry)) {
+      const list = byHost.get(host) ?? [];
+      byHost.set(host, list);
+      list.push(placement);
+    }
+  }
+  const moved = new Set<string>();
+  for (const [key, entry] of here.entries) {
+    // The cluster itself decides about an entry with the same node and ID.
+    if (wanted.has(key) || here.marks.get(key) === 'copy' || isUnmarkedCopy(entry)) continue;
+    const candidates = new Set(hostKeys(entry).flatMap((host) => byHost.get(host) ?? []));
+    const same = findSameInstance(placementOf(entry), [...candidates]);
+    if (same && here.marks.get(same.key) !== 'moved') moved.add(same.key);
+  }
+  return moved;
+}
+
+function placementOf({ node, service }: CatalogService): Placement {
+  return { id: service.ID, nodeAddress: node.Address, address: service.Address || node.Address, port: service.Port };
+}

@@ -1,0 +1,49 @@
+/** Prints the result of an import. "Equal" and exit code 0 tell the operator that the writers can move. */
+import { answer, type Format } from '../../call.js';
+import { CommandError } from '../../exit-codes.js';
+import { counted } from '../../table.js';
+import type { Terminal } from '../../terminal.js';
+import type { Comparison, Findings } from './findings.js';
+
+interface Summary {
+  /** Additional fields of the JSON output. */
+  readonly fields: object;
+  readonly overwritten: Findings;
+  /** Printed if both sides are equal. */
+  readonly equal: string;
+  /** What to do about differences. */
+  readonly advice: string;
+}
+
+/** @throws CommandError unless both sides are equal */
+export function report(comparison: Comparison, summary: Summary, format: Format, terminal: Terminal): void {
+  const { keys, nodes, services, differences, leftAlone, notImported, incomplete } = comparison;
+  const same = differences.count === 0 && incomplete.size === 0;
+  const verdict =
+    differences.count === 0 ? 'only a part of the data is visible' : counted(differences.count, 'difference');
+  const document = {
+    same,
+    keys,
+    nodes,
+    services,
+    differing: differences.count,
+    ...summary.fields,
+    overwritten: summary.overwritten.list(),
+    incomplete: [...incomplete],
+    differences: differences.list(),
+    leftAlone: leftAlone.list(),
+    notImported: notImported.list(),
+  };
+  answer(terminal, format, document, () =>
+    [
+      ...summary.overwritten.lines('overwritten'),
+      ...notImported.lines('not imported'),
+      ...leftAlone.lines('left alone'),
+      ...differences.lines('different'),
+      `checked: ${same ? summary.equal : verdict}`,
+    ].join('\n'),
+  );
+  if (incomplete.size > 0) throw new CommandError(`the import may be incomplete: ${[...incomplete].join('; ')}`);
+  if (!same)
+    throw new CommandError(`the sides differ (${counted(differences.count, 'difference')}): ${summary.advice}`);
+}

@@ -1,0 +1,72 @@
+/**
+ * Decides whether Consul's lists are complete. ACLs remove entries from a list without an error. The header that reports
+ * this exists since Consul 1.11 and is never sent to anonymous callers, so its absence alone proves nothing.
+ */
+import * as z from 'zod';
+import type { ConsulServer } from './consul-server.js';
+import { listOf, text } from './json.js';
+
+const anonymousToken = '00000000-0000-0000-0000-000000000002';
+const globalManagement = '00000000-0000-0000-0000-000000000001';
+
+const tokenSchema = z.object({
+  AccessorID: text,
+  Type: text,
+  Policies: listOf(z.object({ ID: text })),
+  Roles: listOf(z.unknown()),
+});
+const agentSchema = z.object({
+  Config: z.object({ Version: text }).optional(),
+  DebugConfig: z.object({ ACLsEnabled: z.boolean().optional() }).optional(),
+});
+
+/**
+ * Call this after the lists have been read, because a token can lose permissions at any time.
+ * @param filtered true if a response had the header
+ * @returns why entries may be missing and what to do, or undefined if the lists are complete
+ */
+export async function whyIncomplete(consul: ConsulServer, filtered: boolean): Promise<string | undefined> {
+  if (filtered)
+    return "Consul's ACLs hide some entries from this token: use a token that can read all keys, nodes and services";
+  const path = 'acl/token/self';
+  const response = await consul.send({ method: 'GET', path });
+  if (response.status === 401 && response.text.includes('ACL support disabled')) return whyServersFilter(consul);
+  if (response.status === 404) return whyUnknownWithoutTokenApi(consul);
+  const token = response.status === 200 ? consul.parse(path, response.text, tokenSchema) : undefined;
+  if (token && isManagement(token)) return undefined;
+  if (!token || token.AccessorID === anonymousToken)
+    return 'Consul has ACLs enabled and does not tell anonymous callers what it hides: set CONSUL_HTTP_TOKEN';
+  if (await reportsFiltering(consul)) return undefined;
+  return 'this Consul may be too old to report what its ACLs hide: use a token that has only the global-management policy';
+}
+
+/** A second policy could deny something. */
+function isManagement({ Type, Policies, Roles }: z.output<typeof tokenSchema>): boolean {
+  return Type === 'management' || (Policies.length === 1 && Policies[0]?.ID === globalManagement && Roles.length === 0);
+}
+
+/** A client agent reports only its own setting. The servers enforce ACLs even if the agent has them disabled. */
+async function whyServersFilter(consul: ConsulServer): Promise<string | undefined> {
+  const { status } = await consul.send({ method: 'GET', path: 'operator/raft/configuration' });
+  if (status !== 403) return undefined;
+  return "Consul's servers enforce ACLs, but this agent has them disabled: import from a server, with CONSUL_HTTP_TOKEN";
+}
+
+/** Consul before 1.4, or a proxy that blocks the ACL endpoints. */
+async function whyUnknownWithoutTokenApi(consul: ConsulServer): Promise<string | undefined> {
+  const agent = await consul.getIfAllowed('agent/self', agentSchema);
+  if (agent?.DebugConfig?.ACLsEnabled === false) return whyServersFilter(consul);
+  // Only a management token may list the legacy tokens.
+  if (await consul.getIfAllowed('acl/list', z.array(z.unknown()))) return undefined;
+  return 'Consul does not show whether ACLs hide entries: use a management token, and allow /v1/acl/token/self in any proxy';
+}
+
+/** Servers are upgraded before client agents, so the agent's version is enough. */
+async function reportsFiltering(consul: ConsulServer): Promise<boolean> {
+  // Needs no permission. Agents before 1.13 do not know the resource, and respond with 400.
+  const body = JSON.stringify([{ Resource: 'peering', Access: 'read' }]);
+  if ((await consul.send({ method: 'POST', path: 'internal/acl/authorize', body })).status === 200) return true;
+  const agent = await consul.getIfAllowed('agent/self', agentSchema);
+  const [major = 0, minor = 0] = (agent?.Config?.Version ?? '').split('.').map(Number);
+  return major > 1 || (major === 1 && minor >= 11);
+}
