@@ -3,6 +3,7 @@
  * is; other bytes as base64, under a name that ends in 64.
  */
 import { type MergeRules, mergeRules } from '../../base/merge-rules.js';
+import { consulExportHint, startsJsonArray } from '../import/consul/export-hint.js';
 
 /** A raw key or a document, with its value; without one it is deleted. */
 export type Line =
@@ -49,6 +50,7 @@ function bytesField(name: string, bytes: Buffer): Record<string, string> {
 
 /** @throws Error with a sentence about what is wrong with it */
 export function parseLine(text: string): AnyLine {
+  if (startsJsonArray(text)) throw new Error(`starts a JSON array, not an object: ${consulExportHint}`);
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
