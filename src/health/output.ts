@@ -1,5 +1,5 @@
 /** The output of a check whose result is stored, in Consul's format. */
-import { hiddenValue } from '../model/check-secrets.js';
+import { hiddenValue, withoutLogins } from '../model/check-secrets.js';
 import { type AnyCheck, checkedAddress } from './check.js';
 import { credentialsOf } from './http-request.js';
 import type { ProbeResult } from './probe.js';
@@ -16,13 +16,13 @@ export function outputOf(check: AnyCheck, result: ProbeResult): string {
   switch (check.kind) {
     case 'http': {
       const request = `HTTP ${check.method ?? 'GET'} ${target}`;
-      if (!result.response) return `${request}: ${why}`;
+      if (!result.response) return withoutLogins(`${request}: ${why}`);
       const { status, body } = result.response;
       // Some servers echo the request.
       const text = credentialsOf(check)
         .filter(({ length }) => length >= minCredentialLength)
         .reduce((shown, credential) => shown.replaceAll(credential, hiddenValue), body.toString());
-      return `${request}: ${status} Output: ${Buffer.from(text).subarray(0, shownBodyBytes).toString()}`;
+      return withoutLogins(`${request}: ${status} Output: ${Buffer.from(text).subarray(0, shownBodyBytes)}`);
     }
     case 'tcp':
       return `TCP connect ${target}: ${why ?? 'Success'}`;

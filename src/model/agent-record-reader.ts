@@ -5,7 +5,9 @@
  * address of a service, the target of a check), the service or check gets a `problem` and is read as critical. The
  * `problem` is stored when the record is next written, so it lasts until the record is registered again.
  */
+
 import type { AgentRecord, CheckDefinition, CheckRecord, NodeRecord } from './agent-record.js';
+import { withoutLogins } from './check-secrets.js';
 import { printableId, StoredFields } from './stored-fields.js';
 
 /** Go's largest `time.Duration`, about 292 years. */
@@ -40,7 +42,7 @@ export function readAgentInstance(instance: StoredFields): AgentInstance | undef
     weight: new StoredFields({ weight: instance.raw('weight') }).integer('weight', 0, maxWeight),
     metadata: instance.textMap('metadata'),
     ...(problem !== undefined && { health: 'FAILING' }),
-    healthReason: problem === undefined ? instance.text('healthReason') : problemOutput(problem),
+    healthReason: problem === undefined ? outputText(instance, 'healthReason') : problemOutput(problem),
   };
 }
 
@@ -68,7 +70,7 @@ function readAgent(fields: StoredFields, addressProblem: string | undefined): Ag
     enableTagOverride: fields.flag('enableTagOverride'),
     kind: fields.text('kind'),
     checks: fields.objects('checks')?.map(readCheck),
-    nodeFault: fields.text('nodeFault'),
+    nodeFault: outputText(fields, 'nodeFault'),
     problem:
       storedProblem(fields) ??
       fields.problemUnlessText('address') ??
@@ -109,7 +111,7 @@ function readCheck(fields: StoredFields): CheckRecord {
     (hasId ? undefined : fields.report('id', 'a string')) ??
     (typeof definition === 'string' ? definition : undefined);
   if (problem === undefined && typeof definition !== 'string') {
-    const output = fields.text('output');
+    const output = definition?.http === undefined ? fields.text('output') : outputText(fields, 'output');
     return { id, name, status: readStatus(fields), notes, definition, output, changedAtMs, reportedAtMs };
   }
   return {
@@ -124,6 +126,12 @@ function readCheck(fields: StoredFields): CheckRecord {
     reportedAtMs: known === undefined ? undefined : reportedAtMs,
     problem,
   };
+}
+
+/** Release 0.2.0 copied the URL of an HTTP check into its output, including the password. */
+function outputText(fields: StoredFields, name: string): string | undefined {
+  const text = fields.text(name);
+  return text && withoutLogins(text);
 }
 
 function readStatus(fields: StoredFields): CheckRecord['status'] {

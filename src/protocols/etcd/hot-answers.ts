@@ -2,9 +2,11 @@
  * The answers to puts and ranges, written by hand: these calls are the most frequent, and the objects that protobufjs wants, with every 64-bit number taken
  * apart, cost as much as the work itself. The bytes are those of PutResponse and RangeResponse.
  */
+
 import { type LeaseId, NO_LEASE, type Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { RangeResult } from '../../machine/types.js';
+import { publicValue } from '../../model/check-secrets.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { fieldSize, sectionSize, varintLength } from '../../proto/varint.js';
 import { VARINT, WireWriter } from '../../proto/wire-writer.js';
@@ -146,9 +148,10 @@ export function writeHeader(writer: WireWriter, { ids, revision, term, length }:
   writer.numberField(ofHeader.term, term);
 }
 
-export function keyValueLength({ key, value, createRevision, modRevision, version, lease }: KeyVersion): number {
+export function keyValueLength(item: KeyVersion): number {
+  const { key, createRevision, modRevision, version, lease } = item;
   const numbers = fieldSize(createRevision) + fieldSize(modRevision) + fieldSize(version);
-  return textSize(key.length) + numbers + textSize(value.length) + leaseSize(lease);
+  return textSize(key.length) + numbers + textSize(publicValue(item).length) + leaseSize(lease);
 }
 
 export function writeItem(writer: WireWriter, item: KeyVersion): void {
@@ -156,7 +159,7 @@ export function writeItem(writer: WireWriter, item: KeyVersion): void {
   writer.numberField(ofItem.createRevision, item.createRevision);
   writer.numberField(ofItem.modRevision, item.modRevision);
   writer.numberField(ofItem.version, item.version);
-  writer.bytesField(ofItem.value, item.value);
+  writer.bytesField(ofItem.value, publicValue(item));
   writeLease(writer, item.lease);
 }
 

@@ -1,4 +1,5 @@
 import { keyBytes, NO_LEASE } from '../../base/ids.js';
+import { publicValue } from '../../model/check-secrets.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { KeyValueIn } from '../../proto/etcd.js';
 import { int64OfLease } from './int64.js';
@@ -13,7 +14,7 @@ export function keyValueOf(version: KeyVersion): KeyValueIn {
     mod_revision: version.modRevision,
     version: version.version,
   };
-  if (version.value.byteLength > 0) keyValue.value = version.value;
+  if (version.value.byteLength > 0) keyValue.value = publicValue(version);
   if (version.lease !== NO_LEASE) keyValue.lease = int64OfLease(version.lease);
   return keyValue;
 }

@@ -1,8 +1,11 @@
 /** `etcdserverpb.KV`. */
+
 import { revision as revisionOf } from '../../base/ids.js';
 import { confined, confinedTxn } from '../../machine/auth/key-rights.js';
 import { isReadOnly, type TxnCommand } from '../../machine/commands/txn.js';
 import { type Need, need } from '../../model/grant.js';
+import { instanceNeed } from '../../model/instance-need.js';
+import { REGISTRY_ROOT } from '../../model/registry-keys.js';
 import {
   type DeleteRangeRequest,
   type DeleteRangeResponseIn,
@@ -83,6 +86,7 @@ function onDeleteRange(request: DeleteRangeRequest, call: UnaryCall<DeleteRangeR
 
 function onTxn(request: TxnRequest, call: UnaryCall<TxnResponseIn>): void {
   const command = txnCommandOf(request);
+  requireValueCompares(call, command);
   if (isReadOnly(command)) {
     requireReads(call, command);
     call.readAt(isSerializable(request) ? asItIs : undefined, (machine) => {
@@ -96,6 +100,15 @@ function onTxn(request: TxnRequest, call: UnaryCall<TxnResponseIn>): void {
   call.apply(command, '', 'txn', (result, revision) => {
     call.replyEncoded(txnAnswer(result, call.replica, revision));
   });
+}
+
+/** Comparing the stored value of an instance would reveal the secrets of its checks byte by byte. */
+function requireValueCompares(call: UnaryCall<TxnResponseIn>, { compares, success, failure }: TxnCommand): void {
+  for (const { key, end, target } of compares)
+    if (target.kind === 'value' && key.startsWith(REGISTRY_ROOT))
+      call.require(end === undefined ? instanceNeed('register', key) : need.admin);
+  for (const branch of [success, failure])
+    for (const operation of branch) if (operation.kind === 'txn') requireValueCompares(call, operation);
 }
 
 function requireReads(call: UnaryCall<TxnResponseIn>, txn: TxnCommand): void {

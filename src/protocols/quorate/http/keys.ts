@@ -7,6 +7,7 @@ import { limits } from '../../../base/limits.js';
 import { current, previous } from '../../../instances/range-query.js';
 import { keysBelow, readBack, readEachKey, walkKeys } from '../../../instances/walk.js';
 import type { Machine } from '../../../machine/machine.js';
+import { publicValue } from '../../../model/check-secrets.js';
 import { need } from '../../../model/grant.js';
 import type { KeyVersion } from '../../../model/key-version.js';
 import { shown } from '../../../model/validate.js';
@@ -88,7 +89,7 @@ function answerDetails(call: Call<KeyDetails>, machine: Machine, key: Key, write
   const { revision, compactedRevision } = machine;
   const stored = current(machine, key);
   if (!stored) throw new QuorateError('KEY_NOT_FOUND', `there is no key ${shown(keyBytes(key).toString())}`);
-  const newest = keyValueOf(machine, stored, stored.value.length);
+  const newest = keyValueOf(machine, stored, publicValue(stored).length);
   const before = (later: KeyValue, now: Machine): KeyValue | undefined => {
     const version = previous(now, key, later.revision);
     return version && keyValueOf(now, version, earlierBytes);
@@ -109,7 +110,8 @@ function answerDetails(call: Call<KeyDetails>, machine: Machine, key: Key, write
 }
 
 function keyValueOf(machine: Machine, stored: KeyVersion, mostBytes: number): KeyValue {
-  const { key, value, version, createRevision, modRevision, lease } = stored;
+  const { key, version, createRevision, modRevision, lease } = stored;
+  const value = publicValue(stored);
   return {
     key: bytesJson(keyBytes(key)),
     value: bytesJson(value, mostBytes),
