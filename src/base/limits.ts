@@ -62,6 +62,9 @@ export const limits = {
   /** Checks in a row that change the health. */
   maxCheckThreshold: 100,
   checkPathLength: 1024,
+  checkHeaders: 16,
+  /** The headers and body of a check together. */
+  checkRequestBytes: 4 * KiB,
   /** The guard of a service: ended instances that it needs at least, its window and how long it holds. */
   maxGuardAtLeast: 10_000,
   minGuardWindowMs: 1_000,

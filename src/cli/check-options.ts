@@ -1,7 +1,7 @@
 /** Health checks on command lines. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { formatDuration } from '../base/duration.js';
-import type { HealthCheck } from '../client/health-check.js';
+import type { HealthCheck, ResolvedHealthCheck } from '../client/health-check.js';
 import { CommandError, CommandExit } from './exit-codes.js';
 import { duration, port as parsePort, positive } from './parse.js';
 
@@ -11,6 +11,12 @@ export interface CheckOptions {
   readonly checkTimeout?: number;
   readonly checkRise?: number;
   readonly checkFall?: number;
+  readonly checkMethod?: string;
+  readonly checkHeader?: Readonly<Record<string, string>>;
+  readonly checkBody?: string;
+  readonly checkFollowRedirects?: boolean;
+  readonly checkVerifyTls?: boolean;
+  readonly checkServerName?: string;
 }
 
 const form = 'tcp, http, http/path or grpc, https or grpcs with TLS, with another port as in http:9090/path';
@@ -24,11 +30,21 @@ export function addCheckOptions(command: Command, what: string): Command {
     .addOption(
       option('--check-rise <n>', 'checks in a row that make it healthy again (default: 2)').argParser(positive),
     )
-    .addOption(option('--check-fall <n>', 'checks in a row that make it unhealthy (default: 3)').argParser(positive));
+    .addOption(option('--check-fall <n>', 'checks in a row that make it unhealthy (default: 3)').argParser(positive))
+    .addOption(option('--check-method <method>', 'the method of HTTP checks (default: GET)'))
+    .addOption(
+      option('--check-header <header>', 'a header of HTTP checks, as "Name: value" (may be repeated)').argParser(
+        headers,
+      ),
+    )
+    .addOption(option('--check-body <text>', 'the request body of HTTP checks'))
+    .addOption(option('--check-follow-redirects', 'follow redirects in HTTP checks'))
+    .addOption(option('--check-verify-tls', 'verify the certificate in https and grpcs checks'))
+    .addOption(option('--check-server-name <name>', 'the TLS server name of those checks (default: the address)'));
 }
 
 /** What the options say of how checks are made, whatever is checked. */
-export function paceOf(options: CheckOptions): Pick<HealthCheck, 'intervalMs' | 'timeoutMs' | 'rise' | 'fall'> {
+function paceOf(options: CheckOptions): Pick<HealthCheck, 'intervalMs' | 'timeoutMs' | 'rise' | 'fall'> {
   return {
     ...(options.checkInterval === undefined ? {} : { intervalMs: options.checkInterval }),
     ...(options.checkTimeout === undefined ? {} : { timeoutMs: options.checkTimeout }),
@@ -46,7 +62,39 @@ export function checksOf(options: CheckOptions): HealthCheck[] {
       'say what is checked, with --check, or leave the other options of checks away',
       CommandExit.USAGE,
     );
-  return checks.map((check) => ({ ...check, ...pace }));
+  return withOptions(checks, options);
+}
+
+/** Applies each option to the checks that it fits. @throws CommandError for an option that fits none */
+export function withOptions(checks: readonly HealthCheck[], options: CheckOptions): HealthCheck[] {
+  const request = {
+    ...(options.checkMethod !== undefined && { method: options.checkMethod }),
+    ...(options.checkHeader && { headers: options.checkHeader }),
+    ...(options.checkBody !== undefined && { body: options.checkBody }),
+    ...(options.checkFollowRedirects && { followRedirects: true }),
+  };
+  const tls = {
+    ...(options.checkVerifyTls && { verifyTls: true }),
+    ...(options.checkServerName !== undefined && { serverName: options.checkServerName }),
+  };
+  const isHttp = ({ kind }: HealthCheck) => kind === 'http';
+  const usesTls = (check: HealthCheck) => check.kind !== 'tcp' && check.tls === true;
+  if (Object.keys(request).length > 0 && !checks.some(isHttp))
+    throw new CommandError(
+      '--check-method, --check-header, --check-body and --check-follow-redirects need an http or https check',
+      CommandExit.USAGE,
+    );
+  if (Object.keys(tls).length > 0 && !checks.some(usesTls))
+    throw new CommandError(
+      '--check-verify-tls and --check-server-name need an https or grpcs check',
+      CommandExit.USAGE,
+    );
+  return checks.map((check) => ({
+    ...check,
+    ...paceOf(options),
+    ...(isHttp(check) && request),
+    ...(usesTls(check) && tls),
+  }));
 }
 
 /** `http:9090/ready`: the kind, perhaps a port, perhaps what is asked for: a path of HTTP, or a service of gRPC as in `grpc/my.Service`. */
@@ -61,7 +109,7 @@ export function check(text: string): HealthCheck {
 }
 
 /** A check on one line: `http:9090/ready every 10s`. */
-export function checkText(check: Required<HealthCheck>): string {
+export function checkText(check: ResolvedHealthCheck): string {
   const kind = check.kind !== 'tcp' && check.tls ? `${check.kind}s` : check.kind;
   const at = check.port === 0 ? kind : `${kind}:${check.port}`;
   const of =
@@ -71,4 +119,10 @@ export function checkText(check: Required<HealthCheck>): string {
 
 function checks(text: string, previous: readonly HealthCheck[] = []): HealthCheck[] {
   return [...previous, check(text)];
+}
+
+function headers(text: string, previous: CheckOptions['checkHeader'] = {}): CheckOptions['checkHeader'] {
+  const colon = text.indexOf(':');
+  if (colon < 1) throw new InvalidArgumentError('A header is "Name: value".');
+  return { ...previous, [text.slice(0, colon)]: text.slice(colon + 1).trim() };
 }

@@ -15,21 +15,38 @@ interface HealthCheckPace {
   readonly fall?: number;
 }
 
+interface TlsOptions {
+  /** Verify the certificate against the CAs that the members trust. Needs `tls`. */
+  readonly verifyTls?: boolean;
+  /** For SNI and verification; the instance's address by default. Needs `tls`. */
+  readonly serverName?: string;
+}
+
+interface RequestOptions {
+  /** GET by default. */
+  readonly method?: string;
+  /** Responses show `[hidden]` for each value and for the body, except in the settings of a service that you may manage. */
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+  /** Follow up to 10 redirects. */
+  readonly followRedirects?: boolean;
+}
+
 /** grpc.health.v1.Health/Check: passes with SERVING. */
-export interface GrpcHealthCheck extends HealthCheckPace {
+export interface GrpcHealthCheck extends HealthCheckPace, TlsOptions {
   readonly kind: 'grpc';
   /** The server as a whole unless told. */
   readonly service?: string;
-  /** Over TLS, whoever's certificate it is. */
+  /** Over TLS. The certificate is not verified unless `verifyTls` is set. */
   readonly tls?: boolean;
 }
 
-/** GET: passes with 200 to 299. */
-export interface HttpHealthCheck extends HealthCheckPace {
+/** Passes with 200 to 299. */
+export interface HttpHealthCheck extends HealthCheckPace, TlsOptions, RequestOptions {
   readonly kind: 'http';
   /** Path and query; "/" unless told. */
   readonly path?: string;
-  /** Over TLS, whoever's certificate it is. */
+  /** Over TLS. The certificate is not verified unless `verifyTls` is set. */
   readonly tls?: boolean;
 }
 
@@ -41,15 +58,23 @@ export interface TcpHealthCheck extends HealthCheckPace {
 /** What a member of the cluster does, now and then, to see whether an instance works. */
 export type HealthCheck = GrpcHealthCheck | HttpHealthCheck | TcpHealthCheck;
 
+type WithDefaults<Check, Options> = Required<Omit<Check, keyof Options>> & Options;
+
+/** A check in a response: defaults are filled in, except for TLS and request options that are not set. */
+export type ResolvedHealthCheck =
+  | WithDefaults<GrpcHealthCheck, TlsOptions>
+  | WithDefaults<HttpHealthCheck, TlsOptions & RequestOptions>
+  | Required<TcpHealthCheck>;
+
 /** The check of a request. */
 export function healthCheckMessage(check: HealthCheck): HealthCheckMessageIn {
   const { port, intervalMs, timeoutMs, rise, fall } = check;
   const pace = { port, intervalMs, timeoutMs, rise, fall };
   switch (check.kind) {
     case 'grpc':
-      return { ...pace, grpc: { service: check.service, tls: check.tls } };
+      return { ...pace, grpc: { service: check.service, tls: check.tls, ...tlsOptions(check) } };
     case 'http':
-      return { ...pace, http: { path: check.path, tls: check.tls } };
+      return { ...pace, http: { path: check.path, tls: check.tls, ...tlsOptions(check), ...requestOptions(check) } };
     case 'tcp':
       return { ...pace, tcp: {} };
     default:
@@ -58,15 +83,30 @@ export function healthCheckMessage(check: HealthCheck): HealthCheckMessageIn {
 }
 
 /** The check of an answer; undefined for a kind that this client does not know. */
-export function healthCheckOf(message: HealthCheckMessage): Required<HealthCheck> | undefined {
+export function healthCheckOf(message: HealthCheckMessage): ResolvedHealthCheck | undefined {
   const { port, intervalMs, timeoutMs, rise, fall } = message;
   const pace = { port, intervalMs, timeoutMs, rise, fall };
-  if (message.grpc) return { kind: 'grpc', service: message.grpc.service, tls: message.grpc.tls, ...pace };
-  if (message.http) return { kind: 'http', path: message.http.path, tls: message.http.tls, ...pace };
+  const { grpc, http } = message;
+  if (grpc) return { kind: 'grpc', service: grpc.service, tls: grpc.tls, ...tlsOptions(grpc), ...pace };
+  if (http)
+    return { kind: 'http', path: http.path, tls: http.tls, ...tlsOptions(http), ...requestOptions(http), ...pace };
   return message.tcp ? { kind: 'tcp', ...pace } : undefined;
 }
 
 /** Checks of an answer that this client knows. */
-export function healthChecksOf(messages: readonly HealthCheckMessage[]): Required<HealthCheck>[] {
+export function healthChecksOf(messages: readonly HealthCheckMessage[]): ResolvedHealthCheck[] {
   return messages.map(healthCheckOf).filter((check) => check !== undefined);
+}
+
+function tlsOptions({ verifyTls, serverName }: TlsOptions): TlsOptions {
+  return { ...(verifyTls && { verifyTls }), ...(serverName && { serverName }) };
+}
+
+function requestOptions({ method, headers = {}, body, followRedirects }: RequestOptions): RequestOptions {
+  return {
+    ...(method && { method }),
+    ...(Object.keys(headers).length > 0 && { headers }),
+    ...(body && { body }),
+    ...(followRedirects && { followRedirects }),
+  };
 }

@@ -88,7 +88,13 @@ export type {
   SnapshotEvent,
   WatchOptions,
 } from './events.js';
-export type { GrpcHealthCheck, HealthCheck, HttpHealthCheck, TcpHealthCheck } from './health-check.js';
+export type {
+  GrpcHealthCheck,
+  HealthCheck,
+  HttpHealthCheck,
+  ResolvedHealthCheck,
+  TcpHealthCheck,
+} from './health-check.js';
 export {
   type Health,
   type Instance,

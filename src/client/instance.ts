@@ -6,7 +6,7 @@ import type {
   InstanceSelectorIn,
 } from '../proto/quorate.js';
 import { list, oneOf } from './checks.js';
-import { type HealthCheck, healthCheckMessage, healthChecksOf } from './health-check.js';
+import { type HealthCheck, healthCheckMessage, healthChecksOf, type ResolvedHealthCheck } from './health-check.js';
 
 /** What an instance says of itself. STARTING: not ready yet; DRAINING: finish what runs, send nothing new. */
 export type InstanceStatus = 'UP' | 'DRAINING' | 'DOWN' | 'STARTING';
@@ -54,7 +54,7 @@ export interface InstanceData extends InstanceRef {
 
 /** A registered instance. */
 export interface Instance extends Required<InstanceData> {
-  readonly checks: readonly Required<HealthCheck>[];
+  readonly checks: readonly ResolvedHealthCheck[];
   /** The lease that keeps it registered (or kept, when it is SUSPECT), lower-case hex. */
   readonly lease: string;
   readonly createRevision: number;

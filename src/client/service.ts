@@ -5,7 +5,7 @@ import type {
   ServiceSettingsIn as ServiceSettingsMessageIn,
 } from '../proto/quorate.js';
 import { list } from './checks.js';
-import { type HealthCheck, healthCheckMessage, healthChecksOf } from './health-check.js';
+import { type HealthCheck, healthCheckMessage, healthChecksOf, type ResolvedHealthCheck } from './health-check.js';
 import type { Health, InstanceStatus } from './instance.js';
 
 /** How consumers choose among the instances of a service. */
@@ -46,7 +46,7 @@ export interface ServiceInfo {
   readonly guard: Required<GuardSettings>;
   /** May be one that this client does not know. */
   readonly policy: string;
-  readonly checks: readonly Required<HealthCheck>[];
+  readonly checks: readonly ResolvedHealthCheck[];
   /** Counts the changes of the settings from 1; 0: never set. */
   readonly version: number;
   /** Instances by status and by health. */

@@ -1,10 +1,10 @@
 /** Which instances have checks, of their own or of their service. */
 import type { Key } from '../base/ids.js';
 import type { InstanceMirror, InstanceSubscriber } from '../instances/mirror.js';
+import { checksWithSecrets } from '../model/health-check.js';
 import { instanceFromVersion } from '../model/instance.js';
 import type { KeyVersion } from '../model/key-version.js';
 import { parseInstanceKey, SERVICE_ROOT, servicePrefix } from '../model/registry-keys.js';
-import { settingsFromVersion } from '../model/service-settings.js';
 import type { HealthCheck, Instance } from '../proto/quorate.js';
 import { type Check, checksOf } from './check.js';
 
@@ -41,7 +41,7 @@ export class Catalogue implements InstanceSubscriber {
     const [namespace = '', service = ''] = version.key.slice(SERVICE_ROOT.length).split('/', 2);
     const prefix = servicePrefix(namespace, service);
     const before = this.ofServices.has(prefix);
-    const { checks } = settingsFromVersion(namespace, service, version.deleted ? undefined : version);
+    const checks = checksWithSecrets(version);
     if (checks.length > 0) this.ofServices.set(prefix, checks);
     else this.ofServices.delete(prefix);
     if (before || checks.length > 0) this.instances.tellAgain(this, prefix);
@@ -68,7 +68,7 @@ export class Catalogue implements InstanceSubscriber {
     const instance = instanceFromVersion(version);
     // One whose lease has ended is nobody's to check.
     if (instance.lease !== version.lease) return undefined;
-    const checks = checksOf(instance, ofService);
+    const checks = checksOf(instance, instance.checks.length > 0 ? checksWithSecrets(version) : ofService);
     return checks.length > 0 ? { instance, checks } : undefined;
   }
 

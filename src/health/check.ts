@@ -6,6 +6,7 @@ import { checkDefaults } from '../model/health-check.js';
 import type { HealthCheck, Instance } from '../proto/quorate.js';
 import type { HttpRequest } from './http-request.js';
 import type { Thresholds } from './tally.js';
+import { isThisHost } from './this-host.js';
 
 export interface Timing extends Thresholds {
   /** From the start of one probe to the start of the next. */
@@ -62,9 +63,7 @@ export interface AliasCheck extends Timing {
 /** An invalid check always fails. */
 export type AnyCheck = Check | AliasCheck | (Timing & { readonly kind: 'invalid'; readonly why: string });
 
-/** The checks of an instance: its own, or else those that its service has for all. */
-export function checksOf(instance: Instance, ofService: readonly HealthCheck[]): readonly Check[] {
-  const checks = instance.checks.length > 0 ? instance.checks : ofService;
+export function checksOf(instance: Instance, checks: readonly HealthCheck[]): readonly Check[] {
   return checks.map((check) => checkOf(instance, check));
 }
 
@@ -78,9 +77,26 @@ function checkOf({ address, port }: Instance, check: HealthCheck): Check {
     fall: check.fall || checkDefaults.fall,
   };
   const { grpc, http } = check;
-  if (grpc) return { ...timing, kind: 'grpc', service: grpc.service, tls: grpc.tls };
-  if (http) return { ...timing, kind: 'http', path: http.path || checkDefaults.path, tls: http.tls };
+  if (grpc) return { ...timing, ...grpc, kind: 'grpc' };
+  if (http) return { ...timing, ...httpOptionsOf(address, http), kind: 'http' };
   return { ...timing, kind: 'tcp' };
+}
+
+/** The options of a native HTTP check of the instance at this address. */
+export function httpOptionsOf(address: string, http: Partial<NonNullable<HealthCheck['http']>>) {
+  const { path, tls, method, headers = {}, body, followRedirects, verifyTls, serverName } = http;
+  return {
+    path: path || checkDefaults.path,
+    tls,
+    method: method || undefined,
+    headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, [value]])),
+    body,
+    followRedirects,
+    verifyTls,
+    serverName,
+    // A redirect to localhost means the instance's host.
+    thisHost: isThisHost(address) ? undefined : address,
+  };
 }
 
 /** Such as "http check of /ready on port 8080". */

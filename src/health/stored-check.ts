@@ -7,7 +7,7 @@ import type { CheckRecord, CheckStatus } from '../model/agent-record.js';
 import type { AnyCheck } from './check.js';
 import { outputOf } from './output.js';
 import type { ProbeResult } from './probe.js';
-import { type CheckRuntime, type LastProbe, RunningCheck } from './running-check.js';
+import { type CheckRuntime, RunningCheck } from './running-check.js';
 import type { Work } from './shares.js';
 
 export type CheckState = Pick<CheckRecord, 'status' | 'output' | 'changedAtMs' | 'reportedAtMs'>;
@@ -44,11 +44,6 @@ export class StoredCheck implements Work {
     private readonly store: CheckStore,
     private readonly runtime: CheckRuntime,
   ) {}
-
-  /** Undefined unless this member probes the check. */
-  get lastProbe(): LastProbe | undefined {
-    return this.running?.last;
-  }
 
   begin(): void {
     const { check, subject } = this.plan;

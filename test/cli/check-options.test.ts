@@ -29,3 +29,14 @@ it.each([{ checkInterval: 5_000 }, { checkTimeout: 100 }, { checkRise: 1 }, { ch
   'refuses to forget about %j when nothing is checked',
   (options) => expect(() => checksOf(options)).toThrow(expect.objectContaining({ exitCode: 2 })),
 );
+
+it('gives HTTP and TLS options to the checks that they fit, and rejects those that fit none', () => {
+  const options = { checkMethod: 'POST', checkHeader: { Host: 'a' }, checkVerifyTls: true };
+  expect(checksOf({ check: ['tcp', 'http', 'grpcs'].map(check), ...options })).toEqual([
+    { kind: 'tcp' },
+    { kind: 'http', method: 'POST', headers: { Host: 'a' } },
+    { kind: 'grpc', tls: true, verifyTls: true },
+  ]);
+  expect(() => checksOf({ check: [check('http')], ...options })).toThrow('need an https or grpcs check');
+  expect(() => checksOf({ check: [check('grpcs')], ...options })).toThrow('need an http or https check');
+});

@@ -2,7 +2,7 @@
 import { setLongTimeout } from '../../base/timers.js';
 import type { HealthCheck } from '../../client/health-check.js';
 import type { InstanceData } from '../../client/instance.js';
-import { type Check, describeCheck } from '../../health/check.js';
+import { type Check, describeCheck, httpOptionsOf } from '../../health/check.js';
 import { openProbe } from '../../health/probes.js';
 
 const pauseMs = 200;
@@ -21,9 +21,9 @@ function startCheck({ address, port }: InstanceData, check: HealthCheck): Check 
   const timing = { host: address, port: check.port ?? port, intervalMs: pauseMs, timeoutMs: limit, rise: 1, fall: 1 };
   switch (check.kind) {
     case 'grpc':
-      return { ...timing, kind: check.kind, service: check.service ?? '', tls: check.tls ?? false };
+      return { ...check, ...timing, service: check.service ?? '' };
     case 'http':
-      return { ...timing, kind: check.kind, path: check.path ?? '/', tls: check.tls ?? false };
+      return { ...timing, kind: check.kind, ...httpOptionsOf(address, check) };
     case 'tcp':
       return { ...timing, kind: check.kind };
   }

@@ -67,11 +67,12 @@ export function ChecksField({ value, onChange }: Field<Check[]>) {
 }
 
 function CheckFields({ value, onChange }: Field<Check>) {
-  const { kind, tls, path, service, ...pace } = value;
+  const { kind, tls, path, service, verifyTls, serverName, method, headers, body, followRedirects, ...pace } = value;
   const edit = (change: Partial<Check>) => onChange({ ...value, ...change });
   const choose = (protocol: string) => {
     const chosen = protocols[protocol] ?? { kind };
-    onChange({ ...pace, ...chosen, ...(chosen.kind === kind && { path, service }) });
+    const ofKind = chosen.kind === kind && { path, service, method, headers, body, followRedirects };
+    onChange({ ...pace, ...chosen, ...ofKind, ...(chosen.tls && { verifyTls, serverName }) });
   };
   return (
     <>

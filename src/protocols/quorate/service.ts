@@ -5,7 +5,7 @@ import { current } from '../../instances/range-query.js';
 import { scan } from '../../instances/scan.js';
 import type { Machine } from '../../machine/machine.js';
 import { need } from '../../model/grant.js';
-import { checkChecksAreKnown } from '../../model/health-check.js';
+import { checkChecksAreKnown, checksWithSecrets } from '../../model/health-check.js';
 import { servicePrefix, settingsKey } from '../../model/registry-keys.js';
 import { checkSettings, settingsFromVersion, settingsJson } from '../../model/service-settings.js';
 import { checkNamespace, checkNotNegative, checkRequestId, checkServiceName } from '../../model/validate.js';
@@ -16,6 +16,7 @@ import type {
   PutServiceResponseIn,
   ServiceSettings,
 } from '../../proto/quorate.js';
+import type { Access } from '../../server/access.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { type ServiceTallies, Tally } from './service-tally.js';
@@ -47,7 +48,7 @@ export function onGetService(
   call.require(need.service('read', namespace, name));
   const prefix = servicePrefix(namespace, name);
   call.read(request.read, (machine) => {
-    const settings = serviceSettings(machine, namespace, name);
+    const settings = editableSettings(call, machine, namespace, name);
     const ended = machine.service(namespace, name)?.ended ?? 0;
     const reply = ({ statuses, healths, guardingSinceMs }: Tally, revision: Revision): void =>
       call.reply({ header: headerOf(call.replica, revision), settings, statuses, healths, ended, guardingSinceMs });
@@ -70,6 +71,13 @@ export function onGetService(
       },
     );
   });
+}
+
+/** Like serviceSettings, but callers who may change the settings also get the secrets of the checks, to write them back. */
+export function editableSettings(call: Access, machine: Machine, namespace: string, name: string): ServiceSettings {
+  const settings = serviceSettings(machine, namespace, name);
+  if (!call.rights.allows(need.service('manage', namespace, name))) return settings;
+  return { ...settings, checks: checksWithSecrets(current(machine, settingsKey(namespace, name))) };
 }
 
 /** The settings of a service as this member has them now, defaults filled in. */

@@ -7,7 +7,7 @@ import type {
   ServiceSettings,
 } from '../../../client/index.js';
 import { callCommand, hasOwnOptions } from '../../call.js';
-import { addCheckOptions, type CheckOptions, checksOf, paceOf } from '../../check-options.js';
+import { addCheckOptions, type CheckOptions, checksOf, withOptions } from '../../check-options.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { duration, positive, type ServiceName, serviceName } from '../../parse.js';
 import { withClient } from '../../session.js';
@@ -40,6 +40,14 @@ export function setCommand(terminal: Terminal): Command {
     .addOption(
       new Option('--remove-checks', 'have no checks for instances that name none')
         .conflicts(['check', 'checkInterval', 'checkTimeout', 'checkRise', 'checkFall'])
+        .conflicts([
+          'checkMethod',
+          'checkHeader',
+          'checkBody',
+          'checkFollowRedirects',
+          'checkVerifyTls',
+          'checkServerName',
+        ])
         .helpGroup('Health checks:'),
     )
     .addHelpText(
@@ -87,7 +95,7 @@ function changedChecks(before: readonly HealthCheck[], options: Options): readon
   if (options.removeChecks) return [];
   // Without any that could be changed, the options that say how are refused.
   if (options.check || before.length === 0) return checksOf(options);
-  return before.map((check) => ({ ...check, ...paceOf(options) }));
+  return withOptions(before, options);
 }
 
 function policy(text: string): BalancingPolicy {

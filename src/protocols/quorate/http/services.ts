@@ -1,11 +1,12 @@
 import type { Check, ServiceName } from '../../../api/services.js';
 import { readEach } from '../../../instances/walk.js';
 import { need } from '../../../model/grant.js';
+import { optionsOf } from '../../../model/health-check.js';
 import { guardDefaults } from '../../../model/service-settings.js';
-import { checkNamespace, checkServiceName } from '../../../model/validate.js';
+import { checkNamespace, checkServiceName, invalidField } from '../../../model/validate.js';
 import { type HealthCheck, type HealthCheckIn, registryService } from '../../../proto/quorate.js';
 import type { Access } from '../../../server/access.js';
-import { onPutService, serviceSettings } from '../service.js';
+import { editableSettings, onPutService } from '../service.js';
 import type { SharedCatalog } from './catalog.js';
 import { published, readOf } from './fields.js';
 import { json, native, type RouteHandlers } from './router.js';
@@ -39,7 +40,7 @@ export function serviceRoutes(catalogs: SharedCatalog) {
     'GET /services/{namespace}/{service}/settings': json((input, call) => {
       requireService(call, input);
       call.read(readOf(input), (machine) => {
-        const { version, policy, guard, checks } = serviceSettings(machine, input.namespace, input.service);
+        const { version, policy, guard, checks } = editableSettings(call, machine, input.namespace, input.service);
         call.reply({ version, policy, guard: guard ?? guardDefaults, checks: checks.map(checkJson) });
       });
     }),
@@ -63,10 +64,15 @@ export function requireService(call: Access, { namespace, service }: ServiceName
 }
 
 export function checkJson({ http, grpc, kind = 'tcp', port, intervalMs, timeoutMs, rise, fall }: HealthCheck): Check {
-  return { kind, ...http, ...grpc, port, intervalMs, timeoutMs, rise, fall };
+  const target = http ? { path: http.path, tls: http.tls } : grpc && { service: grpc.service, tls: grpc.tls };
+  return { kind, ...target, ...optionsOf(http ?? grpc ?? {}), port, intervalMs, timeoutMs, rise, fall };
 }
 
-function checkMessage({ kind, path, service, tls, ...timing }: Partial<Check>): HealthCheckIn {
-  if (kind === 'http') return { http: { path, tls }, ...timing };
-  return kind === 'grpc' ? { grpc: { service, tls }, ...timing } : { tcp: {}, ...timing };
+function checkMessage(check: Partial<Check>): HealthCheckIn {
+  const { kind, path, service, tls, verifyTls, serverName, method, headers, body, followRedirects, ...timing } = check;
+  const secure = { tls, verifyTls, serverName };
+  if (kind === 'http') return { http: { path, method, headers, body, followRedirects, ...secure }, ...timing };
+  const [unused] = Object.keys(optionsOf(kind === 'grpc' ? { method, headers, body, followRedirects } : check));
+  if (unused !== undefined) throw invalidField(`checks.${unused}`, `must not be set for a ${kind} check`);
+  return kind === 'grpc' ? { grpc: { service, ...secure }, ...timing } : { tcp: {}, ...timing };
 }
