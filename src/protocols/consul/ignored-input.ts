@@ -5,6 +5,7 @@ import type { Log } from '../../base/log.js';
 import { isObject } from '../../machine/json-object.js';
 import { folded } from './json-body.js';
 import type { ConsulRequest } from './request.js';
+import { unusedCheckFields } from './unused-check-fields.js';
 
 /** By field name: why the field is ignored, or the ignored fields of its value. The value may be an object or a list of objects. */
 interface Fields {
@@ -92,6 +93,8 @@ export class IgnoredInput {
     const names = new Map(Object.keys(fields).map((name) => [folded(name), name]));
     for (const object of Array.isArray(value) ? value : [value]) {
       if (!isObject(object)) continue;
+      for (const name of fields === check ? unusedCheckFields(object) : [])
+        this.warn(request, prefix + name, name, 'this kind of check does not use it');
       for (const [key, given] of Object.entries(object)) {
         const name = names.get(folded(key));
         const rule = name && fields[name];

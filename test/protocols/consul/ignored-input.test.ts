@@ -23,6 +23,7 @@ it.each([
   ['Namespace', register, { Namespace: 'secret' }],
   ['Token', register, { Token: 'secret' }],
   ['Checks.OSService', register, { Checks: [{ TTL: '1h', os_service: 'secret' }] }],
+  ['Check.Body', register, { Check: { TTL: '1h', Body: 'secret' } }],
   ['Shell', 'agent/check/register', { TTL: '1h', Shell: 'secret' }],
   ['Service.SocketPath', 'catalog/register', { ...node, Service: { Service: 'web', SocketPath: '/run/secret' } }],
   ['Check.Definition', 'catalog/register', { ...node, Check: { Name: 'c', Definition: { TCP: 'secret:1' } } }],
