@@ -3,7 +3,7 @@ import { ADDRCONFIG, type LookupAddress } from 'node:dns';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { checkServerIdentity, connect as connectTls } from 'node:tls';
-import type { Address } from '../base/address.js';
+import { type Address, isLoopback } from '../base/address.js';
 import { sharedLookup } from '../base/host-lookup.js';
 import type { Check } from './check.js';
 import { type ProbeResult, resultOf } from './probe.js';
@@ -30,8 +30,9 @@ export class Dialer {
         if (all) callback(null, found);
         else callback(null, found[0]?.address ?? '', found[0]?.family);
       });
-    // Node does not call `lookup` for an IP address, so it is given a placeholder name.
-    const options = { host: 'check-target.invalid', port: target.port, lookup };
+    this.replaced = undefined;
+    // Node does not call `lookup` for an IP address, so one that may be replaced or denied needs a placeholder name.
+    const options = { host: this.directAddress(target) ?? 'check-target.invalid', port: target.port, lookup };
     if (!target.tls) return connect(options);
     const name = canonicalHost(this.check.serverName || target.host).replace(/\.$/, '');
     return connectTls({
@@ -61,6 +62,13 @@ export class Dialer {
       this.replaced = host;
       addressesOf(thisHost, permit);
     });
+  }
+
+  /** The target's host, if it is an IP address that is permitted and stands for itself. */
+  private directAddress({ host, port }: Address): string | undefined {
+    if (isIP(host) === 0 || this.policy.denial(host, port) !== undefined) return undefined;
+    if (!isThisHost(host)) return host;
+    return this.check.thisHost === undefined && isLoopback(host) ? host : undefined;
   }
 
   /** The result for an error of the latest connection. */
