@@ -68,6 +68,8 @@ test('what was stored comes back with lease and revisions of the key', () => {
     ports: { metrics: 9100, admin: 81 },
   };
   const pace = { port: 0, intervalMs: 10_000, timeoutMs: 2_000, rise: 2, fall: 3 };
+  const plain = { tls: false, verifyTls: false, serverName: '' };
+  const get = { method: '', headers: {}, body: '', followRedirects: false };
   const json = instanceJson(received(given), 99).toString();
   const lease = 'a1' as LeaseId;
   expect(instanceFromVersion(version(json, lease))).toEqual({
@@ -77,8 +79,8 @@ test('what was stored comes back with lease and revisions of the key', () => {
     revision: 9,
     registeredAtMs: 99,
     checks: [
-      { ...pace, kind: 'grpc', grpc: { service: '', tls: false } },
-      { ...pace, kind: 'http', http: { path: '/up?deep=1', tls: false }, port: 81, intervalMs: 500, fall: 1 },
+      { ...pace, kind: 'grpc', grpc: { service: '', ...plain } },
+      { ...pace, kind: 'http', http: { path: '/up?deep=1', ...plain, ...get }, port: 81, intervalMs: 500, fall: 1 },
       { ...pace, kind: 'tcp', tcp: {}, rise: 9 },
     ],
     health: 1,

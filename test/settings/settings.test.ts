@@ -48,6 +48,27 @@ describe('the shipped cluster.yml', () => {
   });
 });
 
+describe('checks', () => {
+  it('takes addresses, networks, ports and port ranges', () => {
+    const text = `${minimal}checks: { allow: [127.0.0.0/8, "::1"], deny: [127.0.0.2], ports: [443, 8000-8999] }\n`;
+    const ports = [
+      [443, 443],
+      [8_000, 8_999],
+    ];
+    expect(parseSettings(text, 'c.yml').checks).toEqual({ allow: ['127.0.0.0/8', '::1'], deny: ['127.0.0.2'], ports });
+  });
+
+  it.each([
+    ['allow: [localhost]', 'must be an IP address or a network'],
+    ['deny: [127.0.0.0/33]', 'must be an IP address or a network'],
+    ['deny: 127.0.0.1', 'must be a list of addresses'],
+    ['ports: [0]', 'must be a port'],
+    ['ports: [9-8]', 'must be a port'],
+  ])('rejects %s', (field, message) => {
+    expect(refusal(`${minimal}checks: { ${field} }\n`)).toContain(message);
+  });
+});
+
 describe('values', () => {
   it('turns durations into milliseconds', () => {
     const { raft, retention } = parseSettings(

@@ -1,7 +1,7 @@
 /** A caller with only `service read` sees no secret of a check, by any path. */
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { type Key, keyOfText, NO_LEASE } from '../../../src/base/ids.js';
+import { keyOfText, NO_LEASE, revision } from '../../../src/base/ids.js';
 import { publicValue } from '../../../src/model/check-secrets.js';
 import { instanceFromVersion } from '../../../src/model/instance.js';
 import type { KeyVersion } from '../../../src/model/key-version.js';
@@ -159,9 +159,16 @@ it('records stored by 0.2.0 show no secret, whatever the types of their fields',
   for (const check of checks) {
     const agent = { node: 'n', id: 'web', name: 'web', checks: [check], nodeFault: output };
     const json = { namespace: 'default', service: 'web', id: 'a', address: 'db', healthReason: output, agent };
-    const revisions = { createRevision: 1, modRevision: 1, version: 1, sub: 0, deleted: false, lease: NO_LEASE };
-    const key: Key = keyOfText(consulKey);
-    const version = { key, value: Buffer.from(JSON.stringify(json)), ...revisions } as KeyVersion;
+    const revisions = {
+      createRevision: revision(1),
+      modRevision: revision(1),
+      version: 1,
+      sub: 0,
+      deleted: false,
+      lease: NO_LEASE,
+    };
+    const key = keyOfText(consulKey);
+    const version: KeyVersion = { key, value: Buffer.from(JSON.stringify(json)), ...revisions };
     const outputs = serviceOf(version).checks.map((each) => each.output);
     expect(textOf([publicValue(version), instanceFromVersion(version), outputs])).not.toContain('s3cret');
   }
