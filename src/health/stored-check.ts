@@ -10,6 +10,9 @@ import type { ProbeResult } from './probe.js';
 import { type CheckRuntime, RunningCheck } from './running-check.js';
 import type { Work } from './shares.js';
 
+/** The output of a check can change with every probe, so it is stored at most this often unless the status changes. */
+export const outputEveryMs = 300_000;
+
 export type CheckState = Pick<CheckRecord, 'status' | 'output' | 'changedAtMs' | 'reportedAtMs'>;
 
 /** Writes to the record of one check. A write may be lost; the engine repeats it. */
@@ -29,6 +32,12 @@ export interface CheckPlan {
   readonly subject: string;
   readonly check: AnyCheck | { readonly kind: 'ttl' };
   readonly deregisterAfterMs?: number | undefined;
+}
+
+/** Whether a result is worth a write. A new output alone is, but only so often. */
+export function isNews(stored: CheckState, result: { status: CheckStatus; output: string }, nowMs: number): boolean {
+  if (result.status !== stored.status || stored.reportedAtMs === undefined) return true;
+  return result.output !== stored.output && nowMs - stored.reportedAtMs >= outputEveryMs;
 }
 
 export class StoredCheck implements Work {
@@ -90,7 +99,7 @@ export class StoredCheck implements Work {
     const { verdict } = running.tally;
     const status = verdict === 'passing' || verdict === 'warning' ? verdict : 'critical';
     const output = outputOf(running.check, result);
-    if (status === state.status && output === state.output && state.reportedAtMs !== undefined) return;
+    if (!isNews(state, { status, output }, this.runtime.clock.wallMs())) return;
     this.isWriting = true;
     this.store.report(status, output, () => {
       this.isWriting = false;

@@ -1,7 +1,6 @@
 /** Follows the checks in Consul's service and node records, and hands them to the health-check engine. */
 import type { Key, MemberId } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
-import { Gate } from '../../health/gate.js';
 import type { HealthChecks } from '../../health/health-checks.js';
 import type { Pool } from '../../health/shares.js';
 import type { CheckStore, StoredCheck } from '../../health/stored-check.js';
@@ -15,6 +14,7 @@ import type { Watcher, WatchSink } from '../../watch/types.js';
 import { planOf } from './check-plan.js';
 import { CheckWriter } from './check-writer.js';
 import { allNodes, nodeAndId, ttlKey, ttlSpan } from './names.js';
+import { ResultBatch } from './result-batch.js';
 
 export interface CheckSourceOptions {
   readonly replica: Replica;
@@ -30,8 +30,7 @@ interface Holder {
   readonly node: string;
   readonly nodeAddress: string;
   readonly checks: Map<string, { record: CheckRecord; readonly handle: StoredCheck }>;
-  /** Concurrent writes to one record would conflict and be retried, so they take turns. */
-  readonly writes: Gate;
+  readonly results: ResultBatch;
 }
 
 export class CheckSource implements InstanceSubscriber {
@@ -149,7 +148,10 @@ export class CheckSource implements InstanceSubscriber {
     const known = this.holders.get(key);
     if (known?.node === node && known.nodeAddress === nodeAddress) return known;
     this.drop(key);
-    const holder: Holder = { node, nodeAddress, checks: new Map(), writes: new Gate(1) };
+    const results = new ResultBatch((batch, done) => {
+      if (!this.pool.boundary.guard(key, () => this.writer.report(node, batch, done))) done();
+    });
+    const holder: Holder = { node, nodeAddress, checks: new Map(), results };
     this.holders.set(key, holder);
     this.onNode.set(node, (this.onNode.get(node) ?? new Set<Key>()).add(key));
     return holder;
@@ -158,38 +160,27 @@ export class CheckSource implements InstanceSubscriber {
   private add(key: Key, holder: Holder, record: CheckRecord): void {
     const { engine, replica } = this.options;
     const plan = planOf(holder.node, record, () => replica.machine);
-    const store = this.storeOf(holder, record);
+    const store = this.storeOf(holder, record.id);
     const handle = engine.add(key, record.id, { plan, state: record, store, host: holder.nodeAddress }, this.pool);
     holder.checks.set(record.id, { record, handle });
     if (plan.check.kind === 'ttl') this.byTtlKey.set(ttlKey(holder.node, record.id), handle);
   }
 
-  private storeOf({ node, checks, writes }: Holder, { id, definition }: CheckRecord): CheckStore {
+  private storeOf({ node, results }: Holder, id: string): CheckStore {
     const { writer } = this;
-    const { boundary } = this.pool;
-    const isCurrent = () => JSON.stringify(checks.get(id)?.record.definition) === JSON.stringify(definition);
     return {
-      report: (status, output, done) =>
-        writes.enter(() => {
-          // In a later turn, so that a line of writes that finish at once does not recurse.
-          const finish = () =>
-            setImmediate(() => {
-              done();
-              writes.leave();
-            });
-          const write = () => writer.report(node, id, status, output, finish);
-          if (!isCurrent() || !boundary.guard(`writing check ${id} of node ${node}`, write)) finish();
-        }),
+      report: (status, output, done) => results.add(id, { status, output }, done),
       isRenewed: () => current(this.options.replica.machine, ttlKey(node, id)) !== undefined,
       expire: () => writer.lapsed(node, id),
       deregister: (afterMs) => writer.removeCritical(node, id, afterMs),
     };
   }
 
-  private remove(key: Key, { node, checks }: Holder, id: string): void {
+  private remove(key: Key, { node, checks, results }: Holder, id: string): void {
     // Another service may have taken the ID.
     if (this.byTtlKey.get(ttlKey(node, id)) === checks.get(id)?.handle) this.byTtlKey.delete(ttlKey(node, id));
     checks.delete(id);
+    results.delete(id);
     this.options.engine.delete(key, id);
   }
 

@@ -3,16 +3,16 @@ import type { Boundary } from '../../base/faults.js';
 import type { Key } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
 import type { Clock } from '../../health/clock.js';
+import { isNews } from '../../health/stored-check.js';
 import { current, previous } from '../../instances/range-query.js';
-import type { CheckRecord, CheckStatus } from '../../model/agent-record.js';
+import type { CheckRecord } from '../../model/agent-record.js';
 import type { CommandQueue } from '../../replica/command-queue.js';
 import type { Replica } from '../../replica/types.js';
 import { type RecordTxn, transactAlone } from '../../server/record-txn.js';
-import { replaceCheck, reported } from './check-writes.js';
-import { outputEveryMs } from './checks.js';
+import { type Report, replaceCheck, reported, setChecks } from './check-writes.js';
 import { indexKeysOf, indexTarget } from './index-records.js';
 import { mayBeConsulInstance, serviceKey, ttlKey } from './names.js';
-import { findPlaceOn, type Place, parseRegistration } from './registrations.js';
+import { checksOfOwner, findPlaceOn, type Place, parseRegistration } from './registrations.js';
 import { deregisterService } from './service-writes.js';
 
 /** Writes what this member finds of checks, as far as it is still true when it is written. */
@@ -25,13 +25,17 @@ export class CheckWriter {
     private readonly boundary: Boundary,
   ) {}
 
-  report(node: string, id: string, status: CheckStatus, output: string, done: () => void): void {
-    this.change(node, id, done, (txn, place) => {
-      const { check } = place;
-      const { reportedAtMs } = check;
-      const isKnown =
-        reportedAtMs !== undefined && (check.output === output || this.clock.wallMs() - reportedAtMs < outputEveryMs);
-      if (check.status !== status || !isKnown) this.write(txn, place, status, output);
+  /** Stores results of checks of one service or node, by check ID, in one write. */
+  report(node: string, results: ReadonlyMap<string, Report>, done: () => void): void {
+    const [first = ''] = results.keys();
+    this.change(node, first, done, (txn, place) => {
+      const now = this.clock.wallMs();
+      const before = checksOfOwner(place);
+      const after = before.map((check) => {
+        const result = results.get(check.id);
+        return result && isNews(check, result, now) ? reported({ ...place, check }, result, now) : check;
+      });
+      if (after.some((check, at) => check !== before[at])) setChecks(txn, place, after, now);
     });
   }
 

@@ -1,6 +1,7 @@
 /** The results that services report for their TTL checks. */
 
 import type { Key, LeaseId } from '../../base/ids.js';
+import { outputEveryMs } from '../../health/stored-check.js';
 import { current } from '../../instances/range-query.js';
 import type { Machine as State } from '../../machine/machine.js';
 import { instanceNeed } from '../../model/instance-need.js';
@@ -15,9 +16,6 @@ import { findPlaceOn, type Place } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import { ServiceRights, someService } from './service-rights.js';
 import { serviceOf } from './views.js';
-
-/** What a check says beside its status changes often, and is worth a write so often only. */
-export const outputEveryMs = 300_000;
 
 /**
  * The calling host's check with this ID, for a change. Other hosts may use the same ID, and their checks never count.

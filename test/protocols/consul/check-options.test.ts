@@ -13,6 +13,7 @@ import type { HealthChecksOptions } from '../../../src/health/health-checks.js';
 import { openProbe } from '../../../src/health/probes.js';
 import type { CheckDefinition } from '../../../src/model/agent-record.js';
 import { planOf } from '../../../src/protocols/consul/check-plan.js';
+import { unusedCheckFields } from '../../../src/protocols/consul/unused-check-fields.js';
 import { grpcTarget, httpTarget, listen, recorder } from '../../health/targets.js';
 import { until } from '../../support/until.js';
 import { ConsulApi } from './consul-api.js';
@@ -247,6 +248,20 @@ it('UDP and H2PING checks pass', async () => {
     `passing: UDP connect 127.0.0.1:${silent.address().port}: Success`,
     'passing: HTTP2 ping was successful',
   ]);
+});
+
+it.each([
+  [{ HTTP: 'a', TCP: 'b', Interval: '1s', Method: 'PUT', GRPCUseTLS: true }, ['TCP', 'GRPCUseTLS']],
+  [{ tcp: 'a', Interval: '1s', header: { a: ['b'] }, Body: '', TLSSkipVerify: true }, ['Header']],
+  [{ TTL: '1s', Header: {}, FailuresBeforeCritical: 3 }, ['FailuresBeforeCritical']],
+])('%j does not use %j', (check, fields) => {
+  expect(unusedCheckFields(check)).toEqual(fields);
+});
+
+it('the results of many checks of one service share writes', async () => {
+  const checks = Array(100).fill({ TCP: `127.0.0.1:${await listen(createServer())}` });
+  expect(await run(checks)).toEqual(each(checks, passing));
+  expect(consul.api.replica.submitted.length).toBeLessThan(20);
 });
 
 describe('the setting `checks`', () => {
