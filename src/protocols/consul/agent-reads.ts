@@ -67,7 +67,8 @@ function onService(request: ConsulRequest): void {
     const index = current(machine, indexKey);
     const version = index && indexedInstance(machine, index);
     const view = version && serviceOf(version);
-    if (view?.agent.id !== id) throw refusal(404, `unknown service ID: ${id}`);
+    if (view?.agent.id !== id || isCopiedService(machine, host.node, id))
+      throw refusal(404, `unknown service ID: ${id}`);
     // The call keeps what it has required and checks it again before each read.
     if (view.key !== authorized) call.require(instanceNeed('read', view.key));
     authorized = view.key;

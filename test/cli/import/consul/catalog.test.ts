@@ -246,6 +246,7 @@ describe('a host whose node was imported under the name that the cluster gives i
     await test.run();
     const { cluster } = test;
     expect([(await cluster.get('agent/services')).json, (await cluster.get('agent/checks')).json]).toEqual([{}, {}]);
+    expect((await cluster.get('agent/service/web')).status).toBe(404);
     for (const path of ['check/pass/service:web', 'check/pass/disk', 'service/deregister/web'])
       expect((await cluster.put(`agent/${path}`)).status, path).toBe(404);
     await register();
