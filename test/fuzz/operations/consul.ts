@@ -74,6 +74,13 @@ const ofKey = { needs: [putKey] };
 export const consulOperations: readonly Operation[] = [
   register,
   call('GET /v1/agent/service/{id}', { id: 'consul-$n' }, ofService),
+  call('GET /v1/agent/service/{id}', { id: 'consul-$n', query: { hash: 'stale', wait: '1s' } }, ofService),
+  call('PUT /v1/agent/service/register', {
+    query: { partition: 'other' },
+    body: { Name: 'consul-$n', SocketPath: '/run/web', Connect: { SidecarService: {} }, Proxy: { Mode: 'direct' } },
+  }),
+  call('GET /v1/agent/members', { query: { wan: 1 } }),
+  call('GET /v1/operator/raft/configuration', { query: { stale: '' } }),
   call('GET /v1/agent/health/service/name/{name}', { name: 'consul-$n', query: { format: 'text' } }, ofService),
   ...checks.flatMap((check) => [
     call('PUT /v1/agent/service/register', { body: { Name: 'consul-$n', Checks: [check] } }),
@@ -104,6 +111,7 @@ export const consulOperations: readonly Operation[] = [
     ),
   ),
   call('PUT /v1/internal/import', { body: { Verb: 'delete', Node: 'copy-$n' } }),
+  call('GET /v1/catalog/node-services/{node}', { node: 'node-$n' }, ofNode),
   call('GET /v1/catalog/nodes', { query: { 'node-meta': 'rack:r1', filter: 'Node matches "^node-1"' } }),
   call(
     'GET /v1/health/service/{name}',
