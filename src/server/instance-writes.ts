@@ -1,4 +1,4 @@
-/** The instances that a RecordTxn registers, reports on and deregisters. */
+/** The instances that a RecordTxn registers, updates and deregisters. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../base/ids.js';
 import { current } from '../instances/range-query.js';
@@ -15,7 +15,7 @@ export function resultOfWrite(machine: Machine, { action, key, json, atMs }: Ins
   const known = storedInstance(machine, key);
   const { namespace = '', service = '' } = parseInstanceKey(key) ?? {};
   const serviceChecks = machine.service(namespace, service)?.settings.checked ?? false;
-  if (action === 'report') return withResults(parseObject(json) ?? {}, known, serviceChecks, atMs);
+  if (action === 'update') return withResults(parseObject(json) ?? {}, known, serviceChecks, atMs);
   const mark = current(machine, markKey(key));
   return registered(json, known, { serviceChecks, mark: mark && parseMark(mark.value), formerLeases: [] });
 }

@@ -112,12 +112,16 @@ export class RecordTxn {
     this.instances.set(key, { action: 'register', key, json, atMs: 0 });
   }
 
-  /** Stores new check results. @param instance as this txn has read it, with the results in its `agent` field */
-  report(key: Key, instance: JsonObject, atMs: number): void {
+  /** Changes an instance's `address`, or the check results in its `agent`. @param instance as read, with the change */
+  update(key: Key, instance: JsonObject, atMs: number): void {
     const pending = this.instances.get(key);
     if (pending?.action !== 'register')
-      this.instances.set(key, { action: 'report', key, json: objectBytes(instance), atMs });
-    else this.register(key, objectBytes(parseObject(pending.json) ?? {}, { agent: instance.agent }));
+      this.instances.set(key, { action: 'update', key, json: objectBytes(instance), atMs });
+    else
+      this.register(
+        key,
+        objectBytes(parseObject(pending.json) ?? {}, { address: instance.address, agent: instance.agent }),
+      );
   }
 
   deregister(key: Key): void {
@@ -132,7 +136,7 @@ export class RecordTxn {
     for (const { value } of this.list(prefixRange(fault.index))) {
       const version = this.get(keyOf(asBuffer(value)));
       const changed = version && withNodeFault(parseObject(version.value) ?? {}, fault.reason);
-      if (changed) this.report(version.key, changed, fault.atMs);
+      if (changed) this.update(version.key, changed, fault.atMs);
     }
   }
 
@@ -202,7 +206,7 @@ export class RecordTxn {
     const { action, key } = write;
     const value = resultOfWrite(this.machine, write);
     if (!value) return deleteOf(key);
-    return putOf(key, value, action === 'report' ? (this.machine.leaseOf(key) ?? NO_LEASE) : NO_LEASE);
+    return putOf(key, value, action === 'update' ? (this.machine.leaseOf(key) ?? NO_LEASE) : NO_LEASE);
   }
 
   private expect({ key, end }: KeyRange, operator: Compare['operator'], revision: number): void {

@@ -29,15 +29,15 @@ export interface RegistryChanges {
   readonly nodeFaults: readonly NodeFault[];
 }
 
-const actions = ['register', 'report', 'deregister'] as const;
+const actions = ['register', 'update', 'deregister'] as const;
 
 export interface InstanceWrite {
-  /** `register` stores an instance without a lease. `report` stores new check results of one, and keeps its status. */
+  /** `register` stores an instance without a lease. `update` replaces its record, keeps its status and derives its health. */
   readonly action: (typeof actions)[number];
   readonly key: Key;
   /** Empty for `deregister`. */
   readonly json: Uint8Array;
-  /** Wall-clock time of a `report`, in milliseconds since 1970. */
+  /** Wall-clock time of an `update`, in milliseconds since 1970. */
   readonly atMs: number;
 }
 
@@ -83,7 +83,7 @@ export function writeInstances(parts: Parts, { instances, nodeFaults }: Registry
   for (const { action, key, json, atMs } of instances) {
     const entry = parts.keys.index.get(key);
     if (action === 'register') storeRegistration(parts, key, json, NO_LEASE);
-    else if (action === 'report') report(parts, key, atMs, () => parseObject(json));
+    else if (action === 'update') update(parts, key, atMs, () => parseObject(json));
     else if (entry?.live) removeInstance(parts, key, entry);
   }
 }
@@ -99,13 +99,13 @@ function setNodeFault(parts: Parts, { index, reason, atMs }: NodeFault, written:
   for (const key of targets) {
     if (written.has(key) || !key.startsWith(REGISTRY_ROOT)) continue;
     written.add(key);
-    if (!report(parts, key, atMs, (known) => withNodeFault(known, reason))) continue;
+    if (!update(parts, key, atMs, (known) => withNodeFault(known, reason))) continue;
     if (++changed % bounds.instancesPerRevision === 0) keys.commit();
   }
 }
 
 /** Returns false if there is no such instance, or `change` returns undefined. */
-function report(
+function update(
   { keys, services }: Parts,
   key: Key,
   atMs: number,

@@ -13,7 +13,7 @@ import { checkGrowth } from './record-limits.js';
 import { findPlaceOn, findRegistration, nodeIn, type Owner, placeOn, putNode } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import { ServiceRights, toChangeNodes } from './service-rights.js';
-import { deregisterNode, deregisterService, instancesOn, registerService } from './service-writes.js';
+import { deregisterNode, deregisterService, inheritAddress, instancesOn, registerService } from './service-writes.js';
 import { requireEnd } from './session-rights.js';
 import { sessionsOn } from './sessions.js';
 
@@ -63,6 +63,7 @@ export class CatalogWriter {
     call.require(toChangeNodes);
     checkGrowth('node', known, node, call.maxRecordBytes);
     putNode(this.txn, node, this.now);
+    if (known && known.address !== address) inheritAddress(this.txn, node, this.now);
     return node;
   }
 

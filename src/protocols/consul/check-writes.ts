@@ -9,7 +9,7 @@ import { deleteIndex, deleteTtl, pointsTo, pointTo, recordsIn } from './index-re
 import { checkKey, checksOf, ttlKey } from './names.js';
 import { checkGrowth, truncateOutput } from './record-limits.js';
 import { checksOfOwner, keyOfOwner, type Owner, type Place, placeOn, putNode, sized } from './registrations.js';
-import { endSessionsOn } from './sessions.js';
+import { endSessionsOn, nodeAlive } from './sessions.js';
 
 export interface Report {
   readonly status: CheckStatus;
@@ -101,11 +101,13 @@ export function settleChecks(txn: RecordTxn, node: string, before: Owned, after:
       if (before.owner !== after.owner && pointsTo(txn, index, before.owner)) pointTo(txn, index, after.owner);
       continue;
     }
+    // No session can depend on a check that is new, except on the default one.
+    const mayHaveSessions = check.id === nodeAlive || txn.get(checkKey(node, check.id)) !== undefined;
     takeOver(txn, node, check.id, after.owner, now);
     const ttlMs = check.definition?.ttlMs;
     if (ttlMs === undefined || check.status === 'critical') deleteTtl(txn, ttlKey(node, check.id));
     else restartTtl(txn, node, check.id, ttlMs);
-    if (check.status === 'critical') lost.push(check.id);
+    if (check.status === 'critical' && mayHaveSessions) lost.push(check.id);
   }
   endSessionsOn(txn, node, lost);
 }
@@ -139,7 +141,7 @@ function storeChecks(txn: RecordTxn, owner: Owner, checks: readonly CheckRecord[
   if ('nodeRecord' in owner) putNode(txn, { ...owner.nodeRecord, checks }, now);
   else {
     const { key, json } = owner.registration;
-    txn.report(key, { ...json, agent: { ...json.agent, checks } }, now);
+    txn.update(key, { ...json, agent: { ...json.agent, checks } }, now);
   }
 }
 

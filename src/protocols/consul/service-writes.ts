@@ -2,7 +2,7 @@
 import type { Key } from '../../base/ids.js';
 import { takenName } from '../../instances/taken-name.js';
 import { faultOfChecks } from '../../machine/reported-health.js';
-import { type CheckRecord, nodeKey } from '../../model/agent-record.js';
+import { type CheckRecord, type NodeRecord, nodeKey } from '../../model/agent-record.js';
 import { instanceJson } from '../../model/instance.js';
 import { instanceKey } from '../../model/registry-keys.js';
 import { InstanceStatus } from '../../proto/gen/quorate/v1/InstanceStatus.js';
@@ -103,6 +103,14 @@ export function instancesOn(txn: RecordTxn, node: string): readonly Key[] {
     const isNew = index.modRevision > txn.machine.revision;
     return key !== '' && (isNew || indexedInstance(txn.machine, index)) ? [key] : [];
   });
+}
+
+/** Gives a node's new address to its services that have none of their own. */
+export function inheritAddress(txn: RecordTxn, { name, address }: NodeRecord, now: number): void {
+  for (const key of instancesOn(txn, name)) {
+    const json = registrationAt(txn, key)?.json;
+    if (json && json.agent.address === undefined) txn.update(key, { ...json, address }, now);
+  }
 }
 
 /** Deletes a node with its services, checks and sessions. */

@@ -40,7 +40,7 @@ export const foreverMs = 100 * 365 * 86_400_000;
 /** No lock delay lasts longer. */
 const mostDelayMs = 60_000;
 /** The check that a session depends on by default. */
-const nodeAlive = 'serfHealth';
+export const nodeAlive = 'serfHealth';
 const uuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
 export const allSessions = prefixRange(sessionRoot as Key);

@@ -1,5 +1,6 @@
 /** The Node, Service and Check operations of `/v1/txn`. */
 import type * as z from 'zod';
+import { QuorateError } from '../../base/errors.js';
 import type { Key } from '../../base/ids.js';
 import { nodeKey } from '../../model/agent-record.js';
 import { instanceNeed } from '../../model/instance-need.js';
@@ -105,7 +106,12 @@ export class CatalogOperations {
     }
     const record = nodeIn(this.txn, node);
     if (!record) throw new Failure(missingNode);
-    this.writer.setService(record, given);
+    try {
+      this.writer.setService(record, given);
+    } catch (error) {
+      // Consul reports an invalid service as the failure of its operation.
+      throw error instanceof QuorateError && error.metadata.status === '400' ? new Failure(error.message) : error;
+    }
     this.written.add(serviceKey(node, id));
     return this.serviceResult(this.serviceVersion(node, id));
   }
