@@ -54,7 +54,8 @@ export class Liveness {
     // The level rises only when all are there.
     if (!operators && !versions) this.leaveOut(members, missed);
     faults.heal(this.leftOut);
-    for (const session of [...sessions, ...this.simulation.lockers]) session.active = false;
+    for (const session of [...sessions, ...this.simulation.lockers, ...this.simulation.consulHosts])
+      session.active = false;
     // A few small appends a round trip carry less than the clients may want; then nothing is ever in time.
     const { bounds, latencyMs, syncMs } = swarm;
     if ((bounds.inflightAppends < 3 || bounds.inflightBytes < 5_000) && 2 * latencyMs + syncMs > 10)

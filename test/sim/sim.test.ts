@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { drawConsulHosts } from './consul-hosts.js';
 import { drawGuardedReleases } from './guarded-releases.js';
 import { drawProposers } from './proposers.js';
 import { Simulation } from './simulation.js';
@@ -31,6 +32,17 @@ test('a temporary change of a layer is undone after a dependent was edited', asy
     undoneAfterEdits = simulation.proposals.undoneAfterEdits;
   }
   expect(undoneAfterEdits).toBeGreaterThan(0);
+});
+
+test("Consul's instances keep the registry's invariants, and a seed decides them too", async () => {
+  let seed = 1;
+  const hasHosts = () => drawConsulHosts(new World(seed).random('consul hosts')) > 0;
+  while (!hasHosts()) seed++;
+  const simulation = new Simulation(seed, { users: false });
+  const report = await simulation.run();
+  expect(report.violation).toBeUndefined();
+  expect(simulation.consulRegistry.instanceWrites).toBeGreaterThan(0);
+  expect((await new Simulation(seed, { users: false }).run()).stateHash).toBe(report.stateHash);
 });
 
 test('a seed decides everything', async () => {

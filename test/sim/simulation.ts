@@ -1,4 +1,5 @@
 /** One seed: builds the world, lets it live through faults, heals it, and sees that everything goes on and all is right. */
+
 import { present } from '../../src/base/assert.js';
 import { ANONYMOUS, MEMBER, type MemberId } from '../../src/base/ids.js';
 import type { Machine } from '../../src/machine/machine.js';
@@ -9,6 +10,7 @@ import { Calls } from './calls.js';
 import { Alarms } from './checkers/alarms.js';
 import { Authority } from './checkers/authority.js';
 import { Committed } from './checkers/committed.js';
+import { ConsulRegistry } from './checkers/consul-registry.js';
 import { Disks } from './checkers/disks.js';
 import { Drains } from './checkers/drains.js';
 import { Elections } from './checkers/elections.js';
@@ -33,6 +35,7 @@ import { Proposals } from './checkers/proposals.js';
 import { Quorums } from './checkers/quorums.js';
 import { States } from './checkers/states.js';
 import { Stickiness } from './checkers/stickiness.js';
+import { ConsulHost, drawConsulHosts } from './consul-hosts.js';
 import { Consumer } from './consumers.js';
 import { Contest, contested } from './contest.js';
 import { crowded, Greedy } from './crowd.js';
@@ -101,6 +104,8 @@ export class Simulation {
   readonly locks: Locks;
   readonly judgements: Judgements;
   readonly proposals: Proposals;
+  readonly consulRegistry: ConsulRegistry;
+  readonly consulHosts: readonly ConsulHost[];
   readonly lockers: readonly Locker[];
   readonly clients: readonly Client[];
   readonly senders: readonly BulkSender[];
@@ -187,6 +192,7 @@ export class Simulation {
     this.healths = new Healths(world);
     this.marks = new Marks(world);
     this.locks = new Locks(world);
+    this.consulRegistry = new ConsulRegistry(world);
     this.judgements = new Judgements(world);
     this.proposals = new Proposals(world);
     this.calls = new Calls(world, linearizable, this.exactlyOnce, users ? MEMBER : ANONYMOUS);
@@ -229,6 +235,10 @@ export class Simulation {
     const sessions = Math.max(swarm.sessions, discovery?.sessions ?? 0);
     this.sessions = times(sessions, (i) => new Session(around, this.leases, this.guards, i));
     this.lockers = times(users ? 0 : drawLockers(world.random('lockers')), (i) => new Locker(around, this.leases, i));
+    this.consulHosts = times(
+      users ? 0 : drawConsulHosts(world.random('consul hosts')),
+      (i) => new ConsulHost(around, i),
+    );
     this.followers = times(swarm.watches, (i) => new Follower(around, this.history, i));
     this.consumers = times(discovery?.consumers ?? 0, (i) => new Consumer(around, this.history, i));
     this.readers = users ? [] : drawReaders(around, this.history);
@@ -358,6 +368,7 @@ export class Simulation {
         this.healths.onApplied(applied);
         this.marks.onApplied(batch, applied);
         this.locks.onApplied(applied);
+        this.consulRegistry.onApplied(batch, applied);
         this.judgements.onApplied(applied);
         this.proposals.onApplied(applied);
       }

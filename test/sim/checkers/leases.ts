@@ -4,6 +4,7 @@ import { type Key, type LeaseId, NO_LEASE } from '../../../src/base/ids.js';
 import { MARK_KEPT_MS } from '../../../src/machine/bounds.js';
 import type { Command } from '../../../src/machine/commands/all.js';
 import type { Applied, Batch, LeaseState, RevisionChanges, Write } from '../../../src/machine/types.js';
+import { mayHaveAgent } from '../../../src/model/agent-record.js';
 import type { KeyVersion } from '../../../src/model/key-version.js';
 import type { World } from '../world.js';
 
@@ -63,8 +64,9 @@ export class Leases {
         this.world.violated('leases', `lease ${id} lives at ${clock}, its deadline was ${deadline}`);
   }
 
-  private hang({ key, lease, deleted }: KeyVersion): void {
-    if (key.startsWith('/quorate/registry/') && lease === NO_LEASE && !deleted)
+  private hang(version: KeyVersion): void {
+    const { key, lease, deleted } = version;
+    if (key.startsWith('/quorate/registry/') && lease === NO_LEASE && !deleted && !mayHaveAgent(version))
       this.world.violated('leases', `instance ${key} hangs on no lease`);
     if (lease === NO_LEASE) this.hanging.delete(key);
     else this.hanging.set(key, lease);

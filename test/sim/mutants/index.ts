@@ -1,4 +1,5 @@
 /** All planted bugs. */
+import { consulBugs } from './consul-bugs.js';
 import { contentsBugs } from './contents-bugs.js';
 import { discoveryBugs } from './discovery-bugs.js';
 import { diskBugs } from './disk-bugs.js';
@@ -33,5 +34,6 @@ export const mutants: readonly Mutant[] = [
   ...releaseGuardBugs,
   ...proposalBugs,
   ...lockBugs,
+  ...consulBugs,
   ...rightsBugs,
 ];
