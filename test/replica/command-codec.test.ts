@@ -3,6 +3,7 @@ import type { ClusterTime, Index, Key, LeaseId, MemberId, Principal, Revision, T
 import { seededRandom } from '../../src/base/random.js';
 import { commandToMessage } from '../../src/machine/commands/all.js';
 import type { TxnCommand } from '../../src/machine/commands/txn.js';
+import type { RegistryChanges } from '../../src/machine/commands/txn-registry.js';
 import type { Compare, CompareTarget, Operation } from '../../src/machine/types.js';
 import { Command } from '../../src/proto/command.js';
 import { decodeBatch, encodeBatch } from '../../src/replica/batch-codec.js';
@@ -100,6 +101,25 @@ test('an entry gives the same txn, whether protobufjs has encoded it, as in olde
     const ours = encodeCommand(command, caller.requestId, caller.principal);
     expect(throughEntry([theirs, ours])).toEqual(Array(2).fill({ command, ...caller }));
   }
+});
+
+test('a txn keeps its changes to instances and leases', () => {
+  const [key, id] = ['/quorate/registry/a/b/\xe4' as Key, 'a1' as LeaseId];
+  const registry: RegistryChanges = {
+    grants: [{ id, ttlMs: 3_000 }],
+    renewals: [id],
+    releases: [id],
+    instances: (['register', 'update', 'deregister'] as const).map((action) => ({
+      action,
+      key,
+      json: Buffer.from('{}'),
+      atMs: 7,
+    })),
+    nodeFaults: [{ index: key, reason: 'größe', atMs: 8 }],
+  };
+  const command: TxnCommand = { ...txn(1), ownsRecords: true, registry };
+  const encodings = [Command.encode(commandToMessage(command)), encodeCommand(command, '')];
+  expect(throughEntry(encodings)).toEqual(Array(2).fill({ command, requestId: '' }));
 });
 
 test('a large txn is not written over by the next', () => {

@@ -19,9 +19,9 @@ export class ConsulApi {
     private readonly headers: Record<string, string> = {},
   ) {}
 
-  static async start(log?: Log): Promise<ConsulApi> {
+  static async start(log?: Log, level = KNOWN_LEVEL): Promise<ConsulApi> {
     const api = await startApi(log);
-    api.replica.level = KNOWN_LEVEL;
+    api.replica.level = level;
     api.replica.advance(1);
     return new ConsulApi(api);
   }
