@@ -42,7 +42,7 @@ export function sendWithLeases(
     return;
   }
   for (const grant of registry.grants) submit({ kind: 'leaseGrant', ...grant }, 'caller');
-  if (registry.renewals.length > 0) submit({ kind: 'leaseKeepAlive', ids: registry.renewals }, 'caller');
+  if (registry.renewals.length > 0) submit({ kind: 'leaseKeepAlive', ids: registry.renewals }, 'member');
   const candidates = [...registry.grants.map(({ id }) => id), ...registry.releases];
   try {
     send(plain);

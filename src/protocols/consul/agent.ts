@@ -3,7 +3,7 @@
 import { instanceNeed } from '../../model/instance-need.js';
 import { parseInstanceKey } from '../../model/registry-keys.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
-import { addChecks, removeCheck, setChecks, withLastResult } from './check-writes.js';
+import { addChecks, removeCheck, setChecks, withLastResults } from './check-writes.js';
 import { ownCheckToChange, type ReportedChecks } from './checks.js';
 import { checkBody, checkRecord, checksOfService, serviceBody, serviceDefinition, statusOf } from './definitions.js';
 import { isCopiedService } from './import-marks.js';
@@ -56,8 +56,7 @@ function onRegister(request: ConsulRequest): void {
       rights.register(definition, checks);
       takeOverOwnNode(request, txn);
       takeOverService(request, txn, definition, machine.address);
-      const continued = checks.map((check) => withLastResult(txn, machine.node, check));
-      registerService(txn, definition, continued, {
+      registerService(txn, definition, withLastResults(txn, machine.node, checks), {
         namespace: request.namespace,
         address: rights.ownAddress(),
         replacesChecks,
@@ -163,7 +162,7 @@ function onCheckRegister(request: ConsulRequest): void {
       const owner = registration
         ? { node, registration }
         : { node, nodeRecord: ensureNode(txn, { name: node, address: machine.address }) };
-      addChecks(txn, owner, [withLastResult(txn, node, given)], now, call.maxRecordBytes);
+      addChecks(txn, owner, withLastResults(txn, node, [given]), now, call.maxRecordBytes);
     },
     () => request.done(),
   );

@@ -10,7 +10,7 @@ import { checkFields, lastOfEachId, serviceDefinition, serviceFields, statusOf }
 import { takeOverService } from './import-takeover.js';
 import { struct, text } from './json-body.js';
 import { checkGrowth } from './record-limits.js';
-import { findPlaceOn, findRegistration, nodeIn, type Owner, placeOn, putNode } from './registrations.js';
+import { checksWithIds, findPlaceOn, findRegistration, nodeIn, type Owner, putNode } from './registrations.js';
 import type { ConsulRequest } from './request.js';
 import { ServiceRights, toChangeNodes } from './service-rights.js';
 import { deregisterNode, deregisterService, inheritAddress, instancesOn, registerService } from './service-writes.js';
@@ -24,6 +24,8 @@ export const catalogCheck = struct(catalogCheckFields);
 
 export type CatalogService = z.output<typeof catalogService>;
 export type CatalogCheck = z.output<typeof catalogCheck>;
+
+export const missingCheckId = 'Must provide a check ID or name';
 
 export function isNodeId(id: string): boolean {
   return /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(id);
@@ -131,12 +133,13 @@ export class CatalogWriter {
   }
 
   private recordsOf(node: string, checks: readonly CatalogCheck[]): CheckRecord[] {
+    const stored = checksWithIds(this.txn, node, checks.map(idOfCheck));
     return lastOfEachId(
       checks.map((check) => {
         const { Name, Notes: notes, Output: output, Status } = check;
         const id = idOfCheck(check);
         const status = Status ? statusOf(Status, 'check status') : 'critical';
-        const known = placeOn(this.txn, node, id)?.check;
+        const known = stored.get(id);
         const changedAtMs = known?.status === status ? known.changedAtMs : this.now;
         return { id, name: Name || id, status, ...(notes && { notes }), ...(output && { output }), changedAtMs };
       }),

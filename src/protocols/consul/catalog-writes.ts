@@ -7,6 +7,7 @@ import {
   catalogService,
   idOfCheck,
   isNodeId,
+  missingCheckId,
 } from './catalog-records.js';
 import { flag, listOf, struct, text, textMap } from './json-body.js';
 import { checkCheckCount } from './record-limits.js';
@@ -44,6 +45,7 @@ function onRegister(request: ConsulRequest): void {
   if (name === '' || (address === '' && !body.SkipNodeUpdate)) throw refusal(500, 'Must provide node and address');
   const given = { name, address, id: body.ID, meta: body.NodeMeta, taggedAddresses: body.TaggedAddresses };
   const checks = byServiceId([...(one ? [one] : []), ...more]);
+  if ([...checks.values()].flat().some((check) => idOfCheck(check) === '')) throw refusal(500, missingCheckId);
   const ownId = service && (service.ID || service.Service || service.Name || '');
   transact(
     request.call,

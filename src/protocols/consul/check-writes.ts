@@ -8,7 +8,16 @@ import type { RecordTxn } from '../../server/record-txn.js';
 import { deleteIndex, deleteTtl, pointsTo, pointTo, recordsIn } from './index-records.js';
 import { checkKey, checksOf, ttlKey } from './names.js';
 import { checkGrowth, truncateOutput } from './record-limits.js';
-import { checksOfOwner, keyOfOwner, type Owner, type Place, placeOn, putNode, sized } from './registrations.js';
+import {
+  checksOfOwner,
+  checksWithIds,
+  keyOfOwner,
+  type Owner,
+  type Place,
+  placeOn,
+  putNode,
+  sized,
+} from './registrations.js';
 import { endSessionsOn, nodeAlive } from './sessions.js';
 
 export interface Report {
@@ -60,11 +69,18 @@ export function reported(place: Place, { status, output }: Report, now: number):
 }
 
 /** As in Consul's agent, a check that is defined again keeps the result of the check with its ID. */
-export function withLastResult(txn: RecordTxn, node: string, check: CheckRecord): CheckRecord {
-  const known = placeOn(txn, node, check.id)?.check;
-  if (!known || known.problem !== undefined) return check;
-  const { status, output, changedAtMs } = known;
-  return { ...check, status, ...(output !== undefined && { output }), changedAtMs };
+export function withLastResults(txn: RecordTxn, node: string, checks: readonly CheckRecord[]): CheckRecord[] {
+  const known = checksWithIds(
+    txn,
+    node,
+    checks.map(({ id }) => id),
+  );
+  return checks.map((check) => {
+    const last = known.get(check.id);
+    if (!last || last.problem !== undefined) return check;
+    const { status, output, changedAtMs } = last;
+    return { ...check, status, ...(output !== undefined && { output }), changedAtMs };
+  });
 }
 
 /** @param maxBytes undefined for results and removals, which are never rejected */

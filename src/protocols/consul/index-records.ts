@@ -51,7 +51,12 @@ export function indexKeysOf(machine: Machine, instance: Key): readonly Key[] {
 /** Also deletes the TTL record of a check. */
 export function deleteIndex(txn: RecordTxn, key: Key): void {
   txn.delete(key);
-  if (key.startsWith(checkRoot)) deleteTtl(txn, `${ttlRoot}${key.slice(checkRoot.length)}` as Key);
+  if (key.startsWith(checkRoot)) deleteTtl(txn, ttlKeyOf(key));
+}
+
+/** The TTL record that belongs to the index record of a check. */
+export function ttlKeyOf(index: Key): Key {
+  return `${ttlRoot}${index.slice(checkRoot.length)}` as Key;
 }
 
 /** Deletes a TTL record and its lease. */

@@ -133,6 +133,22 @@ export function placeOn(txn: RecordTxn, node: string, id: string): Place | undef
   return index && placeAt(txn, node, id, indexTarget(index));
 }
 
+/** The checks that these IDs name on a node. Reads each owner once. */
+export function checksWithIds(txn: RecordTxn, node: string, ids: readonly string[]): ReadonlyMap<string, CheckRecord> {
+  const owners = new Map<Key | '', readonly CheckRecord[] | undefined>();
+  const found = new Map<string, CheckRecord>();
+  for (const id of ids) {
+    const index = txn.get(checkKey(node, id));
+    if (!index) continue;
+    const owner = indexTarget(index);
+    if (!owners.has(owner))
+      owners.set(owner, (owner === '' ? nodeIn(txn, node) : registrationAt(txn, owner)?.json.agent)?.checks);
+    const check = owners.get(owner)?.find((each) => each.id === id);
+    if (check) found.set(id, check);
+  }
+  return found;
+}
+
 /** Like placeOn, but also finds an invalid check that has no index record, by reading all services of the node. */
 export function findPlaceOn(txn: RecordTxn, node: string, id: string): Place | undefined {
   const index = txn.get(checkKey(node, id));

@@ -1,5 +1,5 @@
 /** Registers and deregisters Consul's services as instances of the registry, together with their index records. */
-import type { Key } from '../../base/ids.js';
+import { type Key, NO_LEASE } from '../../base/ids.js';
 import { takenName } from '../../instances/taken-name.js';
 import { faultOfChecks } from '../../machine/reported-health.js';
 import { type CheckRecord, type NodeRecord, nodeKey } from '../../model/agent-record.js';
@@ -9,7 +9,15 @@ import { InstanceStatus } from '../../proto/gen/quorate/v1/InstanceStatus.js';
 import type { RecordTxn } from '../../server/record-txn.js';
 import { setChecks, settleChecks } from './check-writes.js';
 import type { ServiceDefinition } from './definitions.js';
-import { deleteIndex, indexedInstance, indexKeysOf, indexTarget, pointsTo, pointTo } from './index-records.js';
+import {
+  deleteIndex,
+  indexedInstance,
+  indexKeysOf,
+  indexTarget,
+  pointsTo,
+  pointTo,
+  ttlKeyOf,
+} from './index-records.js';
 import { checkKey, checksOf, instanceId, serviceKey, servicesOf } from './names.js';
 import { checkGrowth } from './record-limits.js';
 import { ensureNode, nodeIn, type Registration, registrationAt, registrationOf, sized } from './registrations.js';
@@ -116,7 +124,13 @@ export function inheritAddress(txn: RecordTxn, { name, address }: NodeRecord, no
 /** Deletes a node with its services, checks and sessions. */
 export function deregisterNode(txn: RecordTxn, node: string): void {
   for (const key of instancesOn(txn, node)) txn.deregister(key);
-  for (const range of [servicesOf(node), checksOf(node)]) for (const { key } of txn.list(range)) deleteIndex(txn, key);
+  for (const { key } of txn.list(servicesOf(node))) txn.delete(key);
+  for (const { key } of txn.list(checksOf(node))) {
+    txn.delete(key);
+    // Not read through the txn, because check results write the TTL record.
+    txn.release(txn.machine.leaseOf(ttlKeyOf(key)) ?? NO_LEASE);
+    txn.delete(ttlKeyOf(key));
+  }
   txn.delete(nodeKey(node));
   endSessionsOn(txn, node, 'all');
 }

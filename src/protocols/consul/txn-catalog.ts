@@ -6,7 +6,14 @@ import { nodeKey } from '../../model/agent-record.js';
 import { instanceNeed } from '../../model/instance-need.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { RecordTxn } from '../../server/record-txn.js';
-import { CatalogWriter, catalogCheckFields, catalogServiceFields, idOfCheck, isNodeId } from './catalog-records.js';
+import {
+  CatalogWriter,
+  catalogCheckFields,
+  catalogServiceFields,
+  idOfCheck,
+  isNodeId,
+  missingCheckId,
+} from './catalog-records.js';
 import { replaceCheck, reported } from './check-writes.js';
 import { statusOf } from './definitions.js';
 import { struct, text, textMap } from './json-body.js';
@@ -119,6 +126,7 @@ export class CatalogOperations {
   onCheck({ Verb: verb = '', Check: given = {} }: z.output<typeof checkOperation>): readonly Result[] {
     const { Node: node = '', ModifyIndex: index = 0 } = given;
     const id = idOfCheck(given);
+    if (id === '') throw new Failure(missingCheckId);
     const subject = `check ${quoted(id)} on node ${quoted(node)}`;
     const place = placeOn(this.txn, node, id);
     if (!place) this.request.call.require(someService(verb === 'get' ? 'read' : 'register'));
@@ -145,8 +153,9 @@ export class CatalogOperations {
     if (place && serviceId === ownerId) {
       const now = Date.now();
       const status = Status ? statusOf(Status, 'check status') : 'critical';
-      const check = { ...reported(place, { status, output }, now), ...(name && { name }), ...(notes && { notes }) };
-      const isResult = check.name === place.check.name && check.notes === place.check.notes;
+      const result = reported(place, { status, output }, now);
+      const check = { ...result, name: name || result.name, notes: notes || (result.definition && result.notes) };
+      const isResult = check.name === place.check.name && (!notes || notes === place.check.notes);
       replaceCheck(this.txn, place, check, now, isResult ? undefined : this.request.call.maxRecordBytes);
       return;
     }
@@ -157,8 +166,9 @@ export class CatalogOperations {
   }
 
   /**
-   * Fails for an unknown verb or a stale index. A check shares the record of its owner, so the index is compared with
-   * the stored one unless this txn has set the same node, service or check before.
+   * Fails for an unknown verb or a stale index. Checks share the record of their owner, so the index is compared with
+   * the one from before the txn.
+   * @param name identifies the node, service or check in `written`
    */
   private checkVerb(
     kind: string,

@@ -1,4 +1,4 @@
-/** Node, Service and Check operations in `/v1/txn`. The results and messages are those of Consul 1.14.11. */
+/** Node, Service and Check operations in `/v1/txn` as Consul 1.14.11 applies them. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
 import { Users } from '../../support/users.js';
@@ -101,6 +101,7 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
     [check('get', { CheckID: 'x' }), `check "x" on node "n" doesn't exist`],
     [check('set', { Node: 'x' }), 'Missing node registration'],
     [check('set', { ServiceID: 'x' }), 'Missing service registration'],
+    [check('set', { CheckID: '', Name: '' }), 'Must provide a check ID or name'],
     [check('mix'), 'unknown Check verb "mix"'],
   ])('rolls back for %j', async (operation, What) => {
     await setAll();

@@ -304,7 +304,7 @@ describe('a write to a node with 600 services', () => {
   const result = () =>
     write((txn) => {
       const place = placeOn(txn, 'localhost', 'service:web7') ?? expect.unreachable();
-      replaceCheck(txn, place, reported(place, { status: 'warning', output: '' }, 2), 2);
+      replaceCheck(txn, place, reported(place, { status: 'critical', output: '' }, 2), 2);
     });
 
   it.each<[string, unknown, string[]]>([
