@@ -109,6 +109,8 @@ export class RecordTxn {
   register(key: Key, json: Uint8Array): void {
     this.get(key);
     this.get(markKey(key));
+    // The registration is applied first and copies the mark, so the mark has to stay.
+    this.writes.delete(markKey(key));
     this.instances.set(key, { action: 'register', key, json, atMs: 0 });
   }
 

@@ -9,6 +9,7 @@ import { checkBody, checkRecord, checksOfService, serviceBody, serviceDefinition
 import { isCopiedService } from './import-marks.js';
 import { takeOverOwnNode, takeOverService } from './import-takeover.js';
 import { struct, text } from './json-body.js';
+import { isInMaintenance, maintenanceOperator } from './maintenance.js';
 import { refusal } from './refusal.js';
 import { ensureNode, findRegistration, type Registration, registrationOf } from './registrations.js';
 import type { ConsulRequest } from './request.js';
@@ -100,14 +101,16 @@ function onServiceMaintenance(request: ConsulRequest): void {
     (txn) => {
       const { key } = serviceIn(txn, request);
       call.require(instanceNeed('manage', key));
-      return key;
+      return { key, isEnabled: isInMaintenance(txn, key) };
     },
-    (key) => {
+    ({ key, isEnabled }) => {
+      // As in Consul, the first reason stays.
+      if (enable && isEnabled) return request.done();
       const { namespace = '', service = '', instance = '' } = parseInstanceKey(key) ?? {};
       const word = {
         status: enable ? 'DOWN' : 'UP',
         reason: request.text('reason') || (enable ? 'Maintenance mode is enabled for this service' : ''),
-        operatorName: 'consul',
+        operatorName: maintenanceOperator,
         atMs: Date.now(),
       };
       call.apply({ kind: 'setStatus', namespace, service, instance, ...word }, '', 'setStatus', () => request.done());
@@ -134,6 +137,7 @@ function onNodeMaintenance(request: ConsulRequest): void {
       takeOverOwnNode(request, txn);
       const node = ensureNode(txn, { name: machine.node, address: machine.address });
       const others = (node.checks ?? []).filter(({ id }) => id !== nodeMaintenance);
+      if (enable && others.length < (node.checks ?? []).length) return;
       const own = { id: nodeMaintenance, name: 'Node Maintenance Mode', status: 'critical', notes: reason } as const;
       const checks = enable ? [...others, { ...own, changedAtMs: now }] : others;
       setChecks(txn, { node: node.name, nodeRecord: node }, checks, now);

@@ -11,7 +11,6 @@ import type { Endpoints } from './router.js';
 import { serviceNamed, someService } from './service-rights.js';
 import {
   agentServiceJson,
-  byId,
   byNodeAndCheck,
   type CheckView,
   checkJson,
@@ -41,6 +40,7 @@ export const agentHealthEndpoints: Endpoints = {
 
 const worstLast = ['passing', 'warning', 'critical', 'maintenance'] as const;
 const statusCodes = { passing: 200, warning: 429, critical: 503, maintenance: 503 } as const;
+const unknownService = { AggregatedStatus: 'critical', Service: null, Checks: null };
 type Aggregated = (typeof worstLast)[number];
 
 function onAgentHealth(request: ConsulRequest, wants: (agent: AgentRecord) => boolean, isOne: boolean): void {
@@ -61,7 +61,8 @@ function onAgentHealth(request: ConsulRequest, wants: (agent: AgentRecord) => bo
       return {
         AggregatedStatus: aggregated(checks),
         Service: agentServiceJson(service, datacenter),
-        Checks: checks.map(checkJson),
+        // An agent does not know the indexes of the catalogue.
+        Checks: checks.map((check) => checkJson({ ...check, createIndex: 0, modifyIndex: 0 })),
       };
     });
     const worst = items.reduce<Aggregated>(
@@ -72,8 +73,7 @@ function onAgentHealth(request: ConsulRequest, wants: (agent: AgentRecord) => bo
     if (request.text('format') === 'text' || request.call.metadata.get('accept')[0] === 'text/plain') {
       const headers = { 'content-type': 'text/plain' };
       request.call.reply({ status, headers, body: items.length === 0 ? 'critical' : worst });
-    } else if (items.length === 0) throw refusal(404, isOne ? `ServiceId ${request.name} not found` : '[]');
-    else request.replyText(JSON.stringify(isOne ? items[0] : items), {}, status);
+    } else request.replyText(JSON.stringify(isOne ? (items[0] ?? unknownService) : items), {}, status);
   });
 }
 
@@ -103,7 +103,7 @@ function onChecks(request: ConsulRequest): void {
     const checks = chosen(request, located).flatMap(({ service }) => service.checks);
     return JSON.stringify(
       [...checks]
-        .sort(byId)
+        .sort(byNodeAndCheck)
         .map(checkJson)
         .filter((item) => filter(() => item)),
     );

@@ -18,6 +18,7 @@ import {
   pointTo,
   ttlKeyOf,
 } from './index-records.js';
+import { deregisterAndEndMaintenance } from './maintenance.js';
 import { checkKey, checksOf, instanceId, serviceKey, servicesOf } from './names.js';
 import { checkGrowth } from './record-limits.js';
 import { ensureNode, nodeIn, type Registration, registrationAt, registrationOf, sized } from './registrations.js';
@@ -66,7 +67,7 @@ export function registerService(
   const all = [...(known && !replacesChecks ? checksToKeep(txn, known, checks) : []), ...checks];
   checkGrowth('service', known && sized(known.json), { ...agent, checks: all, meta }, maxBytes);
   const nodeFault = faultOfChecks(ensureNode(txn, { name: node, address }).checks);
-  if (known && known.key !== key) txn.deregister(known.key);
+  if (known && known.key !== key) deregisterAndEndMaintenance(txn, known.key);
   txn.register(key, instanceJson(instance, now, { agent: { ...agent, checks: all, nodeFault } }));
   const before = { owner: known?.key ?? key, checks: known?.json.agent.checks ?? [] };
   settleChecks(txn, node, before, { owner: key, checks: all }, now);
@@ -87,7 +88,7 @@ function checksToKeep(txn: RecordTxn, { key, json }: Registration, named: readon
 export function deregisterService(txn: RecordTxn, registration: Registration): void {
   const { key, json, isValid } = registration;
   const { node, id, checks = [] } = json.agent;
-  txn.deregister(key);
+  deregisterAndEndMaintenance(txn, key);
   settleChecks(txn, node, { owner: key, checks }, { owner: key, checks: [] }, 0);
   // A service whose invalid ID was repaired by a later write is still indexed under the old one.
   if (isValid && pointsTo(txn, serviceKey(node, id), key)) txn.delete(serviceKey(node, id));
@@ -123,7 +124,7 @@ export function inheritAddress(txn: RecordTxn, { name, address }: NodeRecord, no
 
 /** Deletes a node with its services, checks and sessions. */
 export function deregisterNode(txn: RecordTxn, node: string): void {
-  for (const key of instancesOn(txn, node)) txn.deregister(key);
+  for (const key of instancesOn(txn, node)) deregisterAndEndMaintenance(txn, key);
   for (const { key } of txn.list(servicesOf(node))) txn.delete(key);
   for (const { key } of txn.list(checksOf(node))) {
     txn.delete(key);

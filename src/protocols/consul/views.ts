@@ -160,7 +160,7 @@ export function byNodeAndCheck(a: CheckView, b: CheckView): number {
   return a.node === b.node ? byId(a, b) : a.node < b.node ? -1 : 1;
 }
 
-export function byId({ id: a }: CheckView, { id: b }: CheckView): number {
+function byId({ id: a }: CheckView, { id: b }: CheckView): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 

@@ -205,6 +205,49 @@ describe('maintenance', () => {
     expect((await consul.put('agent/service/maintenance/web')).status).toBe(400);
   });
 
+  it.each([
+    ['agent/service/deregister/web', undefined],
+    ['catalog/deregister', { Node: 'localhost', ServiceID: 'web' }],
+    ['catalog/deregister', { Node: 'localhost' }],
+    ['agent/service/register', { ID: 'web', Name: 'renamed' }],
+  ])('of a service survives a registration, and ends with %s %j', async (path, body) => {
+    await add({ Name: 'web' });
+    await consul.put('agent/service/maintenance/web?enable=true');
+    await add({ Name: 'web', Port: 1 });
+    expect(await statusOf('web')).toEqual(['_service_maintenance:web critical']);
+    expect((await consul.put(path, body)).status).toBe(200);
+    await add({ Name: 'web' });
+    expect(await statusOf('web')).toEqual([]);
+  });
+
+  it("that was set through Quorate's own API outlives a deregistration", async () => {
+    await add({ Name: 'web' });
+    const instance = { namespace: 'default', service: 'web', id: 'web_at_localhost' };
+    await consul.api.client.call(registryService.setStatus, { ...instance, status: 2, operatorName: 'eve' });
+    await consul.put('agent/service/deregister/web');
+    await add({ Name: 'web' });
+    expect(await statusOf('web')).toEqual(['_service_maintenance:web critical']);
+  });
+
+  it('stays if one txn deletes the service and sets it again', async () => {
+    await add({ Name: 'web' });
+    await consul.put('agent/service/maintenance/web?enable=true');
+    const operation = (Verb: string) => ({ Service: { Verb, Node: 'localhost', Service: { Service: 'web' } } });
+    expect((await consul.put('txn', [operation('delete'), operation('set')])).status).toBe(200);
+    await add({ Name: 'web', Port: 1 });
+    expect(await statusOf('web')).toEqual(['_service_maintenance:web critical']);
+  });
+
+  it.each([
+    ['agent/service/maintenance/web', '_service_maintenance:web'],
+    ['agent/maintenance', '_node_maintenance'],
+  ])('keeps its first reason when %s enables it again', async (path, id) => {
+    await add({ Name: 'web' });
+    await consul.put(`${path}?enable=true&reason=first`);
+    expect((await consul.put(`${path}?enable=true&reason=second`)).status).toBe(200);
+    expect((await consul.get('agent/checks')).json[id]).toMatchObject({ Notes: 'first' });
+  });
+
   it('of a node is that of all its services', async () => {
     await add({ Name: 'web' });
     await consul.put('agent/maintenance?enable=true&reason=kernel');
@@ -217,6 +260,34 @@ describe('maintenance', () => {
     expect(instances).toMatchObject([{ health: 2 }]);
     await consul.put('agent/maintenance?enable=false');
     expect((await consul.get('health/service/late?passing')).json).toHaveLength(1);
+  });
+});
+
+describe('health', () => {
+  it.each([
+    ['id', { AggregatedStatus: 'critical', Service: null, Checks: null }],
+    ['name', []],
+  ])('of a service with an unknown %s is 404 with JSON', async (by, json) => {
+    const answer = await consul.get(`agent/health/service/${by}/nope`);
+    expect([answer.status, answer.headers.get('content-type')]).toEqual([404, 'application/json']);
+    expect(answer.json).toEqual(json);
+  });
+
+  it('has no indexes when the agent reports it', async () => {
+    await add({ Name: 'web', Check: { TTL: '1h', Status: 'passing' } });
+    const { json } = await consul.get('agent/health/service/id/web');
+    expect(json.Checks).toMatchObject([{ CreateIndex: 0, ModifyIndex: 0 }]);
+  });
+
+  it('lists the checks of a service by node, then by ID', async () => {
+    for (const [Node, CheckID] of [
+      ['b', 'first'],
+      ['a', 'second'],
+    ]) {
+      const Check = { CheckID, ServiceID: 'web' };
+      await consul.put('catalog/register', { Node, Address: '192.0.2.1', Service: { Service: 'web' }, Check });
+    }
+    expect(await statusOf('web')).toEqual(['second critical', 'first critical']);
   });
 });
 
