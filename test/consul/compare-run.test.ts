@@ -83,3 +83,16 @@ test('the call is told that one server answers in another way', async () => {
   expect(found[0]).toContain('keys: PUT /v1/kv/a?cas=999999 four');
   expect(found[0]).toContain('body: false | true');
 });
+
+test('a round ends at the write that the servers disagree on, and is cleaned up', async () => {
+  const servers = [await startKeys('one', 1), await startKeys('careless', 500, { cas: false })] as const;
+  const comparer = await Comparer.of(servers, { variables: {}, tell: () => undefined });
+  try {
+    const calls = parseScript('PUT /v1/kv/a?cas=7 one\nGET /v1/kv/a');
+    await comparer.runRound('round', { seed: 1, calls, cleanup: parseScript('PUT /v1/kv/a clean') });
+    await comparer.run('after', parseScript('GET /v1/kv/a'));
+    expect(comparer.result).toMatchObject({ calls: 2, differences: [expect.stringContaining('body: false | true')] });
+  } finally {
+    comparer.close();
+  }
+});

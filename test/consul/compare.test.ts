@@ -1,9 +1,11 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { canonical } from './compare/canonical.js';
-import { differences } from './compare/differences.js';
+import { differences, explanation } from './compare/differences.js';
 import type { Answer } from './compare/http.js';
 import { Memory } from './compare/memory.js';
-import { parseCall } from './compare/script.js';
+import { randomRounds } from './compare/random/rounds.js';
+import { parseCall, parseScript } from './compare/script.js';
 
 function json(value: string, headers = {}): Answer {
   return { status: 200, headers: { 'content-type': 'application/json', ...headers }, body: value, tookMs: 1 };
@@ -76,4 +78,45 @@ test('a line of the script tells the call and what becomes of its answer', () =>
   expect(parseCall('until "passing": GET /v1/agent/checks').mode).toEqual({ kind: 'until', text: 'passing' });
   expect(parseCall('slow: answer w')).toMatchObject({ slow: true, mode: { kind: 'answer', name: 'w' } });
   expect(() => parseCall('GET somewhere')).toThrow('no call');
+});
+
+test('a line can name its host and its caller', () => {
+  expect(parseCall('GET /v1/agent/self')).toMatchObject({ host: 'a', caller: 'admin' });
+  expect(parseCall('on b: as narrow: GET /v1/agent/self')).toMatchObject({ host: 'b', caller: 'narrow' });
+  expect(() => parseCall('on c: GET /v1/agent/self')).toThrow('"c" is not one of a, b');
+});
+
+test('every script parses, and those for one host use no other', () => {
+  const directory = new URL('compare/calls/', import.meta.url);
+  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.txt'));
+  const withSecondHost = files.filter((file) =>
+    parseScript(readFileSync(new URL(file, directory), 'utf8')).some(({ host }) => host === 'b'),
+  );
+  expect(new Set(withSecondHost.map((file) => file.split('/')[0]))).toEqual(new Set(['two-hosts', 'acl']));
+});
+
+describe('random rounds', () => {
+  const world = { hosts: 2, acl: true } as const;
+
+  test('can be replayed alone from their seed', () => {
+    const third = [...randomRounds(7, 400, world)][2];
+    expect([...randomRounds(third?.seed ?? 0, third?.calls.length ?? 0, world)]).toEqual([third]);
+  });
+
+  test('register the same ID from both hosts with every kind of token', () => {
+    const calls = [...randomRounds(1, 4_000, world)].flatMap((round) => round.calls);
+    const registrations = calls.filter(({ path, body }) => path.includes('service/register') && body.includes('"i1"'));
+    expect(new Set(registrations.map(({ host, caller }) => `${host} ${caller}`)).size).toBe(8);
+  });
+});
+
+test('no expected difference excuses a lost write or a granted permission', () => {
+  const excused = [
+    ['on a: PUT /v1/agent/service/deregister/i1', 'status: 404 | 200'],
+    ['on a: as narrow: PUT /v1/kv/r/b x', 'status: 403 | 200'],
+    ['on a: as narrow: GET /v1/health/service/api', 'body[0].Service.ID: missing | "i2"'],
+    ['GET /v1/health/service/web', 'body[0].Checks[1].Status: "critical" | "passing"'],
+    ['GET /v1/kv/r/a', 'body[0].ModifyIndex: higher | as before'],
+  ].filter(([call = '', line = '']) => explanation(call, line, { consul: '[]', quorate: '[]' }));
+  expect(excused).toEqual([]);
 });

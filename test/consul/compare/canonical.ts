@@ -54,7 +54,7 @@ function addBody(lines: Map<string, string>, { headers, body }: Answer, path: st
   }
 }
 
-/** Sessions stand in the order of their ids, and the tags of catalog/services in one of chance. */
+/** Sorts the lists whose order in Consul is random, or follows from its internal indexes. */
 function inOrder(value: Json, kind: string, memory: Memory): Json {
   if (isObject(value))
     return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, inOrder(field, kind, memory)]));
@@ -62,12 +62,12 @@ function inOrder(value: Json, kind: string, memory: Memory): Json {
   const sortKey = (item: Json) => {
     if (typeof item === 'string') return kind === '/v1/catalog/services' ? item : '';
     if (!isObject(item)) return '';
-    // Those that pass are in an order that comes of leaving out the others, and those of an agent in one of chance.
     if (['/v1/health/service', '/v1/agent/health'].includes(kind) && isObject(item.Service))
       return `${isObject(item.Node) ? item.Node.Node : ''} ${item.Service.ID}`;
+    if (typeof item.CheckID === 'string') return `${item.Node} ${item.CheckID}`;
     return 'LockDelay' in item && typeof item.ID === 'string' ? memory.mask(item.ID) : '';
   };
-  const keyed = value.map((item) => ({ item, key: sortKey(item) }));
+  const keyed = value.map((item) => ({ item: inOrder(item, kind, memory), key: sortKey(item) }));
   return keyed.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key))).map(({ item }) => item);
 }
 
@@ -110,7 +110,7 @@ class Lines {
       if (name === 'body') this.lines.set(name, value === null ? 'null' : '{}');
       return;
     }
-    const identity = identityOf(value) ?? owner;
+    const identity = `${owner} ${identityOf(value)}`;
     for (const [field, item] of Object.entries(value)) {
       const named = `${name}.${this.memory.mask(field)}`;
       if (indexes.has(field) && item instanceof LongNumber)
@@ -124,9 +124,9 @@ class Lines {
 }
 
 /** What tells an item from others in answers of the same call. */
-function identityOf(value: { readonly [name: string]: Json }): string | undefined {
-  const names = [value.Key, value.Node, value.CheckID, value.ServiceID, value.ID].filter(
-    (name) => typeof name === 'string',
-  );
-  return names.length === 0 ? undefined : names.join(' ');
+function identityOf(value: { readonly [name: string]: Json }): string {
+  const node = isObject(value.Node) ? value.Node.Node : value.Node;
+  return [value.Key, node, value.CheckID, value.ServiceID, value.ID]
+    .filter((name) => typeof name === 'string')
+    .join(' ');
 }

@@ -26,10 +26,18 @@ export function differences(first: Canonical, second: Canonical, exactTexts = fa
 /**
  * The entry of expected.ts that explains a difference, if there is one.
  * @param call as it stands in the script
- * @param consulBody the body of Consul's response
+ * @param bodies of the two responses
  */
-export function explanation(call: string, line: string, consulBody: string): Expected | undefined {
+export function explanation(
+  call: string,
+  line: string,
+  bodies: { consul: string; quorate: string },
+): Expected | undefined {
   return expected.find(
-    (entry) => entry.call.test(call) && entry.difference.test(line) && (entry.consul?.test(consulBody) ?? true),
+    (entry) =>
+      entry.call.test(call) &&
+      entry.difference.test(line) &&
+      (entry.consul?.test(bodies.consul) ?? true) &&
+      (entry.quorate?.test(bodies.quorate) ?? true),
   );
 }

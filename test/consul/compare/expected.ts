@@ -6,191 +6,342 @@ export interface Expected {
   readonly difference: RegExp;
   /** On the body of Consul's response. */
   readonly consul?: RegExp;
+  /** On the body of Quorate's response. */
+  readonly quorate?: RegExp;
   readonly reason: string;
 }
 
-export const expected: readonly Expected[] = [
+const anyCall = /./;
+
+/** Responses that list the nodes of the servers, or their service `consul`. */
+const servers: readonly Expected[] = [
   {
-    call: /[?&]ns=|X-Consul-Namespace/,
-    difference: /./,
-    reason: 'It names a namespace; the free Consul has none, and answers 400.',
+    call: /\/v1\/(catalog|health)\/service\/consul\b|\/v1\/(agent\/members|status\/peers)/,
+    difference: /^body\[/,
+    reason: 'Quorate lists each of its members, with their own names and metadata; Consul runs one server here.',
   },
   {
-    call: /"Unknown"|"Script"/,
-    difference: /^(status: 400 \| 200|header |body|keys by)/,
-    reason: 'Unknown fields are ignored: newer clients send some that older servers refuse.',
+    call: /\/v1\/(catalog\/nodes|health\/state\/(any|passing))(?!\?filter=ServiceID)|^answer /,
+    difference: /^body\[\d+\](\S*| was changed): missing \| /,
+    consul: /^\[\{"ID":"[^"]*","Node"|"CheckID":"serfHealth"/,
+    reason: "Members have nodes of their own, which follow the callers' nodes in these lists.",
   },
   {
-    call: /\/service\/consul\b/,
-    difference: /^body/,
-    reason: 'The service consul has one instance for each member, with what a member says of itself.',
+    call: /\/v1\/(catalog\/node\/\$node|catalog\/node-services\/\$node)$/,
+    difference: /^body\.Services\.consul\b/,
+    reason: "On one host, Consul's server is on the caller's node. A member never is.",
   },
   {
-    call: /\/v1\/(catalog\/node\/|catalog\/nodes|health\/state|status\/peers)/,
-    difference: /^body(\.Services\.consul\.|.*: missing \| )/,
-    reason: 'Members have nodes of their own, beside that of the caller.',
+    call: /\/v1\/agent\/self/,
+    difference: /^body\.(?!Config\.(Datacenter|NodeName):|Member\.(Name|Addr|Status|Tags\.dc):)/,
+    reason: "agent/self describes the agent's build and configuration. Only its node and datacenter are compared.",
+  },
+];
+
+const indexes: readonly Expected[] = [
+  {
+    call: /\/v1\/(catalog|health)\/|\/v1\/txn .*"(Node|Service|Check)"|^answer /,
+    difference: /^body(?!\S*KV)\S*( was changed: false \| true|\.ModifyIndex: as before \| higher)$/,
+    reason: 'A service or node is one record with its checks, so a change to one part raises the index of all parts.',
   },
   {
-    call: /\/v1\/agent\/(self|members)/,
-    difference: /^body(?!\S*(Config\.(Datacenter|NodeName|Server)|Status|Tags\.(role|dc)):)/,
-    reason: 'Of what an agent says of itself clients read these fields alone.',
+    call: /\/v1\/(catalog|health)\/|^answer /,
+    difference: /^body\S*\.Node was changed: true \| false$/,
+    consul: /consul-network-segment/,
+    reason: "Consul writes an agent's node twice when the agent starts.",
   },
   {
-    call: /\/v1\/agent\/members/,
-    difference: /^body\[[1-9]\]/,
-    reason: 'A cluster has several members.',
-  },
-  {
-    call: /./,
-    difference: /Meta\.consul-network-segment/,
-    reason: 'Segments of networks are of Consul Enterprise.',
-  },
-  {
-    call: /./,
-    difference: /^body\S* was changed: |^body\S*\.(Create|Modify)Index: /,
-    reason: 'A service and its checks are one record with one index, and so are a node and its checks.',
-  },
-  {
-    call: /\/v1\/agent\/service\//,
-    difference: /^body\.ContentHash: /,
-    reason: 'Any text that changes with the service; it is made from its index.',
-  },
-  {
-    call: /\/v1\/(catalog|health)\//,
-    difference: /TaggedAddresses\.\w+_ipv4\.(Address|Port): missing/,
-    reason: 'The address of a service is among its tagged ones, whoever has registered it.',
-  },
-  {
-    call: /\/v1\/(agent|health)\//,
-    difference: /\.(Interval|Timeout): ("0s"|"") \| ("10s"|"")$/,
-    reason: 'Empty is what has no interval; a probe without a timeout of its own gets the usual one.',
-  },
-  {
-    call: /\/v1\/(agent|health)\//,
-    difference: /^body\S*\.Output: /,
-    reason:
-      'Output is written when a status changes and else every five minutes, and it is a sentence of the member that has looked.',
-  },
-  {
-    call: /\/v1\/agent\/health\//,
+    call: /\/v1\/(catalog|health)\/|\/v1\/txn .*"(Service|Check)"/,
     difference:
-      /Checks\[\d\]\.(Definition\.|Type)|^header content-type: application\/json|AggregatedStatus: "critical" \| missing/,
-    reason: 'Load balancers read the status code and the summary.',
+      /^body(?!\S*\.(KV|Node)\b)\S*( was changed: true \| false|\.CreateIndex: (as before|higher|lower) \| (as before|higher|lower))$/,
+    reason:
+      'A check has the CreateIndex of the service or node that has it now, and a renamed service is a new record.',
   },
   {
-    call: /\/v1\/agent\/(health\/service\/id|checks)/,
-    difference: /^body\S*(Checks\[\d\]\.|_maintenance\S*\.Notes)/,
-    reason: 'Checks stand in the order of their ids; the reason for maintenance is the last that was given.',
-  },
-  {
-    call: /\/v1\/health\/(service\/API)/,
-    difference: /^body/,
-    reason: 'Names of services tell small from large letters.',
-  },
-  {
-    call: /./,
-    difference: /\.ServiceTags/,
-    reason: 'Checks show the tags that their service has now.',
-  },
-  {
-    call: /renamed/,
-    difference: /^body/,
-    reason: 'A service that gets another name takes its checks along.',
-  },
-  {
-    call: /filter=ServicePort/,
-    difference: /^(status: 500 \| 200|header |body)/,
-    reason: 'A value of another type is equal to nothing; it is no error.',
-  },
-  {
-    call: /ServiceWeights/,
-    difference: /^body/,
-    reason: 'A service without weights has those that Consul shows for it.',
-  },
-  {
-    call: /\/v1\/acl\//,
-    difference: /^(status|body)/,
-    reason: 'There are no access rules yet; the oldest paths are no special case.',
-  },
-  {
-    call: /\/v1\/event\/list/,
-    difference: /^(body\S*\.LTime|header x-consul-)/,
-    reason: 'Events are numbered without gaps, and come from the log as everything else does.',
-  },
-  {
-    call: /./,
-    difference: /^status: 500 \| 400$/,
-    reason: 'What can never work is the mistake of who asks: clients repeat what is answered by 500.',
-  },
-  {
-    call: /\/v1\/agent\//,
-    difference: /^status: (500|400) \| 404$/,
-    reason: 'No id is one that is not there.',
-  },
-  {
-    call: /\/v1\/(session|kv)\/.*no-id/,
-    difference: /^(status: (200|404) \| 500|header|body)/,
-    reason: 'From release 1.16 on an id that is no UUID is refused.',
-  },
-  {
-    call: /\/v1\/(session\/info|session\/list)/,
-    difference: /^body\S*\.(Node)?Checks/,
-    reason: 'Checks of a session stand in NodeChecks, also when they came under the older name.',
+    call: /\/v1\/txn \[.*\},\{/,
+    difference: /^body\.Results\[\d\]\.(Node|Service|Check)\.ModifyIndex: higher \| as before$/,
+    reason: 'Each result has the index that its record has after the whole txn, so a second result shows no rise.',
   },
   {
     call: /\/v1\/(kv|txn)/,
-    difference: /LockIndex: \d \| \d$/,
-    reason: 'It only grows: a plain write sets it back in Consul, and a lock that was taken twice looks like one.',
+    difference: /^body\S*( was changed: true \| false|\.ModifyIndex: higher \| as before)$|^keys by ModifyIndex/,
+    consul: /"LockIndex":0/,
+    quorate: /"LockIndex":[1-9]/,
+    reason: 'Writing the same value to a key that was once locked changes nothing. In Consul it resets LockIndex.',
+  },
+  {
+    call: /\/v1\/(kv|txn)/,
+    difference: /LockIndex: \d+ \| [1-9]\d*$/,
+    reason: 'LockIndex only grows. In Consul a plain write resets it, so a lock that was taken twice looks like one.',
+  },
+  {
+    call: /\/v1\/agent\/service\/|^answer /,
+    difference: /^body\.ContentHash: "\w+" \| "\w+"$/,
+    reason: 'The content hash is opaque, and computed differently.',
+  },
+  {
+    call: /\/v1\/event\/list/,
+    difference: /^(body\S*\.LTime: |header x-consul-\w+: missing)/,
+    reason: 'Events come from the Raft log, not from gossip: they are numbered from 1 and have the usual headers.',
+  },
+];
+
+const fields: readonly Expected[] = [
+  {
+    call: /\/v1\/(agent|health)\//,
+    difference:
+      /\.Notes: "Maintenance mode is enabled for this (node|service), .* \| "Maintenance mode is enabled for this \1"$/,
+    reason: 'The default reason for maintenance is shorter.',
+  },
+  {
+    call: anyCall,
+    difference: /Meta\.consul-network-segment: "" \| missing$/,
+    reason: 'Network segments are a feature of Consul Enterprise.',
+  },
+  {
+    call: anyCall,
+    difference:
+      /Service(s\.[^.]+)?\.Port: missing \| 0$|(ServiceTags|Service\.Tags): missing \| \[\]$|\.Namespace: "" \| missing$|\.(Interval|Timeout): ("0s"|missing) \| ""$/,
+    reason: 'An empty value has one spelling. Consul has several, depending on how the record was written.',
+  },
+  {
+    call: /\/v1\/(catalog|health)\/|\/v1\/txn/,
+    difference: /TaggedAddresses\.\w+_ipv4\.(Address|Port): missing \| /,
+    reason: "A service's address is among its tagged addresses. In Consul only an agent adds it, the catalog does not.",
+  },
+  {
+    call: /\/v1\/(agent|health)\//,
+    difference: /\.Timeout: "" \| "10s"$/,
+    reason: 'A check without a timeout shows the default that applies to it.',
+  },
+  {
+    call: /\/v1\/(agent|health)\//,
+    difference: /\.Output: "(dial tcp|rpc error|Get |Post |HTTP |TCP |gRPC |TTL expired).* \| ".+"$/,
+    reason: 'The output of a probe is worded differently.',
+  },
+  {
+    call: /\/v1\/(agent|health)\//,
+    difference: /\.Output: "(fine so far|is-\w+)" \| ""$/,
+    reason:
+      "A check's output is stored when its status changes, and otherwise every five minutes. That is also Consul's default for the catalog.",
+  },
+  {
+    call: /\/v1\/agent\/health\//,
+    difference: /Checks\[\d\]\.(Definition\.\w+: ("(0s)?"|false) \| missing|Type: "" \| "\w+")$/,
+    reason: 'Checks look the same in agent/health as elsewhere. Consul omits their type and adds an empty definition.',
+  },
+  {
+    call: /\/v1\/session\/(info|list|node|renew)/,
+    difference: /^body\S*\.(Node)?Checks(\[\d\])?: /,
+    reason: "A session's checks are listed in NodeChecks, also when the request used the older field Checks.",
   },
   {
     call: /PUT \/v1\/txn/,
     difference:
-      /^(header x-consul-|body\.(Index|LastContact|KnownLeader|ConsistencyLevel|NotModified|Backend|ResultsFilteredByACLs|Errors\[\d\]\.What|Results\S*Tags))/,
-    reason: 'A txn that only reads is answered like every other one; failures have sentences of their own.',
-  },
-  {
-    call: /PUT \/v1\/txn \[\{\}\]/,
-    difference: /./,
-    reason: 'An operation that says nothing is a mistake.',
+      /^(header x-consul-(knownleader|lastcontact)|body\.(Index|LastContact|KnownLeader|ConsistencyLevel|NotModified|Backend|ResultsFilteredByACLs)): \S+ \| missing$/,
+    reason: 'A read-only txn has the same response as any other, without query metadata.',
   },
   {
     call: /^answer |wait=|cached|Cache-Control/,
     difference: /^header x-consul-knownleader: false \| true$/,
-    reason: 'Consul forgets the leader in answers that it has waited for or kept.',
+    reason: 'Consul reports no known leader in responses that come from its cache or from a stream.',
   },
   {
-    call: /^answer /,
-    difference: /^body\S*: missing \| /,
-    reason: 'Members have nodes of their own.',
+    call: anyCall,
+    difference: /^header content-type: text\/html.* \| missing$|^body: <a href=/,
+    reason: 'A redirect has no HTML body.',
+  },
+];
+
+const behaviour: readonly Expected[] = [
+  {
+    call: /without-service-id/,
+    difference: /^body\.Results\[0\]\.Check\.(Service(ID|Name)|\w+Index): /,
+    reason:
+      'A check that a txn writes without the field ServiceID stays with its service. Consul moves it to the node.',
   },
   {
-    call: /max_stale/,
-    difference: /./,
-    reason: 'No answer is staler than another, so it is ignored.',
+    call: /\/v1\/health\/checks\/drained/,
+    difference: /^body(: \[\] \| missing|\[0\].*: missing \| )/,
+    reason: 'Maintenance is not a check here, so ?replace-existing-checks does not end it.',
   },
   {
-    call: /./,
-    difference: /^header content-type: text\/html|^body: <a href=/,
-    reason: 'A redirection needs no page.',
+    call: /\/v1\/txn .*\{"Check":\{"Verb":"cas"/,
+    difference: /^(status: 200 \| 409$|body\.Errors\[)/,
+    quorate: /Missing (node|service) registration/,
+    reason:
+      'A cas of a check fails if its node or service is missing. Consul 1.14 drops that error and writes nothing.',
   },
   {
-    call: /\/v1\/health\/service\//,
-    difference: /^body\[\d\]\.Node\.ID: "<id of call/,
-    reason: 'The node of the service consul is not that of the caller.',
+    call: /\/v1\/health\/service\/API/,
+    difference: /^body/,
+    reason: 'Service names are case-sensitive.',
   },
   {
-    call: /./,
-    difference: /Service\.Port: missing \| 0$|ServiceTags: missing \| \[\]$|\.(Interval|Timeout): missing \| ""$/,
-    reason: 'What is empty is there, too.',
+    call: /\/v1\/health\/(service|checks)\/renamed/,
+    difference:
+      /^body(\[0\]\.(Checks\[\d\]\.(Service(Name|Tags)|CreateIndex)|Service( was|\.CreateIndex))|\S*: (missing \| |\[\] \| missing))/,
+    reason: 'A renamed service is a new record, and takes its checks along. Consul lists them under the old name.',
   },
   {
-    call: /\/v1\/agent\/services$/,
-    difference: /^body: \{\} \| missing$|^body\.x\./,
-    reason: 'The service with an unknown field was registered.',
+    call: /\/v1\/(catalog|health|agent)\/|\/v1\/txn/,
+    difference: /\.ServiceTags(\[\d\])?: /,
+    reason: 'A check shows the current tags of its service. In Consul it keeps those from when it was last written.',
   },
   {
-    call: /"Name": 7|"Port": "80"|"k": 1|"odd"|\/v1\/txn( \{.*)?$|"soon"|"Node": "none"|"Service": \{"ID": "y"\}|\/(name|id|maintenance)\/(\?|$)/,
+    call: /[?&]near=_agent/,
+    difference: /^body\[/,
+    reason: '?near is ignored: there are no network coordinates.',
+  },
+  {
+    call: /loopback-only/,
+    difference: /\.Status: "passing" \| "critical"$/,
+    reason: "Members run the checks, so they cannot reach a service that is bound only to another host's loopback.",
+  },
+];
+
+const errors: readonly Expected[] = [
+  {
+    call: /[?&]ns=|X-Consul-Namespace/,
+    difference: /^status: 400 \| (200|404)$/,
+    reason: 'Quorate has namespaces. Consul Community Edition rejects a request that names one.',
+  },
+  {
+    call: /"Unknown": 1|deregister\/lenient$/,
+    difference: /^status: 40[04] \| 200$/,
+    reason: 'Unknown fields are ignored, because newer clients send fields that older servers reject.',
+  },
+  {
+    call: /max_stale=soon/,
+    difference: /^status: 400 \| 200$/,
+    reason: '?max_stale is ignored, and therefore not validated.',
+  },
+  {
+    call: /filter=ServicePort/,
+    difference: /^status: 500 \| 200$/,
+    reason: 'In a filter, a value of the wrong type matches nothing and is not an error.',
+  },
+  {
+    call: /\/v1\/acl\/(list|create)/,
+    difference: /^status: 410 \| 401$/,
+    reason: "Consul's ACL API is not served, and its legacy paths are no special case.",
+  },
+  {
+    call: /\/v1\/(catalog\/register|kv\/|session\/create)/,
+    difference: /^status: 500 \| 400$/,
+    reason: 'A request that can never succeed gets 400, because clients retry after a 500.',
+  },
+  {
+    call: /\/v1\/agent\/\S*\/(name|id|maintenance)\/(\?|$)/,
+    difference: /^status: (500|400) \| 404$/,
+    reason: 'An empty service ID or name is treated as an unknown one.',
+  },
+  {
+    call: /\/v1\/(session|kv)\/.*no-id/,
+    difference: /^status: (200|404) \| 500$/,
+    reason: 'A session ID that is not a UUID is rejected, as from Consul 1.16 on.',
+  },
+  {
+    call: /PUT \/v1\/txn \[\{\}\]/,
+    difference: /^status: 200 \| 400$/,
+    reason: 'An empty operation is rejected instead of ignored.',
+  },
+  {
+    call: /PUT \/v1\/txn/,
+    difference: /^body\.Errors\[\d\]\.What: ".+" \| ".+"$/,
+    reason: 'The errors of a txn are worded differently. Which operations fail is compared.',
+  },
+  {
+    call: /"Script"|"Status": "odd"|\/v1\/txn( \{\}?)?$/,
     difference: /^body: /,
-    reason: 'The sentence tells the same in other words.',
+    reason: 'The same error is worded differently.',
   },
+];
+
+const permissions: readonly Expected[] = [
+  {
+    call: /as (narrow|anonymous): PUT \/v1\/txn .*"KV":\{"Verb":"get",/,
+    difference: /^(status: 409 \| 200$|body\.Errors\[)/,
+    consul: /"What":"key \\"[^"]*\\" doesn't exist/,
+    reason:
+      'A txn leaves out a key that the token may not read, whether or not it exists. Consul reports a missing one.',
+  },
+  {
+    call: /as narrow: GET \/v1\/health\/node\//,
+    difference: /^body\[/,
+    quorate: /^\[\{[^[]*"CheckID":"serfHealth"(?!.*"CheckID")/,
+    reason: "The caller's own node is always listed, but its checks only with one of its services.",
+  },
+  {
+    call: /as narrow: GET \/v1\/catalog\/node\//,
+    difference: /^body\.Services\.i\d\b.*: missing \| /,
+    quorate: /^(?!.*"Service":"api")/,
+    reason:
+      'catalog/node shows the services that the token may read. Consul 1.14 checks their IDs instead of their names.',
+  },
+  {
+    call: /as (narrow|anonymous): .*PUT \/v1\/txn/,
+    difference: /^status: 409 \| 403$/,
+    consul: /Permission denied/,
+    reason: 'A denied operation makes the whole txn 403. Consul reports it among the errors of a 409.',
+  },
+  {
+    call: /as narrow: .*PUT \/v1\/txn .*"(Service|Check)"/,
+    difference: /^body\.Errors\[/,
+    consul: /Permission denied/,
+    reason: 'An operation on a service or check that does not exist fails as missing, where Consul denies it first.',
+  },
+  {
+    call: /as (narrow|anonymous): .*PUT \/v1\/txn .*"(Node|Service|Check)":\{"Verb":"get"/,
+    difference: /^status: (200|409) \| 403$/,
+    reason: 'Reading a node, service or check in a txn without permission is 403. Consul leaves out the result.',
+  },
+  {
+    call: /as anonymous: (GET \/v1\/agent\/(health\/)?service\/|PUT \/v1\/(agent|catalog|session\/(renew|destroy))\/)/,
+    difference: /^status: (200|404|500) \| 403$/,
+    consul: /nknown (service|check) ID|does not exist|not found|"Service":null|^true/,
+    reason: 'A caller without any grant is denied before the lookup, and does not learn whether an ID exists.',
+  },
+  {
+    call: /as narrow: GET \/v1\/(catalog\/node\/|health\/node\/|agent\/checks)/,
+    difference:
+      /^body.*: .* \| (missing|first seen)$|^body: missing \| (null|\[\]|\{\})$|^body\S*Index: \w.* \| lower$/,
+    reason: 'There are no grants on nodes. A node and its checks are visible only with one of its services.',
+  },
+  {
+    call: /as narrow: .*\/v1\/(catalog|health|agent|txn|kv)/,
+    difference: /^header x-consul-results-filtered-by-acls: missing \| true$/,
+    reason:
+      'The header is set whenever the token does not cover the query, so it does not reveal whether something exists.',
+  },
+  {
+    call: /as narrow: PUT \/v1\/(agent\/(service|check)|catalog)\/register.*"c[12]"/,
+    difference: /^status: 200 \| 403$/,
+    reason: 'Taking over a check ID needs permission for its current owner. Consul lets any service take it.',
+  },
+  {
+    call: /as narrow: .*PUT \/v1\/session\/create .*Checks":\[[^\]]/,
+    difference: /^status: (200|500) \| 403$/,
+    reason: 'A session can depend only on checks that its creator may read.',
+  },
+  {
+    call: /as narrow: PUT \/v1\/session\/destroy/,
+    difference: /^status: 200 \| 403$/,
+    reason: 'Destroying a session needs permission to write the keys that it holds.',
+  },
+  {
+    call: /as narrow: PUT \/v1\/catalog\/deregister/,
+    difference: /^status: 500 \| 200$/,
+    consul: /Unknown (service|check) ID/,
+    reason: 'Deregistering an unknown ID succeeds and changes nothing. In Consul it does so only with node:write.',
+  },
+];
+
+export const expected: readonly Expected[] = [
+  ...permissions,
+  ...servers,
+  ...indexes,
+  ...fields,
+  ...behaviour,
+  ...errors,
 ];

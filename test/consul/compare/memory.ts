@@ -6,13 +6,19 @@ export class Memory {
   private readonly ids = new Map<string, string>();
   private readonly indexes = new Map<string, number>();
   private call = 0;
+  private caller = '';
 
   /** @param texts what stands for texts of this server alone */
   constructor(private readonly texts: readonly (readonly [text: string | RegExp, by: string])[]) {}
 
   /** Ids are named after the call that showed them first: one that only one server shows changes no other names. */
-  begin(call: number): void {
+  begin(call: number, caller = ''): void {
     this.call = call;
+    this.caller = caller;
+  }
+
+  forgetIndexes(): void {
+    this.indexes.clear();
   }
 
   mask(text: string): string {
@@ -26,8 +32,10 @@ export class Memory {
 
   /** Indexes count other things on each server; how they move is the same. */
   compareIndex(name: string, index: number): string {
-    const before = this.indexes.get(name);
-    this.indexes.set(name, index);
+    // Callers with different permissions have seen different things.
+    const key = `${this.caller} ${name}`;
+    const before = this.indexes.get(key);
+    this.indexes.set(key, index);
     if (index <= 0) return String(index);
     if (before === undefined) return 'first seen';
     if (index === before) return 'as before';

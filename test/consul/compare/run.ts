@@ -56,6 +56,7 @@ export class Comparer {
 
   /** Stops as soon as the servers may hold different data, because every later difference could follow from that one. */
   async runRound(area: string, { calls, cleanup }: Round): Promise<void> {
+    for (const side of this.sides) side.forgetIndexes();
     for (const call of calls) if ((await this.compare(area, call)) === 'diverged') break;
     for (const call of cleanup) await Promise.all(this.sides.map((side) => hear(side, call, this.calls)));
   }
@@ -75,13 +76,14 @@ export class Comparer {
     const { all = false, trace = false, tell } = this.options;
     if (trace) tell(`${first.answer.status} ${second.answer.status} ${call.text}`);
     const lines = differences(first.lines, second.lines, all);
-    const entries = lines.map((line) => explanation(call.text, line, first.answer.body));
+    const bodies = { consul: first.answer.body, quorate: second.answer.body };
+    const entries = lines.map((line) => explanation(call.text, line, bodies));
     for (const entry of new Set(entries)) if (entry) this.explained.push(entry);
     const unexpected = lines.filter((_, at) => !entries[at]);
     const shown = all ? lines : unexpected;
     if (shown.length > 0) this.report(area, call, heard, shown);
-    const onlyOneWrote = call.method !== 'GET' && (first.answer.status === 200) !== (second.answer.status === 200);
-    return unexpected.length > 0 || onlyOneWrote ? 'diverged' : 'in step';
+    const wrote = [first, second].filter(({ answer }) => call.method !== 'GET' && answer.status === 200).length;
+    return wrote === 1 || (wrote === 2 && unexpected.length > 0) ? 'diverged' : 'in step';
   }
 
   private report(area: string, call: Call, heard: readonly (Heard | Error)[], lines: readonly string[]): void {
@@ -110,6 +112,6 @@ async function hear(side: Side, call: Call, number: number): Promise<Heard | Err
 function tellAnswer(heard: Heard | Error): string {
   if (heard instanceof Error) return heard.message;
   const { status, headers, body } = heard.answer;
-  const text = body.trim();
+  const text = body.trim().replaceAll(/\s*\n\s*/g, ' ');
   return `${status} ${headers['content-type'] ?? ''} ${text.length > toldLength ? `${text.slice(0, toldLength)}…` : text}`;
 }

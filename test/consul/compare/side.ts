@@ -50,7 +50,7 @@ export class Side {
 
   /** @throws when the server does not answer */
   async run(call: Call, number: number): Promise<Heard> {
-    this.memory.begin(number);
+    this.memory.begin(number, call.caller);
     const { path, answer } = await this.answer(call);
     this.learn(call, path, answer);
     const lines = new Map(canonical(answer, path, this.memory));
@@ -58,6 +58,12 @@ export class Side {
     if (waitMs !== undefined) lines.set('waited', String(answer.tookMs >= waitMs));
     if (/^\/v1\/agent\//.test(path) && call.method === 'PUT') await this.endpoint(call).settled();
     return { answer, lines };
+  }
+
+  /** So that a round compares the same whether or not others ran before it. */
+  forgetIndexes(): void {
+    this.indexes.clear();
+    this.memory.forgetIndexes();
   }
 
   close(): void {

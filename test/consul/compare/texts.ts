@@ -1,6 +1,6 @@
 /** Beginnings of errors that clients look for or people know; the rest of an error may be worded in another way. */
 const texts = [
-  /^(raft apply failed: )?invalid session/i,
+  /^invalid session/i,
   /Invalid Session TTL/,
   /Invalid Behavior setting/,
   /Missing check '.*' registration/,
@@ -22,7 +22,8 @@ const texts = [
   /^Scripts are disabled on this agent/,
 ];
 
-/** Which of them a text is; undefined for any other. */
+/** Which of them a text is, without the prefixes that Consul's RPC and Raft layers add; undefined for any other. */
 export function knownText(text: string | undefined): RegExp | undefined {
-  return texts.find((pattern) => pattern.test(text ?? ''));
+  const cause = (text ?? '').replace(/^(rpc error making call: |(raft )?apply failed: )+/, '');
+  return texts.find((pattern) => pattern.test(cause));
 }

@@ -1,18 +1,13 @@
 /** Random writes to the agent of one host. */
 import type { Dice } from '../../../etcd/fuzz/dice.js';
-import {
-  initialStatus,
-  serviceFields,
-  serviceIds,
-  serviceNames,
-  sharedCheckIds,
-  statuses,
-  usualName,
-} from './names.js';
+import { initialStatus, serviceFields, serviceIds, serviceNames, sharedCheckIds, usualName } from './names.js';
 
 export class AgentCalls {
   /** The services that may have had another name than their usual one. */
   private readonly renamed = new Set<string>();
+
+  /** The services that may be in maintenance. */
+  private readonly drained = new Set<string>();
 
   constructor(private readonly dice: Dice) {}
 
@@ -29,7 +24,7 @@ export class AgentCalls {
     const id = dice.pick(serviceIds);
     const deregister = `PUT /v1/agent/service/deregister/${id}`;
     return dice.weighted<() => string[]>([
-      [16, () => [this.register(id)]],
+      [16, () => this.register(id)],
       [2, () => [deregister]],
       [1, () => [deregister, deregister]],
       [1, () => [deregister, `PUT /v1/agent/check/pass/service:${id}`]],
@@ -39,15 +34,23 @@ export class AgentCalls {
   check(): string {
     const { dice } = this;
     const id = this.checkId();
-    const update = { Status: dice.pick(statuses), Output: dice.pick(['', 'one', 'two']) };
+    // One output for each status: an output that comes without a change of status is stored late.
+    const [verb, status] = dice.pick([
+      ['pass', 'passing'],
+      ['warn', 'warning'],
+      ['fail', 'critical'],
+    ]);
+    const update = { Status: status, Output: `is-${status}` };
     const definition = {
       ID: dice.pick(sharedCheckIds),
       Name: dice.pick(['one', 'two']),
       ...(dice.chance(0.7) && { ServiceID: dice.pick(serviceIds) }),
       ...this.ttlCheck(),
+      // Consul briefly applies this status to an existing check, so `critical` would end its sessions now and then.
+      Status: dice.pick(['passing', 'warning']),
     };
     return dice.weighted([
-      [5, `PUT /v1/agent/check/${dice.pick(['pass', 'warn', 'fail'])}/${id}${dice.pick(['', '?note=n'])}`],
+      [5, `PUT /v1/agent/check/${verb}/${id}?note=${update.Output}`],
       [2, `PUT /v1/agent/check/update/${id} ${JSON.stringify(update)}`],
       [3, `PUT /v1/agent/check/register ${JSON.stringify(definition)}`],
       [1, `PUT /v1/agent/check/deregister/${id}`],
@@ -56,7 +59,9 @@ export class AgentCalls {
 
   maintenance(): string {
     const { dice } = this;
-    const target = dice.chance(0.75) ? `service/maintenance/${dice.pick(serviceIds)}` : 'maintenance';
+    const id = dice.pick(serviceIds);
+    this.drained.add(id);
+    const target = dice.chance(0.75) ? `service/maintenance/${id}` : 'maintenance';
     return `PUT /v1/agent/${target}?enable=${dice.pick(['true&reason=one', 'true&reason=two', 'true', 'false', 'false'])}`;
   }
 
@@ -72,7 +77,7 @@ export class AgentCalls {
     ]);
   }
 
-  private register(id: string): string {
+  private register(id: string): string[] {
     const { dice } = this;
     const name = dice.chance(0.15) ? dice.pick(serviceNames) : usualName(id);
     if (name !== usualName(id)) this.renamed.add(id);
@@ -85,7 +90,9 @@ export class AgentCalls {
     // In Consul, a check that a renamed service keeps stays listed under the old name. The scripts cover that.
     const query = this.renamed.has(id) || dice.chance(0.3) ? '?replace-existing-checks' : '';
     const body = { ID: id, Name: name, ...serviceFields(dice), ...checks };
-    return `PUT /v1/agent/service/register${query} ${JSON.stringify(body)}`;
+    // Consul would also drop the maintenance check. The scripts cover that, too.
+    const before = query !== '' && this.drained.has(id) ? [`PUT /v1/agent/service/maintenance/${id}?enable=false`] : [];
+    return [...before, `PUT /v1/agent/service/register${query} ${JSON.stringify(body)}`];
   }
 
   /** It never expires during a run: the two servers would not agree on the moment. */

@@ -60,7 +60,7 @@ export class CatalogCalls {
   /** The fields of a session that name its node and checks. */
   sessionChecks(): object {
     const { dice } = this;
-    return { Node: this.node().Node, Checks: dice.chance(0.7) ? [dice.pick(sharedCheckIds)] : [] };
+    return { Node: this.node().Node, NodeChecks: dice.chance(0.7) ? [dice.pick(sharedCheckIds)] : [] };
   }
 
   private target(): (verb: string, index?: number | string) => object {
@@ -94,7 +94,7 @@ export class CatalogCalls {
       Name: dice.pick(['one', 'two']),
       Status: initialStatus(dice),
       ...(dice.chance(0.3) && { Output: dice.pick(['one', 'two']) }),
-      ...(serviceId !== renamedId && { ServiceID: serviceId }),
+      ServiceID: serviceId === renamedId ? '' : serviceId,
     };
   }
 }
