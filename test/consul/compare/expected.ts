@@ -180,7 +180,7 @@ const behaviour: readonly Expected[] = [
   {
     call: /\/v1\/health\/(service|checks)\/renamed/,
     difference:
-      /^body(\[0\]\.(Checks\[\d\]\.(Service(Name|Tags)|CreateIndex)|Service( was|\.CreateIndex))|\S*: (missing \| |\[\] \| missing))/,
+      /^body(\[0\]\.(Checks\[\d\]\.(Service(Name|Tags)|CreateIndex)|Service( was|\.CreateIndex))|\S*( was changed)?: (missing \| |\[\] \| missing))/,
     reason: 'A renamed service is a new record, and takes its checks along. Consul lists them under the old name.',
   },
   {

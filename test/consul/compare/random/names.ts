@@ -20,9 +20,11 @@ export function initialStatus(dice: Dice): string {
 
 /** The optional fields of a service, in the agent's API and the catalog's. */
 export function serviceFields(dice: Dice): object {
+  const tag = () => dice.pick(['a', 'b', 'c']);
   return {
     ...(dice.chance(0.5) && { Port: dice.below(3) }),
-    ...(dice.chance(0.4) && { Tags: dice.list(2, () => dice.pick(['a', 'b', 'c'])) }),
+    // Never empty: Consul raises the index when `[]` becomes absent, although no response changes.
+    ...(dice.chance(0.4) && { Tags: [tag(), ...dice.list(1, tag)] }),
     ...(dice.chance(0.3) && { Address: dice.pick(['192.0.2.9', 'host.example']) }),
     ...(dice.chance(0.3) && { Meta: { k: dice.pick(['1', '2']) } }),
     ...(dice.chance(0.15) && { Weights: { Passing: 1 + dice.below(3), Warning: dice.below(2) } }),
