@@ -40,6 +40,11 @@ const servers: readonly Expected[] = [
 
 const indexes: readonly Expected[] = [
   {
+    call: /\/v1\/txn .*"Service":\{"Verb":"get"/,
+    difference: /^body\.Results\[\d\]\.Service\.ModifyIndex: (lower \| |.* \| lower$)/,
+    reason: "A txn's result does not name the service's node, so the comparison confuses one ID on two nodes.",
+  },
+  {
     call: /\/v1\/(catalog|health)\/|\/v1\/txn .*"(Node|Service|Check)"|^answer /,
     difference: /^body(?!\S*KV)\S*( was changed: false \| true|\.ModifyIndex: as before \| higher)$/,
     reason: 'A service or node is one record with its checks, so a change to one part raises the index of all parts.',
@@ -259,6 +264,14 @@ const errors: readonly Expected[] = [
 ];
 
 const permissions: readonly Expected[] = [
+  {
+    call: /as narrow: PUT \/v1\/txn .*"(Service|Check)":\{"Verb":"delete",/,
+    difference: /^status: 409 \| 200$/,
+    consul: /^(?!.*"What":"(?!Permission denied))/,
+    quorate: /^(?!.*"(KV|Service|Check)":)/,
+    reason:
+      'Deleting a service or check that does not exist succeeds and changes nothing, where Consul denies it first.',
+  },
   {
     call: /as (narrow|anonymous): PUT \/v1\/txn .*"KV":\{"Verb":"get",/,
     difference: /^(status: 409 \| 200$|body\.Errors\[)/,
