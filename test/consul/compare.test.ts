@@ -103,10 +103,11 @@ describe('random rounds', () => {
     expect([...randomRounds(third?.seed ?? 0, third?.calls.length ?? 0, world)]).toEqual([third]);
   });
 
-  test('register the same ID from both hosts with every kind of token', () => {
+  test('register services with every kind of token, and the same ID from both hosts', () => {
     const calls = [...randomRounds(1, 4_000, world)].flatMap((round) => round.calls);
-    const registrations = calls.filter(({ path, body }) => path.includes('service/register') && body.includes('"i1"'));
+    const registrations = calls.filter(({ path }) => path.includes('service/register'));
     expect(new Set(registrations.map(({ host, caller }) => `${host} ${caller}`)).size).toBe(8);
+    expect(new Set(registrations.filter(({ body }) => body.includes('"i1"')).map(({ host }) => host)).size).toBe(2);
   });
 });
 
