@@ -8,7 +8,6 @@ import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
 import type { Outcome, Result } from '../machine/types.js';
 import type { Need } from '../model/grant.js';
-import type { Rights } from '../model/rights.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import type { OutcomeCallback, Waiting } from '../replica/types.js';
 import { Access } from './access.js';
@@ -223,11 +222,6 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     if (this.finished) return;
     this.waiting?.cancel();
     this.failWith(error);
-  }
-
-  /** readAt(asItIs) would wait for nothing, and the caller has just these rights. */
-  protected readsAtOnceBy(rights: Rights): boolean {
-    return !this.finished && !this.calls.replica.isBehind && !this.mayBeKnownNow && this.rights === rights;
   }
 
   /** Nothing more is answered. */

@@ -3,7 +3,6 @@ import { isLoopback } from '../base/address.js';
 import { limits } from '../base/limits.js';
 import { portError } from '../base/port-error.js';
 import type { Connections, Slot } from '../connections/connections.js';
-import { bytesWrittenTo } from './straight-write.js';
 
 /** Bytes of all connections since the start. */
 export type Traffic = Readonly<Record<'received' | 'sent', number>>;
@@ -80,7 +79,7 @@ export class Listener {
     const before = this.sockets.get(socket);
     if (!before) return;
     // A connection that is cut takes back what it had not sent yet, and counters must not fall.
-    const now = { received: socket.bytesRead, sent: Math.max(before.sent, bytesWrittenTo(socket)) };
+    const now = { received: socket.bytesRead, sent: Math.max(before.sent, socket.bytesWritten) };
     this.counted.received += now.received - before.received;
     this.counted.sent += now.sent - before.sent;
     this.sockets.set(socket, now);

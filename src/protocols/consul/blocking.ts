@@ -9,7 +9,6 @@ import { Rights } from '../../model/rights.js';
 import type { Waiting } from '../../replica/types.js';
 import { asItIs } from '../../server/call.js';
 import type { HttpAnswer, HttpCall } from '../../server/http/http-call.js';
-import type { ReadyAnswer } from '../../server/http/ready-answer.js';
 import type { KeyRange } from '../../watch/types.js';
 import { parseGoDuration } from './duration.js';
 import type { AnswerForm, EncodedAnswer, Fingerprint } from './encoded-answer.js';
@@ -78,7 +77,6 @@ class BlockingRead implements Asker, Sleeper, Waiting {
   /** What the caller has. */
   private seen: Fingerprint | undefined;
   private timer: NodeJS.Timeout | undefined;
-  private sentAhead: ReadyAnswer | undefined;
 
   constructor(
     private readonly request: ConsulRequest,
@@ -98,17 +96,9 @@ class BlockingRead implements Asker, Sleeper, Waiting {
     this.call.readAt(this.request.has('stale') ? asItIs : undefined, this.read);
   }
 
-  answerAhead(before: Sleeper | undefined): boolean {
-    const answer = before instanceof BlockingRead && this.isLike(before) ? before.sentAhead : this.madeByOthers();
-    if (!answer || !this.call.sendAhead(answer, this.rights)) return false;
-    this.sentAhead = answer;
-    return true;
-  }
-
   readonly wake = (): void => {
     this.cancel();
-    if (this.sentAhead) this.call.reply(this.sentAhead);
-    else if (!this.call.over) this.call.readAt(asItIs, this.read);
+    if (!this.call.over) this.call.readAt(asItIs, this.read);
   };
 
   cancel(): void {
@@ -134,28 +124,9 @@ class BlockingRead implements Asker, Sleeper, Waiting {
     }
     this.seen = answer.fingerprint;
     call.endsAtStop = true;
-    call.prepareAhead();
     this.request.answers.watches.add(this, revision);
     this.timer = setTimeout(this.wake, Math.max(0, this.end - performance.now()));
     call.wait(this);
-  }
-
-  /** What was seen is of one question. */
-  private isLike({ seen, rights, form }: BlockingRead): boolean {
-    const own = this.form;
-    return (
-      seen === this.seen &&
-      rights === this.rights &&
-      form.isPretty === own.isPretty &&
-      form.consistency === own.consistency
-    );
-  }
-
-  private madeByOthers(): ReadyAnswer | undefined {
-    const { call, seen } = this;
-    const { answers } = this.request;
-    const now = answers.found(this, call.revision);
-    return seen && now?.differsFrom(seen) ? now.madeIn(this.form, answers.knowsLeader(call.replica)) : undefined;
   }
 
   private readonly read = (machine: Machine): void => {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { asBuffer } from '../../base/bytes.js';
-import { ReadyAnswer } from '../../server/http/ready-answer.js';
+import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { Found } from './blocking.js';
 import { indented } from './json-text.js';
 
@@ -19,14 +19,9 @@ export interface Fingerprint {
 /** Shorter bodies are compared directly, which is faster than hashing them. */
 const minHashedLength = 1024;
 
-interface Encoding extends AnswerForm {
-  readonly knowsLeader: boolean;
-  readonly answer: ReadyAnswer;
-}
-
 /** What was found, as it is sent: compared and encoded once, however many get it. */
 export class EncodedAnswer {
-  private readonly encodings: Encoding[] = [];
+  private readonly encodings = new Map<string, HttpAnswer>();
   private known: Fingerprint | undefined;
 
   constructor(readonly found: Found) {}
@@ -40,24 +35,15 @@ export class EncodedAnswer {
     return earlier.text !== this.fingerprint.text;
   }
 
-  in(form: AnswerForm, knowsLeader: boolean): ReadyAnswer {
-    const made = this.madeIn(form, knowsLeader);
-    if (made) return made;
-    const answer = encoded(this.found, form, knowsLeader);
-    this.encodings.push({ ...form, knowsLeader, answer });
+  in(form: AnswerForm, knowsLeader: boolean): HttpAnswer {
+    const key = `${form.isPretty} ${form.consistency} ${knowsLeader}`;
+    const answer = this.encodings.get(key) ?? encoded(this.found, form, knowsLeader);
+    this.encodings.set(key, answer);
     return answer;
-  }
-
-  /** Undefined: nobody has had it in this form yet. */
-  madeIn(form: AnswerForm, knowsLeader: boolean): ReadyAnswer | undefined {
-    for (const made of this.encodings)
-      if (made.isPretty === form.isPretty && made.consistency === form.consistency && made.knowsLeader === knowsLeader)
-        return made.answer;
-    return undefined;
   }
 }
 
-function encoded(found: Found, { isPretty, consistency }: AnswerForm, knowsLeader: boolean): ReadyAnswer {
+function encoded(found: Found, { isPretty, consistency }: AnswerForm, knowsLeader: boolean): HttpAnswer {
   const { index, contentHash, body, status = 200 } = found;
   const isJson = typeof body === 'string' && status === 200;
   const headers = {
@@ -73,7 +59,7 @@ function encoded(found: Found, { isPretty, consistency }: AnswerForm, knowsLeade
     ...found.headers,
   };
   const shown = isJson && isPretty ? indented(body) : body;
-  return new ReadyAnswer(status, headers, typeof shown === 'string' ? Buffer.from(shown) : shown);
+  return { status, headers, body: typeof shown === 'string' ? Buffer.from(shown) : shown };
 }
 
 function fingerprintOf({ status = 200, body }: Found): Fingerprint {

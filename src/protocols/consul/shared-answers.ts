@@ -51,12 +51,6 @@ export class SharedAnswers {
     return this.hasLeader;
   }
 
-  /** What another has found at this revision, by the same rights. */
-  found({ rights, question }: Asker, revision: Revision): EncodedAnswer | undefined {
-    const known = revision === this.revision ? this.byRights.get(rights)?.get(question) : undefined;
-    return known instanceof EncodedAnswer ? known : undefined;
-  }
-
   find(asker: Asker, machine: Machine): void {
     const { revision } = machine;
     if (revision !== this.revision) {

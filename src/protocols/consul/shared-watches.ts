@@ -7,11 +7,6 @@ export interface Sleeper {
   readonly question: string;
   /** The same for all with its question. */
   readonly ranges: readonly KeyRange[];
-  /**
-   * Sends its answer if another has made that already, and leaves all else to wake(). It must not throw.
-   * @param before the last that did so in this turn
-   */
-  answerAhead(before: Sleeper | undefined): boolean;
   /** Something may have changed. It must not throw. */
   wake(): void;
 }
@@ -72,21 +67,13 @@ export class SharedWatches {
     this.isWaking = true;
   }
 
-  private wake(sleeper: Sleeper): void {
-    this.due.delete(sleeper);
-    sleeper.wake();
-  }
-
   private readonly wakeSome = (): void => {
-    const answered: Sleeper[] = [];
     let woken = 0;
     for (const sleeper of this.due) {
-      if (sleeper.answerAhead(answered.at(-1))) answered.push(sleeper);
-      else this.wake(sleeper);
+      this.due.delete(sleeper);
+      sleeper.wake();
       if (++woken === wokenInTurn) break;
     }
-    // To end a call takes as long as to write its answer, and no caller waits for that.
-    for (const sleeper of answered) this.wake(sleeper);
     this.isWaking = this.due.size > 0;
     if (this.isWaking) setImmediate(this.wakeSome);
     // A Set that has grown old keeps alive the calls that were in it: see StreamTable.

@@ -10,7 +10,6 @@ import { owned } from '../../machine/values.js';
 import { need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
-import { ReadyAnswer } from '../../server/http/ready-answer.js';
 import type { Directory, Listing } from './directory.js';
 import { empty } from './eureka-call.js';
 import { type Format, json } from './formats.js';
@@ -121,7 +120,7 @@ function matches({ details }: Listing, { kind, name }: Question): boolean {
 
 async function encoded(text: Buffer, { format, acceptsGzip }: Question): Promise<HttpAnswer> {
   const headers = { 'content-type': format.contentType, vary: 'accept, accept-encoding' };
-  if (!acceptsGzip) return new ReadyAnswer(200, headers, text);
+  if (!acceptsGzip) return { status: 200, headers, body: text };
   const body = await compress(text, { level: constants.Z_BEST_SPEED });
-  return new ReadyAnswer(200, { ...headers, 'content-encoding': 'gzip' }, body);
+  return { status: 200, headers: { ...headers, 'content-encoding': 'gzip' }, body };
 }

@@ -1,13 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
-import type { Rights } from '../../model/rights.js';
 import { Call } from '../call.js';
 import type { Calls } from '../calls.js';
 import type { Failure } from '../status.js';
 import { HttpCaller } from './http-caller.js';
 import type { HttpSide } from './http-side.js';
-import { type BegunAnswer, endAnswer, ReadyAnswer, socketFor } from './ready-answer.js';
 import { offHeap } from './responses.js';
 import type { Values } from './routes.js';
 import { queryOf } from './target.js';
@@ -25,8 +22,6 @@ export type FailureAnswer = (failure: Failure) => HttpAnswer;
 /** A call over HTTP/1.1 that is answered with a status, headers and a body. */
 export class HttpCall extends Call<HttpAnswer> {
   readonly query: URLSearchParams;
-  private socketAhead: Socket | undefined;
-  private begun: BegunAnswer | undefined;
 
   constructor(
     calls: Calls,
@@ -41,37 +36,13 @@ export class HttpCall extends Call<HttpAnswer> {
     this.query = queryOf(request);
   }
 
-  /** For sendAhead, while nobody is in a hurry. No header may be set afterwards. */
-  prepareAhead(): void {
-    this.socketAhead = socketFor(this.response);
-  }
-
-  /**
-   * Sends what a read of this member's state would find now, and does nothing else: reply() must follow in the same turn.
-   * @param rights by which it was found, and by which the call has read before
-   * @returns false: nothing was sent
-   */
-  sendAhead(answer: ReadyAnswer, rights: Rights): boolean {
-    if (!this.socketAhead || this.begun || !this.readsAtOnceBy(rights)) return false;
-    this.begun = answer.beginOn(this.socketAhead);
-    if (this.begun) this.calls.reads++;
-    return this.begun !== undefined;
-  }
-
-  protected send(answer: HttpAnswer): void {
-    const { status, headers, body = '' } = answer;
+  protected send({ status, headers, body = '' }: HttpAnswer): void {
     const length = lengthOf(body);
     const shared = typeof body === 'string' ? undefined : body;
     if (!shared || !isCharged(shared)) this.reserveAnswer(length);
     this.finish();
     const { response } = this;
-    // Also in place of a failure: a request has one answer.
-    if (this.begun) {
-      endAnswer(response, this.begun);
-      return;
-    }
     if (response.headersSent || response.destroyed) return;
-    if (answer instanceof ReadyAnswer && answer.writeTo(response)) return;
     chargeResponse(this.calls.budgets.responses, response, length, shared);
     response.writeHead(status, headersOf(status, headers, length));
     if (typeof body === 'string' || body instanceof Uint8Array) {

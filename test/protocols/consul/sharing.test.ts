@@ -97,7 +97,6 @@ describe('a shared watch', () => {
     call: consul.api.replica.hub,
     question: 'k',
     ranges: [{ key: keyNamed('k'), end: undefined }],
-    answerAhead: () => false,
     wake,
   });
 
@@ -164,13 +163,16 @@ describe('a look that takes some turns', () => {
 it('shared answers are forgotten when too many questions are asked at one revision', () => {
   const answers = new SharedAnswers();
   const body = 'x'.repeat(maxCachedBytes / 4);
+  const look = vi.fn<Look>((_machine, found) => found({ index: 1, body }));
   const askers = Array.from({ length: 20 }, (_, n): Asker => {
     const call = { over: false, wait() {}, fail() {} };
-    const look: Look = (_machine, found) => found({ index: 1, body });
     return { call, rights: Rights.all, question: `k?${n}`, look, onAnswer() {}, wake() {} };
   });
   for (const asker of askers) answers.find(asker, consul.api.replica.machine);
-  const kept = askers.filter((asker) => answers.found(asker, index));
-  expect(kept.length).toBeLessThan(4);
-  expect(kept).toContain(askers.at(-1));
+  const looksFor = (n: number) => {
+    look.mockClear();
+    answers.find(askers[n] as Asker, consul.api.replica.machine);
+    return look.mock.calls.length;
+  };
+  expect([looksFor(19), looksFor(15)]).toEqual([0, 1]);
 });
