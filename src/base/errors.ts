@@ -123,6 +123,11 @@ export function isDenial(reason: Reason): boolean {
   return reasons[reason] === Code.UNAUTHENTICATED || reason === 'PERMISSION_DENIED' || reason === 'LOGIN_DELAYED';
 }
 
+/** The member that took the request rebuilds the command and submits it again, so this outcome is neither deduplicated nor audited. */
+export function isProvisional(reason: Reason): boolean {
+  return reason === 'PUBLICATION_STALE';
+}
+
 /** A refused or failed request: expected, answered to the caller, nothing changed unless the text says so. */
 export class QuorateError extends Error {
   override readonly name = 'QuorateError';

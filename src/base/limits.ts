@@ -15,7 +15,7 @@ export const limits = {
   commandBytes: 1.5 * MiB,
   /** Most changes in a publish, and operations in each list of a txn (etcd's number). */
   changesPerPublish: 128,
-  /** So often a member prepares a command anew whose schemas or layers others change meanwhile. */
+  /** Attempts at a command whose schemas or layers are changed concurrently. */
   preparations: 20,
   schemaBytes: 256 * KiB,
   schemasPerNamespace: 1_000,

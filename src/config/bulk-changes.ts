@@ -8,8 +8,8 @@ import { fullName } from '../model/config-keys.js';
 import { type ConfigChange, needsOf, type Publication, withKeptType } from '../model/publication.js';
 import type { Access } from '../server/access.js';
 import { ContentJob } from './content-job.js';
+import type { RequestedChange } from './publish-request.js';
 import { markSecrets, seal } from './seal.js';
-import type { WishedChange } from './wish.js';
 
 /** The keys are positions in the packet. */
 export async function prepareOperations(
@@ -21,7 +21,7 @@ export async function prepareOperations(
   );
   const preparedAt = call.revision;
   const prepared = new Map<number, Publication | QuorateError>();
-  const admitted = new Map<number, WishedChange>();
+  const admitted = new Map<number, RequestedChange>();
   for (const [position, change] of changes) {
     try {
       admitted.set(position, admit(call, change));
@@ -40,7 +40,7 @@ export async function prepareOperations(
   return prepared;
 }
 
-function admit(call: Access, change: ConfigChange): WishedChange {
+function admit(call: Access, change: ConfigChange): RequestedChange {
   const refusal = call.denialOf(needsOf({ changes: [change], preconditions: [] })) ?? refusalOfLayers(call, change);
   if (refusal) throw refusal;
   const typed = withKeptType(change, call.machine);
@@ -48,7 +48,7 @@ function admit(call: Access, change: ConfigChange): WishedChange {
 }
 
 /** A job that is too costly refuses all of its documents. */
-async function check(call: Access, changes: ReadonlyMap<number, WishedChange>): Promise<Map<number, QuorateError>> {
+async function check(call: Access, changes: ReadonlyMap<number, RequestedChange>): Promise<Map<number, QuorateError>> {
   const job = new ContentJob(call);
   const ruled = [...changes].flatMap(([position, { content, ...name }]) =>
     content === 'delete' || call.machine.rules.checkedSince(name) === 0 ? [] : { position, name, content },

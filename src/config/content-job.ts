@@ -9,7 +9,7 @@ import { schemaKey } from '../model/config-schema.js';
 import { need } from '../model/grant.js';
 import { isSecret } from '../model/secret.js';
 import type { Access } from '../server/access.js';
-import type { WishedContent } from './wish.js';
+import type { RequestedContent } from './publish-request.js';
 
 /** The part of a call that merging and checking need. Background tasks have no call, and supply their own. */
 export type Preparer = Pick<Access, 'machine' | 'rights' | 'denialOf' | 'waitUntil'>;
@@ -25,7 +25,7 @@ export class ContentJob {
 
   constructor(private readonly call: Preparer) {}
 
-  document(name: DocumentName, content: WishedContent): JobDocument {
+  document(name: DocumentName, content: RequestedContent): JobDocument {
     const { namespace, key } = name;
     const { value, contentType } = content;
     this.count(value.length + (content.source?.own.length ?? 0));
@@ -88,7 +88,7 @@ export class ContentJob {
 }
 
 /** Whether a stored secret fits a schema tells something of it, and enough schemas tell all. */
-export function checkMayValidate(call: Preparer, { namespace, key }: DocumentName, content: WishedContent): void {
+export function checkMayValidate(call: Preparer, { namespace, key }: DocumentName, content: RequestedContent): void {
   const denial = isSecret(content) && call.denialOf([need.document('secrets', namespace, key)]);
   if (denial) throw denial;
 }

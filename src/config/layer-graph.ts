@@ -3,10 +3,10 @@ import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Machine } from '../machine/machine.js';
 import { type DocumentName, fullName } from '../model/config-keys.js';
-import type { WishedChange } from './wish.js';
+import type { RequestedChange } from './publish-request.js';
 
 export class LayerGraph {
-  private readonly changes: ReadonlyMap<string, WishedChange>;
+  private readonly changes: ReadonlyMap<string, RequestedChange>;
   /** The changed documents that build on a layer, by its name. */
   private readonly changedDependents = new Map<string, DocumentName[]>();
   private readonly depths = new Map<string, number>();
@@ -14,7 +14,7 @@ export class LayerGraph {
   /** @throws QuorateError PART_NEEDED, LAYERS_INVALID */
   constructor(
     private readonly rules: Machine['rules'],
-    changes: readonly WishedChange[],
+    changes: readonly RequestedChange[],
   ) {
     this.changes = new Map(changes.map((change) => [fullName(change), change]));
     for (const change of changes) {
@@ -70,7 +70,7 @@ export class LayerGraph {
   ];
 
   /** Who writes back what they have read would freeze every default. */
-  private checkPart(change: WishedChange): void {
+  private checkPart(change: RequestedChange): void {
     const { content } = change;
     if (content === 'delete') return;
     const document = fullName(change);

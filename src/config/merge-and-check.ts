@@ -13,7 +13,7 @@ import type { Layer } from '../model/layers.js';
 import { levelNotKnown } from '../server/level.js';
 import { ContentJob, checkMayValidate, type Preparer } from './content-job.js';
 import { LayerGraph } from './layer-graph.js';
-import { checkSize, type WishedChange, type WishedContent } from './wish.js';
+import { checkSize, type RequestedChange, type RequestedContent } from './publish-request.js';
 
 export interface Merged {
   readonly name: string;
@@ -22,20 +22,20 @@ export interface Merged {
 }
 
 export interface Checked {
-  readonly changes: readonly WishedChange[];
+  readonly changes: readonly RequestedChange[];
   /** As far as the caller may read them. */
   readonly merged: Merged[];
 }
 
 /** All of the state is read before the first wait, and so at one revision. */
-export async function mergeAndCheck(call: Preparer, wished: readonly WishedChange[]): Promise<Checked> {
+export async function mergeAndCheck(call: Preparer, requested: readonly RequestedChange[]): Promise<Checked> {
   const { machine } = call;
-  for (const change of wished) checkRights(call, change);
-  const graph = new LayerGraph(machine.rules, wished);
-  const all = [...wished, ...graph.derived().map((name) => derivedChange(machine, name))];
+  for (const change of requested) checkRights(call, change);
+  const graph = new LayerGraph(machine.rules, requested);
+  const all = [...requested, ...graph.derived().map((name) => derivedChange(machine, name))];
   const plan = new Plan(call, graph, all);
   const candidates = [...plan.candidates.values()];
-  if (!candidates.some(({ layers, schemas }) => layers ?? schemas)) return { changes: wished, merged: [] };
+  if (!candidates.some(({ layers, schemas }) => layers ?? schemas)) return { changes: requested, merged: [] };
   const results = await plan.job.run('publication', candidates);
   const changes = all.map((change) => plan.finished(change, results.get(fullName(change))));
   checkSize(changes);
@@ -44,7 +44,7 @@ export async function mergeAndCheck(call: Preparer, wished: readonly WishedChang
 }
 
 /** Beyond the right to write it: the result shows what its layers have. */
-function checkRights(call: Preparer, change: WishedChange): void {
+function checkRights(call: Preparer, change: RequestedChange): void {
   const { content } = change;
   const { rules } = call.machine;
   if (content === 'delete') return;
@@ -54,7 +54,7 @@ function checkRights(call: Preparer, change: WishedChange): void {
   if (denial) throw denial;
 }
 
-function derivedChange(machine: Machine, { namespace, key }: DocumentName): WishedChange {
+function derivedChange(machine: Machine, { namespace, key }: DocumentName): RequestedChange {
   const { contentType, sha256, source } = stored(machine, { namespace, key });
   const content = { value: Buffer.from(source?.own ?? ''), contentType, sha256, part: 'own' } as const;
   return { namespace, key, content, ifVersion: undefined, derived: true };
@@ -71,7 +71,11 @@ function stored(machine: Machine, { namespace, key }: DocumentName): ConfigVersi
 }
 
 /** Returns undefined for `patch`. */
-function rulesOf(machine: Machine, { namespace, key }: DocumentName, content: WishedContent): MergeRules | undefined {
+function rulesOf(
+  machine: Machine,
+  { namespace, key }: DocumentName,
+  content: RequestedContent,
+): MergeRules | undefined {
   const { merge } = machine.config(namespace, key)?.source ?? machine.rules.settingsOf(namespace);
   if ((content.merge ?? merge) !== 'spring') return undefined;
   if (machine.level < since.springMerge) throw levelNotKnown();
@@ -88,14 +92,14 @@ class Plan {
   private readonly versions = new Map<string, number>();
   private readonly layers = new Map<string, Layer[]>();
 
-  constructor(call: Preparer, graph: LayerGraph, changes: readonly WishedChange[]) {
+  constructor(call: Preparer, graph: LayerGraph, changes: readonly RequestedChange[]) {
     this.job = new ContentJob(call);
     this.machine = call.machine;
     for (const change of changes.toSorted((a, b) => graph.depthOf(a) - graph.depthOf(b)))
       if (change.content !== 'delete') this.addChange(change, change.content, graph.layersOf(change));
   }
 
-  finished(change: WishedChange, result: MergeResult | undefined): WishedChange {
+  finished(change: RequestedChange, result: MergeResult | undefined): RequestedChange {
     if (!result) return change;
     const { value, own } = result;
     const { contentType, merge } = present(this.candidates.get(fullName(change)), 'a result has its candidate');
@@ -103,7 +107,7 @@ class Plan {
     return { ...change, content: { value, contentType, sha256: hash('sha256', value), source } };
   }
 
-  private addChange(change: DocumentName, content: WishedContent, layers: readonly DocumentName[]): void {
+  private addChange(change: DocumentName, content: RequestedContent, layers: readonly DocumentName[]): void {
     const { machine, job } = this;
     const { namespace, key } = change;
     const name = fullName(change);

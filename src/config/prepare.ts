@@ -1,28 +1,32 @@
-/** From what a caller wishes to what the log carries. */
-
+/** Turns requested changes into those that the log stores: merged, checked and encrypted. */
+import type { Revision } from '../base/ids.js';
 import type { Machine } from '../machine/machine.js';
-import { type Publication, withKeptTypes } from '../model/publication.js';
+import { type ConfigChange, withKeptType } from '../model/publication.js';
 import type { Access } from '../server/access.js';
 import { type Merged, mergeAndCheck } from './merge-and-check.js';
+import type { RequestedChange } from './publish-request.js';
 import { markSecrets, mayBeSecret, seal } from './seal.js';
-import type { Wish, WishedChange } from './wish.js';
 
-export interface Prepared extends Publication {
-  /** For the answer; the log does not have it. */
+export interface Prepared {
+  readonly changes: readonly ConfigChange[];
+  /** See Publication.preparedAt. */
+  readonly preparedAt?: Revision;
+  /** For the response; the log does not store it. */
   readonly merged?: Merged[];
 }
 
-/** False: it goes into the log as it is. Should the member lag and be wrong, the machine says so. */
-export function needsPreparing(machine: Machine, change: WishedChange): boolean {
+/** Returns false if the change can be logged as it is. If a lagging member gets this wrong, the command is rejected as stale. */
+export function needsPreparing(machine: Machine, change: RequestedChange): boolean {
   if (mayBeSecret(machine, change)) return true;
   const { rules } = machine;
   if (change.content !== 'delete' && change.content.part === 'own') return true;
   return !rules.isEmpty && (rules.checkedSince(change) > 0 || rules.mergedAt(change) > 0);
 }
 
-/** By the state that the member has when this is called. */
-export async function prepare(call: Access, wish: Wish): Promise<Prepared> {
+/** Uses the member's state at the time of the call. */
+export async function prepare(call: Access, requested: readonly RequestedChange[]): Promise<Prepared> {
   const preparedAt = call.revision;
-  const { changes, merged } = await mergeAndCheck(call, markSecrets(call, withKeptTypes(wish, call.machine).changes));
-  return { ...wish, changes: await seal(call, changes), preparedAt, merged };
+  const typed = requested.map((change) => withKeptType(change, call.machine));
+  const { changes, merged } = await mergeAndCheck(call, markSecrets(call, typed));
+  return { changes: await seal(call, changes), preparedAt, merged };
 }

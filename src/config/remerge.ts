@@ -6,7 +6,7 @@ import type { Machine } from '../machine/machine.js';
 import type { Proposal } from '../model/proposal.js';
 import { Rights } from '../model/rights.js';
 import { mergeAndCheck } from './merge-and-check.js';
-import { wishedAgain } from './wish.js';
+import { asRequested } from './publish-request.js';
 
 /**
  * Resolves to undefined if the move needs no merge.
@@ -21,15 +21,15 @@ export async function remerge(
 ): Promise<Remerged | undefined> {
   const pending = mayPublish(proposal, move) ? changesToMerge(machine, proposal) : [];
   if (pending.length === 0) return undefined;
-  const wished = pending.map(({ content, ...change }) => ({
+  const requested = pending.map(({ content, ...change }) => ({
     ...change,
-    content: content === 'delete' ? content : wishedAgain(content),
+    content: content === 'delete' ? content : asRequested(content),
   }));
   const prepared = { preconditions: [], preparedAt: machine.revision };
   // The author's permissions were checked when it was proposed. An obstacle is stored for all of the proposal's readers, so it may quote nothing.
   const preparer = { machine, waitUntil, rights: Rights.none, denialOf: () => undefined };
   try {
-    return { ...prepared, changes: (await merge(preparer, wished)).changes };
+    return { ...prepared, changes: (await merge(preparer, requested)).changes };
   } catch (error) {
     if (!(error instanceof QuorateError) || isTransient(error)) throw error;
     return { ...prepared, changes: [], obstacle: error.message };

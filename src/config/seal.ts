@@ -10,22 +10,22 @@ import type { ConfigChange } from '../model/publication.js';
 import { isSecret, looksSealed } from '../model/secret.js';
 import { type DataKey, newKey } from '../secrets/cipher.js';
 import type { Access } from '../server/access.js';
-import type { WishedChange } from './wish.js';
+import type { RequestedChange } from './publish-request.js';
 
 /** Not only what this member knows as one: if it lags, the machine's refusal would come when the value is in the log already. */
-export function mayBeSecret({ secrets }: Machine, { namespace, content }: WishedChange): boolean {
+export function mayBeSecret({ secrets }: Machine, { namespace, content }: RequestedChange): boolean {
   return content !== 'delete' && (content.secret === true || secrets.areUsedIn(namespace));
 }
 
 /** Sets `secret` on what is to be sealed. Its value is in the open for the checks, also that of a rollback, which comes sealed. */
-export function markSecrets(call: Access, changes: readonly WishedChange[]): WishedChange[] {
+export function markSecrets(call: Access, changes: readonly RequestedChange[]): RequestedChange[] {
   const marked = changes.map((change) => markSecret(call, change));
   checkNoLayers(call, marked);
   return marked;
 }
 
 /** A merge would copy the secret into a document that is none. */
-function checkNoLayers({ machine: { rules, secrets }, rights }: Access, changes: readonly WishedChange[]): void {
+function checkNoLayers({ machine: { rules, secrets }, rights }: Access, changes: readonly RequestedChange[]): void {
   const marked = new Set(changes.filter(({ content }) => content !== 'delete' && content.secret).map(fullName));
   for (const change of changes) {
     const { content } = change;
@@ -43,7 +43,7 @@ function noLayer(secret: DocumentName): QuorateError {
   return new QuorateError('INVALID_FIELD', sentence, { field: 'secret' });
 }
 
-function markSecret({ machine, keyring }: Access, change: WishedChange): WishedChange {
+function markSecret({ machine, keyring }: Access, change: RequestedChange): RequestedChange {
   const { namespace, key, content } = change;
   if (content === 'delete' || !(content.secret || isSecret(content) || machine.secrets.has(namespace, key)))
     return change;
@@ -60,7 +60,7 @@ function markSecret({ machine, keyring }: Access, change: WishedChange): WishedC
 }
 
 /** @throws QuorateError NO_MASTER_KEY, MASTER_KEY_MISSING */
-export async function seal(call: Access, changes: readonly WishedChange[]): Promise<ConfigChange[]> {
+export async function seal(call: Access, changes: readonly RequestedChange[]): Promise<ConfigChange[]> {
   const sealed: ConfigChange[] = [];
   for (const change of changes) {
     const { content } = change;

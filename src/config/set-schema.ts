@@ -1,4 +1,5 @@
 /** A new schema is checked against all that it covers, and again against what has changed when the machine finds the command stale. */
+
 import { QuorateError } from '../base/errors.js';
 import { type Revision, revision as revisionOf } from '../base/ids.js';
 import { limits } from '../base/limits.js';
@@ -7,8 +8,10 @@ import { type DocumentName, parseConfigKey } from '../model/config-keys.js';
 import { coveredKeys, covers, type SchemaName } from '../model/config-schema.js';
 import type { ConfigContent } from '../model/publication.js';
 import type { Access } from '../server/access.js';
+import { readBarrier } from '../server/async-call.js';
 import type { Call } from '../server/call.js';
 import { ContentJob, checkMayValidate } from './content-job.js';
+import { tryApply } from './publish.js';
 
 export interface NewSchema extends SchemaName {
   readonly text: string;
@@ -26,36 +29,27 @@ interface Covered extends DocumentName, ConfigContent {
 const documentsPerJob = 100;
 const bytesPerJob = 128 * 1024;
 
-/** What goes wrong is the answer. */
-export function setSchema<Answer>(call: Call<Answer>, schema: NewSchema, done: (revision: Revision) => void): void {
+/** Resolves to the revision of the write, or of the check in a dry run. */
+export async function setSchema<Answer>(call: Call<Answer>, schema: NewSchema): Promise<Revision> {
   const { namespace, pattern, text, fromNowOn, dryRun, requestId } = schema;
   let checkedUpTo = revisionOf(0);
-  let tries = 0;
-
-  function checkAndSend(): void {
+  await readBarrier(call);
+  for (let attempt = 1; ; attempt++) {
     const { revision } = call;
-    // A repeat gets the first answer, even if it would be refused by now.
+    // A duplicate gets the first response, even if it would be rejected by now.
     const checksAll = !fromNowOn && !call.machine.remembers(requestId, call.principal);
-    call.after(checkAll(call, schema, checksAll ? coveredContents(call, schema, checkedUpTo) : []), () => {
-      if (checksAll) checkedUpTo = revision;
-      if (dryRun) done(revision);
-      else send();
-    });
+    await checkAll(call, schema, checksAll ? coveredContents(call, schema, checkedUpTo) : []);
+    if (dryRun) return revision;
+    if (checksAll) checkedUpTo = revision;
+    const checkedAt = fromNowOn ? undefined : checkedUpTo;
+    const applied = await tryApply(
+      call,
+      { kind: 'putSchema', namespace, pattern, text, checkedAt },
+      requestId,
+      attempt,
+    );
+    if (applied) return applied.revision;
   }
-
-  function send(): void {
-    const command = {
-      kind: 'putSchema',
-      namespace,
-      pattern,
-      text,
-      checkedAt: fromNowOn ? undefined : checkedUpTo,
-    } as const;
-    const onStale = ++tries < limits.preparations ? checkAndSend : undefined;
-    call.apply(command, requestId, 'configPublish', (_result, revision) => done(revision), onStale);
-  }
-
-  call.readAt(undefined, checkAndSend);
 }
 
 async function checkAll<Answer>(

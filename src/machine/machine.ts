@@ -1,7 +1,7 @@
 /** The replicated state machine: batches in; results, changes and writes out. Equal batches make equal states, byte for byte. */
 
 import { assert, unreachable } from '../base/assert.js';
-import { isDenial } from '../base/errors.js';
+import { isDenial, isProvisional } from '../base/errors.js';
 import {
   ANONYMOUS,
   clusterTime,
@@ -297,10 +297,8 @@ export class Machine {
     }
     const result = this.run(command, true);
     const outcome = { result, revision: this.revision };
-    // Who was not let in may log in and ask again.
-    if (result.kind === 'error' && isDenial(result.reason)) return outcome;
-    // The member prepares it anew, under the same id.
-    if (result.kind === 'error' && result.reason === 'PUBLICATION_STALE') return outcome;
+    // These are retried under the same ID: a denied request after a login, a provisional one by the member.
+    if (result.kind === 'error' && (isDenial(result.reason) || isProvisional(result.reason))) return outcome;
     this.deduplication.remember(name, {
       index: this.parts.batchIndex,
       position: this.remembered++,

@@ -2,7 +2,7 @@
 import { actionOfNeed, actionOfNeedText, actionsOf, onLease, onZnode } from '../audit/actions.js';
 import type { Action, Actor, AuditOutcome, Who } from '../audit/entry.js';
 import type { Origin } from '../auth/origin.js';
-import { isDenial, QuorateError, type Reason } from '../base/errors.js';
+import { isDenial, isProvisional, QuorateError, type Reason } from '../base/errors.js';
 import { ANONYMOUS, type LeaseId, type Principal } from '../base/ids.js';
 import type { Holder } from '../machine/auth/table.js';
 import type { Command, SingleCommand } from '../machine/commands/all.js';
@@ -120,8 +120,7 @@ export class CallAudit implements WriteListener {
 
   private onOutcome(command: Command, { result, revision }: Outcome): void {
     if (result.kind === 'error') {
-      // Not yet the answer: the member makes the command anew.
-      if (result.reason === 'PUBLICATION_STALE') return;
+      if (isProvisional(result.reason)) return;
       if (this.onFailure(command, result.reason) && isDenial(result.reason)) this.isDenied = true;
     } else if (command.kind === 'bulk') {
       if (result.kind === 'bulk') this.onBulk(command, result);

@@ -80,27 +80,28 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     if (denial) this.stop(denial);
   }
 
-  /**
-   * Replicates a command and calls `done` with its result, the store's revision after it, and what there is now; what `done` throws is the answer.
-   * @param onStale makes the command anew if the state that it was made from has moved
-   */
+  /** Replicates a command and calls `done` with its result, the store's revision after it, and what there is now; what `done` throws is the answer. */
   apply<Kind extends ResultKind>(
     command: Command,
     requestId: string,
     kind: Kind,
     done: (result: ResultOf<Kind>, revision: Revision, machine: Machine) => void,
-    onStale?: () => void,
   ): void {
+    this.execute(command, requestId, (outcome) => {
+      if (outcome.result.kind === 'error') this.failWith(outcome.result);
+      else done(resultOf(outcome, kind), outcome.revision, this.machine);
+    });
+  }
+
+  /** Like apply, but `done` also gets the outcome of a command that the state machine rejected. */
+  execute(command: Command, requestId: string, done: (outcome: Outcome) => void): void {
     const onOutcome: OutcomeCallback = (error, outcome) => {
       if (this.finished) return;
       this.hasWritten ||= outcome !== undefined;
       if (!outcome) this.fail(error);
       else if (outcome.result.kind === 'error' && isDenial(outcome.result.reason) && this.mayBeKnownNow)
-        this.admitAgain(() => this.apply(command, requestId, kind, done, onStale));
-      else if (onStale && outcome.result.kind === 'error' && outcome.result.reason === 'PUBLICATION_STALE')
-        this.attempt(onStale);
-      else if (outcome.result.kind === 'error') this.failWith(outcome.result);
-      else this.attempt(() => done(resultOf(outcome, kind), outcome.revision, this.machine));
+        this.admitAgain(() => this.execute(command, requestId, done));
+      else this.attempt(() => done(outcome));
     };
     this.wait(this.replicate(command, requestId, this.waitUntil, onOutcome));
   }
@@ -284,7 +285,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 /** For a call that is open and has nothing to cancel. */
 const nothing: Waiting = { cancel() {} };
 
-function resultOf<Kind extends ResultKind>({ result }: Outcome, kind: Kind): ResultOf<Kind> {
+export function resultOf<Kind extends ResultKind>({ result }: Outcome, kind: Kind): ResultOf<Kind> {
   if (!isKind(result, kind)) throw new AssertionFailure(`expected a ${kind} result, not ${result.kind}`);
   return result;
 }

@@ -8,8 +8,8 @@ import type { Random } from '../../src/base/random.js';
 import { LayerGraph } from '../../src/config/layer-graph.js';
 import type { mergeAndCheck } from '../../src/config/merge-and-check.js';
 import { ProposalSchedule } from '../../src/config/proposal-schedule.js';
+import type { RequestedChange } from '../../src/config/publish-request.js';
 import { remerge } from '../../src/config/remerge.js';
-import type { WishedChange } from '../../src/config/wish.js';
 import type { Command } from '../../src/machine/commands/all.js';
 import type { Machine } from '../../src/machine/machine.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
@@ -124,8 +124,8 @@ export class Proposers {
 
   /** It takes time, in which other commands overtake it. */
   private mergeAt({ scope }: SimMember): typeof mergeAndCheck {
-    return async ({ machine }, wished) => {
-      const changes = concatenate(machine, wished);
+    return async ({ machine }, requested) => {
+      const changes = concatenate(machine, requested);
       await this.around.world.sleep(this.random() * 100, scope);
       return { changes, merged: [] };
     };
@@ -133,8 +133,8 @@ export class Proposers {
 }
 
 /** Merges a change of the layer or of one dependent. */
-function concatenate(machine: Machine, wished: readonly WishedChange[]): WishedChange[] {
-  const ofLayer = wished.find(({ key }) => key === layerKey)?.content;
+function concatenate(machine: Machine, requested: readonly RequestedChange[]): RequestedChange[] {
+  const ofLayer = requested.find(({ key }) => key === layerKey)?.content;
   const current = machine.config(namespace, layerKey);
   const base = ofLayer && ofLayer !== 'delete' ? ofLayer : current;
   const version = ofLayer ? machine.documents.nextVersion(namespace, layerKey) : (current?.version ?? 0);
@@ -147,11 +147,11 @@ function concatenate(machine: Machine, wished: readonly WishedChange[]): WishedC
       source: { layers: [{ ...layer, version }], own },
     };
   };
-  const named = wished.map(({ content, ...change }) => ({
+  const named = requested.map(({ content, ...change }) => ({
     ...change,
     content: content === 'delete' || change.key === layerKey ? content : merged(Buffer.from(content.value).toString()),
   }));
-  const derived = new LayerGraph(machine.rules, wished).derived().map(({ key }) => {
+  const derived = new LayerGraph(machine.rules, requested).derived().map(({ key }) => {
     const content = merged(machine.config(namespace, key)?.source?.own ?? '');
     return { namespace, key, content, ifVersion: undefined, derived: true as const };
   });

@@ -2,7 +2,7 @@
 
 import { limits } from '../../../base/limits.js';
 import { type MergeRules, mergeRules } from '../../../base/merge-rules.js';
-import type { WishedContent } from '../../../config/wish.js';
+import type { RequestedContent } from '../../../config/publish-request.js';
 import { type DocumentName, splitNamespace } from '../../../model/config-keys.js';
 import { checkAtMost, checkConfigKey, checkNamespace, invalidField, shown } from '../../../model/validate.js';
 import { parts } from '../../../proto/config-rules.js';
@@ -11,7 +11,7 @@ import { parts } from '../../../proto/config-rules.js';
 export function layeringOf(
   { part, layers, merge: rules }: { readonly part: number; readonly layers: readonly string[]; readonly merge: string },
   at: string,
-): Pick<WishedContent, 'part' | 'layers' | 'merge'> | undefined {
+): Pick<RequestedContent, 'part' | 'layers' | 'merge'> | undefined {
   if (part === 0 && layers.length === 0 && rules === '') return undefined;
   if (part < 0 || part > parts.whole) throw invalidField(`${at}part`, `${part} must be OWN or WHOLE`);
   const merge = rules === '' ? undefined : mergeRulesOf(rules, `${at}merge`);

@@ -3,12 +3,16 @@
 import { hash } from 'node:crypto';
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
-import { type Submission, submitPublication } from '../../../config/pipeline.js';
-import { checkSize, type Wish, type WishedChange, type WishedContent, wishedAgain } from '../../../config/wish.js';
-import type { Machine } from '../../../machine/machine.js';
-import type { DocumentName } from '../../../model/config-keys.js';
-import type { ConfigChange, Label } from '../../../model/publication.js';
-import { type Insistence, insistenceOf } from '../../../model/publication.js';
+import { type Published, publish } from '../../../config/publish.js';
+import {
+  checkSize,
+  type PublishRequest,
+  type RequestedChange,
+  type RequestedContent,
+} from '../../../config/publish-request.js';
+import type { ConfigPublishCommand } from '../../../machine/commands/config-publish.js';
+import type { ConfigRollbackCommand } from '../../../machine/commands/config-rollback.js';
+import { type ConfigChange, type Insistence, insistenceOf, type Label } from '../../../model/publication.js';
 import {
   checkComment,
   checkConfigKey,
@@ -18,46 +22,72 @@ import {
   checkNotNegative,
   checkRequestId,
 } from '../../../model/validate.js';
-import type {
-  ConfigChange as ChangeRequest,
-  DeleteConfigRequest,
-  DeleteConfigResponseIn,
-  PublishRequest,
-  PublishResponseIn,
-  PutConfigRequest,
-  PutConfigResponseIn,
-  ResponseHeaderIn,
-  RollbackRequest,
-  RollbackResponseIn,
-} from '../../../proto/quorate.js';
+import type * as wire from '../../../proto/quorate.js';
+import { runAsync } from '../../../server/async-call.js';
 import { headerOf } from '../../../server/header.js';
 import type { UnaryCall } from '../../../server/unary-call.js';
 import { replyToPublisher, requireWait } from './consumers.js';
 import { layeringOf } from './layers.js';
 
-export function onPut(request: PutConfigRequest, call: UnaryCall<PutConfigResponseIn>): void {
+export function onPut(request: wire.PutConfigRequest, call: UnaryCall<wire.PutConfigResponseIn>): void {
   checkProvenance(request);
   const content = { ...contentOf(request.value, request.contentType, '', request.secret), ...layeringOf(request, '') };
   const change = changeOf(request.namespace, request.key, content, request.ifVersion, '', request.keepContentType);
-  publish(call, { changes: [change], preconditions: [] }, request, oneVersion);
+  publishAndReply(call, commandOf({ changes: [change], preconditions: [] }, request), request, firstVersion);
 }
 
-export function onDelete(request: DeleteConfigRequest, call: UnaryCall<DeleteConfigResponseIn>): void {
+export function onDelete(request: wire.DeleteConfigRequest, call: UnaryCall<wire.DeleteConfigResponseIn>): void {
   checkProvenance(request);
   const change = changeOf(request.namespace, request.key, 'delete', request.ifVersion, '');
-  publish(call, { changes: [change], preconditions: [] }, request, oneVersion);
+  publishAndReply(call, commandOf({ changes: [change], preconditions: [] }, request), request, firstVersion);
 }
 
-export function onPublish(request: PublishRequest, call: UnaryCall<PublishResponseIn>): void {
+export function onPublish(request: wire.PublishRequest, call: UnaryCall<wire.PublishResponseIn>): void {
   checkProvenance(request);
-  publish(call, wishOf(request), request, ({ versions }, header) => ({
-    header,
+  publishAndReply(call, commandOf(publishRequestOf(request), request), request, ({ versions }) => ({
     versions: versions.slice(0, request.changes.length),
   }));
 }
 
-/** Of any request that has changes as Publish has them. */
-export function wishOf(request: Pick<PublishRequest, 'changes' | 'preconditions'>): Wish {
+export function onRollback(request: wire.RollbackRequest, call: UnaryCall<wire.RollbackResponseIn>): void {
+  const { namespace, key, toVersion, ifVersion } = request;
+  checkProvenance(request);
+  checkNamespace(namespace);
+  checkConfigKey(key);
+  if (toVersion < 1)
+    throw new QuorateError('INVALID_FIELD', `to_version ${toVersion} must be 1 or more`, { field: 'to_version' });
+  if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
+  const rollback = { kind: 'configRollback', namespace, key, toVersion, ifVersion } as const;
+  publishAndReply(call, { ...rollback, ...labelOf(request), ...insistenceOf(request) }, request, firstVersion);
+}
+
+function publishAndReply<Response extends object>(
+  call: UnaryCall<Response>,
+  command: ConfigPublishCommand | ConfigRollbackCommand,
+  { requestId, waitMs }: Pick<wire.PublishRequest, 'requestId' | 'waitMs'>,
+  fieldsOf: (published: Published) => Response,
+): void {
+  const named = command.kind === 'configRollback' ? [command] : command.changes;
+  requireWait(call, waitMs, named);
+  call.checkCommand(command, requestId);
+  runAsync(call, async () => {
+    const published = await publish(call, command, requestId);
+    const { revision, changes, merged } = published;
+    const response = { header: headerOf(call.replica, revision), merged, ...fieldsOf(published) };
+    replyToPublisher(call, waitMs, { documents: changes.length > 0 ? changes : named, revision }, response);
+  });
+}
+
+function commandOf(requested: PublishRequest, request: Provenance & Insistence): ConfigPublishCommand {
+  return { kind: 'configPublish', ...requested, ...labelOf(request), ...insistenceOf(request) };
+}
+
+function firstVersion({ versions }: Published): { version: number } {
+  return { version: versions[0] ?? 0 };
+}
+
+/** Validates the changes of Publish, or of another RPC that takes the same fields. */
+export function publishRequestOf(request: Pick<wire.PublishRequest, 'changes' | 'preconditions'>): PublishRequest {
   checkCount(request.changes.length, 'changes');
   checkCount(request.preconditions.length, 'preconditions');
   if (request.changes.length === 0)
@@ -72,43 +102,6 @@ export function wishOf(request: Pick<PublishRequest, 'changes' | 'preconditions'
     checkNotNegative(version, `${field}.version`);
   });
   return { changes, preconditions: request.preconditions };
-}
-
-export function onRollback(request: RollbackRequest, call: UnaryCall<RollbackResponseIn>): void {
-  const { namespace, key, toVersion, ifVersion, requestId } = request;
-  checkProvenance(request);
-  checkNamespace(namespace);
-  checkConfigKey(key);
-  if (toVersion < 1)
-    throw new QuorateError('INVALID_FIELD', `to_version ${toVersion} must be 1 or more`, { field: 'to_version' });
-  if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
-  requireWait(call, request.waitMs, [request]);
-  submitPublication(call, {
-    wish: (machine) => ({ changes: restoring(machine, request), preconditions: [], ...insistenceOf(request) }),
-    requestId,
-    kind: 'configPublish',
-    command(publication) {
-      const prepared = publication.preparedAt === undefined ? undefined : publication;
-      return {
-        kind: 'configRollback',
-        namespace,
-        key,
-        toVersion,
-        ifVersion,
-        prepared,
-        ...labelOf(request),
-        ...insistenceOf(request),
-      };
-    },
-    done: answering(call, request, [request], oneVersion),
-  });
-}
-
-/** Of a version that cannot come back, the machine says why. */
-function restoring(machine: Machine, { namespace, key, toVersion, ifVersion }: RollbackRequest): WishedChange[] {
-  const target = machine.configVersion(namespace, key, toVersion);
-  if (!target || target.deleted || target.forgotten) return [];
-  return [{ namespace, key, content: wishedAgain(target), ifVersion }];
 }
 
 interface Provenance {
@@ -127,52 +120,15 @@ export function labelOf({ author, comment }: Provenance): Label {
   return { author, comment, publishedAtMs: Date.now() };
 }
 
-function publish<Response extends object>(
-  call: UnaryCall<Response>,
-  wish: Wish,
-  request: Provenance & Insistence & Waiting,
-  answer: Answer<Response>,
-): void {
-  requireWait(call, request.waitMs, wish.changes);
-  submitPublication(call, {
-    wish,
-    requestId: request.requestId,
-    kind: 'configPublish',
-    command: (publication) => ({
-      kind: 'configPublish',
-      ...publication,
-      ...labelOf(request),
-      ...insistenceOf(request),
-    }),
-    done: answering(call, request, wish.changes, answer),
-  });
-}
-
-type Waiting = Pick<PublishRequest, 'waitMs'>;
-type Answer<Response> = (result: { readonly versions: readonly number[] }, header: ResponseHeaderIn) => Response;
-
-function answering<Response extends object>(
-  call: UnaryCall<Response>,
-  { waitMs }: Waiting,
-  wished: readonly DocumentName[],
-  answer: Answer<Response>,
-): Submission<'configPublish'>['done'] {
-  return (result, revision, { changes, merged }) => {
-    const documents = changes.length > 0 ? changes : wished;
-    const response = answer(result, headerOf(call.replica, revision));
-    replyToPublisher(call, waitMs, { documents, revision }, merged ? { ...response, merged } : response);
-  };
-}
-
 /** `at` is put before the names of fields in errors. @throws QuorateError INVALID_NAME, INVALID_KEY, INVALID_FIELD */
 export function changeOf(
   namespace: string,
   key: string,
-  content: WishedChange['content'],
+  content: RequestedChange['content'],
   ifVersion: number | undefined,
   at: string,
   keepContentType = content !== 'delete' && content.contentType === '',
-): WishedChange {
+): RequestedChange {
   checkNamespace(namespace, `${at}namespace`);
   checkConfigKey(key, `${at}key`);
   if (ifVersion !== undefined) checkNotNegative(ifVersion, `${at}if_version`);
@@ -181,14 +137,14 @@ export function changeOf(
 }
 
 /** @throws QuorateError VALUE_TOO_LARGE, INVALID_FIELD */
-export function contentOf(value: Buffer, contentType: string, at: string, secret = false): WishedContent {
+export function contentOf(value: Buffer, contentType: string, at: string, secret = false): RequestedContent {
   checkConfigValue(value, `${at}value`);
   checkLabel(contentType, `${at}content_type`);
   if (secret) return { value, contentType, sha256: '', secret };
   return { value, contentType, sha256: hash('sha256', value) };
 }
 
-function checkedChange(change: ChangeRequest, i: number): WishedChange {
+function checkedChange(change: wire.ConfigChange, i: number): RequestedChange {
   const at = `changes[${i}].`;
   const { put } = change;
   if (Boolean(put) === Boolean(change.delete))
@@ -214,11 +170,4 @@ function checkDistinct(changes: readonly ConfigChange[]): void {
       throw new QuorateError('DUPLICATE_KEY', `changes names ${name} more than once`, { namespace, key });
     seen.add(name);
   }
-}
-
-function oneVersion(
-  { versions }: { readonly versions: readonly number[] },
-  header: ResponseHeaderIn,
-): { header: ResponseHeaderIn; version: number } {
-  return { header, version: versions[0] ?? 0 };
 }

@@ -5,9 +5,9 @@ import { QuorateError } from '../../../base/errors.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { mergeAndCheck } from '../../../config/merge-and-check.js';
+import { levelToMerge } from '../../../config/publish-request.js';
 import { markSecrets } from '../../../config/seal.js';
 import { setSchema } from '../../../config/set-schema.js';
-import { levelToMerge } from '../../../config/wish.js';
 import { current } from '../../../instances/range-query.js';
 import { schemaNotFound } from '../../../machine/commands/put-schema.js';
 import { asError } from '../../../machine/failure.js';
@@ -16,10 +16,11 @@ import { need } from '../../../model/grant.js';
 import { needsOf, withKeptTypes } from '../../../model/publication.js';
 import { checkConfigKey, checkConfigPrefix, checkNamespace, checkRequestId } from '../../../model/validate.js';
 import type * as wire from '../../../proto/config-rules.js';
+import { runAsync, waitForLevel } from '../../../server/async-call.js';
 import { headerOf } from '../../../server/header.js';
 import { atLevel } from '../../../server/level.js';
 import type { UnaryCall } from '../../../server/unary-call.js';
-import { wishOf } from './publish.js';
+import { publishRequestOf } from './publish.js';
 
 export function onPutSchema(request: wire.PutSchemaRequest, call: UnaryCall<wire.PutSchemaResponseIn>): void {
   checkName(request);
@@ -28,9 +29,11 @@ export function onPutSchema(request: wire.PutSchemaRequest, call: UnaryCall<wire
   if (bytes > limits.schemaBytes)
     throw new QuorateError('SCHEMA_INVALID', `a schema of ${bytes} bytes must have at most ${limits.schemaBytes}`);
   call.require(coveredBy('write', request));
-  atLevel(call, since.schemas, () =>
-    setSchema(call, request, (revision) => call.reply({ header: headerOf(call.replica, revision) })),
-  );
+  runAsync(call, async () => {
+    await waitForLevel(call, since.schemas);
+    const revision = await setSchema(call, request);
+    call.reply({ header: headerOf(call.replica, revision) });
+  });
 }
 
 export function onDeleteSchema(request: wire.DeleteSchemaRequest, call: UnaryCall<wire.DeleteSchemaResponseIn>): void {
@@ -69,17 +72,19 @@ export function onListSchemas(request: wire.ListSchemasRequest, call: UnaryCall<
 }
 
 export function onCheck({ changes }: wire.CheckConfigRequest, call: UnaryCall<wire.CheckConfigResponseIn>): void {
-  const wish = wishOf({ changes, preconditions: [] });
-  call.require(...needsOf(wish));
+  const requested = publishRequestOf({ changes, preconditions: [] });
+  call.require(...needsOf(requested));
   const check = (): void =>
     call.readAt(undefined, ({ revision, level }) =>
-      call.after(mergeAndCheck(call, markSecrets(call, withKeptTypes(wish, call.machine).changes)), ({ merged }) =>
+      call.after(mergeAndCheck(call, markSecrets(call, withKeptTypes(requested, call.machine).changes)), ({ merged }) =>
         call.reply({ header: headerOf(call.replica, revision), merged, knowsMergeRules: level >= since.springMerge }),
       ),
     );
   // Clients conclude from the answer that no member will pass over either field.
-  const isNew = wish.changes.some(({ content }) => content !== 'delete' && (content.secret || content.part === 'own'));
-  atLevel(call, isNew ? Math.max(levelToMerge(wish.changes), since.secrets) : since.first, check);
+  const isNew = requested.changes.some(
+    ({ content }) => content !== 'delete' && (content.secret || content.part === 'own'),
+  );
+  atLevel(call, isNew ? Math.max(levelToMerge(requested.changes), since.secrets) : since.first, check);
 }
 
 function checkName({ namespace, pattern }: SchemaName): void {

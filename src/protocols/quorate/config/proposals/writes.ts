@@ -1,10 +1,10 @@
 import { since } from '../../../../base/levels.js';
-import { limits } from '../../../../base/limits.js';
-import { submitPublication } from '../../../../config/pipeline.js';
+import { publish, tryApply } from '../../../../config/publish.js';
+import { asRequested, type RequestedChange } from '../../../../config/publish-request.js';
 import { planRelease } from '../../../../config/releases/plan.js';
 import { remerge } from '../../../../config/remerge.js';
-import { type WishedChange, wishedAgain } from '../../../../config/wish.js';
 import type { ProposalMove } from '../../../../machine/commands/proposal-move.js';
+import type { ProposeCommand } from '../../../../machine/commands/propose.js';
 import { proposalEnded, proposalNotFound } from '../../../../machine/config/proposing.js';
 import { asError } from '../../../../machine/failure.js';
 import type { Machine } from '../../../../machine/machine.js';
@@ -12,13 +12,12 @@ import { fullName } from '../../../../model/config-keys.js';
 import { isUnpublished, needsFor, type Proposal } from '../../../../model/proposal.js';
 import type { Publication } from '../../../../model/publication.js';
 import { NO_PLACE } from '../../../../model/release.js';
-import type { ReleasePlan } from '../../../../model/rollout.js';
 import { isSecret } from '../../../../model/secret.js';
 import { checkLabel, checkRequestId, invalidField } from '../../../../model/validate.js';
 import type { ApproveRequest, ProposeRequest, WithdrawRequest } from '../../../../proto/proposal.js';
-import { atLevel } from '../../../../server/level.js';
+import { readBarrier, runAsync, waitForLevel } from '../../../../server/async-call.js';
 import { censusOf } from '../../inquiry/census.js';
-import { checkProvenance, labelOf, wishOf } from '../publish.js';
+import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';
 import { rolloutOf } from '../releases/rollout.js';
 import { type ProposalCall, proposalOf, replyWith } from './reads.js';
 import { noTerms, termsOf } from './terms.js';
@@ -26,51 +25,54 @@ import { noTerms, termsOf } from './terms.js';
 export function onPropose(request: ProposeRequest, call: ProposalCall): void {
   checkProvenance(request);
   const isRenewal = request.replaces !== 0 && request.changes.length === 0;
-  const wish = isRenewal ? undefined : wishOf({ changes: request.changes, preconditions: [] });
-  if (new Set(wish?.changes.map(({ namespace }) => namespace)).size > 1)
+  const requested = isRenewal ? undefined : publishRequestOf({ changes: request.changes, preconditions: [] });
+  if (new Set(requested?.changes.map(({ namespace }) => namespace)).size > 1)
     throw invalidField('changes', 'of a proposal must be of one namespace');
-  call.require(...needsFor(request.override ? 'override' : 'write', wish));
-  atLevel(call, since.proposals, () =>
-    call.readAt(undefined, (machine) => {
-      if (machine.remembers(request.requestId, call.principal)) repeat(request, call);
-      else propose(request, wish?.changes, call);
-    }),
-  );
+  call.require(...needsFor(request.override ? 'override' : 'write', requested));
+  runAsync(call, async () => {
+    await waitForLevel(call, since.proposals);
+    await readBarrier(call);
+    if (call.machine.remembers(request.requestId, call.principal)) repeat(request, call);
+    else replyWith(call, await propose(request, requested?.changes, call));
+  });
 }
 
-/** Gets the first answer, even if its time has passed by now, and though what it replaces is gone. */
+/** A duplicate gets the first response, even if its scheduled time has passed or the proposal that it replaces is gone. */
 function repeat(request: ProposeRequest, call: ProposalCall): void {
   const nothing: Publication = { changes: [], preconditions: [], preparedAt: call.revision };
   const command = { kind: 'propose', ...nothing, ...labelOf(request), terms: noTerms, replaces: 0 } as const;
   call.apply(command, request.requestId, 'configPublish', (_result, id) => replyWith(call, id));
 }
 
-function propose(request: ProposeRequest, given: readonly WishedChange[] | undefined, call: ProposalCall): void {
+/** Resolves to the ID of the new proposal. */
+async function propose(
+  request: ProposeRequest,
+  given: readonly RequestedChange[] | undefined,
+  call: ProposalCall,
+): Promise<number> {
   const { replaces, requestId } = request;
   const former = replaces === 0 ? undefined : proposalOf(call, replaces, 'write');
   if (former && !isUnpublished(former)) throw asError(proposalEnded(former));
   const terms = termsOf(request, Date.now(), former?.terms);
-  const label = labelOf({ requestId, author: request.author, comment: request.comment || (former?.comment ?? '') });
   const changes = former ? amended(changesAgain(call.machine, former), given) : (given ?? []);
-  const submit = (plan?: ReleasePlan): void =>
-    submitPublication(call, {
-      wish: { changes, preconditions: [], again: request.again || former?.again || undefined },
-      requestId,
-      kind: 'configPublish',
-      command: (publication) => ({ kind: 'propose', ...publication, ...label, terms: { ...terms, plan }, replaces }),
-      done: (_result, id) => replyWith(call, id),
-    });
   const rollout = request.rollout ? rolloutOf(request.rollout) : former?.terms.plan;
-  if (!rollout) submit();
-  // The leader selects the canaries when the release has begun, by the consumers that there are then.
-  else
-    call.after(planRelease(call, censusOf(call.replica), changes, rollout), ({ plan }) =>
-      submit({ ...plan, limit: NO_PLACE, pins: undefined }),
-    );
+  const planned = rollout && (await planRelease(call, censusOf(call.replica), changes, rollout));
+  // The leader selects the canaries when the release starts, from the consumers that exist then.
+  const plan = planned && { ...planned.plan, limit: NO_PLACE, pins: undefined };
+  const command: ProposeCommand = {
+    kind: 'propose',
+    changes,
+    preconditions: [],
+    again: request.again || former?.again || undefined,
+    ...labelOf({ requestId, author: request.author, comment: request.comment || (former?.comment ?? '') }),
+    terms: { ...terms, plan },
+    replaces,
+  };
+  return (await publish(call, command, requestId)).revision;
 }
 
 /** What was proposed as a secret stays one, though the document may be none yet. */
-function amended(before: readonly WishedChange[], given = before): WishedChange[] {
+function amended(before: readonly RequestedChange[], given = before): RequestedChange[] {
   const secrets = new Set(before.filter(({ content }) => content !== 'delete' && isSecret(content)).map(fullName));
   return given.map((change) =>
     change.content !== 'delete' && secrets.has(fullName(change))
@@ -79,12 +81,12 @@ function amended(before: readonly WishedChange[], given = before): WishedChange[
   );
 }
 
-function changesAgain({ proposals }: Machine, former: Proposal): WishedChange[] {
+function changesAgain({ proposals }: Machine, former: Proposal): RequestedChange[] {
   return former.changes.flatMap(({ namespace, key, derived }, position) => {
     if (derived) return [];
     const content = proposals.proposed(former, position);
     if (!content) throw asError(proposalNotFound(former.id));
-    return { namespace, key, content: content === 'delete' ? content : wishedAgain(content), ifVersion: undefined };
+    return { namespace, key, content: content === 'delete' ? content : asRequested(content), ifVersion: undefined };
   });
 }
 
@@ -102,19 +104,17 @@ export function onWithdraw(request: WithdrawRequest, call: ProposalCall): void {
   move(request, { move: 'withdraw', author, reason }, call);
 }
 
-/** Where there is a proposal the cluster has the level. */
+/** Needs no check of the feature level: the proposal could not exist without it. */
 function move({ id, requestId }: ApproveRequest, how: ProposalMove, call: ProposalCall): void {
   checkRequestId(requestId);
-  let tries = 0;
-  const prepareAndSend = (): void =>
-    call.readAt(undefined, (machine) => {
+  runAsync(call, async () => {
+    for (let attempt = 1; ; attempt++) {
+      await readBarrier(call);
       const proposal = proposalOf(call, id, 'read');
-      const names = proposal.changes.map(fullName);
-      const onStale = ++tries < limits.preparations ? prepareAndSend : undefined;
-      call.after(remerge(machine, proposal, how, call.waitUntil), (remerged) => {
-        const command = { kind: 'proposalMove', ...how, id, names, remerged } as const;
-        call.apply(command, requestId, 'configPublish', () => replyWith(call, id), onStale);
-      });
-    });
-  prepareAndSend();
+      const remerged = await remerge(call.machine, proposal, how, call.waitUntil);
+      const command = { kind: 'proposalMove', ...how, id, names: proposal.changes.map(fullName), remerged } as const;
+      if (await tryApply(call, command, requestId, attempt)) break;
+    }
+    replyWith(call, id);
+  });
 }

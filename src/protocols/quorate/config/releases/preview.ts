@@ -1,20 +1,25 @@
 /** The dry run of a release. */
+
+import { isProvisional } from '../../../../base/errors.js';
 import { since } from '../../../../base/levels.js';
 import { limits } from '../../../../base/limits.js';
 import { needsPreparing, prepare } from '../../../../config/prepare.js';
+import type { PublishRequest } from '../../../../config/publish-request.js';
 import type { Follower } from '../../../../config/releases/census.js';
 import { type Planned, planRelease } from '../../../../config/releases/plan.js';
 import { asError } from '../../../../machine/failure.js';
 import { need } from '../../../../model/grant.js';
-import { insistenceOf, needsOf, type Publication, withKeptTypes } from '../../../../model/publication.js';
+import { insistenceOf, needsOf, withKeptTypes } from '../../../../model/publication.js';
 import { invalidField } from '../../../../model/validate.js';
 import type { PreviewedConsumer } from '../../../../proto/plain-release.js';
 import type { PreviewReleaseRequest, PreviewReleaseResponseIn } from '../../../../proto/release.js';
+import type { Access } from '../../../../server/access.js';
+import { readBarrier, runAsync, waitForLevel } from '../../../../server/async-call.js';
 import { headerOf } from '../../../../server/header.js';
-import { atLevel, levelNotKnown } from '../../../../server/level.js';
+import { levelNotKnown } from '../../../../server/level.js';
 import type { UnaryCall } from '../../../../server/unary-call.js';
 import { censusOf } from '../../inquiry/census.js';
-import { checkProvenance, wishOf } from '../publish.js';
+import { checkProvenance, publishRequestOf } from '../publish.js';
 import { rolloutMessage, rolloutOf } from './rollout.js';
 
 export function onPreviewRelease(
@@ -23,31 +28,30 @@ export function onPreviewRelease(
 ): void {
   if (!request) throw invalidField('release', 'is missing');
   checkProvenance(request);
-  const wish = { ...wishOf(request), ...insistenceOf(request) };
+  const requested = { ...publishRequestOf(request), ...insistenceOf(request) };
+  const { changes } = requested;
   const rollout = rolloutOf(request.rollout);
-  const namespace = wish.changes[0]?.namespace ?? '';
-  call.require(...needsOf(wish));
-  const plan = (): void =>
-    call.after(planRelease(call, censusOf(call.replica), wish.changes, rollout), (planned) => {
-      const mayRead = planned.keys.every((key) => call.rights.allows(need.document('read', namespace, key)));
-      const header = headerOf(call.replica, call.revision);
-      call.reply({ header, rollout: rolloutMessage(rollout), ...previewOf(planned, mayRead) });
-    });
-  const check = (publication: Publication): void => {
-    const rejection = call.machine.checkRelease(publication);
-    // A stale release would be prepared again, not rejected.
-    if (rejection && rejection.reason !== 'PUBLICATION_STALE') throw asError(rejection);
-    plan();
-  };
-  atLevel(call, since.releaseGuard, () =>
-    call.readAt(undefined, (machine) => {
-      // The CLI asks before every release, so this must not wait for an upgrade to finish.
-      if (machine.level < since.canaryAccuracy) throw levelNotKnown();
-      if (skipChecks) plan();
-      else if (wish.changes.some((change) => needsPreparing(machine, change))) call.after(prepare(call, wish), check);
-      else check(withKeptTypes(wish, machine));
-    }),
-  );
+  const namespace = changes[0]?.namespace ?? '';
+  call.require(...needsOf(requested));
+  runAsync(call, async () => {
+    await waitForLevel(call, since.releaseGuard);
+    await readBarrier(call);
+    // The CLI asks before every release, so this must not wait for an upgrade to finish.
+    if (call.machine.level < since.canaryAccuracy) throw levelNotKnown();
+    if (!skipChecks) await checkRelease(call, requested);
+    const planned = await planRelease(call, censusOf(call.replica), changes, rollout);
+    const mayRead = planned.keys.every((key) => call.rights.allows(need.document('read', namespace, key)));
+    const header = headerOf(call.replica, call.revision);
+    call.reply({ header, rollout: rolloutMessage(rollout), ...previewOf(planned, mayRead) });
+  });
+}
+
+async function checkRelease(call: Access, requested: PublishRequest): Promise<void> {
+  const publication = requested.changes.some((change) => needsPreparing(call.machine, change))
+    ? { ...requested, ...(await prepare(call, requested.changes)) }
+    : withKeptTypes(requested, call.machine);
+  const rejection = call.machine.checkRelease(publication);
+  if (rejection && !isProvisional(rejection.reason)) throw asError(rejection);
 }
 
 function previewOf({ steps, silent }: Planned, mayRead: boolean): PreviewReleaseResponseIn {

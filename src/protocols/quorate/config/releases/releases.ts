@@ -1,8 +1,8 @@
 /** `quorate.v1.ReleaseService`. */
 import { QuorateError } from '../../../../base/errors.js';
 import { since } from '../../../../base/levels.js';
-import { submitPublication } from '../../../../config/pipeline.js';
-import { type Planned, planRelease, selectStep } from '../../../../config/releases/plan.js';
+import { publish } from '../../../../config/publish.js';
+import { planRelease, selectStep } from '../../../../config/releases/plan.js';
 import type { ReleaseMoveCommand } from '../../../../machine/commands/release-move.js';
 import { need } from '../../../../model/grant.js';
 import { insistenceOf, needsOf } from '../../../../model/publication.js';
@@ -16,12 +16,12 @@ import {
   releaseMoves,
   releaseService,
 } from '../../../../proto/release.js';
+import { readBarrier, runAsync, waitForLevel } from '../../../../server/async-call.js';
 import type { Handlers } from '../../../../server/handlers.js';
 import { headerOf } from '../../../../server/header.js';
-import { atLevel } from '../../../../server/level.js';
 import type { UnaryCall } from '../../../../server/unary-call.js';
 import { censusOf } from '../../inquiry/census.js';
-import { checkProvenance, labelOf, wishOf } from '../publish.js';
+import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';
 import { onPreviewRelease } from './preview.js';
 import { keptRelease, onGetRelease, onListReleases, releaseMessage } from './reads.js';
 import { rolloutOf } from './rollout.js';
@@ -36,23 +36,18 @@ export function serveReleases(table: Handlers): void {
 
 export function onBeginRelease(request: BeginReleaseRequest, call: UnaryCall<BeginReleaseResponseIn>): void {
   checkProvenance(request);
-  const wish = { ...wishOf(request), ...insistenceOf(request) };
+  const requested = { ...publishRequestOf(request), ...insistenceOf(request) };
   const rollout = rolloutOf(request.rollout);
-  call.require(...needsOf(wish));
-  const begin = ({ plan, chosen, of, silent }: Planned): void =>
-    submitPublication(call, {
-      wish,
-      requestId: request.requestId,
-      kind: 'configPublish',
-      command: (publication) => ({ kind: 'releaseBegin', ...publication, ...labelOf(request), plan }),
-      done(_result, id) {
-        const release = keptRelease(call, wish.changes[0]?.namespace ?? '', id);
-        call.reply({ header: headerOf(call.replica, id), release: releaseMessage(call, release), chosen, of, silent });
-      },
-    });
-  atLevel(call, since.releaseGuard, () =>
-    call.readAt(undefined, () => call.after(planRelease(call, censusOf(call.replica), wish.changes, rollout), begin)),
-  );
+  call.require(...needsOf(requested));
+  runAsync(call, async () => {
+    await waitForLevel(call, since.releaseGuard);
+    await readBarrier(call);
+    const { plan, chosen, of, silent } = await planRelease(call, censusOf(call.replica), requested.changes, rollout);
+    const command = { kind: 'releaseBegin', ...requested, ...labelOf(request), plan } as const;
+    const { revision: id } = await publish(call, command, request.requestId);
+    const release = keptRelease(call, requested.changes[0]?.namespace ?? '', id);
+    call.reply({ header: headerOf(call.replica, id), release: releaseMessage(call, release), chosen, of, silent });
+  });
 }
 
 export function onMoveRelease(request: MoveReleaseRequest, call: UnaryCall<MoveReleaseResponseIn>): void {

@@ -1,4 +1,4 @@
-/** A publication as its caller has asked for it: before layers are merged and schemas checked. */
+/** Changes as the client requested them, before layers are merged and schemas checked. */
 
 import { hash } from 'node:crypto';
 import { QuorateError } from '../base/errors.js';
@@ -8,7 +8,7 @@ import type { MergeRules } from '../base/merge-rules.js';
 import type { DocumentName } from '../model/config-keys.js';
 import type { ConfigChange, ConfigContent, Publication } from '../model/publication.js';
 
-export interface WishedContent extends ConfigContent {
+export interface RequestedContent extends ConfigContent {
   /** It is sealed after the checks, and no message may quote from it. */
   readonly secret?: boolean | undefined;
   /** Of a layered document: the value is its own part, or the whole, which ends the layering. */
@@ -19,16 +19,16 @@ export interface WishedContent extends ConfigContent {
   readonly merge?: MergeRules | undefined;
 }
 
-export interface WishedChange extends ConfigChange {
-  readonly content: WishedContent | 'delete';
+export interface RequestedChange extends ConfigChange {
+  readonly content: RequestedContent | 'delete';
 }
 
-export interface Wish extends Publication {
-  readonly changes: readonly WishedChange[];
+export interface PublishRequest extends Publication {
+  readonly changes: readonly RequestedChange[];
 }
 
 /** Turns stored content into a new request. A layered document's own part is merged with its layers as they are now. */
-export function wishedAgain({ value, contentType, sha256, source }: ConfigContent): WishedContent {
+export function asRequested({ value, contentType, sha256, source }: ConfigContent): RequestedContent {
   if (!source) return { value, contentType, sha256, part: 'whole' };
   const own = Buffer.from(source.own);
   return {
@@ -42,7 +42,7 @@ export function wishedAgain({ value, contentType, sha256, source }: ConfigConten
 }
 
 /** The feature level that merging needs. An older member would merge the dependents of a layer under the wrong rules. */
-export function levelToMerge(changes: readonly WishedChange[]): number {
+export function levelToMerge(changes: readonly RequestedChange[]): number {
   const usesSpring = changes.some(({ content }) => content !== 'delete' && content.merge === 'spring');
   return usesSpring ? since.springMerge : since.layers;
 }
