@@ -27,6 +27,7 @@ import { type Handlers, needing } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import type { Credentials } from '../../tls/credentials.js';
+import { memberName } from './inquiry/own-status.js';
 import { memberView, serveMembers } from './members.js';
 import { streamSnapshot } from './snapshot.js';
 
@@ -141,10 +142,6 @@ function roleName(role: Role): string {
     default:
       return unreachable(role);
   }
-}
-
-export function memberName(replica: Member, id: MemberId | undefined): string {
-  return replica.members.find((member) => member.id === id)?.name ?? '';
 }
 
 function onListMembers(clusterName: string, call: UnaryCall<ListMembersResponseIn>): void {

@@ -1,7 +1,8 @@
 import { Histogram } from '../../../base/histogram.js';
+import type { MemberId } from '../../../base/ids.js';
 import { KNOWN_LEVEL } from '../../../base/levels.js';
+import type { Member } from '../../../server/access.js';
 import type { Calls } from '../../../server/calls.js';
-import { memberName } from '../cluster.js';
 import { ownSubscribersTag } from './own-subscribers.js';
 import type { Answers } from './questions.js';
 
@@ -79,4 +80,9 @@ export class OwnStatus {
     if (total > 0) this.syncMs = boundsMs[upTo.findIndex((count) => count >= total * 0.99)] ?? boundsMs.at(-1);
     return this.syncMs;
   }
+}
+
+/** Returns an empty string for an unknown member. */
+export function memberName(replica: Member, id: MemberId | undefined): string {
+  return replica.members.find((member) => member.id === id)?.name ?? '';
 }
