@@ -81,7 +81,9 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   dns: ['audit', 'auth', 'base', 'connections', 'proto', 'model', 'machine', 'instances', 'watch', 'replica'],
   'v8-flags.ts': [],
   'open-member.ts': ['base', 'settings', 'storage', 'replica'],
-  'member.ts': [
+  'member.ts': ['assemble.ts', 'base', 'open-member.ts', 'settings', 'storage', 'tls'],
+  'assemble.ts': [
+    'model',
     'config',
     'audit',
     'v8-flags.ts',

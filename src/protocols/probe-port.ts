@@ -32,7 +32,10 @@ export class ProbePort {
     return this.listener.open();
   }
 
-  close(): void {
+  /** Probes are answered until the member has drained its other ports. */
+  close(): void {}
+
+  destroy(): void {
     this.side.close();
     this.listener.destroy();
   }

@@ -64,6 +64,7 @@ export class HealthService {
 
   stop(): void {
     clearInterval(this.timer);
-    this.check();
+    this.serving = 'nothing';
+    this.tell();
   }
 }

@@ -7,8 +7,7 @@ import { limits } from '../../src/base/limits.js';
 import { type Log, silentLog } from '../../src/base/log.js';
 import { kVService } from '../../src/proto/etcd.js';
 import { clusterService, configService, PutConfigRequest, registryService } from '../../src/proto/quorate.js';
-import { ClientPort } from '../../src/protocols/client-port.js';
-import { type Api, ApiClient, collect, startApi, type WireError } from '../server/api-client.js';
+import { type Api, ApiClient, apiServer, collect, startApi, type WireError } from '../server/api-client.js';
 import { HttpStream, post } from '../server/http/http-client.js';
 import { until } from '../support/until.js';
 
@@ -31,7 +30,7 @@ describe('the port', () => {
       const taken = other.address();
       const port = typeof taken === 'object' && taken ? taken.port : 0;
       const address = `127.0.0.1:${port}`;
-      const server = new ClientPort({ address, replica: api.replica, version: '1', log });
+      const server = apiServer(api.replica, { address, log });
       const error = await server.start().catch((thrown: unknown) => thrown);
       expect(error).toBeInstanceOf(FatalError);
       expect(error).toMatchObject({
@@ -46,7 +45,7 @@ describe('the port', () => {
 
   test('of a host that is not of this machine is one sentence too', async () => {
     // RFC 5737: an address for documentation, of no machine.
-    const server = new ClientPort({ address: '192.0.2.1:7101', replica: api.replica, version: '1', log });
+    const server = apiServer(api.replica, { address: '192.0.2.1:7101', log });
     await expect(server.start()).rejects.toThrow(/^cannot listen on the client address 192\.0\.2\.1:7101: /);
   });
 
@@ -183,10 +182,8 @@ describe('a call', () => {
 
   test('that meets a broken disk reports it and tells the caller to go elsewhere', async () => {
     const fatal: FatalError[] = [];
-    const server = new ClientPort({
+    const server = apiServer(api.replica, {
       address: '127.0.0.1:0',
-      replica: api.replica,
-      version: '1',
       log,
       onFatal: (error) => fatal.push(error),
     });
@@ -363,7 +360,7 @@ describe('stop', () => {
   });
 
   test('twice is once, and before start it is nothing', async () => {
-    const never = new ClientPort({ address: '127.0.0.1:0', replica: api.replica, version: '1', log });
+    const never = apiServer(api.replica, { address: '127.0.0.1:0', log });
     await never.stop(1_000);
     await Promise.all([api.server.stop(10), api.server.stop(10)]);
     const failed: WireError = await api.client.failure(clusterService.listMembers, {});

@@ -9,10 +9,13 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { PasswordHasher } from '../../src/auth/password-hasher.js';
+import { startInOrder, stopInReverse } from '../../src/base/components.js';
 import { type Log, silentLog } from '../../src/base/log.js';
+import { Connections } from '../../src/connections/connections.js';
+import { InstanceMirror } from '../../src/instances/mirror.js';
 import { ErrorInfo, Status } from '../../src/proto/rpc.js';
 import type { Method } from '../../src/proto/schema.js';
-import { ClientPort, type ClientPortOptions } from '../../src/protocols/client-port.js';
+import { type ApiOptions, assembleApi } from '../../src/protocols/api.js';
 import { FakeReplica } from '../support/fake-replica.js';
 
 /** What a failed call says on the wire. */
@@ -142,27 +145,48 @@ export function wireError(error: ServiceError): WireError {
   return { code: error.code, text: error.details, reason: info.reason, metadata: info.metadata };
 }
 
-/** A running ClientPort on a free port over a fake member, with a client. */
+/** The serving half of a member, not yet started. */
+export function apiServer(replica: FakeReplica, options: Partial<ApiOptions>) {
+  const { calls, port, components } = assembleApi({
+    address: '127.0.0.1:0',
+    hosts: [],
+    replica,
+    instances: new InstanceMirror(replica),
+    connections: Connections.unbounded(),
+    version: '9.9.9',
+    clusterName: '',
+    log: silentLog,
+    hasher: new PasswordHasher(4),
+    onFatal: (error) =>
+      setImmediate(() => {
+        throw error;
+      }),
+    ...options,
+  });
+  return {
+    calls,
+    get port() {
+      return port.listener.port;
+    },
+    start: () => startInOrder(components),
+    stop: (graceMs: number) => stopInReverse(components, graceMs),
+  };
+}
+
+/** A running server on a free port over a fake replica, with a client. */
 export interface Api {
   readonly replica: FakeReplica;
-  readonly server: ClientPort;
+  readonly server: ReturnType<typeof apiServer>;
   readonly client: ApiClient;
   stop(): Promise<void>;
 }
 
 export async function startApi(
   log: Log = silentLog,
-  options: Partial<ClientPortOptions> = {},
+  options: Partial<ApiOptions> = {},
   replica = new FakeReplica(),
 ): Promise<Api> {
-  const server = new ClientPort({
-    address: '127.0.0.1:0',
-    replica,
-    version: '9.9.9',
-    log,
-    hasher: new PasswordHasher(4),
-    ...options,
-  });
+  const server = apiServer(replica, { log, ...options });
   await server.start();
   const client = new ApiClient(server.port);
   return {

@@ -66,7 +66,7 @@ describe('grpc.health.v1.HealthService', () => {
     await expect(check('nope')).rejects.toMatchObject({ code: Code.NOT_FOUND });
   });
 
-  test('follows the member: no leader, recovering, told so', async () => {
+  test('follows the member: no leader, recovering', async () => {
     const stream = watch('quorate.v1.ConfigService');
     stream.on('error', () => {});
     expect(await next(stream)).toBe('SERVING');
@@ -79,10 +79,6 @@ describe('grpc.health.v1.HealthService', () => {
     expect(await next(stream)).toBe('NOT_SERVING');
     expect(await check('')).toBe('NOT_SERVING');
     api.replica.recovering = false;
-    expect(await next(stream)).toBe('SERVING');
-    api.server.setServing(false);
-    expect(await next(stream)).toBe('NOT_SERVING');
-    api.server.setServing(true);
     expect(await next(stream)).toBe('SERVING');
     stream.cancel();
   });

@@ -56,8 +56,8 @@ export const bugs: readonly PlantedBug[] = [
     why: 'Dissertation §4.2.3: a member that is not one any more must not stay and disturb.',
     edits: [
       {
-        file: 'src/member.ts',
-        find: 'onRemoved: () => this.onRemoved(),',
+        file: 'src/assemble.ts',
+        find: 'onRemoved: context.onRemoved,',
         replace: 'onRemoved: () => {},',
       },
     ],

@@ -3,7 +3,7 @@ import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { connectWith } from '../../../src/client/client.js';
 import type { InstanceData } from '../../../src/client/index.js';
-import type { ClientPortOptions } from '../../../src/protocols/client-port.js';
+import type { ApiOptions } from '../../../src/protocols/api.js';
 import { Rest } from '../../eureka/rest.js';
 import { startApi } from '../../server/api-client.js';
 import { FakeReplica } from '../../support/fake-replica.js';
@@ -16,7 +16,7 @@ export function limit(name: keyof typeof limits, value: number): void {
 }
 
 /** A client port that goes with the test. Two on one replica are like two members. */
-export async function startMember(options: Partial<ClientPortOptions> = {}, replica = new FakeReplica()) {
+export async function startMember(options: Partial<ApiOptions> = {}, replica = new FakeReplica()) {
   limit('eurekaLullMs', 1);
   replica.level = KNOWN_LEVEL;
   replica.advance(0);

@@ -1,14 +1,14 @@
 import { onTestFinished } from 'vitest';
 import { silentLog } from '../../../src/base/log.js';
 import type { SessionTerms } from '../../../src/jute/client.js';
-import type { ClientPortOptions } from '../../../src/protocols/client-port.js';
+import type { ApiOptions } from '../../../src/protocols/api.js';
 import { startApi } from '../../server/api-client.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { Users } from '../../support/users.js';
 import { Client } from '../../zookeeper/client.js';
 
 /** A member in this process, which ends with the test. */
-export async function startMember(options: Partial<ClientPortOptions> = {}, replica = new FakeReplica()) {
+export async function startMember(options: Partial<ApiOptions> = {}, replica = new FakeReplica()) {
   const users = new Users(replica);
   const warnings: string[] = [];
   const log = { ...silentLog, warn: (_fields: object, message: string) => void warnings.push(message) };

@@ -75,8 +75,8 @@ describe('readiness', () => {
     expect((await read('/readyz/non_learner')).status).toBe(503);
   });
 
-  test('ends before the member stops', async () => {
-    api.server.setServing(false);
+  test('ends while the member recovers, which is still live', async () => {
+    api.replica.recovering = true;
     expect((await read('/readyz')).status).toBe(503);
     expect((await read('/livez')).status).toBe(200);
   });

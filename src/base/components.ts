@@ -1,0 +1,25 @@
+/** A part of a member that has a lifetime. */
+export interface Component {
+  start?(): void | Promise<void>;
+  /** @param graceMs how long requests in progress may continue */
+  stop?(graceMs: number): void | Promise<void>;
+}
+
+export async function startInOrder(components: readonly Component[]): Promise<void> {
+  for (const component of components) await component.start?.();
+}
+
+export async function stopInReverse(components: readonly Component[], graceMs: number): Promise<void> {
+  for (const component of components.toReversed()) await component.stop?.(graceMs);
+}
+
+/** Calls `step` at an interval while it is started. */
+export function every(ms: number, step: () => void): Component {
+  let timer: NodeJS.Timeout | undefined;
+  return {
+    start() {
+      timer = setInterval(step, ms);
+    },
+    stop: () => clearInterval(timer),
+  };
+}

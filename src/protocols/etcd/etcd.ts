@@ -1,0 +1,43 @@
+/** etcd's API (docs/etcd-compatibility.md), over gRPC and as its JSON gateway. */
+import type { GrpcServer } from '../../grpc/server.js';
+import type { Calls } from '../../server/calls.js';
+import { type Handlers, HandlerTable } from '../../server/handlers.js';
+import type { HttpSide } from '../../server/http/http-side.js';
+import { serveAuth } from './auth.js';
+import { serveEtcdCluster } from './cluster.js';
+import { etcdDialect } from './dialect.js';
+import { serveElection } from './election.js';
+import { JsonGateway } from './json/gateway.js';
+import { serveKv } from './kv.js';
+import { LeaderRequired } from './leader-required.js';
+import { serveLease } from './lease.js';
+import { serveLock } from './lock.js';
+import { serveMaintenance } from './maintenance.js';
+import { serveWatch, type WatchTiming } from './watch.js';
+
+export interface EtcdSettings extends Partial<WatchTiming> {
+  /** Of web pages that may call the gateway. */
+  readonly origins?: readonly string[];
+  readonly timesCalls?: boolean;
+}
+
+export function serveEtcd(server: Pick<GrpcServer, 'register'>, calls: Calls, settings?: EtcdSettings): void {
+  addServices(new HandlerTable(server, calls, etcdDialect), calls, settings);
+}
+
+export function serveEtcdGateway(http: HttpSide, calls: Calls, settings?: EtcdSettings): void {
+  const dialect = { ...etcdDialect, answerBytes: calls.limits.gatewayResponseBytes };
+  addServices(new JsonGateway(http, calls, dialect, settings?.origins), calls, settings);
+}
+
+function addServices(handlers: Handlers, { replica }: Calls, settings: EtcdSettings | undefined): void {
+  const table = new LeaderRequired(handlers);
+  serveKv(table);
+  serveWatch(table, replica, settings);
+  serveLease(table, replica);
+  serveLock(table);
+  serveElection(table, replica);
+  serveEtcdCluster(table);
+  serveMaintenance(table);
+  serveAuth(table);
+}

@@ -1,0 +1,26 @@
+import type { Component } from '../../base/components.js';
+import type { Log } from '../../base/log.js';
+import type { InstanceMirror } from '../../instances/mirror.js';
+import type { Calls } from '../../server/calls.js';
+import type { HttpSide } from '../../server/http/http-side.js';
+import type { Eureka, EurekaSettings } from './eureka.js';
+
+/** Loads Eureka's API with its first request, or at the start if there are peers to replicate with. */
+export function lazyEureka(
+  http: HttpSide,
+  calls: Calls,
+  instances: InstanceMirror,
+  log: Log,
+  settings: EurekaSettings = { namespace: 'default', peers: [] },
+): Component {
+  let eureka: Eureka | undefined;
+  const load = async (): Promise<void> => {
+    const { Eureka } = await import('./eureka.js');
+    eureka = new Eureka(calls, instances, log, settings);
+    eureka.start(http);
+  };
+  return {
+    start: settings.peers.length > 0 ? load : () => http.routeLater('/eureka/', load),
+    stop: () => eureka?.stop(),
+  };
+}

@@ -1,0 +1,58 @@
+/** Quorate's own API (proto/quorate/v1), over gRPC and as JSON under /api/v1. */
+import type { GrpcServer } from '../../grpc/server.js';
+import type { InstanceMirror } from '../../instances/mirror.js';
+import type { Calls } from '../../server/calls.js';
+import { HandlerTable } from '../../server/handlers.js';
+import type { HttpSide } from '../../server/http/http-side.js';
+import type { RecordScan } from '../../server/record-scan.js';
+import type { PortTls } from '../../tls/port-security.js';
+import { serveAudit } from './audit.js';
+import { serveUsers } from './auth.js';
+import { serveBulk } from './bulk.js';
+import { serveCluster } from './cluster.js';
+import { serveConfig } from './config/config.js';
+import { serveProposals } from './config/proposals/proposals.js';
+import { serveReleases } from './config/releases/releases.js';
+import { serveConfigRules } from './config/rules.js';
+import { serveSecrets } from './config/secrets.js';
+import { serveInvalidRecords } from './invalid-records.js';
+import { serveRegistry } from './registry.js';
+
+export const nativeServices = [
+  'quorate.v1.ConfigService',
+  'quorate.v1.RegistryService',
+  'quorate.v1.ReleaseService',
+  'quorate.v1.ProposalService',
+  'quorate.v1.ClusterService',
+  'quorate.v1.BulkService',
+  'quorate.v1.SecretService',
+  'quorate.v1.AuthService',
+  'quorate.v1.AuditService',
+];
+
+interface NativeOptions {
+  readonly clusterName: string;
+  readonly tls: PortTls | undefined;
+  readonly instances: InstanceMirror;
+  readonly records: RecordScan;
+}
+
+export function serveQuorate(grpc: GrpcServer, http: HttpSide, calls: Calls, options: NativeOptions): void {
+  const { clusterName, tls, instances, records } = options;
+  const table = new HandlerTable(grpc, calls);
+  serveConfigRules(table);
+  serveConfig(table);
+  serveReleases(table);
+  serveProposals(table);
+  serveRegistry(table, calls.replica);
+  serveCluster(table, calls.replica, clusterName, tls?.credentials);
+  serveInvalidRecords(table, records);
+  serveBulk(table);
+  serveSecrets(table);
+  serveAudit(table, calls.audit);
+  serveUsers(table, calls.anonymous);
+  http.routeLater('/api/v1/', async () => {
+    const { serveHttpApi } = await import('./http/http-api.js');
+    serveHttpApi(http, calls, instances, clusterName);
+  });
+}

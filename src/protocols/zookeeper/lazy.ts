@@ -1,0 +1,24 @@
+import type { Socket } from 'node:net';
+import type { Log } from '../../base/log.js';
+import type { Slot } from '../../connections/connections.js';
+import type { Calls } from '../../server/calls.js';
+import type { ZooKeeper } from './zookeeper.js';
+
+/** Loads ZooKeeper's protocol with its first connection. */
+export function lazyZooKeeper(calls: Calls, log: Log, isReady: () => boolean): Pick<ZooKeeper, 'accept'> {
+  let loaded: Promise<ZooKeeper | undefined> | undefined;
+  return {
+    accept(socket: Socket, slot: Slot, isClientPort: boolean): void {
+      loaded ??= import('./zookeeper.js').then(
+        ({ ZooKeeper }) => new ZooKeeper(calls, log, isReady),
+        (error: unknown) => {
+          const message =
+            "ZooKeeper's clients are turned away: this member cannot load its own files, as after an update: restart it";
+          log.warn({ cause: String(error) }, message);
+          return undefined;
+        },
+      );
+      void loaded.then((zookeeper) => (zookeeper ? zookeeper.accept(socket, slot, isClientPort) : socket.destroy()));
+    },
+  };
+}
