@@ -1,19 +1,60 @@
-/** Changes of documents as the requests have them that publish, now or later. */
+/** The options of document writes, and the request fields that publications, releases and proposals share. */
 
 import { QuorateError } from '../base/errors.js';
 import type { ConfigChangeIn } from '../proto/quorate.js';
 import { content, list, wrong } from './checks.js';
-import type {
-  ContentTypeOptions,
-  InsistOptions,
-  MutationOptions,
-  PublishChange,
-  PublishOptions,
-  PutOptions,
-} from './config.js';
 import type { Connection } from './connection.js';
 import { type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
 import { type LayerOptions, layeringMessage } from './layers.js';
+import type { CallOptions } from './options.js';
+import type { WaitOptions } from './uptake.js';
+
+/** Said with every mutation. */
+export interface MutationOptions extends CallOptions {
+  readonly author?: string;
+  readonly comment?: string;
+}
+
+export interface InsistOptions {
+  /** Take back the release that has the document, instead of RELEASE_RUNNING. */
+  readonly replace?: boolean;
+  /** Also a content that a guard has taken back, instead of TAKEN_BACK. */
+  readonly again?: boolean;
+}
+
+export interface ConditionalOptions extends MutationOptions, InsistOptions, WaitOptions {
+  /** Only if this is the current version (0: only if the document does not exist), else VERSION_MISMATCH. */
+  readonly ifVersion?: number;
+}
+
+export interface ContentTypeOptions {
+  /** If omitted, text and bytes keep the type of the existing document. An empty string removes the type. */
+  readonly contentType?: string;
+  /** The type for a document that does not exist yet, if `contentType` is omitted. */
+  readonly defaultContentType?: string;
+}
+
+export interface PutOptions extends ConditionalOptions, LayerOptions, ContentTypeOptions {
+  /** Keep it sealed (docs/config-secrets.md). A secret stays one until it is deleted. */
+  readonly secret?: boolean;
+}
+
+/** Text, bytes, or any other object, which is written as JSON (content type application/json unless told otherwise). */
+export type DocumentValue = string | Uint8Array | object;
+
+/** One change of a publication: new content (`put`), or `delete: true`. */
+export type PublishChange = {
+  readonly name: DocumentName;
+  readonly ifVersion?: number;
+} & (
+  | ({ readonly put: DocumentValue; readonly secret?: boolean } & ContentTypeOptions & LayerOptions)
+  | { readonly delete: true }
+);
+
+export interface PublishOptions extends MutationOptions, InsistOptions, WaitOptions {
+  /** Conditions on documents that the publication does not change; version 0: must not exist. */
+  readonly preconditions?: readonly { readonly name: DocumentName; readonly version: number }[];
+}
 
 export function publishRequest(connection: Connection, changes: readonly PublishChange[], options?: PublishOptions) {
   return {

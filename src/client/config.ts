@@ -23,10 +23,15 @@ import type { SchemaOutput, StandardSchema } from './binding/standard-schema.js'
 import { type Content, content, jsonContent, list, text, wrong } from './checks.js';
 import {
   bytesOf,
+  type ConditionalOptions,
   contentTypeFields,
+  type DocumentValue,
   invalidName,
   mutationFields,
   needsNewMembers,
+  type PublishChange,
+  type PublishOptions,
+  type PutOptions,
   publishRequest,
   refOf,
 } from './config-changes.js';
@@ -40,7 +45,6 @@ import {
   checkMergeRules,
   type DocumentSource,
   getSource,
-  type LayerOptions,
   layeringMessage,
   type Merged,
   mergedOf,
@@ -63,36 +67,6 @@ export interface GetOptions extends ReadOptions, ForAllOption {
   readonly version?: number;
 }
 
-/** Said with every mutation. */
-export interface MutationOptions extends CallOptions {
-  readonly author?: string;
-  readonly comment?: string;
-}
-
-export interface InsistOptions {
-  /** Take back the release that has the document, instead of RELEASE_RUNNING. */
-  readonly replace?: boolean;
-  /** Also a content that a guard has taken back, instead of TAKEN_BACK. */
-  readonly again?: boolean;
-}
-
-export interface ConditionalOptions extends MutationOptions, InsistOptions, WaitOptions {
-  /** Only if this is the current version (0: only if the document does not exist), else VERSION_MISMATCH. */
-  readonly ifVersion?: number;
-}
-
-export interface ContentTypeOptions {
-  /** If omitted, text and bytes keep the type of the existing document. An empty string removes the type. */
-  readonly contentType?: string;
-  /** The type for a document that does not exist yet, if `contentType` is omitted. */
-  readonly defaultContentType?: string;
-}
-
-export interface PutOptions extends ConditionalOptions, LayerOptions, ContentTypeOptions {
-  /** Keep it sealed (docs/config-secrets.md). A secret stays one until it is deleted. */
-  readonly secret?: boolean;
-}
-
 export interface ReleaseOptions extends Omit<PutOptions, 'waitMs'>, RolloutOptions {}
 
 /** A mutation that was committed. */
@@ -105,23 +79,6 @@ export interface Published {
   readonly uptake?: Uptake;
   /** The layered documents that were published with it, if any. */
   readonly merged?: readonly Merged[];
-}
-
-/** Text, bytes, or any other object, which is written as JSON (content type application/json unless told otherwise). */
-export type DocumentValue = string | Uint8Array | object;
-
-/** One change of a publication: new content (`put`), or `delete: true`. */
-export type PublishChange = {
-  readonly name: DocumentName;
-  readonly ifVersion?: number;
-} & (
-  | ({ readonly put: DocumentValue; readonly secret?: boolean } & ContentTypeOptions & LayerOptions)
-  | { readonly delete: true }
-);
-
-export interface PublishOptions extends MutationOptions, InsistOptions, WaitOptions {
-  /** Conditions on documents that the publication does not change; version 0: must not exist. */
-  readonly preconditions?: readonly { readonly name: DocumentName; readonly version: number }[];
 }
 
 export interface ListOptions extends ReadOptions, ForAllOption {

@@ -54,26 +54,28 @@ export type {
 export { connect, QuorateClient } from './client.js';
 export type { ClusterClient, ClusterMember, MemberStatus, NewMember, StatusOptions } from './cluster.js';
 export type {
-  ConditionalOptions,
   ConfigClient,
   ConfigPage,
   ConfigView,
   ConfigWatchOptions,
-  ContentTypeOptions,
-  DocumentValue,
   GetOptions,
   HistoryOptions,
-  InsistOptions,
   ListOptions,
   ListPageOptions,
-  MutationOptions,
   NamespaceSummary,
-  PublishChange,
   Published,
-  PublishOptions,
-  PutOptions,
   ReleaseOptions,
 } from './config.js';
+export type {
+  ConditionalOptions,
+  ContentTypeOptions,
+  DocumentValue,
+  InsistOptions,
+  MutationOptions,
+  PublishChange,
+  PublishOptions,
+  PutOptions,
+} from './config-changes.js';
 export type { ConfigSelection } from './config-watch.js';
 export type { ForAllOption } from './consumer.js';
 export type { Credentials } from './credentials.js';

@@ -8,8 +8,7 @@ import {
   proposalService,
 } from '../proto/proposal.js';
 import { wrong } from './checks.js';
-import type { MutationOptions, PublishChange, PublishOptions } from './config.js';
-import { publishRequest } from './config-changes.js';
+import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 import type { Connection } from './connection.js';
 import { ConfigDocument } from './document.js';
 import type { CallOptions, ReadOptions } from './options.js';

@@ -18,8 +18,7 @@ import {
   releaseService,
 } from '../proto/release.js';
 import { list, wrong } from './checks.js';
-import type { MutationOptions, PublishChange, PublishOptions } from './config.js';
-import { publishRequest } from './config-changes.js';
+import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 import type { Connection } from './connection.js';
 import type { CallOptions, ReadOptions } from './options.js';
 import { readMessage } from './read.js';

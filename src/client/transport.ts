@@ -2,14 +2,11 @@
  * What carries calls to one member. For programs that is grpc-js (grpc-js-transport.ts). The command brings a lighter one, since to load grpc-js and make one
  * call takes nearly twice as long again as to start Node.js. test/client/transport.test.ts holds both to this contract.
  */
-import type { CallEnd, SentMetadata } from '../grpc/call-headers.js';
+import type { SentMetadata } from '../grpc/call-headers.js';
 import type { Method } from '../proto/schema.js';
+import type { CallFailure } from './errors.js';
 import type { Tuning } from './options.js';
 import type { TlsOptions } from './tls.js';
-
-export interface CallFailure extends Omit<CallEnd, 'metadata'> {
-  readonly metadata: Pick<CallEnd['metadata'], 'get'>;
-}
 
 export interface Cancellable {
   /** The call fails with CANCELLED. */

@@ -1,8 +1,9 @@
 /** DNS messages as bytes: a query in, an answer out that fits. */
 import { type Query, readQuery } from './query.js';
 import { Rcode } from './rcode.js';
-import { failed, type Knowledge, type Reply, replyTo } from './reply.js';
+import { failed, type Knowledge, replyTo } from './reply.js';
 import { MessageWriter, mostMessageBytes } from './writer.js';
+import type { Reply } from './zone-reply.js';
 
 /** Without EDNS (RFC 1035 §4.2.1). */
 const plainUdpBytes = 512;

@@ -1,7 +1,3 @@
-/** What a question about the zone is answered with, whatever way it came. */
-
-import type { Random } from '../base/random.js';
-import type { ReadFilter } from '../model/read-filter.js';
 import { consulMeaning } from './consul/names.js';
 import { type ConsulKnowledge, replyOfConsul } from './consul/reply.js';
 import type { Directory } from './directory.js';
@@ -12,35 +8,17 @@ import { Class, type Question, Type } from './query.js';
 import { Rcode } from './rcode.js';
 import { isSrvPort } from './srv.js';
 import type { AddressRecord, Resource, SoaRecord, SrvRecord } from './writer.js';
-import { ZoneReply } from './zone-reply.js';
-
-export interface Reply {
-  readonly rcode: Rcode;
-  /** About the zone, be it that there is nothing. */
-  readonly authoritative: boolean;
-  readonly answers: readonly Resource[];
-  /** Of the zone, where there is no answer: how long that may be remembered (RFC 2308). */
-  readonly authorities: readonly SoaRecord[];
-  /** Addresses of what the answers name. */
-  readonly additionals: readonly Resource[];
-  /** There are more answers than could fit at all. */
-  readonly isPart?: boolean;
-}
+import { type Reply, type ReplyContext, ZoneReply } from './zone-reply.js';
 
 /** What the answers are made from. */
-export interface Knowledge {
+export interface Knowledge extends ReplyContext {
   /** Undefined: this member does not know the services yet. */
   readonly directory: Directory | undefined;
   /** The same by Consul's names; undefined: there is no such zone. */
   readonly consul?: ConsulKnowledge | undefined;
-  /** What it leaves out is answered as if it were not there. */
-  readonly filter: ReadFilter;
   readonly ttlSeconds: number;
   /** Where members answer DNS queries, this one first. */
   readonly nameServers: () => readonly Host[];
-  /** Changes with what is known. */
-  readonly serial: number;
-  readonly random: Random;
 }
 
 /** @param most records that could fit at all */

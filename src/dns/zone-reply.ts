@@ -1,6 +1,29 @@
+import type { Random } from '../base/random.js';
+import type { ReadFilter } from '../model/read-filter.js';
 import { Rcode } from './rcode.js';
-import type { Reply } from './reply.js';
-import type { SoaRecord } from './writer.js';
+import type { AddressRecord, Resource, SoaRecord } from './writer.js';
+
+export interface Reply {
+  readonly rcode: Rcode;
+  /** About the zone, be it that there is nothing. */
+  readonly authoritative: boolean;
+  readonly answers: readonly Resource[];
+  /** Of the zone, where there is no answer: how long that may be remembered (RFC 2308). */
+  readonly authorities: readonly SoaRecord[];
+  /** Addresses of what the answers name. */
+  readonly additionals: readonly Resource[];
+  /** There are more answers than could fit at all. */
+  readonly isPart?: boolean;
+}
+
+/** The inputs that every zone needs to build a reply. */
+export interface ReplyContext {
+  /** Names that it hides are answered as if they did not exist. */
+  readonly filter: ReadFilter;
+  /** The SOA serial number, which changes with the data. */
+  readonly serial: number;
+  readonly random: Random;
+}
 
 /** The ways of answering for a zone. */
 export class ZoneReply {

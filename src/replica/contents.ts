@@ -11,8 +11,8 @@ import { type ContentsStateIn, ContentsQuery as Query, ContentsState as State } 
 import type { RaftStatus } from '../raft/types.js';
 import type { ContentsMessage } from '../transport/transport.js';
 import { replicaBounds } from './bounds.js';
-import { type Difference, type Held, judge } from './differences.js';
-import { DiskPass, type Slice } from './disk-pass.js';
+import { type Difference, type Held, judge, type Slice } from './differences.js';
+import { DiskPass } from './disk-pass.js';
 import type { ReplicaOptions } from './options.js';
 import type { Persister } from './persister.js';
 import type { MemberInfo } from './types.js';

@@ -2,7 +2,13 @@
 import type { Index, MemberId } from '../base/ids.js';
 import { isQuorum } from '../raft/quorum.js';
 import type { Membership } from '../raft/types.js';
-import type { Slice } from './disk-pass.js';
+
+/** Keys within the machine's image: from ≤ key < to. */
+export interface Slice {
+  readonly from: Uint8Array;
+  /** Empty: as far as a slice goes. */
+  readonly to: Uint8Array;
+}
 
 export interface Difference {
   readonly member: MemberId;

@@ -2,14 +2,7 @@
  * The slow comparison of what is on disk: with each question a slice of the records, from the first to the last, then a pause. A slice is short, because what is
  * read must stay as it was, and the database can give back nothing that is deleted meanwhile.
  */
-import type { Difference } from './differences.js';
-
-/** Keys within the machine's image: from ≤ key < to. */
-export interface Slice {
-  readonly from: Uint8Array;
-  /** Empty: as far as a slice goes. */
-  readonly to: Uint8Array;
-}
+import type { Difference, Slice } from './differences.js';
 
 const nothing = Buffer.alloc(0);
 

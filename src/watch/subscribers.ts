@@ -2,22 +2,7 @@
 
 import type { Revision } from '../base/ids.js';
 import { limits } from '../base/limits.js';
-import { Subscriptions } from './subscriptions.js';
-
-/** What a watch of a subscriber follows. */
-export interface Followed {
-  readonly namespace: string;
-  /** None: every service of the namespace. */
-  readonly services: readonly string[];
-}
-
-/** How far a watch of a subscriber is. */
-export interface WatchPosition {
-  /** Everything that it selects was sent up to here; 0: nothing yet. */
-  readonly told: number;
-  /** The newest revision with which something was sent. */
-  readonly news: number;
-}
+import { type Followed, Subscriptions, type WatchPosition } from './subscriptions.js';
 
 /** Who acts by the state of a service at a revision, as far as this member serves them. */
 export interface SubscribersState {

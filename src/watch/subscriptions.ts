@@ -3,7 +3,21 @@ import { limits } from '../base/limits.js';
 import type { Consumer } from '../model/consumer.js';
 import type { ReportRequest } from '../proto/consumer.js';
 import type { Reports } from './reports.js';
-import type { Followed, WatchPosition } from './subscribers.js';
+
+/** What a watch of a subscriber follows. */
+export interface Followed {
+  readonly namespace: string;
+  /** None: every service of the namespace. */
+  readonly services: readonly string[];
+}
+
+/** How far a watch of a subscriber is. */
+export interface WatchPosition {
+  /** Everything that it selects was sent up to here; 0: nothing yet. */
+  readonly told: number;
+  /** The newest revision with which something was sent. */
+  readonly news: number;
+}
 
 export interface Documents {
   readonly kind: 'documents';

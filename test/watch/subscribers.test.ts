@@ -1,7 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
 import { type Revision, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
-import { type Followed, Subscribers } from '../../src/watch/subscribers.js';
+import { Subscribers } from '../../src/watch/subscribers.js';
+import type { Followed } from '../../src/watch/subscriptions.js';
 
 let now: number;
 let subscribers: Subscribers;

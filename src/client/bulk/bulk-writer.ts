@@ -4,7 +4,7 @@ import { limits } from '../../base/limits.js';
 import type { BulkRefusal as RefusalMessage } from '../../proto/bulk.js';
 import { bulkActions } from '../../proto/bulk-fields.js';
 import { type Content, content, milliseconds, numberFrom, text, textOrBytes } from '../checks.js';
-import type { DocumentValue } from '../config.js';
+import type { DocumentValue } from '../config-changes.js';
 import type { Closable, Connection } from '../connection.js';
 import { type DocumentName, parseDocumentName } from '../document.js';
 import { cancelled } from '../errors.js';

@@ -4,10 +4,9 @@ import { draw } from '../draw.js';
 import { type Host, hostOf } from '../endpoints.js';
 import { isHostName } from '../host-name.js';
 import { Type } from '../query.js';
-import type { Knowledge, Reply } from '../reply.js';
 import { isSrvPort, srvWeight } from '../srv.js';
 import type { AddressRecord, Resource, SoaRecord, SrvRecord } from '../writer.js';
-import { ZoneReply } from '../zone-reply.js';
+import { type Reply, type ReplyContext, ZoneReply } from '../zone-reply.js';
 import type { ConsulDirectory, ConsulEndpoint } from './directory.js';
 import { type ConsulMeaning, consulMeaning, consulZone } from './names.js';
 
@@ -34,7 +33,7 @@ export function replyOfConsul(
   type: number,
   meaning: ConsulMeaning,
   consul: ConsulKnowledge,
-  knowledge: Pick<Knowledge, 'serial' | 'random' | 'filter'>,
+  knowledge: ReplyContext,
   most: number,
 ): Reply {
   return new Answering(name, type, consul, knowledge, most).to(meaning);
@@ -47,7 +46,7 @@ class Answering {
     private readonly name: string,
     private readonly type: number,
     private readonly consul: ConsulKnowledge,
-    private readonly knowledge: Pick<Knowledge, 'serial' | 'random' | 'filter'>,
+    private readonly knowledge: ReplyContext,
     private readonly most: number,
     /** The lower-case names whose CNAME records led to this name. */
     private readonly aliases: readonly string[] = [],

@@ -7,7 +7,7 @@ import type { Waiting } from '../../replica/types.js';
 import { headerOf } from '../../server/header.js';
 import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
-import type { WatchPosition } from '../../watch/subscribers.js';
+import type { WatchPosition } from '../../watch/subscriptions.js';
 import type { Watcher, WatchSink } from '../../watch/types.js';
 import { Backlog, newsOf } from './watch-backlog.js';
 import { progressClock, type Quiet } from './watch-progress.js';
