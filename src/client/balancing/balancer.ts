@@ -7,8 +7,9 @@ import { PickFirst } from './pick-first.js';
 import { defaultPolicy, type PolicyName } from './policy.js';
 import { RoundRobin } from './round-robin.js';
 import { type Avoid, type Picker, Slot } from './slot.js';
-import { warmingStep, warmth } from './slow-start.js';
 import { ownShare } from './zones.js';
+
+const initialWarmth = 0.1;
 
 /** Something that calls can be sent to. */
 export interface Backend<T> {
@@ -161,4 +162,15 @@ function makePicker<T>(policy: PolicyName, random: Random, loadFactor: number): 
     case 'consistent_hash':
       return new ConsistentHash(loadFactor);
   }
+}
+
+/** Slow start: the fraction of its weight, 0.1 to 1, that a new instance gets while its caches are cold. */
+function warmth(sinceMs: number, nowMs: number, windowMs: number): number {
+  const age = nowMs - sinceMs;
+  return age >= windowMs ? 1 : Math.max(initialWarmth, age / windowMs);
+}
+
+/** How often the weights of warming instances are looked at, milliseconds. */
+function warmingStep(windowMs: number): number {
+  return Math.max(50, windowMs / 50);
 }

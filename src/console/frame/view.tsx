@@ -1,13 +1,15 @@
-import { useErrorBoundary } from 'preact/hooks';
+import { useErrorBoundary, useLayoutEffect } from 'preact/hooks';
 import { Access } from '../access/access.js';
 import { Configuration } from '../documents/configuration.js';
 import { Keys } from '../keys/keys.js';
 import { Members } from '../members/members.js';
 import { Overview } from '../overview/overview.js';
-import { ServiceArea } from '../services/area.js';
+import { InstanceView } from '../services/instance.js';
+import { ServiceView } from '../services/service.js';
+import { Services } from '../services/services.js';
 import { Button } from '../ui/button.js';
 import { Head } from '../ui/layout.js';
-import { usePlace } from './router.js';
+import { href, navigate, usePlace } from './router.js';
 
 /** The view that the URL names. Members serve the page at these paths: protocols/console/console.ts. */
 export function View() {
@@ -33,4 +35,13 @@ export function View() {
       Nothing is at /{[area, ...rest].join('/')}. <a href="/">Go to the overview</a>.
     </Head>
   );
+}
+
+/** @param props.names what follows /services in the path */
+function ServiceArea({ names: [namespace, service, id] }: { names: readonly string[] }) {
+  useLayoutEffect(() => {
+    if (namespace && !service) navigate(href(['services'], { namespace }), { replace: true });
+  }, []);
+  if (!namespace || !service) return <Services />;
+  return id ? <InstanceView name={{ namespace, service }} id={id} /> : <ServiceView name={{ namespace, service }} />;
 }

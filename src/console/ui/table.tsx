@@ -4,7 +4,6 @@ import { Loading, WaitBar } from './loading.js';
 import { useRowWindow } from './row-window.js';
 import { Steady } from './steady.js';
 import { type Column, type Order, TableHead } from './table-head.js';
-import { useLatest } from './use-latest.js';
 
 /** From so many rows on only those in sight are in the page. */
 export const manyRows = 200;
@@ -162,4 +161,11 @@ function Placeholder<Row>({ label, columns }: Props<Row>) {
       </div>
     </Loading>
   );
+}
+
+/** Calls the function of the latest render. An effect keeps its function until it runs again, and with it all the rows of that render. */
+function useLatest(act: () => void): () => void {
+  const latest = useRef(act);
+  latest.current = act;
+  return () => latest.current();
 }

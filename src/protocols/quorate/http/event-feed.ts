@@ -10,7 +10,6 @@ import type { ClusterSurvey } from './cluster-survey.js';
 import { EventReader } from './event-reader.js';
 import { eventBytes } from './event-stream.js';
 import { News } from './news.js';
-import { restAfter } from './storm.js';
 import { Touched } from './touched.js';
 
 /** Changes gather for so long. */
@@ -18,6 +17,19 @@ const gatherMs = 250;
 const heartbeatMs = 2_000;
 /** During a flood of changes, readers are told so seldom to read everything again. */
 const resetPauseMs = 5_000;
+
+/** Each event makes pages read. From this many changes a second on nobody follows a single one, and the member has better things to do. */
+const stormPerSecond = 1_000;
+const stormRestMs = 3_000;
+/** So many in one event: the storm is heavy, and has lasted. */
+const heavyChanges = 10_000;
+const heavyRestMs = 6_000;
+
+/** How long the next event waits after one with so many changes. */
+export function restAfter(changes: number, gatheredMs: number): number {
+  if (changes < (stormPerSecond * gatheredMs) / 1_000) return 0;
+  return changes < heavyChanges ? stormRestMs : heavyRestMs;
+}
 
 /** What all streams of events share: one watch, one survey of the cluster, two timers. Without a stream it does nothing. */
 export class EventFeed {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { restAfter } from '../../../../src/protocols/quorate/http/storm.js';
+import { restAfter } from '../../../../src/protocols/quorate/http/event-feed.js';
 
 it.each([
   [249, 250, 0],

@@ -1,4 +1,6 @@
+import { describeInstant, parseInstant } from '../../../../base/instant.js';
 import { since } from '../../../../base/levels.js';
+import { limits } from '../../../../base/limits.js';
 import { publish, tryApply } from '../../../../config/publish.js';
 import { asRequested, type RequestedChange } from '../../../../config/publish-request.js';
 import { planRelease } from '../../../../config/releases/plan.js';
@@ -9,18 +11,19 @@ import { proposalEnded, proposalNotFound } from '../../../../machine/config/prop
 import { asError } from '../../../../machine/failure.js';
 import type { Machine } from '../../../../machine/machine.js';
 import { fullName } from '../../../../model/config-keys.js';
-import { isUnpublished, needsFor, type Proposal } from '../../../../model/proposal.js';
+import { isUnpublished, needsFor, type Proposal, type Terms } from '../../../../model/proposal.js';
 import type { Publication } from '../../../../model/publication.js';
 import { NO_PLACE } from '../../../../model/release.js';
 import { isSecret } from '../../../../model/secret.js';
-import { checkLabel, checkRequestId, invalidField } from '../../../../model/validate.js';
+import { checkLabel, checkRequestId, checkSpan, invalidField, shown } from '../../../../model/validate.js';
 import type { ApproveRequest, ProposeRequest, WithdrawRequest } from '../../../../proto/proposal.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/async-call.js';
 import { censusOf } from '../../inquiry/census.js';
 import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';
 import { rolloutOf } from '../releases/rollout.js';
 import { type ProposalCall, proposalOf, replyWith } from './reads.js';
-import { noTerms, termsOf } from './terms.js';
+
+const noTerms: Terms = { atMs: 0, untilMs: 0, approvals: 0, override: '' };
 
 export function onPropose(request: ProposeRequest, call: ProposalCall): void {
   checkProvenance(request);
@@ -69,6 +72,29 @@ async function propose(
     replaces,
   };
   return (await publish(call, command, requestId)).revision;
+}
+
+/** All but the plan. @param former of the proposal that it replaces. @throws QuorateError INVALID_FIELD */
+function termsOf(request: ProposeRequest, nowMs: number, former = noTerms): Terms {
+  const { at, until, approvals, override, rollout } = request;
+  checkSpan(approvals, 'approvals', 1, limits.approvals);
+  checkLabel(override, 'override');
+  if (override !== '' && override.trim() === '') throw invalidField('override', 'must give a reason');
+  const atMs = at ? timeAhead(at, 'at', nowMs) : former.atMs;
+  const untilMs = until ? timeAhead(until, 'until', nowMs) : former.untilMs;
+  if (untilMs > 0 && untilMs <= Math.max(atMs, nowMs))
+    throw invalidField('until', `${describeInstant(untilMs, nowMs)} must be after the time of publishing`);
+  if (untilMs > 0 && (rollout || former.plan))
+    throw invalidField('until', 'cannot go with a rollout, which may not be over by then');
+  const least = atMs === 0 && untilMs === 0 ? 1 : 0;
+  return { atMs, untilMs, approvals: Math.max(approvals || former.approvals, least), override };
+}
+
+function timeAhead(text: string, field: string, nowMs: number): number {
+  const ms = parseInstant(text, field, nowMs);
+  if (ms < nowMs) throw invalidField(field, `${shown(text)} has passed: it is ${new Date(nowMs).toISOString()} now`);
+  if (ms > nowMs + limits.scheduleAheadMs) throw invalidField(field, `${shown(text)} is more than a year ahead`);
+  return ms;
 }
 
 /** What was proposed as a secret stays one, though the document may be none yet. */
