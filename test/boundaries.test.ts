@@ -307,8 +307,18 @@ describe('src', () => {
     expect(wrong).toEqual([]);
   });
 
-  it('has no cycle between files', () => {
+  it('has no import cycle between files at run time, and none of more than four files through types', () => {
     expect(cycleIn(new Map(files.map((file) => [file.path, importedFiles(file, false)])))).toBeUndefined();
+
+    const imports = new Map(files.map((file) => [file.path, importedFiles(file, true)]));
+    const reachable = new Map<string, Set<string>>();
+    for (const [path, direct] of imports) {
+      const found = new Set(direct);
+      for (const each of found) for (const next of imports.get(each) ?? []) found.add(next);
+      reachable.set(path, found);
+    }
+    const cycles = [...reachable].map(([path, found]) => [...found].filter((each) => reachable.get(each)?.has(path)));
+    expect(cycles.find((cycle) => cycle.length > 4)).toBeUndefined();
   });
 
   it('never reaches up to an index of its own folder', () => {

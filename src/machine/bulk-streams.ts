@@ -5,9 +5,11 @@
 import { type ClusterTime, clusterTime, type Index, index as indexOf } from '../base/ids.js';
 import type { Bounds } from './bounds.js';
 import type { BulkCommand, BulkOperation } from './commands/bulk.js';
+import { checkFresh } from './config/staleness.js';
 import { failure } from './failure.js';
 import type { Journal } from './journal.js';
 import type { KeySpace } from './key-space.js';
+import type { Parts } from './parts.js';
 import type { BulkPacket, BulkRefused, BulkResult, BulkState, ErrorResult, Result } from './types.js';
 
 /** What a remembered stream takes besides its name, a packet, and a refusal besides its sentence. */
@@ -153,4 +155,14 @@ function gap(stream: string, first: number, last: number): ErrorResult {
     `operation ${first} of the stream ${stream} came, but the last one before it was ${last}: send again what came after that`,
     { stream, last: String(last) },
   );
+}
+
+/** Later packets are on their way already, so the member cannot prepare this one anew. As after a loss, the client sends them all again. */
+export function checkFreshPacket(parts: Parts, { stream, first, operations }: BulkCommand): ErrorResult | undefined {
+  if (parts.rules.isEmpty) return undefined;
+  for (const operation of operations) {
+    const found = operation.kind === 'configPublish' && checkFresh(parts, operation, false);
+    if (found) return failure('STREAM_GAP', `${found.message}: send again`, { stream, last: String(first - 1) });
+  }
+  return undefined;
 }

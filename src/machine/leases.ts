@@ -1,7 +1,7 @@
 /** The table of leases and the keys that hang on them. */
 import { assert } from '../base/assert.js';
 import { type ClusterTime, clusterTime, type Key, type LeaseId, type Principal } from '../base/ids.js';
-import { type LeasedKeys, onKeyLeased } from './auth/lease-rights.js';
+import { type LeasedKeys, onKeyLeased } from './auth/leased-keys.js';
 import { DeadlineHeap, type Timed } from './deadlines.js';
 import type { Journal } from './journal.js';
 import type { LeaseState, SessionState } from './types.js';

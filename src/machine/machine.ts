@@ -23,10 +23,11 @@ import type { Publication } from '../model/publication.js';
 import { isForeignLease } from './auth/lease-rights.js';
 import { denialOf, nameOfUser } from './auth/permission.js';
 import { AuthTable } from './auth/table.js';
+import type { Batch, Request, Run } from './batch.js';
 import { type BoundsAt, boundsAt } from './bounds.js';
-import { BulkStreams, type RunOperation } from './bulk-streams.js';
+import { BulkStreams, checkFreshPacket, type RunOperation } from './bulk-streams.js';
 import { applyCommand, type Command, growthOf, type SingleCommand } from './commands/all.js';
-import { readTxn, type TxnCommand } from './commands/txn.js';
+import { readTxn } from './commands/txn.js';
 import { Compaction } from './compaction.js';
 import { configAt, configHistory, configVersion } from './config/config-view.js';
 import { DocumentVersions } from './config/document-versions.js';
@@ -36,7 +37,6 @@ import { ReleaseTable } from './config/release-table.js';
 import { checkRelease } from './config/releasing.js';
 import { ConfigRules } from './config/rules.js';
 import { SecretView } from './config/secret-view.js';
-import { checkFreshPacket } from './config/staleness.js';
 import { RequestDeduplication } from './deduplication.js';
 import { expire } from './expiry.js';
 import { asError, failure } from './failure.js';
@@ -52,7 +52,6 @@ import { checkRevision, keysOf, lastChangeIn, rangeOf } from './range.js';
 import { type ServiceState, ServiceTable } from './services.js';
 import type {
   Applied,
-  Batch,
   ErrorResult,
   KeysQuery,
   KeysResult,
@@ -62,10 +61,9 @@ import type {
   Outcome,
   RangeQuery,
   RangeResult,
-  Request,
   Result,
-  Run,
   SessionState,
+  TxnCommand,
   TxnResult,
   VersionReader,
   VersionRef,

@@ -1,7 +1,8 @@
 /** How far the commands of each origin were applied, so that a member may send again what it is not sure about. */
 import type { MemberId } from '../base/ids.js';
+import type { Run } from './batch.js';
 import type { Journal } from './journal.js';
-import type { OriginState, Run } from './types.js';
+import type { OriginState } from './types.js';
 
 export class OriginTable {
   private readonly origins = new Map<MemberId, OriginState>();

@@ -1,14 +1,12 @@
-/** The words of the state machine: commands in; results, changes and writes out. Data only. */
+/** The data types of the state machine: key operations, results, changes and writes. Nearly every file imports this one, so it imports none of them. */
 import type { Reason } from '../base/errors.js';
 import type { ClusterTime, Index, Key, LeaseId, MemberId, Principal, Revision, Term } from '../base/ids.js';
+import type { Need } from '../model/grant.js';
 import type { KeyVersion } from '../model/key-version.js';
 import type { Stat, ZnodeCode, ZnodeEvent, ZnodeRecord } from '../model/znode.js';
-import type { Command } from './commands/all.js';
-import type { DeleteRangeCommand } from './commands/delete-range.js';
-import type { PutCommand } from './commands/put.js';
-import type { TxnCommand } from './commands/txn.js';
+import type { Command as CommandMessage } from '../proto/command.js';
 
-// ---- queries, and what a txn consists of ----
+// ---- queries and key operations ----
 
 export interface RangeQuery {
   readonly kind: 'range';
@@ -43,35 +41,69 @@ export interface Compare {
   readonly target: CompareTarget;
   readonly hidesReserved?: true;
 }
+
+export interface PutCommand {
+  readonly kind: 'put';
+  readonly key: Key;
+  readonly value: Uint8Array;
+  readonly lease: LeaseId;
+  readonly prevKv: boolean;
+  readonly ignoreValue: boolean;
+  readonly ignoreLease: boolean;
+}
+
+/** `end`: undefined = the one key; '\0' = to the end of the key space; else exclusive. */
+export interface DeleteRangeCommand {
+  readonly kind: 'deleteRange';
+  readonly key: Key;
+  readonly end: Key | undefined;
+  readonly prevKv: boolean;
+}
+
+export interface TxnCommand {
+  readonly kind: 'txn';
+  readonly compares: readonly Compare[];
+  readonly success: readonly Operation[];
+  readonly failure: readonly Operation[];
+  /** A protocol writes records of its own, which may lie under the reserved root. No caller can ask for that. */
+  readonly ownsRecords?: true;
+  /** With ownsRecords: what the caller must be allowed, since only the protocol knows what its records mean. Undefined: everything. */
+  readonly needs?: readonly Need[] | undefined;
+  /** With ownsRecords, from feature level `registryTxn` on: applied together with `success`. */
+  readonly registry?: RegistryChanges | undefined;
+}
+
+export interface RegistryChanges {
+  /** Granted first, so that the txn's puts can use them. */
+  readonly grants: readonly { readonly id: LeaseId; readonly ttlMs: number }[];
+  readonly renewals: readonly LeaseId[];
+  /** Revoked last, each only if no key is attached to it. The same holds for the leases that the txn grants. */
+  readonly releases: readonly LeaseId[];
+  /** Each key at most once, and none that the txn also puts or deletes. */
+  readonly instances: readonly InstanceWrite[];
+  readonly nodeFaults: readonly NodeFault[];
+}
+
+export interface InstanceWrite {
+  /** `register` stores an instance without a lease. `update` replaces its record, keeps its status and derives its health. */
+  readonly action: 'register' | 'update' | 'deregister';
+  readonly key: Key;
+  /** Empty for `deregister`. */
+  readonly json: Uint8Array;
+  /** Wall-clock time of an `update`, in milliseconds since 1970. */
+  readonly atMs: number;
+}
+
+/** Makes all instances of a node fail or recover, without the txn having to read them. */
+export interface NodeFault {
+  /** The prefix of the index records whose values are the keys of the node's instances. */
+  readonly index: Key;
+  /** Empty if the node has recovered. */
+  readonly reason: string;
+  readonly atMs: number;
+}
+
 export type Operation = RangeQuery | PutCommand | DeleteRangeCommand | TxnCommand;
-/** A decoded command with its client-chosen request id ('' = none). */
-export interface Request {
-  readonly command: Command;
-  readonly requestId: string;
-  /** Undefined: a caller without a name. */
-  readonly principal?: Principal | undefined;
-}
-
-/** Consecutive commands of one origin; request i has sequence firstSequence + i. */
-export interface Run {
-  readonly member: MemberId;
-  readonly incarnation: number;
-  readonly firstSequence: number;
-  readonly requests: readonly Request[];
-}
-
-/** A committed entry, decoded. A no-op or membership entry has no runs and the clock of its predecessor. */
-export interface Batch {
-  readonly index: Index;
-  readonly term: Term;
-  /** The machine's clock becomes max(its clock, this). */
-  readonly clock: ClusterTime;
-  /** Wall-clock time of the leader that made it, milliseconds since 1970, for people to read; 0: not known. Nothing is decided by it but whether a token has ended. */
-  readonly wallMs: number;
-  readonly runs: readonly Run[];
-  /** The level of the cluster from this entry on, unless it is higher already. */
-  readonly level?: number;
-}
 
 // ---- key space ----
 
@@ -215,7 +247,7 @@ export interface RequestState {
   readonly position: number;
   readonly appliedAt: ClusterTime;
   /** A repeat must be of the same kind. */
-  readonly command: Command['kind'];
+  readonly command: NonNullable<CommandMessage['kind']>;
   readonly outcome: Outcome;
 }
 export interface OriginState {

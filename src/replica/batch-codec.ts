@@ -1,7 +1,7 @@
 /** The data of a log entry: runs of commands under one stamp of the cluster clock. */
 import { asBuffer } from '../base/bytes.js';
 import type { ClusterTime, MemberId, Principal } from '../base/ids.js';
-import type { Batch, Request, Run } from '../machine/types.js';
+import type { Batch, Request, Run } from '../machine/batch.js';
 import { reading } from '../proto/bulk-fields.js';
 import { Batch as BatchMessage } from '../proto/command.js';
 import { Level } from '../proto/record.js';

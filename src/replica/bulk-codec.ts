@@ -2,8 +2,9 @@
 import { asBuffer } from '../base/bytes.js';
 import { type Reason, reasons } from '../base/errors.js';
 import { type Key, keyBytes, type LeaseId, type Principal, type Revision } from '../base/ids.js';
+import type { Request } from '../machine/batch.js';
 import type { BulkCommand, BulkOperation } from '../machine/commands/bulk.js';
-import type { ErrorResult, Request } from '../machine/types.js';
+import type { ErrorResult } from '../machine/types.js';
 import type { Publication } from '../model/publication.js';
 import { BulkFields, bulkActions, operationsTag, reading } from '../proto/bulk-fields.js';
 import * as wire from '../proto/command.js';

@@ -1,8 +1,8 @@
 /** Commands to and from the bytes in the log (proto/quorate/internal/command.proto). */
 import { asBuffer } from '../base/bytes.js';
 import { ANONYMOUS, type Principal } from '../base/ids.js';
+import type { Request } from '../machine/batch.js';
 import { type Command, commandFromMessage, commandToMessage } from '../machine/commands/all.js';
-import type { Request } from '../machine/types.js';
 import * as wire from '../proto/command.js';
 import { decodeBulk, encodeBulk, isBulk } from './bulk-codec.js';
 import { withPrincipal } from './principal-codec.js';

@@ -3,7 +3,7 @@
  * member, and the objects that protobufjs makes in between cost more than all the rest. The bytes are those of the messages Command and Put.
  */
 import { ANONYMOUS, type LeaseId } from '../base/ids.js';
-import type { PutCommand } from '../machine/commands/put.js';
+import type { PutCommand } from '../machine/types.js';
 import { sectionSize } from '../proto/varint.js';
 import { BYTES, WireWriter } from '../proto/wire-writer.js';
 import type { EntryReader } from './entry-reader.js';

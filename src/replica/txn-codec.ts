@@ -3,11 +3,16 @@
 import { unreachable } from '../base/assert.js';
 import { asBuffer } from '../base/bytes.js';
 import type { Key, LeaseId, Principal, Revision } from '../base/ids.js';
-import type { DeleteRangeCommand } from '../machine/commands/delete-range.js';
-import type { TxnCommand } from '../machine/commands/txn.js';
 import { operators, sortOrders, sortTargets } from '../machine/commands/txn-message.js';
 import { registryChangesFromMessage, registryChangesToMessage } from '../machine/commands/txn-registry.js';
-import type { Compare, CompareTarget, Operation, RangeQuery } from '../machine/types.js';
+import type {
+  Compare,
+  CompareTarget,
+  DeleteRangeCommand,
+  Operation,
+  RangeQuery,
+  TxnCommand,
+} from '../machine/types.js';
 import type { Need } from '../model/grant.js';
 import { RegistryChanges } from '../proto/command.js';
 import { NestingWriter } from '../proto/nesting-writer.js';

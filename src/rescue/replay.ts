@@ -1,7 +1,7 @@
 /** Applies entries of the log to a machine, as the member would have done. */
 import { type ClusterTime, index, type Term } from '../base/ids.js';
+import type { Batch, Run } from '../machine/batch.js';
 import type { Machine } from '../machine/machine.js';
-import type { Batch, Run } from '../machine/types.js';
 import { membershipCodec } from '../proto/membership.js';
 import type { Entry, Membership, SnapshotMeta } from '../raft/types.js';
 import { decodeBatch } from '../replica/batch-codec.js';

@@ -2,11 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../base/ids.js';
 import { current } from '../instances/range-query.js';
-import type { InstanceWrite } from '../machine/commands/txn-registry.js';
 import { registered, withResults } from '../machine/instance-json.js';
 import { parseMark } from '../machine/instance-status-json.js';
 import { type JsonObject, objectBytes, parseObject } from '../machine/json-object.js';
 import type { Machine } from '../machine/machine.js';
+import type { InstanceWrite } from '../machine/types.js';
 import { markKey, parseInstanceKey } from '../model/registry-keys.js';
 
 /** The record that the machine would store now, computed by the machine's own functions. Undefined for a deregistration. */

@@ -3,8 +3,8 @@ import { MEMBER, type Principal } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
 import type { Command } from '../machine/commands/all.js';
-import type { TxnCommand } from '../machine/commands/txn.js';
 import type { Machine } from '../machine/machine.js';
+import type { TxnCommand } from '../machine/types.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import type { Replica } from '../replica/types.js';
 

@@ -2,10 +2,11 @@
 import { assert, present } from '../../src/base/assert.js';
 import { clusterTime, index, type MemberId, term } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
+import type { Batch, Request } from '../../src/machine/batch.js';
 import type { Bounds } from '../../src/machine/bounds.js';
 import type { Command } from '../../src/machine/commands/all.js';
 import { Machine } from '../../src/machine/machine.js';
-import type { Applied, Batch, ErrorResult, Outcome, Request, Result } from '../../src/machine/types.js';
+import type { Applied, ErrorResult, Outcome, Result } from '../../src/machine/types.js';
 import { MemoryReader } from './memory-reader.js';
 
 /** The wall clock when the cluster clock stands at 0. */

@@ -5,10 +5,14 @@
 import type { Key, LeaseId } from '../../src/base/ids.js';
 import { inRange } from '../../src/base/ranges.js';
 import type { Command } from '../../src/machine/commands/all.js';
-import type { DeleteRangeCommand } from '../../src/machine/commands/delete-range.js';
-import type { PutCommand } from '../../src/machine/commands/put.js';
-import type { TxnCommand } from '../../src/machine/commands/txn.js';
-import type { Compare, Operation, RangeQuery } from '../../src/machine/types.js';
+import type {
+  Compare,
+  DeleteRangeCommand,
+  Operation,
+  PutCommand,
+  RangeQuery,
+  TxnCommand,
+} from '../../src/machine/types.js';
 
 export interface Cell {
   readonly key: Key;

@@ -3,10 +3,14 @@ import { type LeaseId, NO_LEASE } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { Command } from '../../src/machine/commands/all.js';
 import type { BulkOperation } from '../../src/machine/commands/bulk.js';
-import type { DeleteRangeCommand } from '../../src/machine/commands/delete-range.js';
-import type { PutCommand } from '../../src/machine/commands/put.js';
-import type { TxnCommand } from '../../src/machine/commands/txn.js';
-import type { Compare, Operation, RangeQuery } from '../../src/machine/types.js';
+import type {
+  Compare,
+  DeleteRangeCommand,
+  Operation,
+  PutCommand,
+  RangeQuery,
+  TxnCommand,
+} from '../../src/machine/types.js';
 import {
   at,
   bulk,

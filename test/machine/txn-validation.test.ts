@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { inRange } from '../../src/base/ranges.js';
-import type { DeleteRangeCommand } from '../../src/machine/commands/delete-range.js';
-import type { PutCommand } from '../../src/machine/commands/put.js';
-import type { TxnCommand } from '../../src/machine/commands/txn.js';
 import { validateTxn } from '../../src/machine/commands/txn-validation.js';
-import type { Operation } from '../../src/machine/types.js';
+import type { DeleteRangeCommand, Operation, PutCommand, TxnCommand } from '../../src/machine/types.js';
 import { RandomCommands } from './random-commands.js';
 import { compare, del, put, range, txn } from './words.js';
 

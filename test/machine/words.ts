@@ -3,11 +3,16 @@ import { type Key, keyOfText, type LeaseId, NO_LEASE, type Revision, revision } 
 import type { Command, SingleCommand } from '../../src/machine/commands/all.js';
 import type { BulkOperation } from '../../src/machine/commands/bulk.js';
 import type { ConfigPublishCommand } from '../../src/machine/commands/config-publish.js';
-import type { DeleteRangeCommand } from '../../src/machine/commands/delete-range.js';
-import type { PutCommand } from '../../src/machine/commands/put.js';
 import type { SetStatusCommand } from '../../src/machine/commands/set-status.js';
-import type { TxnCommand } from '../../src/machine/commands/txn.js';
-import type { Compare, CompareTarget, Operation, RangeQuery } from '../../src/machine/types.js';
+import type {
+  Compare,
+  CompareTarget,
+  DeleteRangeCommand,
+  Operation,
+  PutCommand,
+  RangeQuery,
+  TxnCommand,
+} from '../../src/machine/types.js';
 import type { KeyVersion } from '../../src/model/key-version.js';
 import type { ConfigChange } from '../../src/model/publication.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ClusterTime, Index, Key, LeaseId, MemberId, Term } from '../../src/base/ids.js';
 import { seededRandom } from '../../src/base/random.js';
-import type { PutCommand } from '../../src/machine/commands/put.js';
+import type { PutCommand } from '../../src/machine/types.js';
 import { Batch, Command } from '../../src/proto/command.js';
 import { DecodeError } from '../../src/proto/decode-error.js';
 import type { Entry } from '../../src/raft/types.js';

@@ -19,9 +19,10 @@ import {
   term,
 } from '../../src/base/ids.js';
 import { silentLog } from '../../src/base/log.js';
+import type { Request, Run } from '../../src/machine/batch.js';
 import type { Command } from '../../src/machine/commands/all.js';
 import { Machine } from '../../src/machine/machine.js';
-import type { Outcome, Request, Run, VersionRef, Write } from '../../src/machine/types.js';
+import type { Outcome, VersionRef, Write } from '../../src/machine/types.js';
 import type { KeyVersion } from '../../src/model/key-version.js';
 import type { Alarm, AlarmKind } from '../../src/replica/alarms.js';
 import { decodeCommand } from '../../src/replica/command-codec.js';

@@ -2,10 +2,8 @@
 import { NO_LEASE, type Principal } from '../../base/ids.js';
 import { type Names, type Need, need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
-import type { PutCommand } from '../commands/put.js';
-import type { TxnCommand } from '../commands/txn.js';
 import type { Parts } from '../parts.js';
-import type { Operation } from '../types.js';
+import type { Operation, PutCommand, TxnCommand } from '../types.js';
 import { lacksForLease } from './lease-rights.js';
 
 /** In a txn both branches count. */

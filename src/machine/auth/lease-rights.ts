@@ -9,13 +9,7 @@ import { instanceNeed } from '../../model/instance-need.js';
 import type { Rights } from '../../model/rights.js';
 import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
-import { isReserved } from '../reserved.js';
-
-export interface LeasedKeys {
-  readonly keys: ReadonlySet<Key>;
-  /** Some that may write all its keys: without them each put would look at every key of its lease. No part of the state. */
-  writers?: readonly Rights[];
-}
+import { type LeasedKeys, needToHold } from './leased-keys.js';
 
 const mostWriters = 8;
 
@@ -51,10 +45,6 @@ function lacksForLeasedKeys(rights: Rights, lease: LeasedKeys | undefined): Need
   return undefined;
 }
 
-export function onKeyLeased(lease: LeasedKeys, key: Key): void {
-  lease.writers &&= lease.writers.filter((rights) => rights.allows(needToHold(key)));
-}
-
 /** Leases of Consul's sessions and checks are renewed by those whom they serve. To end them or add to them past that API is for administrators. */
 export function mayRenewLease(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): boolean {
   if (lacksOwnership(rights, id, parts, principal)) return false;
@@ -62,10 +52,6 @@ export function mayRenewLease(rights: Rights, id: LeaseId, parts: Parts, princip
   if (!lease || !lacksForLeasedKeys(rights, lease)) return true;
   for (const key of lease.keys) if (!rights.allows(needToRenew(key, parts.keys))) return false;
   return true;
-}
-
-function needToHold(key: Key): Need {
-  return isReserved(key) ? instanceNeed('register', key) : need.keys('write', key);
 }
 
 function needToRenew(key: Key, keys: KeySpace): Need {

@@ -1,7 +1,5 @@
-import type { ErrorResult } from '../types.js';
+import type { DeleteRangeCommand, ErrorResult, PutCommand } from '../types.js';
 import type { ConfigPublishCommand } from './config-publish.js';
-import type { DeleteRangeCommand } from './delete-range.js';
-import type { PutCommand } from './put.js';
 
 /** One of a stream of bulk writes; one that was refused before it came into the log only takes its place in the order. */
 export type BulkOperation = PutCommand | DeleteRangeCommand | ConfigPublishCommand | ErrorResult;

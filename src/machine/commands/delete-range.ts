@@ -7,16 +7,8 @@ import type { KeyEntry } from '../key-index.js';
 import type { Parts } from '../parts.js';
 import { eachKey } from '../range.js';
 import { reservedKey, touchesReserved } from '../reserved.js';
-import type { DeleteRangeResult } from '../types.js';
+import type { DeleteRangeCommand, DeleteRangeResult } from '../types.js';
 import type { CommandType } from './command-type.js';
-
-/** `end`: undefined = the one key; '\0' = to the end of the key space; else exclusive. */
-export interface DeleteRangeCommand {
-  readonly kind: 'deleteRange';
-  readonly key: Key;
-  readonly end: Key | undefined;
-  readonly prevKv: boolean;
-}
 
 export const deleteRange: CommandType<'deleteRange', DeleteRangeCommand> = {
   toMessage: deleteRangeToMessage,

@@ -1,6 +1,6 @@
 /** The put command, alone or inside a txn. The log has it as src/replica/put-codec.ts writes it, which is the same message. */
 import { asBuffer } from '../../base/bytes.js';
-import { type Key, keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../base/ids.js';
+import { keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import type { Put, PutIn } from '../../proto/command.js';
 import { lacksForPut } from '../auth/key-rights.js';
 import { failure } from '../failure.js';
@@ -8,18 +8,8 @@ import { leaseNotFound } from '../grant.js';
 import { growthOfPut } from '../growth.js';
 import type { Parts } from '../parts.js';
 import { isReserved, reservedKey } from '../reserved.js';
-import type { ErrorResult, PutResult } from '../types.js';
+import type { ErrorResult, PutCommand, PutResult } from '../types.js';
 import type { CommandType } from './command-type.js';
-
-export interface PutCommand {
-  readonly kind: 'put';
-  readonly key: Key;
-  readonly value: Uint8Array;
-  readonly lease: LeaseId;
-  readonly prevKv: boolean;
-  readonly ignoreValue: boolean;
-  readonly ignoreLease: boolean;
-}
 
 export const put: CommandType<'put', PutCommand> = {
   toMessage: putToMessage,

@@ -5,10 +5,9 @@ import { asBuffer } from '../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, type Revision } from '../../base/ids.js';
 import type { Need } from '../../model/grant.js';
 import type * as wire from '../../proto/command.js';
-import type { Compare, CompareTarget, Operation, RangeQuery } from '../types.js';
+import type { Compare, CompareTarget, Operation, RangeQuery, TxnCommand } from '../types.js';
 import { deleteRangeFromMessage, deleteRangeToMessage, endOf } from './delete-range.js';
 import { putFromMessage, putToMessage } from './put.js';
-import type { TxnCommand } from './txn.js';
 import { registryChangesFromMessage, registryChangesToMessage } from './txn-registry.js';
 
 export const operators = ['equal', 'greater', 'less', 'notEqual'] as const;

@@ -14,41 +14,11 @@ import { removeIfIdle } from '../ownership.js';
 import type { Parts } from '../parts.js';
 import { eachKey } from '../range.js';
 import { withNodeFault } from '../reported-health.js';
-import type { ErrorResult } from '../types.js';
+import type { ErrorResult, NodeFault, RegistryChanges } from '../types.js';
 import { removeInstance } from './deregister.js';
 import { storeRegistration } from './register.js';
 
-export interface RegistryChanges {
-  /** Granted first, so that the txn's puts can use them. */
-  readonly grants: readonly { readonly id: LeaseId; readonly ttlMs: number }[];
-  readonly renewals: readonly LeaseId[];
-  /** Revoked last, each only if no key is attached to it. The same holds for the leases that the txn grants. */
-  readonly releases: readonly LeaseId[];
-  /** Each key at most once, and none that the txn also puts or deletes. */
-  readonly instances: readonly InstanceWrite[];
-  readonly nodeFaults: readonly NodeFault[];
-}
-
 const actions = ['register', 'update', 'deregister'] as const;
-
-export interface InstanceWrite {
-  /** `register` stores an instance without a lease. `update` replaces its record, keeps its status and derives its health. */
-  readonly action: (typeof actions)[number];
-  readonly key: Key;
-  /** Empty for `deregister`. */
-  readonly json: Uint8Array;
-  /** Wall-clock time of an `update`, in milliseconds since 1970. */
-  readonly atMs: number;
-}
-
-/** Makes all instances of a node fail or recover, without the txn having to read them. */
-export interface NodeFault {
-  /** The prefix of the index records whose values are the keys of the node's instances. */
-  readonly index: Key;
-  /** Empty if the node has recovered. */
-  readonly reason: string;
-  readonly atMs: number;
-}
 
 /** Grants all leases or none. */
 export function grantLeases(parts: Parts, { grants }: RegistryChanges): ErrorResult | undefined {

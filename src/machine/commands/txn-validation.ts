@@ -5,8 +5,7 @@ import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { upperBound } from '../../base/ranges.js';
 import { failure } from '../failure.js';
-import type { ErrorResult, Operation } from '../types.js';
-import type { TxnCommand } from './txn.js';
+import type { ErrorResult, Operation, TxnCommand } from '../types.js';
 
 /**
  * etcd's rules: each list has at most 128 elements (a nested txn's lists at most 128 less the longest list around it); whatever

@@ -3,7 +3,7 @@
 import { assert, unreachable } from '../../base/assert.js';
 import type { Key, LeaseId } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
-import { type Need, need } from '../../model/grant.js';
+import { need } from '../../model/grant.js';
 import { confinedTxn, lacksForKeys } from '../auth/key-rights.js';
 import { holds } from '../compare.js';
 import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
@@ -12,26 +12,13 @@ import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';
 import { checkRevisionInTxn, eachKey, rangeOf } from '../range.js';
 import { reservedKey, touchesReserved } from '../reserved.js';
-import type { Compare, ErrorResult, Operation, OperationResult, TxnResult } from '../types.js';
+import type { DeleteRangeCommand, ErrorResult, Operation, OperationResult, TxnCommand, TxnResult } from '../types.js';
 import type { CommandType } from './command-type.js';
-import { type DeleteRangeCommand, runDeleteRange } from './delete-range.js';
+import { runDeleteRange } from './delete-range.js';
 import { checkPutKeeps, checkPutLease, runPut } from './put.js';
 import { txnFromMessage, txnToMessage } from './txn-message.js';
-import { grantLeases, type RegistryChanges, releaseGrants, settleLeases, writeInstances } from './txn-registry.js';
+import { grantLeases, releaseGrants, settleLeases, writeInstances } from './txn-registry.js';
 import { validateTxn } from './txn-validation.js';
-
-export interface TxnCommand {
-  readonly kind: 'txn';
-  readonly compares: readonly Compare[];
-  readonly success: readonly Operation[];
-  readonly failure: readonly Operation[];
-  /** A protocol writes records of its own, which may lie under the reserved root. No caller can ask for that. */
-  readonly ownsRecords?: true;
-  /** With ownsRecords: what the caller must be allowed, since only the protocol knows what its records mean. Undefined: everything. */
-  readonly needs?: readonly Need[] | undefined;
-  /** With ownsRecords, from feature level `registryTxn` on: applied together with `success`. */
-  readonly registry?: RegistryChanges | undefined;
-}
 
 export const txn: CommandType<'txn', TxnCommand> = {
   toMessage: txnToMessage,

@@ -2,12 +2,12 @@
 import type { Revision } from '../../base/ids.js';
 import { type ConfigVersion, configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import type { KeySpace } from '../key-space.js';
-import type { Parts } from '../parts.js';
 import type { DocumentVersions } from './document-versions.js';
+import type { ReleaseTable } from './release-table.js';
 
 /** The value for all as of `revision` (0 = now); undefined when it did not exist then. */
 export function configAt(
-  { keys, documents, releases }: Parts,
+  { keys, documents, releases }: { keys: KeySpace; documents: DocumentVersions; releases: ReleaseTable },
   namespace: string,
   key: string,
   revision: Revision,

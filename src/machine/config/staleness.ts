@@ -6,7 +6,6 @@
 import { configKey, type DocumentName, fullName } from '../../model/config-keys.js';
 import type { Layer } from '../../model/layers.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
-import type { BulkCommand } from '../commands/bulk.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
@@ -27,16 +26,6 @@ export function checkFresh(parts: Parts, publication: Publication, stored: boole
       return stale(`the rules for ${fullName(change)} have changed meanwhile`);
     if (parts.rules.mergedAt(change) > preparedAt || sourceHasMoved(parts, change, changes, preparedAt))
       return stale(`the layers of ${fullName(change)}, or what builds on it, have changed meanwhile`);
-  }
-  return undefined;
-}
-
-/** Later packets are on their way already, so the member cannot prepare this one anew. As after a loss, the client sends them all again. */
-export function checkFreshPacket(parts: Parts, { stream, first, operations }: BulkCommand): ErrorResult | undefined {
-  if (parts.rules.isEmpty) return undefined;
-  for (const operation of operations) {
-    const found = operation.kind === 'configPublish' && checkFresh(parts, operation, false);
-    if (found) return failure('STREAM_GAP', `${found.message}: send again`, { stream, last: String(first - 1) });
   }
   return undefined;
 }

@@ -2,7 +2,8 @@
 
 import { revision as revisionOf } from '../../base/ids.js';
 import { confined, confinedTxn } from '../../machine/auth/key-rights.js';
-import { isReadOnly, type TxnCommand } from '../../machine/commands/txn.js';
+import { isReadOnly } from '../../machine/commands/txn.js';
+import type { TxnCommand } from '../../machine/types.js';
 import { type Need, need } from '../../model/grant.js';
 import { instanceNeed } from '../../model/instance-need.js';
 import { REGISTRY_ROOT } from '../../model/registry-keys.js';

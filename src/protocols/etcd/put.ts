@@ -1,8 +1,6 @@
 /** etcd's Put and DeleteRange: what they ask for, and their answers. */
 
-import type { DeleteRangeCommand } from '../../machine/commands/delete-range.js';
-import type { PutCommand } from '../../machine/commands/put.js';
-import type { DeleteRangeResult, PutResult } from '../../machine/types.js';
+import type { DeleteRangeCommand, DeleteRangeResult, PutCommand, PutResult } from '../../machine/types.js';
 import type {
   DeleteRangeRequest,
   DeleteRangeResponseIn,

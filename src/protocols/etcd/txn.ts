@@ -1,8 +1,7 @@
 /** etcd's Txn: what it asks for. */
 import { limits } from '../../base/limits.js';
-import type { TxnCommand } from '../../machine/commands/txn.js';
 import { validateTxn } from '../../machine/commands/txn-validation.js';
-import type { Operation } from '../../machine/types.js';
+import type { Operation, TxnCommand } from '../../machine/types.js';
 import type { RequestOp, TxnRequest } from '../../proto/etcd.js';
 import { etcdError } from './errors.js';
 import { deleteCommandOf, putCommandOf } from './put.js';

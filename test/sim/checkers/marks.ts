@@ -1,7 +1,8 @@
 /** What an operator has set of an instance stays, whatever its owner does: no listed instance is better than its mark, and only an operator ends one. */
 import type { LeaseId } from '../../../src/base/ids.js';
+import type { Batch } from '../../../src/machine/batch.js';
 import { parseObject } from '../../../src/machine/json-object.js';
-import type { Applied, Batch } from '../../../src/machine/types.js';
+import type { Applied } from '../../../src/machine/types.js';
 import type { KeyVersion } from '../../../src/model/key-version.js';
 import type { World } from '../world.js';
 

@@ -4,10 +4,11 @@
  */
 import { isDenial } from '../../../src/base/errors.js';
 import { since } from '../../../src/base/levels.js';
+import type { Batch } from '../../../src/machine/batch.js';
 import type { Command } from '../../../src/machine/commands/all.js';
 import { NOT_ALLOWED } from '../../../src/machine/commands/lease-keep-alive.js';
 import type { Machine } from '../../../src/machine/machine.js';
-import type { Batch, Result } from '../../../src/machine/types.js';
+import type { Result } from '../../../src/machine/types.js';
 import { grantText } from '../../../src/model/grant-text.js';
 import { nobody } from '../users/policy.js';
 import { type Demand, needsOf, type Policies, type Visit } from '../users/visit.js';
