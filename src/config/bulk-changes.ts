@@ -41,7 +41,8 @@ export async function prepareOperations(
 }
 
 function admit(call: Access, change: ConfigChange): RequestedChange {
-  const refusal = call.denialOf(needsOf({ changes: [change], preconditions: [] })) ?? refusalOfLayers(call, change);
+  const refusal =
+    call.caller.denialOf(needsOf({ changes: [change], preconditions: [] })) ?? refusalOfLayers(call, change);
   if (refusal) throw refusal;
   const typed = withKeptType(change, call.machine);
   return markSecrets(call, [typed])[0] ?? typed;

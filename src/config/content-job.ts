@@ -12,7 +12,9 @@ import type { Access } from '../server/access.js';
 import type { RequestedContent } from './publish-request.js';
 
 /** The part of a call that merging and checking need. Background tasks have no call, and supply their own. */
-export type Preparer = Pick<Access, 'machine' | 'rights' | 'denialOf' | 'waitUntil'>;
+export type Preparer = Pick<Access, 'machine' | 'rights' | 'waitUntil'> & {
+  readonly caller: Pick<Access['caller'], 'denialOf'>;
+};
 
 /** Gathers what one job of the content thread needs, up to a limit, and runs it. */
 export class ContentJob {
@@ -89,6 +91,6 @@ export class ContentJob {
 
 /** Whether a stored secret fits a schema tells something of it, and enough schemas tell all. */
 export function checkMayValidate(call: Preparer, { namespace, key }: DocumentName, content: RequestedContent): void {
-  const denial = isSecret(content) && call.denialOf([need.document('secrets', namespace, key)]);
+  const denial = isSecret(content) && call.caller.denialOf([need.document('secrets', namespace, key)]);
   if (denial) throw denial;
 }

@@ -50,7 +50,7 @@ function checkRights(call: Preparer, change: RequestedChange): void {
   if (content === 'delete') return;
   if (rules.schemasOf(change).length > 0) checkMayValidate(call, change, content);
   const added = content.layers?.filter((layer) => !rules.buildsOn(change, layer)) ?? [];
-  const denial = call.denialOf(added.map(({ namespace, key }) => need.document('read', namespace, key)));
+  const denial = call.caller.denialOf(added.map(({ namespace, key }) => need.document('read', namespace, key)));
   if (denial) throw denial;
 }
 

@@ -50,7 +50,7 @@ export async function publish<Answer>(
       // Without the barrier, a schema that was just deleted could reject the request.
       await readBarrier(call);
       // A duplicate gets the first response, even if it would be rejected by now.
-      prepared = call.machine.remembers(requestId, call.principal)
+      prepared = call.machine.remembers(requestId, call.caller.principal)
         ? { changes: [], preparedAt: call.revision }
         : await prepare(call, changesOf(command, call.machine));
     }

@@ -27,7 +27,7 @@ export async function remerge(
   }));
   const prepared = { preconditions: [], preparedAt: machine.revision };
   // The author's permissions were checked when it was proposed. An obstacle is stored for all of the proposal's readers, so it may quote nothing.
-  const preparer = { machine, waitUntil, rights: Rights.none, denialOf: () => undefined };
+  const preparer = { machine, waitUntil, rights: Rights.none, caller: { denialOf: () => undefined } };
   try {
     return { ...prepared, changes: (await merge(preparer, requested)).changes };
   } catch (error) {

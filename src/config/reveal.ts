@@ -10,7 +10,7 @@ export function reveal(call: Access, secret: StoredContent): Uint8Array | undefi
   const needed = need.document('secrets', secret.namespace, secret.key);
   if (!call.rights.allows(needed)) return undefined;
   const value = call.keyring.open(secret);
-  call.audit?.onRead([needed]);
+  call.caller.audit?.onRead([needed]);
   return value;
 }
 

@@ -37,7 +37,7 @@ export async function setSchema<Answer>(call: Call<Answer>, schema: NewSchema): 
   for (let attempt = 1; ; attempt++) {
     const { revision } = call;
     // A duplicate gets the first response, even if it would be rejected by now.
-    const checksAll = !fromNowOn && !call.machine.remembers(requestId, call.principal);
+    const checksAll = !fromNowOn && !call.machine.remembers(requestId, call.caller.principal);
     await checkAll(call, schema, checksAll ? coveredContents(call, schema, checkedUpTo) : []);
     if (dryRun) return revision;
     if (checksAll) checkedUpTo = revision;

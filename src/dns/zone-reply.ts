@@ -1,7 +1,7 @@
 import type { Random } from '../base/random.js';
 import type { ReadFilter } from '../model/read-filter.js';
 import { Rcode } from './rcode.js';
-import type { AddressRecord, Resource, SoaRecord } from './writer.js';
+import type { Resource, SoaRecord } from './writer.js';
 
 export interface Reply {
   readonly rcode: Rcode;

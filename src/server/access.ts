@@ -1,15 +1,17 @@
 import { actionOfMemberChange, memberName } from '../audit/actions.js';
 import type { Action } from '../audit/entry.js';
+import type { Authenticator } from '../auth/authenticator.js';
 import type { MemberId, Revision } from '../base/ids.js';
 import type { Metadata, ServerCall } from '../grpc/call.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
+import type { Need } from '../model/grant.js';
+import type { Rights } from '../model/rights.js';
 import type { CommandQueue } from '../replica/command-queue.js';
 import type { MemberChange, OutcomeCallback, Replica, Waiting } from '../replica/types.js';
 import type { Keyring } from '../secrets/keyring.js';
 import type { Watcher, WatchHub } from '../watch/types.js';
-import { Admission } from './admission.js';
-import { type CallAudit, turnsUsersOn } from './call-audit.js';
+import { Caller, type Suspendable } from './caller.js';
 import type { Calls } from './calls.js';
 import { waitUntil as endOfWait } from './deadline.js';
 
@@ -35,17 +37,39 @@ const longLivedBytes = 2_048;
  * What a call reads, watches and writes, whatever protocol it came by and however many messages it has. Past it go only what serves many callers at once
  * (keep-alives in one command, counts of a service, the hash of the state), and DNS, which knows no callers.
  */
-export abstract class Access extends Admission {
+export abstract class Access implements Suspendable {
+  readonly caller: Caller;
   private retainedBytes = 0;
 
   constructor(
-    calls: Calls,
-    caller: ServerCall,
-    path: string,
-    /** Longest that it waits for the cluster. */
-    private readonly mostMs: number,
+    protected readonly calls: Calls,
+    protected readonly transport: ServerCall,
+    /** Of the method or route, without any part that the caller chooses. */
+    readonly path: string,
+    /** The longest wait for the cluster. */
+    private readonly maxWaitMs: number,
+    token?: string,
   ) {
-    super(calls, caller, path);
+    this.caller = new Caller(calls, transport.socket, path, transport.metadata, token);
+  }
+
+  abstract after<T>(promise: Promise<T>, step: (value: T) => void): void;
+
+  /** See Caller.require. */
+  require(...needs: readonly Need[]): void {
+    this.caller.require(needs);
+  }
+
+  get rights(): Rights {
+    return this.caller.rights;
+  }
+
+  get authenticator(): Authenticator {
+    return this.calls.authenticator;
+  }
+
+  get limits(): Calls['limits'] {
+    return this.calls.limits;
   }
 
   get replica(): Member {
@@ -62,11 +86,11 @@ export abstract class Access extends Admission {
 
   /** The caller speaks TLS, and would go on so elsewhere. */
   get isEncrypted(): boolean {
-    return this.caller.isEncrypted;
+    return this.transport.isEncrypted;
   }
 
   get metadata(): Metadata {
-    return this.caller.metadata;
+    return this.transport.metadata;
   }
 
   /** What the member holds now, which may be old: who must see the newest waits for readBarrier first. Do not keep it across turns. */
@@ -84,17 +108,17 @@ export abstract class Access extends Admission {
 
   /** Until when the caller can be answered, in performance.now() milliseconds. */
   get waitUntil(): number {
-    return endOfWait(this.caller.deadline, this.mostMs);
+    return endOfWait(this.transport.deadline, this.maxWaitMs);
   }
 
   /** The same if it is to wait so many milliseconds at most. */
   waitAtMost(ms: number): number {
-    return endOfWait(this.caller.deadline, ms, ms);
+    return endOfWait(this.transport.deadline, ms, ms);
   }
 
   /** Charges heap to `limits.watchMemory` until release(), or until the call ends. @throws QuorateError OVERLOADED */
   retain(bytes: number): void {
-    this.calls.budgets.calls.accountOf(this.caller.socket).take(bytes);
+    this.calls.budgets.calls.accountOf(this.transport.socket).take(bytes);
     this.retainedBytes += bytes;
   }
 
@@ -103,33 +127,17 @@ export abstract class Access extends Admission {
     const released = Math.min(bytes, this.retainedBytes);
     if (released === 0) return;
     this.retainedBytes -= released;
-    this.calls.budgets.calls.accountOf(this.caller.socket).release(released);
+    this.calls.budgets.calls.accountOf(this.transport.socket).release(released);
   }
 
   /** Charges the call itself, as it may stay open for long. @throws QuorateError OVERLOADED */
   protected retainCall(): void {
-    this.retain(longLivedBytes + (this.caller.unaccountedBytes ?? 0));
+    this.retain(longLivedBytes + (this.transport.unaccountedBytes ?? 0));
   }
 
-  /** See Replica.submit. */
+  /** See Caller.submit. */
   replicate(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback): Waiting {
-    this.checkCommand(command, requestId);
-    const { replica } = this.calls;
-    const audit = this.turnsAuditOn(command) ? this.openAudit() : this.auditOfWrite;
-    const write = audit?.follow(command, done);
-    const onOutcome = write?.onOutcome ?? done;
-    const waiting = replica.submit(command, requestId, deadlineMs, onOutcome, this.queue, this.principal);
-    return write?.submitted(waiting) ?? waiting;
-  }
-
-  /** Once there are users or roles, the audit may have come on by the time that a write is applied. */
-  protected get auditOfWrite(): CallAudit | undefined {
-    const { users, roles } = this.machine.auth;
-    return users.size + roles.size > 0 && this.calls.audit.settings.mode !== 'off' ? this.openAudit() : this.audit;
-  }
-
-  private turnsAuditOn(command: Command): boolean {
-    return turnsUsersOn(command) && this.calls.audit.settings.mode !== 'off';
+    return this.caller.submit(command, requestId, deadlineMs, done, this.queue);
   }
 
   /** See Replica.changeMembership. */
@@ -156,7 +164,7 @@ export abstract class Access extends Admission {
 
   /** See CallAudit.followPromise. */
   protected recorded<T>(promise: Promise<T>, what: (value: T | undefined) => Action): Promise<T> {
-    this.audit?.followPromise(promise, what);
+    this.caller.audit?.followPromise(promise, what);
     return promise;
   }
 

@@ -30,6 +30,8 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   endsAtStop = false;
   /** One that waits for other callers, as for a lock: it has the grace of a stop, and ends when its rights do. */
   waitsForOthers = false;
+  /** Runs when grants have changed, unless that has ended the call. */
+  onRightsChanged: (() => void) | undefined;
   place = 0;
   private finished = false;
   private waiting: Waiting | undefined;
@@ -47,14 +49,14 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   }
 
   get queue(): CommandQueue {
-    return this.calls.queues.of(this.caller);
+    return this.calls.queues.of(this.transport.socket);
   }
 
   /** Runs what answers the call, unless the member stops or may not answer; what it throws is the answer. */
   serve(answer: () => void): void {
     this.attempt(() => {
       this.calls.checkServing(this.path);
-      this.admit(answer);
+      this.caller.admit(this, answer);
     });
   }
 
@@ -76,8 +78,9 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 
   /** Only who may wait for long is sent away: a write that is on its way gets the machine's answer. */
   checkRights(): void {
-    const denial = this.endsAtStop || this.waitsForOthers ? this.denialOf(this.needs) : undefined;
+    const denial = this.endsAtStop || this.waitsForOthers ? this.caller.denialOf() : undefined;
     if (denial) this.stop(denial);
+    if (!this.finished) this.onRightsChanged?.();
   }
 
   /** Replicates a command and calls `done` with its result, the store's revision after it, and what there is now; what `done` throws is the answer. */
@@ -99,7 +102,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
       if (this.finished) return;
       this.hasWritten ||= outcome !== undefined;
       if (!outcome) this.fail(error);
-      else if (outcome.result.kind === 'error' && isDenial(outcome.result.reason) && this.mayBeKnownNow)
+      else if (outcome.result.kind === 'error' && isDenial(outcome.result.reason) && this.caller.mayBeKnownNow)
         this.admitAgain(() => this.execute(command, requestId, done));
       else this.attempt(() => done(outcome));
     };
@@ -108,7 +111,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
 
   /** For the leases of a record txn that older members cannot grant themselves. */
   get leaseCommands(): LeaseCommands {
-    return leaseCommands(this.calls.replica, this.queue, this.principal);
+    return leaseCommands(this.calls.replica, this.queue, this.caller.principal);
   }
 
   /**
@@ -146,7 +149,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
       let over = true;
       if (!this.finished)
         this.attempt(() => {
-          if (this.denialNow(this.needs)) this.readWithoutBarrier(() => this.inTurns(step));
+          if (this.caller.denialOf()) this.readWithoutBarrier(() => this.inTurns(step));
           else over = step(this.machine);
         });
       return over;
@@ -163,7 +166,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
     if (this.finished) return;
     if (!this.waiting) {
       this.calls.open.add(this);
-      this.caller.onOver(this);
+      this.transport.onOver(this);
     }
     this.waiting = waiting;
     if (!this.endsAtStop) return;
@@ -208,7 +211,7 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   reply(answer: Answer): void {
     if (this.finished) return;
     this.attempt(() => {
-      this.checkSaid();
+      this.caller.checkResponse();
       this.send(answer);
     });
   }
@@ -240,22 +243,22 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   }
 
   private admitAgain(step: () => void): void {
-    this.attempt(() => this.admit(step, true));
+    this.attempt(() => this.caller.admit(this, step, true));
   }
 
   /** While the call waited, the member may have learned that users are on, and not yet what the caller was given. */
   private readWithoutBarrier(read: (machine: Machine) => void): void {
-    if (this.denialNow(this.needs)) this.after(this.authenticator.catchUp(), () => this.readNow(read));
+    if (this.caller.denialOf()) this.after(this.authenticator.catchUp(), () => this.readNow(read));
     else this.readNow(read);
   }
 
   private readNow(read: (machine: Machine) => void): void {
-    if (this.mayBeKnownNow) {
+    if (this.caller.mayBeKnownNow) {
       this.admitAgain(() => this.readNow(read));
       return;
     }
     try {
-      this.check();
+      this.caller.check();
       this.calls.reads++;
       read(this.machine);
     } catch (thrown) {
@@ -274,11 +277,11 @@ export abstract class Call<Answer> extends Access implements OpenCall, OverListe
   private failWith(failure: Failure): void {
     this.finish();
     const isSent = this.calls.requests.guard(this.path, () => {
-      this.noteFailure(failure);
+      this.caller.noteFailure(failure);
       this.sendFailure(failure);
     });
     // Otherwise the caller would wait for a response forever.
-    if (!isSent) this.caller.socket.destroy();
+    if (!isSent) this.transport.socket.destroy();
   }
 }
 

@@ -90,8 +90,8 @@ export class Calls {
     this.budgets.evictStalled();
     this.anonymous.tick(now);
     if (Math.floor(now / recountMs) === Math.floor(before / recountMs)) return;
-    for (const { isAnonymous, endsAtStop, origin, path } of this.open.all())
-      if (isAnonymous && endsAtStop) this.anonymous.count(origin.address, path, 0);
+    for (const { caller, endsAtStop, path } of this.open.all())
+      if (caller.isAnonymous && endsAtStop) this.anonymous.count(caller.origin.address, path, 0);
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { ServerCall } from '../grpc/call.js';
+import type { Socket } from 'node:net';
 import { CommandQueue } from '../replica/command-queue.js';
 
 /** Where the writes of each connection wait. */
@@ -7,7 +7,7 @@ export class CommandQueues {
   private readonly streams = new WeakMap<object, CommandQueue>();
 
   /** Those of calls. */
-  of({ socket }: ServerCall): CommandQueue {
+  of(socket: Socket): CommandQueue {
     let queue = this.calls.get(socket);
     if (!queue) {
       queue = new CommandQueue();
@@ -17,7 +17,7 @@ export class CommandQueues {
   }
 
   /** Those of streams, which are held up when they have sent enough, and have nobody who would send them again one by one. */
-  ofStreams({ socket }: ServerCall): CommandQueue {
+  ofStreams(socket: Socket): CommandQueue {
     let queue = this.streams.get(socket);
     if (!queue) {
       queue = new CommandQueue(false, true);

@@ -119,7 +119,7 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
     private readonly messages: KeepAliveMessages<Req>,
     private readonly batcher: KeepAliveBatcher,
     private readonly call: MessageStream &
-      Input & { readonly principal: Principal; readonly audit?: CallAudit | undefined },
+      Input & { readonly caller: { readonly principal: Principal; readonly audit?: CallAudit | undefined } },
     /** Runs for as long as the conversation. */
     private readonly companion?: Running,
   ) {
@@ -130,7 +130,7 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
   }
 
   get principal(): Principal {
-    return this.call.principal;
+    return this.call.caller.principal;
   }
 
   onMessage(request: Req): void {
@@ -147,7 +147,8 @@ export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<R
   }
 
   onRenewed(renewal: Renewal<Req>, ttlMs: number, revision: Revision): void {
-    if (ttlMs === NOT_ALLOWED) this.call.audit?.onRefusedRenewal(renewal.lease, this.messages.denial !== undefined);
+    if (ttlMs === NOT_ALLOWED)
+      this.call.caller.audit?.onRefusedRenewal(renewal.lease, this.messages.denial !== undefined);
     if (ttlMs === NOT_ALLOWED && this.messages.denial) this.end(this.messages.denial);
     renewal.answer = this.messages.answer(renewal.lease, Math.max(0, ttlMs), revision, renewal.request);
     this.flush();

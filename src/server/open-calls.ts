@@ -1,8 +1,10 @@
 import type { QuorateError } from '../base/errors.js';
-import type { Admission } from './admission.js';
+import type { Caller } from './caller.js';
 
 /** A call that is not answered yet, or a stream that is open. */
-export interface OpenCall extends Pick<Admission, 'origin' | 'path' | 'isAnonymous'> {
+export interface OpenCall {
+  readonly caller: Pick<Caller, 'origin' | 'isAnonymous'>;
+  readonly path: string;
   readonly endsAtStop: boolean;
   /** Where it is among the open ones; for OpenCalls. */
   place: number;

@@ -315,7 +315,7 @@ export function transact<T, Answer>(
     if (performance.now() > giveUpAt) throw contended();
     // The log of a cluster without users, roles and audit is spared them: should users come on meanwhile, the txn is refused.
     const { users, roles } = call.machine.auth;
-    const needs = users.size + roles.size > 0 || call.audit ? call.needs : undefined;
+    const needs = users.size + roles.size > 0 || call.caller.audit ? call.caller.needs : undefined;
     sendWithLeases(call.leaseCommands, { ...txn, needs }, (sent) =>
       call.apply(sent, '', 'txn', ({ succeeded }, revision) => settled(succeeded, revision)),
     );

@@ -31,24 +31,24 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   constructor(
     calls: Calls,
     private readonly dialect: Pick<Dialect, 'waitMs' | 'refusalFor'>,
-    caller: ServerCall,
+    transport: ServerCall,
     private readonly output: ClosableStream,
     private readonly input: Input,
     path: string,
   ) {
-    super(calls, caller, path, dialect.waitMs);
+    super(calls, transport, path, dialect.waitMs);
   }
 
   /** Starts what serves the call; what it throws is the call's status. */
   run(start: () => Running): void {
     this.calls.open.add(this);
-    this.caller.onOver(this);
+    this.transport.onOver(this);
     this.attempt(() => {
       this.calls.checkServing(this.path);
       this.retainCall();
-      this.admit(() => {
+      this.caller.admit(this, () => {
         this.running = start();
-        this.checkSaid();
+        this.caller.checkResponse();
       });
     });
   }
@@ -67,8 +67,8 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     if (!this.running || this.stopped) return;
     this.attempt(() => {
       // What it has shown may be good: it is to come again, not to give up.
-      if (this.mayBeKnownNow && this.denialOf(this.needs)) throw behind();
-      this.check();
+      if (this.caller.mayBeKnownNow && this.caller.denialOf()) throw behind();
+      this.caller.check();
       this.running?.checkRights?.();
     });
   }
@@ -107,7 +107,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
       this.running?.cancel();
       this.end(error);
     });
-    if (!hasEnded) this.caller.socket.destroy();
+    if (!hasEnded) this.transport.socket.destroy();
   }
 
   onOver(): void {
@@ -131,7 +131,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   }
 
   end(error?: QuorateError): void {
-    if (error) this.noteFailure(error);
+    if (error) this.caller.noteFailure(error);
     this.output.end(error && (this.dialect.refusalFor?.(error, this) ?? error));
   }
 
@@ -148,13 +148,13 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   // ---- what the member holds ----
 
   get queue(): CommandQueue {
-    return this.calls.queues.ofStreams(this.caller);
+    return this.calls.queues.ofStreams(this.transport.socket);
   }
 
   /** See Replica.submitPacked. */
   replicatePacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
-    const write = this.auditOfWrite?.follow(command, done);
-    const packed = withPrincipal(command, this.principal);
+    const write = this.caller.auditOfWrite()?.follow(command, done);
+    const packed = withPrincipal(command, this.caller.principal);
     const waiting = this.calls.replica.submitPacked(packed, deadlineMs, write?.onOutcome ?? done, this.queue);
     return write?.submitted(waiting) ?? waiting;
   }

@@ -50,7 +50,7 @@ export class UnaryCall<Res extends object> extends Call<Res> {
   replyEncoded(bytes: Buffer): void {
     if (this.over) return;
     try {
-      this.checkSaid();
+      this.caller.checkResponse();
       this.respond(bytes);
     } catch (thrown) {
       this.fail(thrown);

@@ -117,7 +117,7 @@ function agentJson({ name, id, address, port, role, status }: Agent, datacenter:
 
 function onMembers(request: ConsulRequest): void {
   const { call, settings } = request;
-  call.requireOrFilter(need.status);
+  call.caller.requireOrFilter(need.status);
   const readable = new ReadFilter(call.rights);
   const agents = readable.shows(need.status) ? agentsOf(request) : [];
   request.reply(

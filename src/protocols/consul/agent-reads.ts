@@ -42,7 +42,7 @@ function readableServices(request: ConsulRequest, readable: ReadFilter): readonl
 }
 
 function onServices(request: ConsulRequest): void {
-  request.call.requireOrFilter(someService('read'));
+  request.call.caller.requireOrFilter(someService('read'));
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   request.call.readAt(undefined, () => {
@@ -60,7 +60,7 @@ const allInstances = prefixRange(REGISTRY_ROOT as Key);
 
 function onService(request: ConsulRequest): void {
   const { call, name: id, machine: host } = request;
-  call.requireAtLeast(someService('read'));
+  call.caller.requireAtLeast(someService('read'));
   const indexKey = serviceKey(host.node, id);
   let authorized: Key | undefined;
   const look: Look = (machine, found) => {
@@ -92,7 +92,7 @@ function hashOf(definition: Json): string {
 }
 
 function onChecks(request: ConsulRequest): void {
-  request.call.requireOrFilter(someService('read'));
+  request.call.caller.requireOrFilter(someService('read'));
   const filter = filterIn(request);
   request.call.readAt(undefined, (state) => {
     const version = current(state, nodeKey(request.machine.node));

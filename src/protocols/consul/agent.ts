@@ -62,7 +62,7 @@ function onRegister(request: ConsulRequest): void {
         address: rights.ownAddress(),
         replacesChecks,
         now,
-        maxBytes: call.maxRecordBytes,
+        maxBytes: call.limits.consulRecordBytes,
       });
     },
     () => request.done(),
@@ -79,7 +79,7 @@ function serviceIn(txn: RecordTxn, request: ConsulRequest): Registration {
 
 function onDeregister(request: ConsulRequest): void {
   const { call } = request;
-  call.requireAtLeast(someService('register'));
+  call.caller.requireAtLeast(someService('register'));
   transact(
     call,
     (txn) => {
@@ -95,7 +95,7 @@ function onDeregister(request: ConsulRequest): void {
 function onServiceMaintenance(request: ConsulRequest): void {
   const enable = enableIn(request);
   const { call } = request;
-  call.requireAtLeast(someService('manage'));
+  call.caller.requireAtLeast(someService('manage'));
   transact(
     call,
     (txn) => {
@@ -153,7 +153,7 @@ function onCheckRegister(request: ConsulRequest): void {
   if (name === '') throw refusal(400, 'Missing check name');
   const now = Date.now();
   const given = checkRecord(body.ID || body.CheckID || name, name, body, now);
-  call.requireAtLeast(someService('register'));
+  call.caller.requireAtLeast(someService('register'));
   transact(
     call,
     (txn) => {
@@ -166,14 +166,14 @@ function onCheckRegister(request: ConsulRequest): void {
       const owner = registration
         ? { node, registration }
         : { node, nodeRecord: ensureNode(txn, { name: node, address: machine.address }) };
-      addChecks(txn, owner, withLastResults(txn, node, [given]), now, call.maxRecordBytes);
+      addChecks(txn, owner, withLastResults(txn, node, [given]), now, call.limits.consulRecordBytes);
     },
     () => request.done(),
   );
 }
 
 function onCheckDeregister(request: ConsulRequest): void {
-  request.call.requireAtLeast(someService('register'));
+  request.call.caller.requireAtLeast(someService('register'));
   transact(
     request.call,
     (txn) => removeCheck(txn, ownCheckToChange(request, txn, request.name), Date.now()),

@@ -92,7 +92,7 @@ class BlockingRead implements Asker, Sleeper, Waiting {
   }
 
   run(): void {
-    this.request.call.rightsListener = this;
+    this.call.onRightsChanged = () => this.onRights();
     this.call.readAt(this.request.has('stale') ? asItIs : undefined, this.read);
   }
 
@@ -106,7 +106,7 @@ class BlockingRead implements Asker, Sleeper, Waiting {
     this.request.answers.watches.remove(this);
   }
 
-  onRights(): void {
+  private onRights(): void {
     if (this.seen && this.rights !== this.call.rights) this.request.answers.watches.onChange(this.question);
   }
 

@@ -63,7 +63,7 @@ export class CatalogWriter {
     };
     if (known && isDeepStrictEqual(JSON.parse(JSON.stringify(node)), JSON.parse(JSON.stringify(known)))) return node;
     call.require(toChangeNodes);
-    checkGrowth('node', known, node, call.maxRecordBytes);
+    checkGrowth('node', known, node, call.limits.consulRecordBytes);
     putNode(this.txn, node, this.now);
     if (known && known.address !== address) inheritAddress(this.txn, node, this.now);
     return node;
@@ -91,7 +91,7 @@ export class CatalogWriter {
       address,
       replacesChecks: kind === 'copy',
       now: this.now,
-      maxBytes: call.maxRecordBytes,
+      maxBytes: call.limits.consulRecordBytes,
     };
     registerService(this.txn, definition, records, options);
   }
@@ -99,7 +99,7 @@ export class CatalogWriter {
   setChecks(owner: Owner, checks: readonly CatalogCheck[]): void {
     const records = this.recordsOf(owner.node, checks);
     this.rights.addChecks(owner.node, 'registration' in owner ? owner.registration : undefined, records);
-    addChecks(this.txn, owner, records, this.now, this.request.call.maxRecordBytes);
+    addChecks(this.txn, owner, records, this.now, this.request.call.limits.consulRecordBytes);
   }
 
   /** Replaces all checks of an import's copy of a node. Unlike `setChecks`, this needs no administrator for `serfHealth`. */
@@ -108,7 +108,7 @@ export class CatalogWriter {
     const { name: node } = nodeRecord;
     call.require(toChangeNodes);
     for (const session of sessionsOn(this.txn.machine, node)) requireEnd(call, session);
-    setChecks(this.txn, { node, nodeRecord }, this.recordsOf(node, checks), this.now, call.maxRecordBytes);
+    setChecks(this.txn, { node, nodeRecord }, this.recordsOf(node, checks), this.now, call.limits.consulRecordBytes);
   }
 
   deleteNode(node: string): void {

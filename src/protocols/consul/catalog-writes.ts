@@ -37,7 +37,7 @@ const registerBody = struct({
 const deregisterBody = struct({ Datacenter: text, Node: text, ServiceID: text, CheckID: text });
 
 function onRegister(request: ConsulRequest): void {
-  request.call.requireAtLeast(someService('register'));
+  request.call.caller.requireAtLeast(someService('register'));
   const body = request.json(registerBody);
   const { Node: name = '', Address: address = '', Service: service, Check: one, Checks: more = [] } = body;
   request.mustBeHere(body.Datacenter);
@@ -80,7 +80,7 @@ function onDeregister(request: ConsulRequest): void {
   const { Node: node = '', ServiceID: serviceId = '', CheckID: checkId = '' } = body;
   request.mustBeHere(body.Datacenter);
   if (node === '') throw refusal(500, 'Must provide node');
-  request.call.requireAtLeast(someService('register'));
+  request.call.caller.requireAtLeast(someService('register'));
   transact(
     request.call,
     (txn) => {

@@ -36,7 +36,7 @@ export class ReportedChecks {
   report(request: ConsulRequest, id: string, report: Report): void {
     const { call } = request;
     const { node } = request.machine;
-    call.requireAtLeast(someService('register'));
+    call.caller.requireAtLeast(someService('register'));
     const known = this.isNoNews(call.machine, node, id, report);
     if (!known) {
       this.write(request, id, report);
@@ -45,7 +45,7 @@ export class ReportedChecks {
     const { lease, instance } = known;
     call.require(instanceNeed('register', instance));
     // Nothing has changed: only the clock begins anew, with those of many others in one command.
-    call.after(this.batcher.renew(lease, call.principal), (isRenewed) => {
+    call.after(this.batcher.renew(lease, call.caller.principal), (isRenewed) => {
       if (isRenewed) request.done();
       else this.write(request, id, report);
     });

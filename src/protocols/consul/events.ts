@@ -45,7 +45,7 @@ function onFire(request: ConsulRequest): void {
     TagFilter: request.text('tag'),
     Version: 1,
   };
-  checkRecordSize('event', Buffer.byteLength(JSON.stringify(sent)), request.call.maxRecordBytes);
+  checkRecordSize('event', Buffer.byteLength(JSON.stringify(sent)), request.call.limits.consulRecordBytes);
   compileFilters(sent);
   transact(
     request.call,

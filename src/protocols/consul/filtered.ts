@@ -9,7 +9,7 @@ import type { ConsulRequest } from './request.js';
 
 /** Callers without a name do not learn that there is more. */
 export function filteredHeader({ call }: ConsulRequest, { lacked }: ReadFilter): HttpAnswer['headers'] {
-  return lacked && !call.isAnonymous ? { 'x-consul-results-filtered-by-acls': 'true' } : {};
+  return lacked && !call.caller.isAnonymous ? { 'x-consul-results-filtered-by-acls': 'true' } : {};
 }
 
 /**
@@ -24,7 +24,7 @@ export function filteredLook(
   empty: Pick<Found, 'body' | 'status'>,
   look: (machine: Machine, found: (found: Found) => void, readable: ReadFilter) => void,
 ): Look {
-  request.call.requireOrFilter(toList);
+  request.call.caller.requireOrFilter(toList);
   return (machine, found) => {
     const readable = new ReadFilter(request.call.rights);
     const answer = (list: Found): void => found({ ...list, headers: filteredHeader(request, readable) });

@@ -45,7 +45,7 @@ type Aggregated = (typeof worstLast)[number];
 
 function onAgentHealth(request: ConsulRequest, wants: (agent: AgentRecord) => boolean, isOne: boolean): void {
   const { call } = request;
-  call.requireAtLeast(someService('read'));
+  call.caller.requireAtLeast(someService('read'));
   call.readAt(undefined, (machine) => {
     const version = current(machine, nodeKey(request.machine.node));
     const ofNode = version ? nodeOfVersion(version).checks : [];

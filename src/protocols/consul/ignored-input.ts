@@ -112,7 +112,7 @@ export class IgnoredInput {
       field,
       sentAs: sentAs.slice(0, maxLoggedLength),
       endpoint: `/v1/${path}`,
-      from: call.origin.address,
+      from: call.caller.origin.address,
     };
     this.complaints.tell(field, details, `ignoring ${field} in a Consul API request: ${why}`);
   }

@@ -124,7 +124,7 @@ function readServices(
     (version) => {
       if (!showsAll && !readable.shows(instanceNeed('read', version.key))) return true;
       bytes += version.value.length;
-      if (bytes > request.call.maxListBytes) throw tooManyInstances();
+      if (bytes > request.call.limits.watchMemoryBytes) throw tooManyInstances();
       const service = serviceOf(version);
       const { node: name } = service.agent;
       const node = nodes.get(name) ?? nodeOf(request.call.machine, service);

@@ -4,8 +4,7 @@ import { isIP } from 'node:net';
 import type * as z from 'zod';
 import { isLoopback, parseAddress } from '../../base/address.js';
 import { takenName } from '../../instances/taken-name.js';
-import type { HttpAnswer } from '../../server/http/http-call.js';
-import type { ConsulCall } from './consul-call.js';
+import type { HttpAnswer, HttpCall } from '../../server/http/http-call.js';
 import { decodeBody } from './json-body.js';
 import { indented } from './json-text.js';
 import { nodeOfAddress } from './names.js';
@@ -28,7 +27,7 @@ export type Json = string | number | boolean | null | undefined | readonly Json[
 
 export class ConsulRequest {
   constructor(
-    readonly call: ConsulCall,
+    readonly call: HttpCall,
     readonly settings: ConsulSettings,
     readonly answers: SharedAnswers,
     /** The endpoint, without /v1/. */
@@ -98,7 +97,7 @@ export class ConsulRequest {
 
   /** The machine that calls. Who calls from a loopback address is on that of the member. */
   get machine(): Machine {
-    const from = (this.call.origin.address || '127.0.0.1').replace(/%.*$/, '');
+    const from = (this.call.caller.origin.address || '127.0.0.1').replace(/%.*$/, '');
     const address = isLoopback(from) ? this.ownAddress : from;
     return { node: nodeOfAddress(address), address };
   }

@@ -1,17 +1,13 @@
 /** Finds what answers a path of Consul's API; the rules about paths are those of its server. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { QuorateError } from '../../base/errors.js';
-import { requestBuffersFull } from '../../base/limit-errors.js';
 import { limits } from '../../base/limits.js';
 import type { Calls } from '../../server/calls.js';
-import { readBody } from '../../server/http/body.js';
-import type { HttpAnswer } from '../../server/http/http-call.js';
+import { type HttpAnswer, HttpCall, type HttpDialect } from '../../server/http/http-call.js';
 import type { HttpMethod, HttpSide } from '../../server/http/http-side.js';
 import { targetOf } from '../../server/http/target.js';
-import { ConsulCall } from './consul-call.js';
 import type { IgnoredInput } from './ignored-input.js';
-import { refusal } from './refusal.js';
+import { failureAnswer, refusal } from './refusal.js';
 import { ConsulRequest, type ConsulSettings } from './request.js';
 import { SharedAnswers } from './shared-answers.js';
 import { unsupportedMessage } from './unsupported-endpoints.js';
@@ -24,6 +20,15 @@ export type Endpoints = Readonly<Record<string, Handlers>>;
 
 const base = '/v1/';
 const methods: readonly HttpMethod[] = ['GET', 'PUT', 'DELETE', 'POST', 'HEAD', 'PATCH', 'OPTIONS'];
+
+const dialect: HttpDialect = {
+  failureAnswer,
+  tokenOf: ({ headersDistinct }, query) => query.get('token') || headersDistinct['x-consul-token']?.[0] || undefined,
+  // Consul's only 401 says that ACLs are disabled.
+  omitsChallenge: true,
+};
+
+const tooLarge = () => refusal(413, `Request body too large, max size: ${limits.consulBodyBytes} bytes.`);
 
 interface Found {
   readonly path: string;
@@ -55,7 +60,7 @@ export class Router {
     const written = this.pathToServe(path.slice(base.length), query);
     const asked = decoded(written);
     const found = asked === undefined ? undefined : this.find(asked);
-    const call = new ConsulCall(this.calls, request, response, base + (found?.path ?? ''));
+    const call = new HttpCall(this.calls, request, response, base + (found?.path ?? ''), {}, dialect);
     if (asked === undefined) {
       call.fail(refusal(400, 'invalid URL escape'));
       return;
@@ -70,14 +75,13 @@ export class Router {
     else if (unsupported !== undefined) call.fail(refusal(404, unsupported));
     else if (!handler) tellAnybody(call, otherMethods(method, found.handlers));
     else {
-      const begin = (body: Buffer): void =>
-        call.serve(() => {
-          const parsed = new ConsulRequest(call, this.settings, this.answers, found.path, found.name, body);
-          call.onAccepted = () => this.ignored.warnAbout(parsed);
-          handler(parsed);
-        });
-      if (method === 'GET' || method === 'DELETE') begin(Buffer.alloc(0));
-      else this.withBody(request, call, begin);
+      const serve = (body: Buffer): void => {
+        const parsed = new ConsulRequest(call, this.settings, this.answers, found.path, found.name, body);
+        call.onSent = (status) => status === 200 && this.ignored.warnAbout(parsed);
+        handler(parsed);
+      };
+      if (method === 'GET' || method === 'DELETE') call.serve(() => serve(Buffer.alloc(0)));
+      else call.serveWithBody(limits.consulBodyBytes, tooLarge, serve);
     }
   }
 
@@ -87,22 +91,6 @@ export class Router {
     const clean = cleaned(written);
     const asked = decoded(clean) ?? '';
     return !this.find(asked) && this.endpoints.has(`${asked}/`) ? `${clean}/` : clean;
-  }
-
-  private withBody(request: IncomingMessage, call: ConsulCall, begin: (body: Buffer) => void): void {
-    const most = limits.consulBodyBytes;
-    const { requests } = this.calls.budgets;
-    readBody(
-      request,
-      requests,
-      (problem, body) => {
-        if (problem === undefined) begin(body);
-        else if (problem === 'too large') call.fail(refusal(413, `Request body too large, max size: ${most} bytes.`));
-        else if (problem === 'no room') call.fail(requestBuffersFull(requests.maxBytes));
-        else call.fail(new QuorateError('DEADLINE_EXCEEDED', 'the request did not arrive in time'));
-      },
-      most,
-    );
   }
 
   private find(asked: string): Found | undefined {
@@ -119,7 +107,7 @@ export class Router {
 }
 
 /** What is the same in every cluster. */
-function tellAnybody(call: ConsulCall, answer: HttpAnswer): void {
+function tellAnybody(call: HttpCall, answer: HttpAnswer): void {
   call.require();
   call.reply(answer);
 }

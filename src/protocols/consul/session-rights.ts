@@ -2,16 +2,16 @@
 import type { Key, Principal } from '../../base/ids.js';
 import { lockRoot } from '../../model/consul-keys.js';
 import { type Need, need } from '../../model/grant.js';
-import type { ConsulCall } from './consul-call.js';
+import type { HttpCall } from '../../server/http/http-call.js';
 import { heldBy, type SessionRecord } from './sessions.js';
 
 /** Undefined: the caller has no name. */
-export function userOf({ machine, principal }: ConsulCall): Principal | undefined {
-  return machine.auth.holderOf(principal)?.user.id;
+export function userOf({ machine, caller }: HttpCall): Principal | undefined {
+  return machine.auth.holderOf(caller.principal)?.user.id;
 }
 
 /** To renew it or to lock with it. One that was made without a name is theirs who may write all that it holds. */
-export function requireUse(call: ConsulCall, session: SessionRecord): void {
+export function requireUse(call: HttpCall, session: SessionRecord): void {
   call.require(need.session);
   const { rights } = call;
   if (session.user !== undefined) {
@@ -21,12 +21,12 @@ export function requireUse(call: ConsulCall, session: SessionRecord): void {
 }
 
 /** Its keys are released or deleted with it. */
-export function requireEnd(call: ConsulCall, session: SessionRecord): void {
+export function requireEnd(call: HttpCall, session: SessionRecord): void {
   requireUse(call, session);
   call.require(...toWriteHeld(call, session));
 }
 
-function toWriteHeld({ machine }: ConsulCall, session: SessionRecord): readonly Need[] {
+function toWriteHeld({ machine }: HttpCall, session: SessionRecord): readonly Need[] {
   const locks = heldBy(machine, session).filter((key) => key.startsWith(lockRoot));
   return locks.map((lock) => need.keys('write', lock.slice(lockRoot.length) as Key));
 }

@@ -79,7 +79,7 @@ function onCreate(request: ConsulRequest): void {
     serviceChecks: wanted.ServiceChecks?.map(({ ID = '', Namespace }) => ({ ID, Namespace })) ?? null,
   } as const;
   checkCheckCount(session.nodeChecks.length);
-  checkRecordSize('session', Buffer.byteLength(JSON.stringify(session)), call.maxRecordBytes);
+  checkRecordSize('session', Buffer.byteLength(JSON.stringify(session)), call.limits.consulRecordBytes);
   transact(
     call,
     (txn) => {
@@ -144,7 +144,7 @@ function onRenew(request: ConsulRequest): void {
     requireUse(call, session);
     const ids = session.delayLease === NO_LEASE ? [session.lease] : [session.lease, session.delayLease];
     call.apply({ kind: 'leaseKeepAlive', ids }, '', 'leaseKeepAlive', ({ ttlsMs: [left = 0] }) => {
-      if (left === NOT_ALLOWED) throw asError(denied(call.machine.auth, call.principal, need.leasedKeys));
+      if (left === NOT_ALLOWED) throw asError(denied(call.machine.auth, call.caller.principal, need.leasedKeys));
       if (left === 0) throw missing();
       request.replyText(`[${sessionJson(session, version.createRevision)}]`);
     });

@@ -156,7 +156,7 @@ export class CatalogOperations {
       const result = reported(place, { status, output }, now);
       const check = { ...result, name: name || result.name, notes: notes || (result.definition && result.notes) };
       const isResult = check.name === place.check.name && (!notes || notes === place.check.notes);
-      replaceCheck(this.txn, place, check, now, isResult ? undefined : this.request.call.maxRecordBytes);
+      replaceCheck(this.txn, place, check, now, isResult ? undefined : this.request.call.limits.consulRecordBytes);
       return;
     }
     if (!nodeIn(this.txn, node)) throw new Failure(missingNode);

@@ -35,7 +35,7 @@ export function unlessAllFiltered(
     run();
     return;
   }
-  request.call.requireOrFilter(lacked);
+  request.call.caller.requireOrFilter(lacked);
   // This member may not have applied a recent grant yet.
   request.call.readAt(undefined, () => {
     if (!isAllFiltered()) return run();

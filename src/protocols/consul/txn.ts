@@ -58,7 +58,7 @@ function onTxn(request: ConsulRequest): void {
 }
 
 function runTxn(request: ConsulRequest, operations: readonly Operation[]): void {
-  request.call.requireAtLeast(need.status);
+  request.call.caller.requireAtLeast(need.status);
   transact(
     request.call,
     (txn) => {

@@ -15,7 +15,7 @@ export function serveAuth(table: Handlers): void {
   table.unary(authService.authenticate, onAuthenticate);
   table.unary(authService.authStatus, (_request, call) => {
     // For everybody, but a token that is shown must be good (etcd).
-    call.require(...(call.principal === ANONYMOUS ? [] : [need.status]));
+    call.require(...(call.caller.principal === ANONYMOUS ? [] : [need.status]));
     read(call, ({ enabled, revision }) => ({ enabled, authRevision: revision }));
   });
   table.unary(authService.userList, (_request, call) => {
@@ -53,7 +53,7 @@ function onAuthenticate({ name, password }: AuthenticateRequest, call: UnaryCall
   // Or a password that was just changed at another member would get a token that is good for nothing.
   call.after(call.authenticator.catchUp(), () => {
     if (!call.machine.auth.enabled) throw etcdError('AuthNotEnabled');
-    call.after(call.login(name, password), ({ token }) =>
+    call.after(call.caller.login(name, password), ({ token }) =>
       call.reply({ header: etcdHeader(call.replica, call.revision), token }),
     );
   });
@@ -71,7 +71,7 @@ function readOwn<Res extends object>(
 ): void {
   call.require(need.status);
   read(call, (auth) => {
-    const holder = auth.holderOf(call.principal);
+    const holder = auth.holderOf(call.caller.principal);
     if (!holder || !isOwn(holder.user)) call.require(need.admin);
     return answer(auth);
   });

@@ -103,7 +103,7 @@ export class Observer implements Running {
 
   private tell(leader: KeyVersion, revision: Revision): void {
     // Under the name "" lie the reserved keys, too, and who was an administrator may be following one.
-    const denial = this.call.denialOf([need.keys('read', leader.key)]);
+    const denial = this.call.caller.denialOf([need.keys('read', leader.key)]);
     if (denial) this.call.fail(clientError(denial));
     const message = LeaderResponse.encode({ header: this.steps.headerAt(revision), kv: keyValueOf(leader) });
     if (!this.ended && !this.call.write(message)) this.full = true;

@@ -136,7 +136,7 @@ function onLeases(_request: LeaseLeasesRequest, call: UnaryCall<LeaseLeasesRespo
 
 /** Another user's lease is visible only through its keys. */
 function isPrivate(call: Access, id: LeaseId, keys: readonly Key[]): boolean {
-  return keys.length === 0 && !call.rights.isAdmin && call.machine.isForeignLease(id, call.principal);
+  return keys.length === 0 && !call.rights.isAdmin && call.machine.isForeignLease(id, call.caller.principal);
 }
 
 /** Without the reserved keys that the caller may not read. @throws QuorateError when it may not read one of the others (etcd) */

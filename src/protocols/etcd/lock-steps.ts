@@ -65,7 +65,7 @@ export function clientError(thrown: unknown): unknown {
   return thrown instanceof QuorateError ? withCode(Code.UNKNOWN, thrown) : thrown;
 }
 
-/** See Admission.require and clientError. */
+/** See Caller.require and clientError. */
 export function requireAsClient(call: Access, needs: readonly Need[]): void {
   try {
     call.require(...needs);
@@ -161,7 +161,7 @@ export class Steps implements Waiting {
   /** What a range finds in what the member holds now. @throws QuorateError when the caller has lost what it needs */
   find(query: RangeQuery): readonly KeyVersion[] {
     const { call } = this;
-    const denial = call.denialOf(call.needs);
+    const denial = call.caller.denialOf(call.caller.needs);
     if (denial) throw denial;
     return call.machine.range(confined(call.rights, query)).items;
   }

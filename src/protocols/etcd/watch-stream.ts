@@ -106,7 +106,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     }
     const denial = this.denialOf(watchedKeysOf(request));
     if (denial) {
-      this.call.noteDenial(denial);
+      this.call.caller.noteDenial(denial);
       this.refuse(cancelReasonOf(denial));
       return;
     }
@@ -126,7 +126,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     }
     const watch = new WatchedRange(this, chosen ? request.watch_id : this.freeId(), order);
     this.watches.set(watch.id, watch);
-    this.call.audit?.onRead([need.keys('read', order.range.key, order.range.end)]);
+    this.call.caller.audit?.onRead([need.keys('read', order.range.key, order.range.end)]);
     const { machine } = this.call;
     this.send({ watch_id: watch.id, created: true }, machine.revision);
     watch.start(order.startRevision === 0 ? machine.revision : revisionOf(order.startRevision - 1));
@@ -172,14 +172,14 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   }
 
   private denialOf({ key, end }: KeyRange): QuorateError | undefined {
-    return this.call.denialOf([need.keys('read', key, end)]);
+    return this.call.caller.denialOf([need.keys('read', key, end)]);
   }
 
   /** A stream shows its token once. Where another token may help, it ends as "unavailable": etcd's Go client then logs in and resumes its watches. */
   private takeAway(watch: WatchedRange, denial: QuorateError): void {
     const mayLogIn = denial.reason === 'LOGIN_REQUIRED' ? !this.openedWithUsers : denial.reason !== 'PERMISSION_DENIED';
     if (mayLogIn) throw withCode(Code.UNAVAILABLE, denial);
-    this.call.noteDenial(denial);
+    this.call.caller.noteDenial(denial);
     this.remove(watch);
     this.send({ watch_id: watch.id, canceled: true, cancel_reason: cancelReasonOf(denial) }, this.call.revision);
   }

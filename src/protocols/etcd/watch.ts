@@ -21,7 +21,7 @@ export function serveWatch(table: Handlers, replica: Member, chosen: Partial<Wat
   const timing = { ...defaultTiming, ...chosen };
   const leaders = new LeaderMonitor(replica, timing.leaderGraceMs);
   table.bidi(watchService.watch, (call) => {
-    call.requireByParts();
+    call.caller.requireByParts();
     // It would tell old changes as new ones; etcd's clients go on elsewhere.
     if (call.replica.isBehind) throw behind();
     return new EtcdWatchStream(call, timing.progressMs, leaders.watch(call));

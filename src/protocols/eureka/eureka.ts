@@ -1,4 +1,5 @@
 /** Eureka's REST API under /eureka (docs/eureka-compatibility.md), on one namespace of the registry. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Complaints } from '../../base/complaints.js';
 import { limits } from '../../base/limits.js';
@@ -6,6 +7,7 @@ import type { Log } from '../../base/log.js';
 import { prefixRange } from '../../base/ranges.js';
 import type { InstanceMirror } from '../../instances/mirror.js';
 import type { Calls } from '../../server/calls.js';
+import { HttpCall } from '../../server/http/http-call.js';
 import type { HttpMethod, HttpSide } from '../../server/http/http-side.js';
 import { sendText } from '../../server/http/responses.js';
 import { Routes } from '../../server/http/routes.js';
@@ -13,13 +15,13 @@ import { targetOf } from '../../server/http/target.js';
 import { KeepAliveBatcher } from '../../server/keep-alive.js';
 import type { Context } from './context.js';
 import { Directory } from './directory.js';
-import { EurekaCall } from './eureka-call.js';
 import { ownSid } from './instance-info.js';
 import { Lists } from './lists.js';
 import { Pace } from './pace.js';
 import { onBatch } from './peers/batch.js';
 import { PeerLink } from './peers/peer-link.js';
 import { onInstance, onInstanceById, onList } from './reads.js';
+import { dialect, EurekaRequest, heartbeatDialect, tooLarge } from './request.js';
 import { VipPolicy } from './vip-policy.js';
 import { onCancel, onEndOverride, onHeartbeat, onMetadata, onOverride, onRegister } from './writes.js';
 
@@ -32,7 +34,7 @@ export interface EurekaSettings {
 type Endpoint = readonly [
   method: HttpMethod,
   path: string,
-  handler: (call: EurekaCall, context: Context) => void,
+  handler: (request: EurekaRequest, context: Context) => void,
   bodyBytes?: number,
 ];
 
@@ -44,15 +46,15 @@ export const eurekaEndpoints: readonly Endpoint[] = [
   ['PUT', '/eureka/apps/{app}/{id}/status', onOverride],
   ['DELETE', '/eureka/apps/{app}/{id}/status', onEndOverride],
   ['PUT', '/eureka/apps/{app}/{id}/metadata', onMetadata],
-  ['GET', '/eureka/apps', (call, context) => onList('all', call, context)],
+  ['GET', '/eureka/apps', (request, context) => onList('all', request, context)],
   // A path of its own for the delta would keep an application of that name from registering.
   [
     'GET',
     '/eureka/apps/{app}',
-    (call, context) => onList(call.values.app === 'delta' ? 'delta' : 'app', call, context),
+    (request, context) => onList(request.call.values.app === 'delta' ? 'delta' : 'app', request, context),
   ],
-  ['GET', '/eureka/vips/{address}', (call, context) => onList('vipAddress', call, context)],
-  ['GET', '/eureka/svips/{address}', (call, context) => onList('secureVipAddress', call, context)],
+  ['GET', '/eureka/vips/{address}', (request, context) => onList('vipAddress', request, context)],
+  ['GET', '/eureka/svips/{address}', (request, context) => onList('secureVipAddress', request, context)],
   ['GET', '/eureka/instances/{id}', onInstanceById],
   ['POST', '/eureka/peerreplication/batch', onBatch, limits.httpBodyBytes],
 ];
@@ -100,10 +102,12 @@ export class Eureka {
     const found = this.routes.find(method, plainPath(targetOf(request).path));
     if (found.kind === 'handler') {
       const [, path, handler, bodyBytes] = found.handler;
-      const call = new EurekaCall(this.context.calls, request, response, path, found.values);
-      const answer = () => handler(call, this.context);
-      if (bodyBytes === undefined) call.serve(answer);
-      else call.serveWithBody(bodyBytes, answer);
+      const { context } = this;
+      const ownDialect = handler === onHeartbeat ? heartbeatDialect : dialect;
+      const call = new HttpCall(context.calls, request, response, path, found.values, ownDialect);
+      const serve = (body?: Buffer) => handler(new EurekaRequest(call, body, bodyBytes), context);
+      if (bodyBytes === undefined) call.serve(serve);
+      else call.serveWithBody(bodyBytes, () => tooLarge(bodyBytes), serve);
     } else if (found.kind === 'otherMethods') {
       response.setHeader('allow', found.methods.join(', '));
       sendText(response, 405, 'Method Not Allowed\n');

@@ -11,9 +11,9 @@ import { need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { Directory, Listing } from './directory.js';
-import { empty } from './eureka-call.js';
 import { type Format, json } from './formats.js';
 import { instanceInfo } from './instance-info.js';
+import { empty } from './request.js';
 import { hashOf } from './status.js';
 
 export interface Question {

@@ -7,61 +7,65 @@ import { asItIs } from '../../server/call.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { Context } from './context.js';
 import { type Details, type Entry, findEntry, serviceOfApp } from './entry.js';
-import { type EurekaCall, empty } from './eureka-call.js';
 import { instanceInfo } from './instance-info.js';
 import { mayRead, type Question } from './lists.js';
+import { type EurekaRequest, empty } from './request.js';
 
 const directoryPollMs = 5;
 
-export function onList(kind: Question['kind'], call: EurekaCall, context: Context): void {
+export function onList(kind: Question['kind'], request: EurekaRequest, context: Context): void {
+  const { call } = request;
   const { namespace, lists, pace } = context;
   const all = need.services('read', namespace);
-  const name = call.values.address ?? call.name.app;
+  const name = call.values.address ?? request.name.app;
   call.require(kind === 'app' ? need.service('read', namespace, serviceOfApp(name)) : need.some(all));
   const answer = (): void =>
-    withDirectory(call, context, () => {
+    withDirectory(request, context, () => {
       // Those who see everything share their lists.
       const rights = call.rights.allows(all) ? Rights.all : call.rights;
-      call.settle(lists.answer({ kind, name, rights, format: call.format, acceptsGzip: call.acceptsGzip }));
+      call.settle(lists.answer({ kind, name, rights, format: request.format, acceptsGzip: request.acceptsGzip }));
     });
   if (kind === 'delta') call.after(pace.next(), answer);
   else answer();
 }
 
-export function onInstance(call: EurekaCall, context: Context): void {
+export function onInstance(request: EurekaRequest, context: Context): void {
+  const { call } = request;
   const { namespace } = context;
-  call.require(needFor('read', call, namespace));
+  call.require(needFor('read', request, namespace));
   call.readAt(undefined, (machine) => {
-    const entry = findEntry(machine, namespace, call.name);
+    const entry = findEntry(machine, namespace, request.name);
     if (!entry || !mayRead(call.rights, entry)) call.reply(empty(404));
-    else withVipPolicy(call, context, entry.details, () => call.reply(instanceAnswer(200, entry, call, context)));
+    else withVipPolicy(request, context, entry.details, () => call.reply(instanceAnswer(200, entry, request, context)));
   });
 }
 
-export function onInstanceById(call: EurekaCall, context: Context): void {
+export function onInstanceById(request: EurekaRequest, context: Context): void {
+  const { call } = request;
   call.require(need.some(need.services('read', context.namespace)));
-  withDirectory(call, context, () => {
-    const { rights, name } = call;
+  withDirectory(request, context, () => {
+    const { name } = request;
+    const { rights } = request.call;
     context.directory.refresh();
     const entry = context.directory.all.find((each) => each.details.id === name.id && mayRead(rights, each));
-    call.reply(entry ? instanceAnswer(200, entry, call, context) : empty(404));
+    call.reply(entry ? instanceAnswer(200, entry, request, context) : empty(404));
   });
 }
 
 /** The right on the service of the instance that the path names. */
 export function needFor(
   verb: VerbOf<'service'>,
-  call: EurekaCall,
+  request: EurekaRequest,
   namespace: string,
-  entry = findEntry(call.machine, namespace, call.name),
+  entry = findEntry(request.call.machine, namespace, request.name),
 ): Need {
-  return need.service(verb, namespace, entry?.instance.service ?? serviceOfApp(call.name.app));
+  return need.service(verb, namespace, entry?.instance.service ?? serviceOfApp(request.name.app));
 }
 
 export function instanceAnswer(
   status: number,
   entry: Entry,
-  { format, machine }: EurekaCall,
+  { format, call: { machine } }: EurekaRequest,
   { sid, vips }: Context,
 ): HttpAnswer {
   const lease = entry.source && machine.isOfClient(entry.lease) ? machine.lease(entry.lease) : undefined;
@@ -72,17 +76,18 @@ export function instanceAnswer(
 
 /** Runs the step once the VIP policy can judge this instance, for which it needs the directory. */
 export function withVipPolicy(
-  call: EurekaCall,
+  request: EurekaRequest,
   context: Context,
   details: Details | undefined,
   step: () => void,
 ): void {
-  if (details && context.vips.appliesTo(details)) withDirectory(call, context, step);
+  if (details && context.vips.appliesTo(details)) withDirectory(request, context, step);
   else step();
 }
 
 /** Runs the step once the directory has all that was acknowledged before the call. */
-function withDirectory(call: EurekaCall, { directory }: Context, step: () => void): void {
+function withDirectory(request: EurekaRequest, { directory }: Context, step: () => void): void {
+  const { call } = request;
   const end = call.waitUntil;
   const attempt = (): void => {
     if (directory.isCurrent) step();

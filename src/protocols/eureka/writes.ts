@@ -11,57 +11,65 @@ import { atLevel } from '../../server/level.js';
 import { type RecordTxn, transact } from '../../server/record-txn.js';
 import type { Context } from './context.js';
 import { type Details, findEntry, keyOfName, recordOf, type Source, serviceOfApp } from './entry.js';
-import { type EurekaCall, empty } from './eureka-call.js';
 import { instanceAnswer, needFor, withVipPolicy } from './reads.js';
 import { isRenewable, Registrar } from './registrar.js';
 import { read, readRegistration, timestamp } from './registration.js';
+import { type EurekaRequest, empty } from './request.js';
 import { readStatus } from './status.js';
 import { withMetadata } from './stored.js';
 import { withAuthorizedVips } from './vip-addresses.js';
 
-export function onRegister(call: EurekaCall, context: Context): void {
-  call.require(needFor('register', call, context.namespace));
-  const registration = readRegistration(call.content('instance'));
+export function onRegister(request: EurekaRequest, context: Context): void {
+  const { call } = request;
+  call.require(needFor('register', request, context.namespace));
+  const registration = readRegistration(request.content('instance'));
   const { app } = registration.details;
-  if (app !== call.name.app)
-    throw new QuorateError('INVALID_FIELD', `instance.app is ${shown(app)}, but the path says ${shown(call.name.app)}`);
-  withVipPolicy(call, context, registration.details, () => {
+  if (app !== request.name.app)
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `instance.app is ${shown(app)}, but the path says ${shown(request.name.app)}`,
+    );
+  withVipPolicy(request, context, registration.details, () => {
     call.require(...context.vips.missingPermissions(call.rights, registration.details));
-    const details = authorized(call, context, registration.details);
-    write(call, context, (registrar) => registrar.register({ ...registration, details }).then(() => empty(204)));
+    const details = authorized(request, context, registration.details);
+    write(request, context, (registrar) => registrar.register({ ...registration, details }).then(() => empty(204)));
   });
 }
 
 /** Records which of the instance's foreign VIP addresses the caller has the permission for. */
-function authorized(call: EurekaCall, { vips }: Context, details: Details): Details {
-  return vips.appliesTo(details) ? withAuthorizedVips(details, vips.authorizedFor(call.rights, details)) : details;
+function authorized(request: EurekaRequest, { vips }: Context, details: Details): Details {
+  return vips.appliesTo(details)
+    ? withAuthorizedVips(details, vips.authorizedFor(request.call.rights, details))
+    : details;
 }
 
-export function onHeartbeat(call: EurekaCall, context: Context): void {
-  const { name } = call;
+export function onHeartbeat(request: EurekaRequest, context: Context): void {
+  const { call } = request;
+  const { name } = request;
   call.require(need.service('register', context.namespace, serviceOfApp(name.app)));
-  const dirtyAtMs = dirtyTimeOf(call);
+  const dirtyAtMs = dirtyTimeOf(request);
   // A 404 makes the client register, so only a member that is up to date may say it.
   const makeSure = (): void =>
-    withVipPolicy(call, context, findEntry(call.machine, context.namespace, name)?.details, () =>
-      write(call, context, async (registrar) => {
-        const outcome = await registrar.heartbeat(name, dirtyAtMs, (details) => authorized(call, context, details));
-        return typeof outcome === 'boolean' ? doneIf(outcome) : instanceAnswer(409, outcome, call, context);
+    withVipPolicy(request, context, findEntry(call.machine, context.namespace, name)?.details, () =>
+      write(request, context, async (registrar) => {
+        const outcome = await registrar.heartbeat(name, dirtyAtMs, (details) => authorized(request, context, details));
+        return typeof outcome === 'boolean' ? doneIf(outcome) : instanceAnswer(409, outcome, request, context);
       }),
     );
-  if (call.source === 'peer') makeSure();
-  else call.after(renew(call, context, dirtyAtMs), (isRenewed) => (isRenewed ? call.reply(empty(200)) : makeSure()));
+  if (request.source === 'peer') makeSure();
+  else call.after(renew(request, context, dirtyAtMs), (isRenewed) => (isRenewed ? call.reply(empty(200)) : makeSure()));
 }
 
-function dirtyTimeOf({ query }: EurekaCall): number | undefined {
+function dirtyTimeOf({ call: { query } }: EurekaRequest): number | undefined {
   const text = query.get('lastDirtyTimestamp');
   // The schema would cost a heartbeat as much as sending its answer.
   return /^\d{1,15}$/.test(text ?? '') ? Number(text) : read(timestamp, text, 'lastDirtyTimestamp');
 }
 
 /** The usual heartbeat, in one command with many others. False: there is more to it, or this member is behind. */
-async function renew(call: EurekaCall, context: Context, dirtyAtMs: number | undefined): Promise<boolean> {
-  const key = keyOfName(context.namespace, call.name);
+async function renew(request: EurekaRequest, context: Context, dirtyAtMs: number | undefined): Promise<boolean> {
+  const { call } = request;
+  const key = keyOfName(context.namespace, request.name);
   const wasListed = call.machine.leaseOf(key) !== undefined;
   await context.pace.next();
   const version = current(call.machine, key);
@@ -70,38 +78,43 @@ async function renew(call: EurekaCall, context: Context, dirtyAtMs: number | und
   const record = version && recordOf(version);
   if (!version || record?.source !== 'client' || !isRenewable(record, dirtyAtMs)) return false;
   const { details } = record;
-  if (!isDeepStrictEqual(authorized(call, context, details).authorizedVips, details.authorizedVips)) return false;
-  return (await context.batcher.renew(version.lease, call.principal)) && call.machine.leaseOf(key) === version.lease;
-}
-
-export function onCancel(call: EurekaCall, context: Context): void {
-  call.require(needFor('register', call, context.namespace));
-  write(call, context, (registrar) => registrar.cancel(call.name).then(doneIf));
-}
-
-export function onOverride(call: EurekaCall, context: Context): void {
-  call.require(needFor('manage', call, context.namespace));
-  const status = readStatus(call.query.get('value') ?? '');
-  atLevel(call, since.marks, () =>
-    write(call, context, (registrar) => registrar.override(call.name, status).then(doneIf)),
+  if (!isDeepStrictEqual(authorized(request, context, details).authorizedVips, details.authorizedVips)) return false;
+  return (
+    (await context.batcher.renew(version.lease, call.caller.principal)) && call.machine.leaseOf(key) === version.lease
   );
 }
 
-export function onEndOverride(call: EurekaCall, context: Context): void {
-  call.require(needFor('manage', call, context.namespace));
+export function onCancel(request: EurekaRequest, context: Context): void {
+  request.call.require(needFor('register', request, context.namespace));
+  write(request, context, (registrar) => registrar.cancel(request.name).then(doneIf));
+}
+
+export function onOverride(request: EurekaRequest, context: Context): void {
+  const { call } = request;
+  call.require(needFor('manage', request, context.namespace));
+  const status = readStatus(call.query.get('value') ?? '');
+  atLevel(call, since.marks, () =>
+    write(request, context, (registrar) => registrar.override(request.name, status).then(doneIf)),
+  );
+}
+
+export function onEndOverride(request: EurekaRequest, context: Context): void {
+  const { call } = request;
+  call.require(needFor('manage', request, context.namespace));
   const status = readStatus(call.query.get('value') ?? 'UNKNOWN');
-  write(call, context, (registrar) => registrar.endOverride(call.name, status).then(doneIf));
+  write(request, context, (registrar) => registrar.endOverride(request.name, status).then(doneIf));
 }
 
 /** In a txn, so that of two callers at once neither loses its keys. */
-export function onMetadata(call: EurekaCall, { namespace }: Context): void {
-  call.require(needFor('register', call, namespace));
+export function onMetadata(request: EurekaRequest, { namespace }: Context): void {
+  const { call } = request;
+  call.require(needFor('register', request, namespace));
   const plan = (txn: RecordTxn): boolean => {
-    const entry = findEntry(txn.machine, namespace, call.name);
+    const entry = findEntry(txn.machine, namespace, request.name);
     const version = entry && txn.get(entry.key);
     // One that only the guard still lists has to register first.
     if (!version || (version.lease !== NO_LEASE && !txn.machine.isOfClient(version.lease))) return false;
-    call.require(needFor('register', call, namespace, entry));
+    call.require(needFor('register', request, namespace, entry));
     txn.put(version.key, withMetadata(version, metadataIn(call.query)), version.lease);
     return true;
   };
@@ -117,12 +130,13 @@ function metadataIn(query: URLSearchParams): Record<string, string> {
 
 /** Answers with what the step does, once this member is up to date. */
 export function write(
-  call: EurekaCall,
+  request: EurekaRequest,
   context: Context,
   step: (registrar: Registrar) => Promise<HttpAnswer>,
-  source: Source = call.source,
+  source: Source = request.source,
 ): void {
-  if (call.source === 'peer') call.require(peerNeed(context));
+  const { call } = request;
+  if (request.source === 'peer') call.require(peerNeed(context));
   const registrar = new Registrar(context, source, (command, done) =>
     call.replicate(command, '', call.waitUntil, done),
   );

@@ -36,7 +36,7 @@ export function ifMayReadAudit(call: Access, step: () => void): void {
   call.require(need.audit);
   // No barrier that could fail: a member that is cut off still tells what it has seen.
   call.after(call.authenticator.catchUp(), () => {
-    const denial = call.denialOf(call.needs);
+    const denial = call.caller.denialOf(call.caller.needs);
     if (denial) throw denial;
     step();
   });

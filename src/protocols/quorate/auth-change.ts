@@ -18,12 +18,13 @@ type ChangeCall = UnaryCall<ChangeAuthResponseIn>;
 export function onChange(request: ChangeAuthRequest, call: ChangeCall): void {
   const { requestId, enable, addUser, setPassword, addToken, revokeToken } = request;
   checkRequestId(requestId);
-  const holder = call.machine.auth.holderOf(call.principal);
+  const holder = call.machine.auth.holderOf(call.caller.principal);
   const own = setPassword ?? addToken ?? revokeToken;
   const user = own?.user || holder?.user.name || '';
   const needs = own && !holder?.token && user === holder?.user.name ? [] : [need.admin];
   // Who has lost the right by this very request, as by turning users on, gets the first answer again; nothing is hashed for that.
-  const isRepeat = call.machine.remembers(requestId, call.principal) && call.denialOf(needs) !== undefined;
+  const isRepeat =
+    call.machine.remembers(requestId, call.caller.principal) && call.caller.denialOf(needs) !== undefined;
   if (!isRepeat) call.require(...needs);
   const change = changeOf(request, user);
   const password = (enable ?? addUser ?? setPassword)?.password || undefined;

@@ -23,10 +23,10 @@ import type { UnaryCall } from '../../server/unary-call.js';
 
 export function onWhoAmI(_request: WhoAmIRequest, call: UnaryCall<WhoAmIResponseIn>): void {
   // Who shows something that is not good is told so.
-  call.require(...(call.principal === ANONYMOUS ? [] : [need.status]));
+  call.require(...(call.caller.principal === ANONYMOUS ? [] : [need.status]));
   call.readAt(undefined, ({ auth, revision }) => {
-    const { user, token } = auth.holderOf(call.principal) ?? {};
-    const by = token ? 'token' : user?.id === call.principal ? 'certificate' : 'password';
+    const { user, token } = auth.holderOf(call.caller.principal) ?? {};
+    const by = token ? 'token' : user?.id === call.caller.principal ? 'certificate' : 'password';
     const roles = new Set([...(user?.roles ?? []), ...(auth.roles.get(ANONYMOUS_ROLE) ? [ANONYMOUS_ROLE] : [])]);
     call.reply({
       header: headerOf(call.replica, revision),
@@ -41,7 +41,7 @@ export function onWhoAmI(_request: WhoAmIRequest, call: UnaryCall<WhoAmIResponse
 export function onList({ kind, name, pageToken }: ListAuthRequest, call: UnaryCall<ListAuthResponseIn>): void {
   if (!['users', 'roles', 'tokens'].includes(kind))
     throw new QuorateError('INVALID_FIELD', 'kind must be users, roles or tokens', { field: 'kind' });
-  const holder = call.machine.auth.holderOf(call.principal);
+  const holder = call.machine.auth.holderOf(call.caller.principal);
   const isOwn = kind === 'tokens' && holder && !holder.token && ['', holder.user.name].includes(name);
   call.require(isOwn ? need.status : need.admin);
   call.readAt(undefined, ({ auth, revision }) => {

@@ -29,7 +29,7 @@ export function onLogin({ user: name, password }: LoginRequest, call: UnaryCall<
   const isAsked = (): boolean => call.machine.auth.enabled || call.machine.auth.users.get(name) !== undefined;
   const login = (): void => {
     if (!isAsked()) throw new QuorateError('USERS_OFF', 'users are off in this cluster: call without a name');
-    call.after(call.login(name, password), ({ token, untilMs }) =>
+    call.after(call.caller.login(name, password), ({ token, untilMs }) =>
       call.reply({ header: headerOf(call.replica, call.revision), session: token, expiresAtMs: untilMs }),
     );
   };

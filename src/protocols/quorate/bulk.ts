@@ -65,7 +65,8 @@ class BulkConversation implements Conversation<Buffer> {
 
   private read(request: Buffer, substitute: Substitute): BulkPacket {
     return readPacket(request, Date.now(), substitute, (lease) => {
-      const { machine, principal } = this.call;
+      const { machine } = this.call;
+      const { principal } = this.call.caller;
       if (mustRejectLease(machine, lease, principal)) throw asError(denied(machine.auth, principal, need.admin));
     });
   }

@@ -94,7 +94,7 @@ export function onAcknowledge(request: AcknowledgeRequest, call: UnaryCall<Ackno
   const revision = checkRevision(request.revision, 'revision');
   const { replica } = call;
   const { subscribers } = replica;
-  const isOwn = call.rights.isAdmin || !subscribers.isOfAnother(subscriber, call.userName);
+  const isOwn = call.rights.isAdmin || !subscribers.isOfAnother(subscriber, call.caller.userName);
   const known = isOwn && (leaving ? subscribers.leave(subscriber) : subscribers.acknowledge(subscriber, revision));
   call.reply({ header: headerOf(replica, call.revision), known });
 }

@@ -21,13 +21,13 @@ export function subscribe<Item, Content>(
   const unlist = subscribers.all.add({
     subject,
     name,
-    user: call.userName,
-    address: call.origin.address,
+    user: call.caller.userName,
+    address: call.caller.origin.address,
     sinceMs: Date.now(),
     position: watch,
   });
   const isAwaited = name !== '' && subject.kind === 'services';
-  const end = isAwaited ? subscribers.add(name, subject, watch, call.userName) : undefined;
+  const end = isAwaited ? subscribers.add(name, subject, watch, call.caller.userName) : undefined;
   watch.start(after);
   return {
     checkRights: () => watch.checkRights(),

@@ -13,10 +13,10 @@ import { JuteWriter } from '../../jute/writer.js';
 import { type EventType, ZnodeCode } from '../../model/znode.js';
 import { OPEN_ACL, Permission, permits } from '../../model/znode-acl.js';
 import type { OpenCall } from '../../server/open-calls.js';
-import { Caller, callPath } from './caller.js';
 import type { Client, Shared } from './context.js';
 import { Credentials } from './credentials.js';
 import { answerHandshake, catchUp, type Handshake, openSession, reachLevel, readHandshake } from './handshake.js';
+import { callPath, sees } from './permissions.js';
 import { type Link, Pipeline } from './pipeline.js';
 import { Watcher } from './watches.js';
 
@@ -68,8 +68,8 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     socket.on('close', () => this.onClose());
   }
 
-  get isAnonymous(): boolean {
-    return this.client?.credentials.caller.isAnonymous ?? true;
+  get caller(): OpenCall['caller'] {
+    return this.client?.credentials.caller ?? { origin: this.origin, isAnonymous: true };
   }
 
   get outstanding(): number {
@@ -232,7 +232,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
 
   private open(handshake: Handshake): void {
     const { shared, out, mayImport } = this;
-    const credentials = new Credentials(Caller.of(shared.calls, this.socket));
+    const credentials = new Credentials(shared.calls, this.socket);
     this.after(openSession(shared, handshake, credentials.caller), (session) => {
       answerHandshake(out, handshake, session);
       if (!session) return this.finish();
@@ -246,7 +246,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   private readonly tell = (type: EventType, path: Key, acl = OPEN_ACL): void => {
     if (!this.client || this.socket.destroyed) return;
     const { caller, identities } = this.client.credentials;
-    if (!caller.sees(path) || !permits(acl, Permission.read, identities)) return;
+    if (!sees(caller, path) || !permits(acl, Permission.read, identities)) return;
     this.out.begin().int(EVENT_XID).long(-1).int(ZnodeCode.ok).int(type).int(SYNC_CONNECTED).path(path).end();
     this.shared.traffic.events++;
     if (this.out.length + this.socket.writableLength <= limits.zookeeperUnsentBytes) this.schedule();

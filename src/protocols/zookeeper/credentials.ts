@@ -1,12 +1,19 @@
 import { createHash } from 'node:crypto';
+import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
+import type { Command } from '../../machine/commands/all.js';
 import { need } from '../../model/grant.js';
 import type { ZnodeOperation } from '../../model/znode.js';
 import { type Identity, SUPER } from '../../model/znode-acl.js';
-import type { Caller } from './caller.js';
+import type { OutcomeCallback, Waiting } from '../../replica/types.js';
+import type { Caller } from '../../server/caller.js';
+import type { Calls } from '../../server/calls.js';
+import { callerOf, isStranger, logIn } from './permissions.js';
 
 /** What a connection has shown: at most one user of the cluster, for grants, and any identities, for ACLs. */
 export class Credentials {
+  /** Each login replaces it. */
+  caller: Caller;
   /** What ACLs are checked against. */
   identities: readonly Identity[] = [];
   /** What the scheme `auth` stands for in an ACL. */
@@ -15,15 +22,24 @@ export class Credentials {
   /** Something was shown that did not count, as users were off. */
   private isUnchecked: boolean;
 
-  constructor(public caller: Caller) {
-    this.isUnchecked = !this.hasUsers && caller.origin.certificateName !== undefined;
+  constructor(
+    private readonly calls: Calls,
+    private readonly socket: Socket,
+  ) {
+    this.caller = callerOf(calls, socket);
+    this.isUnchecked = !this.hasUsers && this.caller.origin.certificateName !== undefined;
     this.refresh();
   }
 
   /** The client has to connect again, and show what it has. */
   get areOutdated(): boolean {
     const { caller } = this;
-    return this.hasUsers && (caller.isAnonymous ? this.isUnchecked : caller.isStranger);
+    return this.hasUsers && (caller.isAnonymous ? this.isUnchecked : isStranger(caller));
+  }
+
+  /** See Caller.submit. */
+  submit(command: Command, deadlineMs: number, done: OutcomeCallback): Waiting {
+    return this.caller.submit(command, '', deadlineMs, done, this.calls.queues.ofStreams(this.socket));
   }
 
   private get hasUsers(): boolean {
@@ -34,7 +50,7 @@ export class Credentials {
   async add(scheme: string, secret: Buffer): Promise<boolean> {
     if (scheme === 'ip') return true;
     if (scheme !== 'digest' && scheme !== 'token') return false;
-    if (this.hasUsers) await this.caller.authenticator.catchUp();
+    if (this.hasUsers) await this.calls.authenticator.catchUp();
     else this.isUnchecked = true;
     const isTaken = await (scheme === 'digest' ? this.addDigest(secret) : this.addToken(secret));
     this.refresh();
@@ -68,7 +84,7 @@ export class Credentials {
     if (id.length > limits.znodeIdentityLength || this.digests.add(id).size > limits.zookeeperDigests) return false;
     const { caller } = this;
     // Digests that are only meant for ACLs must not count as wrong passwords.
-    const isLogin = this.hasUsers && (caller.isStranger || caller.machine.auth.users.get(name) !== undefined);
+    const isLogin = this.hasUsers && (isStranger(caller) || caller.machine.auth.users.get(name) !== undefined);
     if (isLogin && (await this.logIn(`Basic ${secret.toString('base64')}`))) this.caller.audit?.onLogin(name, 'ok');
     return true;
   }
@@ -79,7 +95,7 @@ export class Credentials {
 
   /** @throws QuorateError when it cannot be checked now */
   private async logIn(credential: string): Promise<boolean> {
-    const caller = await this.caller.showing(credential);
+    const caller = await logIn(this.calls, this.socket, credential);
     const denial = caller.denialOf([need.status]);
     if (!denial) this.caller = caller;
     else if (denial.reason === 'INVALID_TOKEN') caller.noteDenial(denial);

@@ -1,4 +1,5 @@
 /** The first message of a connection, which begins a session or takes one over. */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
@@ -6,9 +7,10 @@ import { limits } from '../../base/limits.js';
 import type { JuteReader } from '../../jute/reader.js';
 import { PASSWORD_BYTES } from '../../jute/records.js';
 import type { JuteWriter } from '../../jute/writer.js';
+import type { Caller } from '../../server/caller.js';
 import { levelNotKnown } from '../../server/level.js';
-import type { Caller } from './caller.js';
 import type { Shared } from './context.js';
+import { isStranger } from './permissions.js';
 import { Session } from './session.js';
 
 const levelPollMs = 50;
@@ -60,7 +62,7 @@ export async function openSession(
 ): Promise<Session | undefined> {
   if (id === NO_LEASE) {
     const session = new Session(replica, renewals, timeoutMs);
-    if (!caller.isStranger) await session.establish(caller.userId);
+    if (!isStranger(caller)) await session.establish(caller.userId);
     return session;
   }
   // It has seen what a restore has lost. ZooKeeper would turn it away for ever.

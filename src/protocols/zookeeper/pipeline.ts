@@ -7,10 +7,11 @@ import type { Result, ZnodeOutcome } from '../../machine/types.js';
 import { type Need, need } from '../../model/grant.js';
 import { needOf, ZnodeCode } from '../../model/znode.js';
 import type { Waiting } from '../../replica/types.js';
-import type { Caller } from './caller.js';
+import type { Caller } from '../../server/caller.js';
 import type { Client, Shared } from './context.js';
 import { decodeRequest } from './decode.js';
 import { catchUp } from './handshake.js';
+import { isStranger } from './permissions.js';
 import type { Read, Request, Write } from './request.js';
 import { answerWrite } from './writes.js';
 
@@ -58,8 +59,8 @@ export class Pipeline {
     if (denial && !request.hasCaughtUp) {
       // The grant may just have been made at another member.
       request.hasCaughtUp = true;
-      link.after(caller.authenticator.catchUp());
-    } else if (session.isLocal ? !caller.isStranger : session.hasNewOwner(caller.userId))
+      link.after(this.shared.calls.authenticator.catchUp());
+    } else if (session.isLocal ? !isStranger(caller) : session.hasNewOwner(caller.userId))
       link.after(session.establish(caller.userId));
     else {
       this.head = undefined;
@@ -140,7 +141,8 @@ export class Pipeline {
 
   /** With the writes that follow it. While the data may not grow each goes alone, so that deletes are not refused with the others. */
   private gather(first: Request<Write>): Request<Write>[] {
-    const { rights, replica } = this.caller;
+    const { rights } = this.caller;
+    const { replica } = this.shared.calls;
     const writes = [first];
     let { bytes } = first.body;
     let operations = first.body.operations.length;
@@ -157,14 +159,14 @@ export class Pipeline {
 
   /** Where the outcome is not known the connection ends, which is how the protocol says so. */
   private write(writes: readonly Request<Write>[], later: readonly Request<Write>[] = []): void {
-    const { caller, link } = this;
+    const { link } = this;
     const { id: session, epoch, timeoutMs } = this.client.session;
     const transactions = writes.map(({ body }) => body.operations);
     const identities = this.client.credentials.identitiesFor(transactions);
     const command: ZnodeWriteCommand = { kind: 'znodeWrite', session, epoch, identities, transactions };
     this.outstanding = writes.length + later.length;
     link.suspend();
-    this.waiting = caller.replicate(command, '', performance.now() + timeoutMs, (error, outcome) =>
+    this.waiting = this.client.credentials.submit(command, performance.now() + timeoutMs, (error, outcome) =>
       link.resume(() => {
         this.outstanding = 0;
         this.waiting = undefined;
@@ -187,7 +189,8 @@ export class Pipeline {
   }
 
   private refuse(request: Request, code: ZnodeCode): void {
-    const { rights, revision } = this.caller;
+    const { rights } = this.caller;
+    const { revision } = this.caller.machine;
     if (!isWrite(request) || request.body.operations.length === 0) {
       this.reply(request, code);
       return;
@@ -211,7 +214,7 @@ export class Pipeline {
     this.endReply(request, code, zxid);
   }
 
-  private beginReply({ xid }: Request, zxid: number = this.caller.revision, code: ZnodeCode = ZnodeCode.ok) {
+  private beginReply({ xid }: Request, zxid: number = this.caller.machine.revision, code: ZnodeCode = ZnodeCode.ok) {
     return this.client.out.begin().int(xid).long(zxid).int(code);
   }
 

@@ -1,4 +1,5 @@
 /** Reads, from this member's state. A watch is set in the same turn in which its reply is written, so its event cannot overtake that. */
+
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
@@ -9,9 +10,10 @@ import { type Need, need } from '../../model/grant.js';
 import { statOf, type Znode, ZnodeCode } from '../../model/znode.js';
 import { type AclEntry, Permission, permits, SUPER } from '../../model/znode-acl.js';
 import { childPrefix, ROOT } from '../../model/znode-path.js';
-import type { Caller } from './caller.js';
+import type { Caller } from '../../server/caller.js';
 import type { Client } from './context.js';
 import { nameIn } from './credentials.js';
+import { needToRead, needToSee, sees } from './permissions.js';
 import type { Read } from './request.js';
 import { Watch } from './watches.js';
 
@@ -56,7 +58,7 @@ class NodeRead implements Read {
   needs(caller: Caller): readonly Need[] {
     const { op, path } = this;
     if (op === Op.getAllChildrenNumber) return [need.keys('read', childPrefix(path), prefixEnd(childPrefix(path)))];
-    return [op === Op.getData || op === Op.getAcl ? caller.needToRead(path) : caller.needToSee(path)];
+    return [op === Op.getData || op === Op.getAcl ? needToRead(path) : needToSee(caller, path)];
   }
 
   answer(): ZnodeCode {
@@ -118,7 +120,7 @@ class NodeRead implements Read {
     const { caller } = this.client.credentials;
     const all = [...this.tree.children.of(this.path)];
     const seesAll = caller.rights.allows(need.keys('read', prefix, prefixEnd(prefix)));
-    return seesAll ? all : all.filter((child) => caller.sees(child));
+    return seesAll ? all : all.filter((child) => sees(caller, child));
   }
 }
 
@@ -160,7 +162,7 @@ function ephemerals(prefix: Key, { credentials, session, out }: Client): Read {
       const { caller } = credentials;
       const { machine } = caller;
       const keys = machine.lease(session.id)?.keys ?? [];
-      const paths = keys.filter((key) => key.startsWith(prefix) && machine.znodes.get(key) && caller.sees(key));
+      const paths = keys.filter((key) => key.startsWith(prefix) && machine.znodes.get(key) && sees(caller, key));
       out.list(paths, (path) => out.path(path));
       return ZnodeCode.ok;
     },

@@ -1,7 +1,8 @@
 /** A request after it was decoded. */
+
 import type { Need } from '../../model/grant.js';
 import type { ZnodeCode, ZnodeOperation } from '../../model/znode.js';
-import type { Caller } from './caller.js';
+import type { Caller } from '../../server/caller.js';
 
 /** Is answered from what the member holds. */
 export interface Read {

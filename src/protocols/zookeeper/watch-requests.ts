@@ -1,10 +1,12 @@
 /** Requests that only set or remove watches. */
+
 import type { Key } from '../../base/ids.js';
 import type { JuteReader } from '../../jute/reader.js';
 import { Op } from '../../jute/records.js';
 import type { ZnodeTree } from '../../machine/znodes/tree.js';
 import { EventType, ZnodeCode } from '../../model/znode.js';
 import type { Client } from './context.js';
+import { needToSee, sees } from './permissions.js';
 import type { Read } from './request.js';
 import { Watch } from './watches.js';
 
@@ -31,7 +33,7 @@ export function decodeWatchRequest(op: number, input: JuteReader, client: Client
 function addWatch(path: Key, kind: number | undefined, { watcher, out }: Client): Read {
   return {
     kind: 'read',
-    needs: (caller) => [caller.needToSee(path)],
+    needs: (caller) => [needToSee(caller, path)],
     answer() {
       if (kind === undefined) return ZnodeCode.badArguments;
       watcher.add(path, kind);
@@ -94,7 +96,7 @@ const missedChildren: Missed = (tree, path, since) => {
 function restorer({ credentials, watcher }: Client, kind: number, missed: Missed, since: number) {
   return function restore(path: Key): void {
     const { caller } = credentials;
-    const isSeen = caller.sees(path);
+    const isSeen = sees(caller, path);
     const type = isSeen && missed(caller.machine.znodes, path, since);
     if (type) watcher.tell(type, path);
     else if (!isSeen && caller.isAnonymous) watcher.postpone(path, restore);

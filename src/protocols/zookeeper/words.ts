@@ -1,10 +1,11 @@
 /** The four-letter words, which probes and exporters send in place of a handshake. */
+
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
 import { type Need, need } from '../../model/grant.js';
-import { Caller } from './caller.js';
 import type { Connection } from './connection.js';
 import type { Shared } from './context.js';
+import { callerOf } from './permissions.js';
 
 /** Clients take from it which operations there are. */
 const protocolVersion = '3.8.0';
@@ -32,7 +33,7 @@ export class Words {
     if (!known) return `${word} is not executed because it is not in the whitelist.\n`;
     const [needs, answer] = known;
     if (needs.length === 0) return answer(socket);
-    const caller = Caller.of(this.shared.calls, socket);
+    const caller = callerOf(this.shared.calls, socket);
     const denial = caller.denialOf(needs);
     if (!denial) return answer(socket);
     caller.noteDenial(denial);

@@ -1,10 +1,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { QuorateError } from '../../base/errors.js';
+import { requestBuffersFull } from '../../base/limit-errors.js';
 import { limits } from '../../base/limits.js';
 import { Call } from '../call.js';
 import type { Calls } from '../calls.js';
 import type { Failure } from '../status.js';
-import { HttpCaller } from './http-caller.js';
+import { readBody } from './body.js';
 import type { HttpSide } from './http-side.js';
+import { HttpTransport } from './http-transport.js';
 import { offHeap } from './responses.js';
 import type { Values } from './routes.js';
 import { queryOf } from './target.js';
@@ -16,24 +19,51 @@ export interface HttpAnswer {
   readonly body?: string | Uint8Array | readonly Uint8Array[];
 }
 
-/** How a protocol tells of failures. */
+/** Turns a failure into a protocol's response. */
 export type FailureAnswer = (failure: Failure) => HttpAnswer;
+
+/** What differs between the protocols over HTTP/1.1. */
+export interface HttpDialect {
+  readonly failureAnswer: FailureAnswer;
+  /** The longest wait for the cluster. */
+  readonly waitMs?: number;
+  /** A token in one of the protocol's own places. It takes precedence over the Authorization header. */
+  tokenOf?(request: IncomingMessage, query: URLSearchParams): string | undefined;
+  /** A 401 does not ask for a password. */
+  readonly omitsChallenge?: boolean;
+}
 
 /** A call over HTTP/1.1 that is answered with a status, headers and a body. */
 export class HttpCall extends Call<HttpAnswer> {
   readonly query: URLSearchParams;
+  /** Runs after the response was handed over. */
+  onSent: ((status: number) => void) | undefined;
 
   constructor(
     calls: Calls,
-    request: IncomingMessage,
+    readonly request: IncomingMessage,
     private readonly response: ServerResponse,
     path: string,
-    /** What the path says. */
+    /** The parameters in the path. */
     readonly values: Values,
-    private readonly failureAnswer: FailureAnswer,
+    private readonly dialect: HttpDialect,
   ) {
-    super(calls, new HttpCaller(request, response), path, limits.etcdWaitMs);
-    this.query = queryOf(request);
+    const query = queryOf(request);
+    const waitMs = dialect.waitMs ?? limits.etcdWaitMs;
+    super(calls, new HttpTransport(request, response), path, waitMs, dialect.tokenOf?.(request, query));
+    this.query = query;
+  }
+
+  /** Like serve, once the body has arrived. @param tooLarge the error for a body of more than `maxBytes` */
+  serveWithBody(maxBytes: number, tooLarge: () => QuorateError, handler: (body: Buffer) => void): void {
+    const { requests } = this.calls.budgets;
+    const onBody: Parameters<typeof readBody>[2] = (problem, body) => {
+      if (problem === undefined) this.serve(() => handler(body));
+      else if (problem === 'too large') this.fail(tooLarge());
+      else if (problem === 'no room') this.fail(requestBuffersFull(requests.maxBytes));
+      else this.fail(new QuorateError('DEADLINE_EXCEEDED', 'the request did not arrive in time'));
+    };
+    readBody(this.request, requests, onBody, maxBytes);
   }
 
   protected send({ status, headers, body = '' }: HttpAnswer): void {
@@ -45,19 +75,21 @@ export class HttpCall extends Call<HttpAnswer> {
     if (response.headersSent || response.destroyed) return;
     chargeResponse(this.calls.budgets.responses, response, length, shared);
     response.writeHead(status, headersOf(status, headers, length));
-    if (typeof body === 'string' || body instanceof Uint8Array) {
-      // Head and body leave together.
-      response.end(typeof body === 'string' ? offHeap(body) : body);
-      return;
+    // In one call, so that head and body leave together.
+    if (typeof body === 'string') response.end(offHeap(body));
+    else if (body instanceof Uint8Array) response.end(body);
+    else {
+      for (const part of body) response.write(part);
+      response.end();
     }
-    for (const part of body) response.write(part);
-    response.end();
+    this.onSent?.(status);
   }
 
   protected sendFailure(failure: Failure): void {
-    const answer = this.failureAnswer(failure);
+    const answer = this.dialect.failureAnswer(failure);
     // Some clients show their password only when they are asked for it (RFC 9110 §11.6.1).
-    const asked = answer.status === 401 && { 'www-authenticate': 'Basic realm="quorate", charset="UTF-8"' };
+    const asked = answer.status === 401 &&
+      !this.dialect.omitsChallenge && { 'www-authenticate': 'Basic realm="quorate", charset="UTF-8"' };
     this.send({ ...answer, headers: { ...answer.headers, ...asked } });
   }
 }
@@ -83,7 +115,7 @@ export class HttpHandlers {
   get(path: string, onCall: (call: HttpCall) => void, methods: readonly ('GET' | 'HEAD')[] = ['GET', 'HEAD']): void {
     for (const method of methods)
       this.side.route(method, path, (request, response, values) => {
-        const call = new HttpCall(this.calls, request, response, path, values, this.failureAnswer);
+        const call = new HttpCall(this.calls, request, response, path, values, { failureAnswer: this.failureAnswer });
         call.serve(() => onCall(call));
       });
   }

@@ -112,7 +112,7 @@ describe('over gRPC', () => {
 
 /** A stream that keeps what is written, and says how much room it has. */
 class Recorder {
-  readonly principal = ANONYMOUS;
+  readonly caller = { principal: ANONYMOUS };
   readonly leases: string[] = [];
   ended: QuorateError | 'in order' | undefined;
   paused = false;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Op } from '../../../src/jute/records.js';
-import { Caller } from '../../../src/protocols/zookeeper/caller.js';
+import { need } from '../../../src/model/grant.js';
 import { Audited } from '../../audit/fixture.js';
 import { del, put } from '../../machine/words.js';
 import { until } from '../../support/until.js';
@@ -89,11 +89,11 @@ test('watches that are set again before the login get what they have missed afte
 
 test('a multiRead looks at each child once, however often it names the parent', async () => {
   const client = await (await withUsers()).having('key read /app/*');
-  const sees = vi.spyOn(Caller.prototype, 'sees');
-  onTestFinished(() => sees.mockRestore());
+  const needs = vi.spyOn(need, 'keys');
+  onTestFinished(() => needs.mockRestore());
   const { parts } = await client.send({ op: 'multiRead', parts: Array(50).fill({ op: 'getChildren' }) });
   expect(parts?.map(({ names }) => names)).toEqual(Array(50).fill(['app', 'zookeeper']));
-  expect(sees).toHaveBeenCalledTimes(3);
+  expect(needs.mock.calls.filter(([, path]) => path === '/app')).toHaveLength(1);
 });
 
 test('a write is not applied whose grant is revoked on its way', async () => {

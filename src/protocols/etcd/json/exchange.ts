@@ -4,7 +4,7 @@ import type { GatewayFailure } from './failures.js';
 
 /** What carries the JSON texts of one stream of the gateway: a request with its response, or a WebSocket. */
 export interface Exchange {
-  readonly caller: ServerCall;
+  readonly transport: ServerCall;
   /** What the caller sends. */
   readonly input: Readable;
   /** For a method that takes one message. Where none comes, the exchange ends by itself. */

@@ -11,8 +11,8 @@ import { UnaryCall } from '../../../server/unary-call.js';
 import { otherEtcdError } from '../errors.js';
 import type { Exchange } from './exchange.js';
 import { sendFailure } from './failures.js';
-import { SingleGatewayCall } from './gateway-caller.js';
 import { gatewayPaths, gatewayPrefixes } from './gateway-paths.js';
+import { SingleGatewayCall } from './gateway-transport.js';
 import { HttpExchange, withBody } from './http-exchange.js';
 import { JsonInput } from './json-input.js';
 import { readMessage } from './json-read.js';
@@ -99,7 +99,7 @@ export class JsonGateway implements Handlers {
   private open(exchange: Exchange, method: Method<never, object, never, object>, input: Input): StreamingCall {
     const { calls, dialect } = this;
     const stream = new JsonStream(exchange, dialect, method.response, calls.counts.of(method));
-    return new StreamingCall(calls, dialect, exchange.caller, stream, input, method.path);
+    return new StreamingCall(calls, dialect, exchange.transport, stream, input, method.path);
   }
 }
 

@@ -4,11 +4,11 @@ import { readBody } from '../../../server/http/body.js';
 import { chargeStream } from '../../../server/http/unread.js';
 import type { Exchange } from './exchange.js';
 import { bodyFailure, failureMessage, type GatewayFailure, sendFailure } from './failures.js';
-import { GatewayCaller } from './gateway-caller.js';
+import { GatewayTransport } from './gateway-transport.js';
 
 /** Each answer is one line and one chunk: clients are known that take a chunk for a message, and others that take a line for one. */
 export class HttpExchange implements Exchange {
-  readonly caller: GatewayCaller;
+  readonly transport: GatewayTransport;
   private readonly chargeOutput: () => void;
 
   constructor(
@@ -17,7 +17,7 @@ export class HttpExchange implements Exchange {
     private readonly budgets: Budgets,
   ) {
     this.chargeOutput = chargeStream(budgets.streams, input.socket);
-    this.caller = new GatewayCaller(input, response);
+    this.transport = new GatewayTransport(input, response);
   }
 
   readRequest(onText: (text: string) => void): void {

@@ -12,7 +12,7 @@ import { headBytesOf } from '../../../server/http/request-queue.js';
 import { chargeStream } from '../../../server/http/unread.js';
 import type { Exchange } from './exchange.js';
 import { bodyFailure, failureMessage, type GatewayFailure } from './failures.js';
-import { metadataOf } from './gateway-caller.js';
+import { metadataOf } from './gateway-transport.js';
 
 const NORMAL_CLOSURE = 1000;
 /** Of a masked ping or pong (RFC 6455 §5.2). */
@@ -42,7 +42,7 @@ export function acceptWebSocket(
 }
 
 class WebSocketExchange implements Exchange {
-  readonly caller: ServerCall;
+  readonly transport: ServerCall;
   readonly input: Readable;
   private readonly chargeOutput: () => void;
 
@@ -52,7 +52,7 @@ class WebSocketExchange implements Exchange {
     private readonly budgets: Budgets,
   ) {
     this.chargeOutput = chargeStream(budgets.streams, request.socket);
-    this.caller = callerOf(request, webSocket);
+    this.transport = transportOf(request, webSocket);
     // After a wrong or too large frame ws closes, with a code that says why.
     this.input = createWebSocketStream(webSocket).on('error', () => {});
     answerPings(webSocket);
@@ -106,7 +106,7 @@ class WebSocketExchange implements Exchange {
   }
 
   onDrain(callback: () => void): void {
-    this.caller.socket.on('drain', callback);
+    this.transport.socket.on('drain', callback);
   }
 
   end(failure?: GatewayFailure): void {
@@ -132,7 +132,7 @@ function answerPings(webSocket: WebSocket): void {
 }
 
 /** A browser can set no headers, so it offers its token as a subprotocol: `new WebSocket(url, ['Bearer', token])`. */
-function callerOf(request: IncomingMessage, webSocket: WebSocket): ServerCall {
+function transportOf(request: IncomingMessage, webSocket: WebSocket): ServerCall {
   const { socket, headers } = request;
   const token = /^Bearer, *(.+)/.exec(headers['sec-websocket-protocol'] ?? '')?.[1];
   return {

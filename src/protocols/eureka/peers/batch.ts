@@ -5,11 +5,11 @@ import { limits } from '../../../base/limits.js';
 import { Serial } from '../../../base/serial.js';
 import type { Context } from '../context.js';
 import type { Entry } from '../entry.js';
-import type { EurekaCall } from '../eureka-call.js';
 import { json } from '../formats.js';
 import { type InstanceInfo, instanceInfo } from '../instance-info.js';
 import { lacksOverride, type Registrar } from '../registrar.js';
 import { anyStatus, type Registration, readRegistration, timestamp } from '../registration.js';
+import type { EurekaRequest } from '../request.js';
 import { overrideOf } from '../status.js';
 import { peerNeed, write } from '../writes.js';
 
@@ -29,9 +29,9 @@ interface TaskResponse {
   readonly responseEntity?: InstanceInfo;
 }
 
-export function onBatch(call: EurekaCall, context: Context): void {
-  call.require(peerNeed(context));
-  const list = call.content('replicationList');
+export function onBatch(request: EurekaRequest, context: Context): void {
+  request.call.require(peerNeed(context));
+  const list = request.content('replicationList');
   if (!Array.isArray(list) || list.length > limits.eurekaBatchTasks)
     throw new QuorateError(
       'INVALID_FIELD',
@@ -42,7 +42,7 @@ export function onBatch(call: EurekaCall, context: Context): void {
     headers: { 'content-type': json.contentType },
     body: JSON.stringify({ responseList: await runAll(list, registrar, context) }),
   });
-  write(call, context, answer, 'peer');
+  write(request, context, answer, 'peer');
 }
 
 /** Undefined: it breaks a rule of the registry. */

@@ -6,9 +6,9 @@ import * as z from 'zod';
 import { sharedLookup } from '../../../base/host-lookup.js';
 import { limits } from '../../../base/limits.js';
 import { isObject, type JsonObject } from '../../../machine/json-object.js';
-import { replicationHeader } from '../eureka-call.js';
 import { json } from '../formats.js';
 import { read } from '../registration.js';
+import { replicationHeader } from '../request.js';
 import type { Task } from './batch.js';
 import { readPeerResponse } from './peer-response.js';
 

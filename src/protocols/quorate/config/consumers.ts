@@ -35,7 +35,7 @@ const readsSome = need.some({ kind: 'config', verb: 'read', ...allNames });
 export function onReport(request: ReportRequest, call: UnaryCall<ReportResponseIn>): void {
   checkReport(request);
   call.require(readsSome);
-  const known = call.replica.subscribers.all.report(request, call.userName);
+  const known = call.replica.subscribers.all.report(request, call.caller.userName);
   call.reply({ header: headerOf(call.replica, call.revision), known });
 }
 
@@ -92,7 +92,7 @@ export function replyToPublisher<Response extends object>(
     return;
   }
   // What builds on a layer is published with it, whoever may read that.
-  const readable = documents.filter((document) => !call.denialOf([readNeed(document)]));
+  const readable = documents.filter((document) => !call.caller.denialOf([readNeed(document)]));
   const query = { documents: readable.map(({ namespace, key }) => ({ namespace, key })), revision };
   awaitUptake(call, query, waitMs, (uptake) => ({ ...response, uptake }));
 }

@@ -69,7 +69,7 @@ function publishAndReply<Response extends object>(
 ): void {
   const named = command.kind === 'configRollback' ? [command] : command.changes;
   requireWait(call, waitMs, named);
-  call.checkCommand(command, requestId);
+  call.caller.checkCommand(command, requestId);
   runAsync(call, async () => {
     const published = await publish(call, command, requestId);
     const { revision, changes, merged } = published;

@@ -24,8 +24,8 @@ export class EventReader {
     readonly call: StreamingCall,
     private readonly follow: (after: Revision) => Touched,
   ) {
-    const { proven } = call.origin;
-    this.endsAtMs = proven?.principal === call.principal ? proven.untilMs : Number.POSITIVE_INFINITY;
+    const { proven } = call.caller.origin;
+    this.endsAtMs = proven?.principal === call.caller.principal ? proven.untilMs : Number.POSITIVE_INFINITY;
     this.rights = call.rights;
     call.onDrain(() => {
       if (!this.isFull) return;

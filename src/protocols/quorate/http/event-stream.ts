@@ -5,7 +5,7 @@ import type { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import { chargeStream } from '../../../server/http/unread.js';
 import type { ClosableStream } from '../../../server/streaming-call.js';
-import { type JsonCaller, privateHeaders } from './json-caller.js';
+import { type JsonTransport, privateHeaders } from './json-transport.js';
 
 /** @param id the revision to resume after */
 export function eventBytes<Name extends keyof Events>(name: Name, data: Events[Name], id?: number): Buffer {
@@ -18,13 +18,13 @@ export class EventStream implements ClosableStream {
   private isOver = false;
   private readonly chargeOutput: () => void;
 
-  constructor(private readonly caller: JsonCaller) {
-    this.chargeOutput = chargeStream(caller.calls.budgets.streams, caller.socket);
+  constructor(private readonly transport: JsonTransport) {
+    this.chargeOutput = chargeStream(transport.calls.budgets.streams, transport.socket);
   }
 
   write(events: Buffer): boolean {
     if (this.isOver) return false;
-    const { response } = this.caller;
+    const { response } = this.transport;
     if (!response.headersSent) {
       // The stream ends with its connection: to frame each event as a chunk would take four writes for one.
       response.removeHeader('transfer-encoding');
@@ -41,15 +41,15 @@ export class EventStream implements ClosableStream {
   }
 
   onDrain(callback: () => void): void {
-    this.caller.response.on('drain', callback);
+    this.transport.response.on('drain', callback);
   }
 
   end(error?: QuorateError): void {
     if (this.isOver) return;
     this.isOver = true;
-    const { response } = this.caller;
+    const { response } = this.transport;
     if (!error) response.end();
-    else if (!response.headersSent) this.caller.refuse(error);
+    else if (!response.headersSent) this.transport.refuse(error);
     else response.end(eventBytes('end', { reason: error.reason, message: error.message, metadata: error.metadata }));
   }
 

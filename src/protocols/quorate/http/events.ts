@@ -3,7 +3,7 @@ import { behind } from '../../../replica/recovery-watch.js';
 import { StreamingCall } from '../../../server/streaming-call.js';
 import type { EventFeed } from './event-feed.js';
 import { EventStream } from './event-stream.js';
-import { jsonDialect } from './json-caller.js';
+import { jsonDialect } from './json-transport.js';
 import type { RouteHandlers } from './router.js';
 
 /** The caller of a stream of events sends nothing that could be held up. */
@@ -11,9 +11,9 @@ const noInput = { pause() {}, resume() {} };
 
 export function eventRoutes(feed: EventFeed) {
   return {
-    'GET /events': ({ calls, caller, path, input }) => {
-      const [lastId] = caller.metadata.get('last-event-id');
-      const call = new StreamingCall(calls, jsonDialect, caller, new EventStream(caller), noInput, path);
+    'GET /events': ({ calls, transport, path, input }) => {
+      const [lastId] = transport.metadata.get('last-event-id');
+      const call = new StreamingCall(calls, jsonDialect, transport, new EventStream(transport), noInput, path);
       call.run(() => {
         call.require(need.status);
         // It would tell of old changes as new ones, by the rights of that time.

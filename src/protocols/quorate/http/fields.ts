@@ -19,7 +19,7 @@ export function readOf({ stale }: { readonly stale?: boolean }): ReadOptions | n
 
 /** Never empty: a status that nobody has signed is no operator's. */
 export function authorOf({ author }: { readonly author?: string }, call: Access): string {
-  return call.userName ?? (author || call.origin.address);
+  return call.caller.userName ?? (author || call.caller.origin.address);
 }
 
 export function written({ header }: { readonly header: ResponseHeader | null }): { revision: number } {

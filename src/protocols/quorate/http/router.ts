@@ -13,12 +13,12 @@ import type { Values } from '../../../server/http/routes.js';
 import { UnaryCall } from '../../../server/unary-call.js';
 import { encodeJson } from '../inquiry/questions.js';
 import { readInput } from './input.js';
-import { failureAnswer, JsonCaller, jsonDialect } from './json-caller.js';
+import { failureAnswer, JsonTransport, jsonDialect } from './json-transport.js';
 
 /** One request. */
 export interface Exchange<In> {
   readonly calls: Calls;
-  readonly caller: JsonCaller;
+  readonly transport: JsonTransport;
   /** Of the route. */
   readonly path: string;
   readonly input: In;
@@ -33,11 +33,11 @@ export type RouteHandlers = {
 
 /** A route with a handler of its own. */
 export function json<In, Out extends object>(
-  onCall: (input: In, call: UnaryCall<Out>, caller: JsonCaller) => void,
+  onCall: (input: In, call: UnaryCall<Out>, transport: JsonTransport) => void,
 ): Handler<In, Out> {
-  return ({ calls, caller, path, input }, encode) => {
-    const call = new UnaryCall<Out>(calls, jsonDialect, caller, path, { encode });
-    call.serve(() => onCall(input, call, caller));
+  return ({ calls, transport, path, input }, encode) => {
+    const call = new UnaryCall<Out>(calls, jsonDialect, transport, path, { encode });
+    call.serve(() => onCall(input, call, transport));
   };
 }
 
@@ -46,12 +46,12 @@ export function native<In, Out, Req extends object, ReqOut extends object, Res e
   { request, response }: Method<Req, ReqOut, Res, ResOut>,
   onCall: NoInfer<(request: ReqOut, call: UnaryCall<Res>) => void>,
   requestOf: (input: In, call: Access) => NoInfer<Req>,
-  outputOf: (response: ResOut, caller: JsonCaller) => NoInfer<Out>,
+  outputOf: (response: ResOut, transport: JsonTransport) => NoInfer<Out>,
 ): Handler<In, Out> {
   return (exchange, encode) =>
     json<In, Res>((input, call) => onCall(request.decode(request.encode(requestOf(input, call))), call))(
       exchange,
-      (answer) => encode(outputOf(response.decode(response.encode(answer)), exchange.caller)),
+      (answer) => encode(outputOf(response.decode(response.encode(answer)), exchange.transport)),
     );
 }
 
@@ -66,20 +66,20 @@ function bind<Name extends RouteName>(side: HttpSide, calls: Calls, name: Name, 
     return;
   }
   const serve = async (request: IncomingMessage, response: ServerResponse, values: Values): Promise<void> => {
-    const caller = new JsonCaller(request, response, calls);
+    const transport = new JsonTransport(request, response, calls);
     try {
       if (side.guard.isLinkedFromElsewhere(request))
         throw new QuorateError(
           'PERMISSION_DENIED',
           'a web page of another site may link to the console, not to its API',
         );
-      caller.checkIntent();
+      transport.checkIntent();
       handler(
-        { calls, caller, path, input: await readInput(name, request, values, calls.budgets.requests) },
+        { calls, transport, path, input: await readInput(name, request, values, calls.budgets.requests) },
         encodeJson,
       );
     } catch (thrown) {
-      caller.refuse(calls.errorOf(thrown, path));
+      transport.refuse(calls.errorOf(thrown, path));
     }
   };
   side.route(method, path, serve);

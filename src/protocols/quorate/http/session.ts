@@ -15,7 +15,8 @@ export function sessionRoutes(cluster: string) {
       call.require();
       const reply = (): void => call.reply(sessionOf(call, cluster));
       // It needs no majority, but a session may just have been made at another member.
-      if (call.principal === UNKNOWN_CALLER) call.after(call.authenticator.catchUp(), () => call.readAt(asItIs, reply));
+      if (call.caller.principal === UNKNOWN_CALLER)
+        call.after(call.authenticator.catchUp(), () => call.readAt(asItIs, reply));
       else reply();
     }),
     'POST /session': native(
@@ -35,7 +36,7 @@ export function sessionRoutes(cluster: string) {
   } satisfies Partial<RouteHandlers>;
 }
 
-function sessionOf({ machine: { auth }, principal, rights, replica }: Access, cluster: string): Session {
+function sessionOf({ machine: { auth }, caller: { principal }, rights, replica }: Access, cluster: string): Session {
   const { user, token } = auth.holderOf(principal) ?? {};
   const roles = [...(user?.roles ?? [])];
   const grants = [...auth.grantsOf([...roles, ANONYMOUS_ROLE]), ...(token?.grants ?? [])];

@@ -35,7 +35,7 @@ export function onPropose(request: ProposeRequest, call: ProposalCall): void {
   runAsync(call, async () => {
     await waitForLevel(call, since.proposals);
     await readBarrier(call);
-    if (call.machine.remembers(request.requestId, call.principal)) repeat(request, call);
+    if (call.machine.remembers(request.requestId, call.caller.principal)) repeat(request, call);
     else replyWith(call, await propose(request, requested?.changes, call));
   });
 }
@@ -126,7 +126,7 @@ export function onWithdraw(request: WithdrawRequest, call: ProposalCall): void {
   checkLabel(author, 'author');
   checkLabel(reason, 'reason');
   const ofApprovers = needsFor('approve', undefined);
-  call.require(...(call.denialOf(ofApprovers) ? needsFor('write', undefined) : ofApprovers));
+  call.require(...(call.caller.denialOf(ofApprovers) ? needsFor('write', undefined) : ofApprovers));
   move(request, { move: 'withdraw', author, reason }, call);
 }
 

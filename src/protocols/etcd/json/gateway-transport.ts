@@ -4,14 +4,14 @@ import type { Metadata, SingleCall } from '../../../grpc/call.js';
 import { parseTimeout } from '../../../grpc/head.js';
 import type { CallStatus } from '../../../grpc/status.js';
 import type { Message } from '../../../proto/schema.js';
-import { HttpCaller } from '../../../server/http/http-caller.js';
+import { HttpTransport } from '../../../server/http/http-transport.js';
 import { sendJson } from '../../../server/http/responses.js';
 import { chargeResponse } from '../../../server/http/unread.js';
 import { sendFailure } from './failures.js';
 import { writeMessage } from './json-write.js';
 
 /** Who calls a gateway means some headers for the server behind it. */
-export class GatewayCaller extends HttpCaller {
+export class GatewayTransport extends HttpTransport {
   override readonly metadata: Metadata;
   override readonly deadline: number;
 
@@ -23,7 +23,7 @@ export class GatewayCaller extends HttpCaller {
 }
 
 /** One that gets one answer: the message as JSON. */
-export class SingleGatewayCall<Out extends object> extends GatewayCaller implements SingleCall {
+export class SingleGatewayCall<Out extends object> extends GatewayTransport implements SingleCall {
   constructor(
     request: IncomingMessage,
     response: ServerResponse,

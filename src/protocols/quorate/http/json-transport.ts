@@ -6,8 +6,8 @@ import type { CallStatus } from '../../../grpc/status.js';
 import type { Calls } from '../../../server/calls.js';
 import type { Dialect } from '../../../server/dialect.js';
 import type { HttpAnswer } from '../../../server/http/http-call.js';
-import { HttpCaller } from '../../../server/http/http-caller.js';
 import { httpStatusOf } from '../../../server/http/http-status.js';
+import { HttpTransport } from '../../../server/http/http-transport.js';
 import { chargeResponse } from '../../../server/http/unread.js';
 import type { Failure } from '../../../server/status.js';
 import { SessionCookie } from './session-cookie.js';
@@ -36,7 +36,7 @@ export const privateHeaders = {
 };
 
 /** Who calls a route that speaks JSON: a program with an `Authorization` header, or a browser with the cookie. */
-export class JsonCaller extends HttpCaller implements SingleCall {
+export class JsonTransport extends HttpTransport implements SingleCall {
   override readonly metadata: Metadata;
   readonly cookie: SessionCookie;
 

@@ -1,16 +1,12 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import { gunzipSync } from 'node:zlib';
 import { QuorateError } from '../../base/errors.js';
 import { exceedsJsonElements } from '../../base/json-elements.js';
-import { requestBuffersFull, tooManyElements } from '../../base/limit-errors.js';
+import { tooManyElements } from '../../base/limit-errors.js';
 import { limits } from '../../base/limits.js';
 import { readPeopleText } from '../../base/people-text.js';
 import { isObject } from '../../machine/json-object.js';
-import type { Calls } from '../../server/calls.js';
-import { readBody } from '../../server/http/body.js';
 import { takesGzip } from '../../server/http/encoding.js';
-import { type HttpAnswer, HttpCall } from '../../server/http/http-call.js';
-import type { Values } from '../../server/http/routes.js';
+import type { HttpAnswer, HttpCall, HttpDialect } from '../../server/http/http-call.js';
 import { textFailure } from '../../server/http/text-failure.js';
 import type { Failure } from '../../server/status.js';
 import type { Name, Source } from './entry.js';
@@ -24,56 +20,37 @@ export function empty(status: number): HttpAnswer {
   return { status, headers: {} };
 }
 
-/** A call of Eureka's API: what its path, headers and body say. */
-export class EurekaCall extends HttpCall {
-  private body: Buffer = Buffer.alloc(0);
-  private mostBodyBytes = 0;
+export const dialect: HttpDialect = { failureAnswer, waitMs: limits.eurekaWaitMs };
+export const heartbeatDialect: HttpDialect = { ...dialect, failureAnswer: heartbeatFailure };
 
+export function tooLarge(maxBytes: number): QuorateError {
+  return new QuorateError('VALUE_TOO_LARGE', `the body must have at most ${maxBytes} bytes`);
+}
+
+/** The path, headers and body of a request to Eureka's API. */
+export class EurekaRequest {
   constructor(
-    calls: Calls,
-    private readonly incoming: IncomingMessage,
-    response: ServerResponse,
-    path: string,
-    values: Values,
-  ) {
-    const isHeartbeat = incoming.method === 'PUT' && path.endsWith('{id}');
-    super(calls, incoming, response, path, values, isHeartbeat ? heartbeatFailure : failureAnswer);
-  }
-
-  override get waitUntil(): number {
-    return this.waitAtMost(limits.eurekaWaitMs);
-  }
+    readonly call: HttpCall,
+    private readonly body: Buffer = Buffer.alloc(0),
+    private readonly maxBodyBytes = 0,
+  ) {}
 
   get name(): Name {
-    const { app = '', id = '' } = this.values;
+    const { app = '', id = '' } = this.call.values;
     return { app: app.toUpperCase(), id };
   }
 
   get source(): Source {
-    return this.incoming.headers[replicationHeader] === 'true' ? 'peer' : 'client';
+    return this.call.request.headers[replicationHeader] === 'true' ? 'peer' : 'client';
   }
 
   /** py-eureka-client reads XML, and asks for nothing. */
   get format(): Format {
-    return this.incoming.headers.accept?.includes('json') ? json : xml;
+    return this.call.request.headers.accept?.includes('json') ? json : xml;
   }
 
   get acceptsGzip(): boolean {
-    return takesGzip(this.incoming.headers['accept-encoding'] ?? '');
-  }
-
-  /** As serve(), once the body is there. */
-  serveWithBody(mostBytes: number, answer: () => void): void {
-    this.mostBodyBytes = mostBytes;
-    const { requests } = this.calls.budgets;
-    const onBody: Parameters<typeof readBody>[2] = (problem, body) => {
-      this.body = body;
-      if (problem === undefined) this.serve(answer);
-      else if (problem === 'too large') this.fail(this.tooLarge());
-      else if (problem === 'no room') this.fail(requestBuffersFull(requests.maxBytes));
-      else this.fail(new QuorateError('DEADLINE_EXCEEDED', 'the request did not arrive in time'));
-    };
-    readBody(this.incoming, requests, onBody, mostBytes);
+    return takesGzip(this.call.request.headers['accept-encoding'] ?? '');
   }
 
   /** What the body has under this name. @throws QuorateError INVALID_FIELD, VALUE_TOO_LARGE */
@@ -81,7 +58,7 @@ export class EurekaCall extends HttpCall {
     const { text, problem } = readPeopleText(this.inflated());
     if (problem !== undefined) throw new QuorateError('INVALID_FIELD', `the body ${problem}`);
     const isXml = root === 'instance' && /^\s*</.test(text);
-    const maxElements = Math.max(this.calls.limits.requestElements, limits.eurekaBatchElements);
+    const maxElements = Math.max(this.call.limits.requestElements, limits.eurekaBatchElements);
     if (!isXml && exceedsJsonElements(text, maxElements)) throw tooManyElements(maxElements);
     try {
       const document: unknown = isXml ? readXml(text.trimStart()) : parseJson(text);
@@ -93,18 +70,14 @@ export class EurekaCall extends HttpCall {
   }
 
   private inflated(): Buffer {
-    if (this.incoming.headers['content-encoding'] !== 'gzip') return this.body;
+    if (this.call.request.headers['content-encoding'] !== 'gzip') return this.body;
     try {
-      return gunzipSync(this.body, { maxOutputLength: this.mostBodyBytes });
+      return gunzipSync(this.body, { maxOutputLength: this.maxBodyBytes });
     } catch (error) {
       throw error instanceof RangeError
-        ? this.tooLarge()
+        ? tooLarge(this.maxBodyBytes)
         : new QuorateError('INVALID_FIELD', 'the body is not valid gzip');
     }
-  }
-
-  private tooLarge(): QuorateError {
-    return new QuorateError('VALUE_TOO_LARGE', `the body must have at most ${this.mostBodyBytes} bytes`);
   }
 }
 

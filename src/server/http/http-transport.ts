@@ -5,7 +5,7 @@ import type { Metadata, OverListener, ServerCall } from '../../grpc/call.js';
 import { headBytesOf } from './request-queue.js';
 
 /** Who sent a request over HTTP/1.1, as calls see their callers. */
-export class HttpCaller implements ServerCall {
+export class HttpTransport implements ServerCall {
   readonly metadata: Metadata;
   readonly deadline: number = Number.POSITIVE_INFINITY;
   readonly socket: Socket;

@@ -1,0 +1,52 @@
+/** The user behind a ZooKeeper connection, and the permissions that nodes require. */
+import type { Socket } from 'node:net';
+import type { Key } from '../../base/ids.js';
+import { prefixEnd } from '../../base/ranges.js';
+import { type Need, need } from '../../model/grant.js';
+import { childPrefix, systemPaths } from '../../model/znode-path.js';
+import { Caller, type Suspendable } from '../../server/caller.js';
+import type { Calls } from '../../server/calls.js';
+
+/** The protocol's name in the audit log and in the count of anonymous callers. */
+export const callPath = 'zookeeper';
+
+/** Identifies a connection by its certificate, if it has one. */
+export function callerOf(calls: Calls, socket: Socket): Caller {
+  const caller = new Caller(calls, socket, callPath);
+  caller.admit(suspendable(calls), () => {});
+  return caller;
+}
+
+/** @param credential as in an Authorization header */
+export function logIn(calls: Calls, socket: Socket, credential: string): Promise<Caller> {
+  const caller = new Caller(calls, socket, callPath, undefined, credential);
+  return new Promise((resolve) => caller.admit(suspendable(calls), () => resolve(caller)));
+}
+
+function suspendable(calls: Calls): Suspendable {
+  return { after: (promise, step) => void promise.then(step).catch((thrown) => calls.errorOf(thrown, callPath)) };
+}
+
+/** Authentication is enabled, and the caller has no permission at all. */
+export function isStranger({ rights }: Caller): boolean {
+  return !rights.allows(need.status);
+}
+
+/** The permission to read the data or the ACL of a node. */
+export function needToRead(path: Key): Need {
+  return systemPaths.includes(path) ? need.status : need.keys('read', path);
+}
+
+/** The permission to know that a node exists. Clients look for each parent of their own nodes, so a grant below it is enough. */
+export function needToSee({ rights }: Caller, path: Key): Need {
+  const own = needToRead(path);
+  if (rights.allows(own)) return own;
+  const prefix = childPrefix(path);
+  const below = need.some(need.keys('read', prefix, prefixEnd(prefix)));
+  return rights.allows(below) ? below : own;
+}
+
+export function sees(caller: Caller, path: Key): boolean {
+  const { rights } = caller;
+  return rights.isAdmin || rights.allows(needToSee(caller, path));
+}
