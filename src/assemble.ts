@@ -42,7 +42,6 @@ import { leftBehind, unrecoverable } from './storage/lost-data.js';
 import { lastRunOf, markOutdated } from './storage/outdated.js';
 import type { MemberTls } from './tls/member-tls.js';
 import { GrpcTransport } from './transport/grpc.js';
-import { tuneV8 } from './v8-flags.js';
 
 /** How long a stopping leader waits for its successor. */
 const handOverLimitMs = 2_500;
@@ -73,7 +72,6 @@ export async function assemble(context: MemberContext): Promise<readonly Compone
   const { settings, self, log, start, fail } = context;
   const { connections, probes } = shareFiles(log, { heapBytes, perAddress: settings.limits.connectionsPerAddress });
   const { replica, transport } = await openReplica(context, connections);
-  tuneV8(() => replica.machine.appliedIndex);
   const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
   const backups = await backupSchedule(context, replica);
   const instances = new InstanceMirror(replica);
