@@ -27,11 +27,6 @@ export interface Disk {
    * start of a member.
    */
   scanFound(from: Buffer, to: Buffer): Scan<FoundPage>;
-  /**
-   * The same as scan for all records of a machine, and much quicker when they are many. `state` is the key of the first one, which every batch that has changed them
-   * since they came into force has written last, with a new value.
-   */
-  scanMachine(state: Buffer, to: Buffer, snapshot: DiskSnapshot): Scan;
   bytes(): Promise<number>;
 }
 

@@ -9,7 +9,7 @@ import { ChainHash } from './chain.js';
 import { CHECKSUM_BYTES } from './checksum.js';
 import { type Disk, type DiskRecord, type DiskSnapshot, forEachPage } from './disk.js';
 import { isSameKey } from './files/run.js';
-import { GENERATION_BYTES, generationKey, Kind, Prefix, stateKey } from './schema.js';
+import { GENERATION_BYTES, generationKey, Kind, Prefix } from './schema.js';
 import type { Image } from './store.js';
 
 /** Bytes before a record in the stream: lengths of key and value, four bytes each. */
@@ -39,7 +39,7 @@ export class ImageOut implements Image {
     const from = generationKey(Prefix.machine, this.generation);
     const to = generationKey(Prefix.machine, this.generation + 1);
     const secret = Buffer.concat([from, Buffer.of(Kind.auth), Buffer.from(SIGNING_KEY_RECORD)]);
-    const scan = this.disk.scanMachine(stateKey(this.generation), to, this.snapshot);
+    const scan = this.disk.scan(from, to, this.snapshot);
     try {
       for (;;) {
         const page = await scan.next();

@@ -2,13 +2,12 @@
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { Level } from 'level';
-import { assert, present } from '../base/assert.js';
+import { assert } from '../base/assert.js';
 import { type FatalError, QuorateError } from '../base/errors.js';
 import { damage, diskFailure } from './damage.js';
 import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, FoundPage, Scan } from './disk.js';
 import { DataFiles } from './files/data-files.js';
 import type { Files, Verified } from './files/open-files.js';
-import { SnapshotScan } from './files/snapshot-scan.js';
 import { UnreadableFile } from './files/unreadable.js';
 import { LevelBatch } from './level-batch.js';
 import { RecordStore } from './record-store.js';
@@ -53,8 +52,6 @@ class LevelDisk implements Disk {
   private readonly files: DataFiles;
   /** The last batch that was written, to be filled again. */
   private spare: LevelBatch | undefined;
-  /** The number that LevelDB has given to the last record of the last batch that is known to be written. */
-  private sequence = 0;
   private closing = false;
 
   constructor(
@@ -71,8 +68,7 @@ class LevelDisk implements Disk {
       // Not earlier: a database begins to open, and to rewrite its files, as soon as it is constructed.
       this.opened = new Level<Buffer, Buffer>(this.directory, { ...databaseOptions(), createIfMissing });
       await this.opened.open();
-      const { loss: what, sequence } = await this.files.opened();
-      this.sequence = sequence;
+      const what = await this.files.opened();
       return what === undefined ? undefined : { what };
     } catch (error) {
       await this.close().catch(() => undefined);
@@ -150,7 +146,6 @@ class LevelDisk implements Disk {
       // The database ignores a batch without any operation.
       if (batch.length > 0) {
         await batch.write(synced);
-        this.sequence += batch.length;
         const following = this.files.wrote(synced);
         if (following !== undefined) await following;
       }
@@ -170,10 +165,10 @@ class LevelDisk implements Disk {
   }
 
   snapshot(): LevelSnapshot {
-    return this.readNow(() => new LevelSnapshot(this, explicitSnapshot(this.db), this.sequence));
+    return this.readNow(() => new LevelSnapshot(this, explicitSnapshot(this.db)));
   }
 
-  scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): LevelScan {
+  scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan {
     assert(snapshot === undefined || snapshot instanceof LevelSnapshot, 'a snapshot is read on the disk that made it');
     return new LevelScan(
       this,
@@ -185,13 +180,6 @@ class LevelDisk implements Disk {
     const { found } = this;
     this.found = undefined;
     return found ? new FoundScan(this, found.scan(from, to)) : this.scan(from, to);
-  }
-
-  scanMachine(state: Buffer, to: Buffer, snapshot: DiskSnapshot): Scan {
-    assert(snapshot instanceof LevelSnapshot, 'a snapshot is read on the disk that made it');
-    const value = present(snapshot.get(state), 'a machine has a state');
-    const view = { first: [state, value], to, sequence: snapshot.sequence } as const;
-    return new SnapshotScan(this.directory, view, this.scan(state, to, snapshot));
   }
 
   async bytes(): Promise<number> {
@@ -212,8 +200,6 @@ class LevelSnapshot implements DiskSnapshot {
   constructor(
     private readonly disk: LevelDisk,
     readonly taken: ReturnType<typeof explicitSnapshot>,
-    /** It has the records up to this one, and perhaps those of a batch that was under way. */
-    readonly sequence: number,
   ) {}
   get(key: Buffer): Buffer | undefined {
     return this.disk.get(key, this);
@@ -230,9 +216,6 @@ class LevelScan implements Scan {
   ) {}
   next(): Promise<readonly DiskRecord[]> {
     return this.disk.read('read', () => this.iterator.nextv(PAGE_RECORDS));
-  }
-  seek(key: Buffer): void {
-    this.disk.readNow(() => this.iterator.seek(key));
   }
   close(): Promise<void> {
     return this.iterator.close();

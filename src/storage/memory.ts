@@ -152,10 +152,6 @@ export class MemoryDisk implements Disk {
     return this.scan(from, to);
   }
 
-  scanMachine(state: Buffer, to: Buffer, snapshot: DiskSnapshot): Scan {
-    return this.scan(state, to, snapshot);
-  }
-
   async bytes(): Promise<number> {
     let total = 0;
     this.records.forEachPair((key, value) => {

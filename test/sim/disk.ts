@@ -155,10 +155,6 @@ export class SimDisk implements Disk {
   scan(from: Buffer, to: Buffer, snapshot?: DiskSnapshot): Scan {
     return new SlowScan(this.inner.scan(from, to, snapshot), this.platter);
   }
-  scanMachine(state: Buffer, to: Buffer, snapshot: DiskSnapshot): Scan {
-    return this.scan(state, to, snapshot);
-  }
-
   scanFound(from: Buffer, to: Buffer): Scan {
     return this.scan(from, to);
   }

@@ -50,12 +50,12 @@ export class DataFiles {
     return (await currentManifest(path.join(this.directory, CURRENT))) === undefined;
   }
 
-  /** The database is open. Returns what was lost before, as the beginning of a sentence, and the sequence number of its last record. */
-  async opened(): Promise<{ readonly loss: string | undefined; readonly sequence: number }> {
+  /** The database is open. Returns what was lost before, as the beginning of a sentence. */
+  async opened(): Promise<string | undefined> {
     this.running = await RunningFiles.open(this.directory);
     const loss = await readLoss(this.directory);
     this.lost = loss !== undefined;
-    return { loss, sequence: await this.running.lastSequence() };
+    return loss;
   }
 
   /** After each batch, before anybody hears that it is written. Hot: it seldom has something to wait for. */

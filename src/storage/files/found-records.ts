@@ -1,12 +1,11 @@
 /**
- * Reads a range of the database from its files, for the start of a member and for images. A record that comes through the binding costs several
+ * Reads a range of the database from its files, as they were before the database opened them. A record that comes through the binding costs several
  * objects and calls into it; here a whole file is read at once, and a record is a view of it.
  */
 import { type FileHandle, open } from 'node:fs/promises';
 import { limits } from '../../base/limits.js';
 import { openFilesLimit } from '../../base/open-files.js';
 import { LogRun } from './log-run.js';
-import type { TableEntry } from './manifest.js';
 import { compareKeys, isSameKey, type Run } from './run.js';
 import type { BlockHandle } from './table.js';
 import { TableRun } from './table-run.js';
@@ -25,13 +24,6 @@ export interface OpenTable {
   readonly blocks?: readonly BlockHandle[];
 }
 
-/** Those that may have records of the range, the one with the smallest key last. */
-export function tablesOf<Table extends TableEntry>(tables: readonly Table[], from: Buffer, to: Buffer): Table[] {
-  return tables
-    .filter(({ smallest, largest }) => compareKeys(largest, from) >= 0 && compareKeys(smallest, to) < 0)
-    .sort((a, b) => compareKeys(b.smallest, a.smallest));
-}
-
 /** Open files that hold a range of the database. */
 export class FoundFiles {
   private constructor(
@@ -42,7 +34,9 @@ export class FoundFiles {
 
   /** Of files that were verified. Undefined: only the database itself can read them. */
   static async open({ logs, tables, plain }: LiveFiles, from: Buffer, to: Buffer): Promise<FoundFiles | undefined> {
-    const wanted = tablesOf(tables, from, to);
+    const wanted = tables
+      .filter(({ smallest, largest }) => compareKeys(largest, from) >= 0 && compareKeys(smallest, to) < 0)
+      .sort((a, b) => compareKeys(b.smallest, a.smallest));
     if (wanted.length > mostTables() || !plain) return undefined;
     const log = await LogRun.read(logs, from, to);
     const opened: OpenTable[] = [];
@@ -74,16 +68,12 @@ export class FoundRecords {
   /** The table that comes next: it is read while the records before it are used. */
   private ahead: Promise<Buffer> | undefined;
 
-  /**
-   * @param tables the one with the smallest key last
-   * @param isVisible is asked of the records of a key, the newest first, until one is
-   */
+  /** @param tables the one with the smallest key last */
   constructor(
     private readonly tables: OpenTable[],
     log: Run,
     private readonly from: Buffer,
     private readonly to: Buffer,
-    private readonly isVisible: (record: Run) => boolean = () => true,
   ) {
     this.begin(log);
   }
@@ -130,7 +120,7 @@ export class FoundRecords {
       if (run === undefined || compareKeys(run.key, bound) >= 0) return;
       const { key } = run;
       // The newest record of a key comes first and hides the others.
-      if ((this.last === undefined || !isSameKey(key, this.last)) && this.isVisible(run)) {
+      if (this.last === undefined || !isSameKey(key, this.last)) {
         this.last = key;
         if (!run.deleted) {
           page.push([key, run.value]);

@@ -49,11 +49,6 @@ export class RunningFiles {
     return running;
   }
 
-  /** As of the last change of the manifest: until the first write it is that of the last record. */
-  async lastSequence(): Promise<number> {
-    return (await this.manifest.read()).lastSequence;
-  }
-
   /** @throws UnreadableFile when something is lost */
   async look(): Promise<FilesFound> {
     const names = await readdir(this.directory);

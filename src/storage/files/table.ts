@@ -1,5 +1,5 @@
 /** A table file: blocks of records, each followed by a type byte and a masked CRC-32C; an index block that names them; a footer that names that. */
-import { type FileHandle, open, readFile } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { Bytes } from './bytes.js';
 import { crc32c, unmask } from './crc32c.js';
@@ -22,14 +22,6 @@ export interface BlockHandle {
 /** What the manifest says of a table, and tells it from another. */
 type Listed = Pick<TableEntry, 'bytes' | 'first'>;
 
-/** All of a table whose blocks are not compressed; their checksums are not verified. @throws UnreadableFile if it is another one */
-export async function readTable(file: string, table: Listed): Promise<Buffer> {
-  const bytes = await readFile(file);
-  verifySize(bytes.length, table);
-  verifyFirstKey(bytes, table);
-  return bytes;
-}
-
 /** Verifies that it is the table, and the checksum of every block. Returns whether none is compressed. @throws UnreadableFile */
 export async function verifyTable(file: string, table: Listed): Promise<boolean> {
   const handle = await open(file);
@@ -46,7 +38,7 @@ export async function verifyTable(file: string, table: Listed): Promise<boolean>
 async function verifyBlocks(handle: FileHandle, table: Listed): Promise<boolean> {
   const { size } = await handle.stat();
   const footer = await read(handle, size - FOOTER_BYTES, FOOTER_BYTES);
-  verifySize(size, table);
+  if (size !== table.bytes) throw new UnreadableFile(`it has ${size} bytes, not ${table.bytes}`);
   if (!footer.subarray(FOOTER_BYTES - MAGIC.length).equals(MAGIC))
     throw new UnreadableFile('its end is not that of a table');
   const handles = new Bytes(footer);
@@ -66,19 +58,12 @@ async function verifyBlocks(handle: FileHandle, table: Listed): Promise<boolean>
     for (const block of blocks.slice(first, last)) {
       verify(bytes, block.offset - from, block);
       plain &&= bytes[end(block) - from - BLOCK_TRAILER_BYTES] === UNCOMPRESSED;
-      if (block.offset === 0 && plain) verifyFirstKey(bytes, table);
+      if (block.offset === 0 && plain && !firstKey(bytes).equals(table.first))
+        throw new UnreadableFile('it is another table');
     }
     first = last;
   }
   return plain;
-}
-
-function verifySize(size: number, { bytes }: Listed): void {
-  if (size !== bytes) throw new UnreadableFile(`it has ${size} bytes, not ${bytes}`);
-}
-
-function verifyFirstKey(block: Buffer, { first }: Listed): void {
-  if (!firstKey(block).equals(first)) throw new UnreadableFile('it is another table');
 }
 
 /** Of a block that is not compressed: after the lengths of what it shares with the key before it (nothing), of the rest, and of the value. */

@@ -1,24 +1,19 @@
-/** Large images are read from LevelDB's files. They must be those of the store in memory, which has had the same batches. */
+/** An image that spans several LevelDB tables must equal that of an in-memory store with the same batches, whatever is written meanwhile. */
 import { readdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { FoundRecords } from '../../../src/storage/files/found-records.js';
-import { LevelStore } from '../../../src/storage/leveldb.js';
-import { MemoryDisk, MemoryStore } from '../../../src/storage/memory.js';
-import type { Image, Store } from '../../../src/storage/store.js';
-import { until } from '../../support/until.js';
-import { Directories, levelStore } from '../directories.js';
-import { applied, drop, hardState, identity, put, write } from '../samples.js';
+import { LevelStore } from '../../src/storage/leveldb.js';
+import { MemoryDisk, MemoryStore } from '../../src/storage/memory.js';
+import type { Image, Store } from '../../src/storage/store.js';
+import { Directories, levelStore } from './directories.js';
+import { applied, drop, hardState, identity, put, write } from './samples.js';
 
 const directories = new Directories();
 const batches = 40;
 const versionsOfBatch = 50;
 const valueBytes = 20_000;
 
-afterEach(async () => {
-  vi.restoreAllMocks();
-  await directories.remove();
-});
+afterEach(() => directories.remove());
 
 async function opened(store: Store): Promise<Store> {
   onTestFinished(() => store.close());
@@ -52,35 +47,21 @@ async function hashOf(image: Image): Promise<string> {
   }
 }
 
-/** The same, and no record came from the iterator. */
-async function hashFromFiles(directory: string, image: Image): Promise<string> {
-  await oneLogIn(directory);
-  const next = vi.spyOn(FoundRecords.prototype, 'next');
-  const hash = await hashOf(image);
-  expect(next.mock.settledResults.at(-1)).toEqual({ type: 'fulfilled', value: [] });
-  next.mockRestore();
-  return hash;
-}
-
 async function filesIn(directory: string, ending: string): Promise<string[]> {
   return (await readdir(directory)).filter((name) => name.endsWith(ending)).map((name) => path.join(directory, name));
 }
 
-function oneLogIn(directory: string): Promise<unknown> {
-  return until('the older log is in a table', async () => (await filesIn(directory, '.log')).length === 1);
-}
-
-describe('an image from the files of a running database', () => {
+describe('a large image of a running database', () => {
   it('has what is in tables and in the write-ahead log, and nothing that was written or dropped after it was opened', async () => {
-    const { directory, level, memory } = await filled();
+    const { level, memory } = await filled();
     for (const each of [level, memory]) await write(each, batchAt(batches + 1, 10));
     const image = await level.openImage();
     await write(level, batchAt(batches + 2, 10));
-    expect(await hashFromFiles(directory, image)).toBe(await hashOf(await memory.openImage()));
+    expect(await hashOf(image)).toBe(await hashOf(await memory.openImage()));
   });
 
   it('has all of a batch that was under way, or none of it', async () => {
-    const { directory, level, memory, expected } = await filled();
+    const { level, memory, expected } = await filled();
     const hashes = new Map([[batches, expected]]);
     for (let at = batches + 1; at <= batches + 4; at++) {
       await write(memory, batchAt(at, 10));
@@ -90,35 +71,23 @@ describe('an image from the files of a running database', () => {
       if (at % 2 === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
       const image = await level.openImage();
       await written;
-      expect(await hashFromFiles(directory, image)).toBe(hashes.get(image.start.index));
+      expect(await hashOf(image)).toBe(hashes.get(image.start.index));
     }
   });
 
-  it('is whole right after an install, which writes the state first, and after a restart', async () => {
+  it('is complete after an install and after a restart', async () => {
     const { memory, expected } = await filled();
     const directory = await directories.make();
     const receiver = await opened(levelStore(directory));
     const [sent, staged] = [await memory.openImage(), await receiver.stageImage()];
     for await (const chunk of sent.chunks()) await staged.write(chunk);
     await staged.commit(sent.start, await sent.hash(), hardState(1, undefined, batches));
-    expect(await hashFromFiles(directory, await receiver.openImage())).toBe(expected);
+    expect(await hashOf(await receiver.openImage())).toBe(expected);
     await receiver.close();
     const again = await opened(levelStore(directory));
     const image = await again.openImage();
     await write(again, batchAt(batches + 1, 10));
-    expect(await hashFromFiles(directory, image)).toBe(expected);
-  });
-
-  it('goes on with the iterator when a file is gone', async () => {
-    const { directory, level, expected } = await filled();
-    await oneLogIn(directory);
-    const { next } = FoundRecords.prototype;
-    let pages = 0;
-    vi.spyOn(FoundRecords.prototype, 'next').mockImplementation(function (this: FoundRecords) {
-      return ++pages === 5 ? readFile(path.join(directory, 'gone.ldb')).then(() => []) : next.call(this);
-    });
-    expect(await hashOf(await level.openImage())).toBe(expected);
-    expect(pages).toBe(5);
+    expect(await hashOf(image)).toBe(expected);
   });
 
   it('lacks nothing that was cut from the write-ahead log', async () => {
