@@ -1,5 +1,6 @@
 /** Who is calling: by password, session, token or certificate. */
 
+import { timingSafeEqual } from 'node:crypto';
 import { AssertionFailure } from '../base/assert.js';
 import { QuorateError } from '../base/errors.js';
 import { ANONYMOUS, MEMBER, type Principal, UNKNOWN_CALLER } from '../base/ids.js';
@@ -92,7 +93,7 @@ export class Authenticator {
   private stillProves(proven: Proof, credential: string): boolean {
     const { auth } = this;
     const now = Date.now();
-    if (!isSame(proven.credential, credential) || proven.signingKey !== auth.signingKey) return false;
+    if (!isSameSecret(proven.credential, credential) || proven.signingKey !== auth.signingKey) return false;
     return proven.untilMs > now && auth.rightsOf(proven.principal, now) !== undefined;
   }
 
@@ -128,10 +129,9 @@ export function basicOf(credential: string, address: string): Attempt | undefine
   return { name, password: rest.join(':'), address };
 }
 
-/** In a time that does not tell where they differ: behind a proxy, strangers share a connection. */
-function isSame(a: string, b: string): boolean {
-  if (a.length !== b.length) return false;
-  let difference = 0;
-  for (let at = 0; at < a.length; at++) difference |= a.charCodeAt(at) ^ b.charCodeAt(at);
-  return difference === 0;
+/** Compares in constant time, because callers behind a proxy share a connection. */
+function isSameSecret(a: string, b: string): boolean {
+  const left = Buffer.from(a);
+  const right = Buffer.from(b);
+  return left.length === right.length && timingSafeEqual(left, right);
 }
