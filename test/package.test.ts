@@ -19,6 +19,11 @@ test.each(['level', 'classic-level'])('%s is installed once, in the version that
   expect(read<Manifest>('package.json').dependencies[name]).toBe(packages[`node_modules/${name}`]?.version);
 });
 
+// A minor release may change what we use: src/client/grpc is built on the `experimental` API of grpc-js, and src/proto extends protobufjs's reader.
+test.each(['@grpc/grpc-js', 'protobufjs'])('%s accepts patch releases only', (name) => {
+  expect(read<Manifest>('package.json').dependencies[name]).toMatch(/^~\d+\.\d+\.\d+$/);
+});
+
 test('the package has what its README links to, and nothing that only a build needs', () => {
   const { files } = read<Manifest>('package.json');
   expect(files).toEqual(expect.arrayContaining(['!dist/**/*.map', '!dist/.tsbuildinfo']));
