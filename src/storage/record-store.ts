@@ -1,4 +1,4 @@
-/** The store on any ordered byte store (disk.ts): leveldb.ts and memory.ts differ only in that. */
+/** The store on any ordered byte store (disk.ts): LevelDB in a member, memory in tests. */
 import { assert } from '../base/assert.js';
 import type { FatalError } from '../base/errors.js';
 import { type Index, index, type Revision } from '../base/ids.js';

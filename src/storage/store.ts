@@ -1,4 +1,4 @@
-/** The contract of a member's disk. `leveldb.ts` is the real one, `memory.ts` its twin for tests; one suite runs on both. */
+/** The contract of a member's disk. `leveldb.ts` is the real one, `test/support/memory-store.ts` its twin for tests; one suite runs on both. */
 import type { FatalError } from '../base/errors.js';
 import type { ClusterId, Index, MemberId, Revision } from '../base/ids.js';
 import type { MachineMeta, VersionReader, VersionRef, Write } from '../machine/types.js';

@@ -1,4 +1,4 @@
-/** The contract between members. `grpc.ts` is the real one, `memory.ts` its twin for tests; one suite runs on both. */
+/** The contract between members. `grpc.ts` is the real one, `test/support/memory-transport.ts` its twin for tests; one suite runs on both. */
 import type { MemberId, Term } from '../base/ids.js';
 import type { RaftMessage, SnapshotMeta } from '../raft/types.js';
 

@@ -1,7 +1,6 @@
 /** One core alone, with the test in the place of its disk and of all others. */
 import type { Index, MemberId, Term } from '../../src/base/ids.js';
 import { seededRandom } from '../../src/base/random.js';
-import { checkState } from '../../src/raft/invariants.js';
 import { Raft } from '../../src/raft/raft.js';
 import type {
   AppendRequest,
@@ -14,6 +13,7 @@ import type {
   Restored,
   SnapshotMeta,
 } from '../../src/raft/types.js';
+import { checkState } from '../support/raft-invariants.js';
 
 export const id = (value: number): MemberId => value as MemberId;
 export const at = (value: number): Index => value as Index;

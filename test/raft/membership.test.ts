@@ -1,8 +1,8 @@
 /** Changes of the membership: dissertation ch. 4; joint consensus §4.3, catching up §4.2.1, leaders that are removed §4.2.2, disturbance §4.2.3. */
 import { describe, expect, it } from 'vitest';
-import { checkState } from '../../src/raft/invariants.js';
 import { Raft } from '../../src/raft/raft.js';
 import type { ChangeAnswer, Entry, MemberRecord, Membership } from '../../src/raft/types.js';
+import { checkState } from '../support/raft-invariants.js';
 import { at, entry, id, inTerm, jsonCodec, Lone, logOf, membershipEntry, meta, one, only, voters } from './harness.js';
 
 const learning = (learners: number[], ...ids: number[]): Membership => ({

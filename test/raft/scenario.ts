@@ -17,7 +17,7 @@
  *   trim 1 5 | snapshot 1->3 [lost|untold]                 forgets the log up to there | the image arrives, or not, or the sender is not told
  *   status [1] | log 1 | pending                           shows things
  *
- * Invariants of each member and between all of them (invariants.ts, oracle.ts) are checked at every step.
+ * Invariants of each member and between all of them (test/support/raft-invariants.ts, oracle.ts) are checked at every step.
  */
 
 import { assert, present } from '../../src/base/assert.js';

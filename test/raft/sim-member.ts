@@ -1,9 +1,9 @@
 /** A member of the simulated cluster: a core with its disk and machine, and the loop that does what each Ready says. */
 import { assert, present } from '../../src/base/assert.js';
 import type { Index, MemberId, Term } from '../../src/base/ids.js';
-import { checkState, checkStep, type Observation, observe } from '../../src/raft/invariants.js';
 import { Raft } from '../../src/raft/raft.js';
 import type { Entry, RaftMessage, RaftOptions, Ready, SnapshotMeta } from '../../src/raft/types.js';
+import { checkState, checkStep, type Observation, observe } from '../support/raft-invariants.js';
 import { type DiskWrite, emptyMachine, type MachineState, SimDisk } from './disk.js';
 import { jsonCodec } from './harness.js';
 import type { Network } from './network.js';

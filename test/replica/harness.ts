@@ -11,9 +11,9 @@ import { type ReplicaBounds, replicaBounds } from '../../src/replica/bounds.js';
 import { MemberReplica } from '../../src/replica/replica.js';
 import type { Waiting } from '../../src/replica/types.js';
 import { goOn } from '../../src/storage/lost-data.js';
-import { MemoryDisk, MemoryStore } from '../../src/storage/memory.js';
 import type { Identity } from '../../src/storage/store.js';
-import { type Delivery, MemoryNetwork, type MemoryTransport } from '../../src/transport/memory.js';
+import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
+import { type Delivery, MemoryNetwork, type MemoryTransport } from '../support/memory-transport.js';
 
 export const tickMs = 50;
 export const electionTicks = 10;

@@ -3,9 +3,9 @@ import { expect, it } from 'vitest';
 import { keyOfText, NO_LEASE, revision, term } from '../../src/base/ids.js';
 import { silentLog } from '../../src/base/log.js';
 import { Installer, loadMachine } from '../../src/replica/installer.js';
-import { MemoryDisk, MemoryStore } from '../../src/storage/memory.js';
 import type { IncomingSnapshot } from '../../src/transport/transport.js';
 import { identity, member, start } from '../storage/samples.js';
+import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 
 it('an image of a later leader takes the place of one that does not go on', async () => {
   const store = new MemoryStore(new MemoryDisk(), { onFatal: (error) => expect.fail(String(error)) });

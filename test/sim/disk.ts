@@ -1,7 +1,7 @@
 /** The disk of one member: takes time, loses what was not synced, fails, fills up, and flips bits. */
 import type { Random } from '../../src/base/random.js';
 import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, Scan } from '../../src/storage/disk.js';
-import { MemoryDisk } from '../../src/storage/memory.js';
+import { MemoryDisk } from '../support/memory-store.js';
 import type { Swarm } from './swarm.js';
 import type { Scope, World } from './world.js';
 

@@ -3,7 +3,7 @@
  * ended. Those that open a run's sequence of commands do it often, and their senders begin anew.
  */
 import type { Random } from '../../src/base/random.js';
-import type { Delivery } from '../../src/transport/memory.js';
+import type { Delivery } from '../support/memory-transport.js';
 import type { Faults } from './faults.js';
 import type { Fleet } from './fleet.js';
 import type { SimMember } from './members.js';

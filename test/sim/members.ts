@@ -9,7 +9,7 @@ import type { Scheduler } from '../../src/replica/options.js';
 import { MemberReplica } from '../../src/replica/replica.js';
 import type { MemberInfo } from '../../src/replica/types.js';
 import { RecordStore } from '../../src/storage/record-store.js';
-import type { MemoryTransport } from '../../src/transport/memory.js';
+import type { MemoryTransport } from '../support/memory-transport.js';
 import { Clock } from './clocks.js';
 import { Platter, SimDisk } from './disk.js';
 import type { SimNetwork } from './network.js';

@@ -1,8 +1,8 @@
 /** The network between the members: delays, loses, reorders and repeats messages, is cut in one or both directions, breaks connections. */
 import type { MemberId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import { type Delivery, MemoryNetwork, type MemoryTransport } from '../../src/transport/memory.js';
 import type { PeerMessage, Transport } from '../../src/transport/transport.js';
+import { type Delivery, MemoryNetwork, type MemoryTransport } from '../support/memory-transport.js';
 import type { Swarm } from './swarm.js';
 import type { Scope, World } from './world.js';
 

@@ -5,8 +5,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parseSettings } from '../../src/settings/settings.js';
 import { restoreSnapshot } from '../../src/snapshot/restore.js';
 import { writeSnapshot } from '../../src/snapshot/write.js';
-import { MemoryDisk, MemoryStore } from '../../src/storage/memory.js';
 import { identity, onePut, write } from '../storage/samples.js';
+import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 
 let directory = '';
 beforeEach(async () => {

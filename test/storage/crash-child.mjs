@@ -4,10 +4,11 @@
  * Arguments: directory, seed, and the states (JSON array) of which it must find one.
  */
 import assert from 'node:assert/strict';
-import { writeSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { seededRandom } from '../../dist/base/random.js';
 import { LevelStore } from '../../dist/storage/leveldb.js';
-import { MemoryDisk, MemoryStore } from '../../dist/storage/memory.js';
 
 const [directory, seed, allowed] = process.argv.slice(2);
 const random = seededRandom(Number(seed));
@@ -66,9 +67,10 @@ async function records(store) {
   return all;
 }
 
-/** The machine must be exactly what applying 1..index makes. */
+/** The machine must be exactly what applying 1..index makes in a store that never crashed. */
 async function checkMachine(store, index) {
-  const model = new MemoryStore(new MemoryDisk(), { onFatal });
+  const modelDirectory = mkdtempSync(path.join(tmpdir(), 'quorate-crash-model-'));
+  const model = new LevelStore(modelDirectory, { onFatal });
   await model.open(identity);
   await write(model, {
     entries: [entry(1, 1)],
@@ -76,6 +78,8 @@ async function checkMachine(store, index) {
   });
   assert.equal(store.chainHash, model.chainHash);
   assert.deepEqual(await records(store), await records(model));
+  await model.close();
+  rmSync(modelDirectory, { recursive: true });
 }
 
 async function main() {

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { FatalError } from '../../src/base/errors.js';
 import type { Revision } from '../../src/base/ids.js';
 import type { DiskRecord, Scan } from '../../src/storage/disk.js';
-import { MemoryDisk, MemoryStore } from '../../src/storage/memory.js';
 import type { Store } from '../../src/storage/store.js';
+import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 import { entries, identity, onePut, write } from './samples.js';
 
 /** Gives every value that a scan reads with its last bit flipped. */

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import type { FatalError } from '../../src/base/errors.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { Level } from '../../src/proto/record.js';
-import { MemoryDisk, MemoryStore } from '../../src/storage/memory.js';
 import { ImageError } from '../../src/storage/store.js';
+import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 import { applied, entry, hardState, identity, put, start, write } from './samples.js';
 
 const raise = (at: number, level: number) => ({ ...entry(at, 1, Level.encode({ level })), kind: 'level' as const });

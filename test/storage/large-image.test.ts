@@ -3,8 +3,8 @@ import { readdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { LevelStore } from '../../src/storage/leveldb.js';
-import { MemoryDisk, MemoryStore } from '../../src/storage/memory.js';
 import type { Image, Store } from '../../src/storage/store.js';
+import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 import { Directories, levelStore } from './directories.js';
 import { applied, drop, hardState, identity, put, write } from './samples.js';
 

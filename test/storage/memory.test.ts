@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { FatalError } from '../../src/base/errors.js';
-import { MemoryDisk, MemoryStore } from '../../src/storage/memory.js';
+import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 import { entries, identity, onePut, write } from './samples.js';
 import { storeSuite } from './store-suite.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Index, MemberId, Term } from '../../src/base/ids.js';
-import { MemoryNetwork } from '../../src/transport/memory.js';
 import type { TransportHandlers } from '../../src/transport/transport.js';
+import { MemoryNetwork } from '../support/memory-transport.js';
 import { newcomer } from './fixture.js';
 
 const handlers: TransportHandlers = {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Delivery, MemoryNetwork } from '../../src/transport/memory.js';
+import { type Delivery, MemoryNetwork } from '../support/memory-transport.js';
 import { A, B, C, heartbeat, newcomer, Recorder } from './fixture.js';
 import { transportSuite } from './transport-suite.js';
 

@@ -4,7 +4,7 @@ import { Machine } from '../../../src/machine/machine.js';
 import { membershipCodec, noMembers } from '../../../src/proto/membership.js';
 import type { Entry } from '../../../src/raft/types.js';
 import { decodeBatch } from '../../../src/replica/batch-codec.js';
-import { MemoryDisk, MemoryStore } from '../../../src/storage/memory.js';
+import { MemoryDisk, MemoryStore } from '../../support/memory-store.js';
 
 export interface Replayed {
   /** After so many entries: the hash over all that was written. */

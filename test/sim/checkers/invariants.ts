@@ -1,7 +1,7 @@
-/** What must be true of one member's Raft core at any time, and from one event to the next (src/raft/invariants.ts). */
+/** What must be true of one member's Raft core at any time, and from one event to the next (test/support/raft-invariants.ts). */
 import type { MemberId } from '../../../src/base/ids.js';
-import { checkState, checkStep, type Observation, observe } from '../../../src/raft/invariants.js';
 import type { Raft } from '../../../src/raft/raft.js';
+import { checkState, checkStep, type Observation, observe } from '../../support/raft-invariants.js';
 import type { World } from '../world.js';
 
 /** Every so many steps the whole log in memory is walked over. */

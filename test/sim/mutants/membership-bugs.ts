@@ -255,7 +255,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Found here: a member that was away while others joined refused the leader that it had not heard of. The edit is in the twin of the transport, which the simulator runs.',
     edits: [
       {
-        file: 'src/transport/memory.ts',
+        file: 'test/support/memory-transport.ts',
         find: 'return other.peers.has(this.self) || (this.options.standing().founded && !other.removed.has(this.self));',
         replace: 'return other.peers.has(this.self);',
       },

@@ -2,11 +2,11 @@
  * What must be true of one member at any time, and from one moment to the next. Tests and the simulation check both after every
  * step; what must be true between members is checked there.
  */
-import { assert } from '../base/assert.js';
-import type { Index, MemberId, Term } from '../base/ids.js';
-import { allMembers } from './membership.js';
-import type { Raft } from './raft.js';
-import type { Membership, Role } from './types.js';
+import { assert } from '../../src/base/assert.js';
+import type { Index, MemberId, Term } from '../../src/base/ids.js';
+import { allMembers } from '../../src/raft/membership.js';
+import type { Raft } from '../../src/raft/raft.js';
+import type { Membership, Role } from '../../src/raft/types.js';
 
 /** What checkStep compares. */
 export interface Observation {

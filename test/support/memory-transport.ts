@@ -1,11 +1,17 @@
 /** The transport's twin without a network: messages are handed over as they are, when an injected scheduler says so. */
 import { setMaxListeners } from 'node:events';
-import { assert } from '../base/assert.js';
-import type { MemberId, Term } from '../base/ids.js';
-import { since } from '../base/levels.js';
-import { Level } from '../proto/record.js';
-import type { SnapshotMeta } from '../raft/types.js';
-import type { PeerAddress, PeerMessage, Standing, Transport, TransportHandlers } from './transport.js';
+import { assert } from '../../src/base/assert.js';
+import type { MemberId, Term } from '../../src/base/ids.js';
+import { since } from '../../src/base/levels.js';
+import { Level } from '../../src/proto/record.js';
+import type { SnapshotMeta } from '../../src/raft/types.js';
+import type {
+  PeerAddress,
+  PeerMessage,
+  Standing,
+  Transport,
+  TransportHandlers,
+} from '../../src/transport/transport.js';
 
 /** Something on its way. The scheduler calls `run` when it arrives: later, in another order, or never if it is lost. */
 export interface Delivery {

@@ -1,10 +1,10 @@
 /** A disk in memory with the behaviour of the real one, for tests and the simulator. */
 import sortedBtree from 'sorted-btree';
-import { assert } from '../base/assert.js';
-import { diskFailure } from './damage.js';
-import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, Scan } from './disk.js';
-import { RecordStore } from './record-store.js';
-import type { Loss, StoreOptions } from './store.js';
+import { assert } from '../../src/base/assert.js';
+import { diskFailure } from '../../src/storage/damage.js';
+import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, Scan } from '../../src/storage/disk.js';
+import { RecordStore } from '../../src/storage/record-store.js';
+import type { Loss, StoreOptions } from '../../src/storage/store.js';
 
 type Library = typeof sortedBtree;
 
