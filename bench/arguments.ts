@@ -10,19 +10,10 @@ export interface Against {
   readonly worst: number;
   /** The members of this checkout have users. */
   readonly users?: boolean;
-  /** Pages of the console that are open on the members of this checkout. */
-  readonly pages?: number | undefined;
   /** Slices of each row that are not measured. */
   readonly warmUps?: number | undefined;
   /** Where all samples are written. */
   readonly file: string | undefined;
-}
-
-/** Pages of the console whose share of the members' work is counted. */
-export interface PageCost {
-  readonly pages: number;
-  /** Percent that they may take. */
-  readonly worst: number;
 }
 
 export interface BenchOptions {
@@ -41,9 +32,8 @@ export interface BenchOptions {
   readonly help: boolean;
   /** Members and load speak TLS; with `against`, those of this checkout. */
   readonly tls: boolean;
-  /** Without this and the next, Quorate is compared with etcd. */
+  /** Without this, Quorate is compared with etcd. */
   readonly against: Against | undefined;
-  readonly pageCost: PageCost | undefined;
 }
 
 export const usageText = `npm run bench -- [options]
@@ -66,19 +56,9 @@ npm run bench -- --against DIR [options]
   --minutes M        no round begins later (default 10); six are needed for a verdict
   --worst P          how many percent a row may be worse (default 3)
   --users            this checkout with users and the audit on, so that --against . --users tells what they cost
-  --pages N          this checkout with N pages of the console open
   --warm-up N        slices of each row before it is measured (default 1); with few, compiling the code is part of the cost
   --json FILE        where all samples are written
-  --directory DIR    as above
-
-npm run bench -- --pages N [options]
-
-  counts which share of the members' work is for N open pages of the console, under each of those loads;
-  exit code 1 unless every row is clearly within what it may be
-
-  --seconds S        how long each load is measured with the pages (default 18); without a verdict once more, four times as long
-  --worst P          how many percent they may take (default 3)
-  --only, --list, --tls, --directory   as above`;
+  --directory DIR    as above`;
 
 /** @throws Error that says what is wrong with the arguments */
 export function parseBenchArguments(args: readonly string[]): BenchOptions {
@@ -98,7 +78,6 @@ export function parseBenchArguments(args: readonly string[]): BenchOptions {
       minutes: { type: 'string' },
       worst: { type: 'string' },
       users: { type: 'boolean' },
-      pages: { type: 'string' },
       'warm-up': { type: 'string' },
       json: { type: 'string' },
     },
@@ -107,27 +86,17 @@ export function parseBenchArguments(args: readonly string[]): BenchOptions {
   if (store !== undefined && store !== 'etcd' && store !== 'quorate')
     throw new Error(`--store is etcd or quorate, not ${store}`);
   const runs = whole('runs', values.runs) ?? (quick ? 1 : 5);
-  const pageCost = pageCostOf(values);
   return {
-    ...{ quick, list, help, tls, directory, store, runs, pageCost, against: pageCost ? undefined : againstOf(values) },
-    seconds: positive('seconds', values.seconds) ?? (pageCost ? 18 : quick ? 1.5 : 5),
+    ...{ quick, list, help, tls, directory, store, runs, against: againstOf(values) },
+    seconds: positive('seconds', values.seconds) ?? (quick ? 1.5 : 5),
     only: values.only.split(',').filter((name) => name !== ''),
   };
 }
 
 const ofComparison = ['minutes', 'worst', 'json', 'users', 'warm-up'] as const;
 const ofStores = ['quick', 'runs', 'seconds', 'store'] as const;
-const notOfPages = ['quick', 'runs', 'store', 'minutes', 'json', 'users', 'warm-up'] as const;
 
 type Values = Readonly<Partial<Record<string, string | boolean>>>;
-
-function pageCostOf(values: Values): PageCost | undefined {
-  const pages = whole('pages', values.pages);
-  if (pages === undefined || values.against !== undefined) return undefined;
-  const foreign = notOfPages.find((name) => values[name]);
-  if (foreign) throw new Error(`--${foreign} does not go with --pages alone`);
-  return { pages, worst: positive('worst', values.worst) ?? 3 };
-}
 
 function againstOf(values: Values): Against | undefined {
   const { against, minutes, worst, json } = values;
@@ -139,7 +108,6 @@ function againstOf(values: Values): Against | undefined {
     minutes: positive('minutes', minutes) ?? 10,
     worst: positive('worst', worst) ?? 3,
     ...(values.users === true && { users: true }),
-    pages: whole('pages', values.pages),
     warmUps: positive('warm-up', values['warm-up']),
     file: typeof json === 'string' ? json : undefined,
   };

@@ -3,16 +3,13 @@
  * docs/performance.md what the rows mean.
  */
 import { parseBenchArguments, usageText } from './arguments.js';
-import { ceilings } from './ceiling/ceilings.js';
 import { etcdWith } from './cluster/etcd.js';
 import { quorateWith } from './cluster/quorate.js';
-import { loads } from './compare/loads.js';
 import { comparedRows, compareWith } from './compare/main.js';
-import { measurePages } from './pages/main.js';
 import { Results } from './results.js';
-import { runAll, wantedCeilings, wantedRows } from './run.js';
+import { runAll, wantedRows } from './run.js';
 import { stages } from './stages.js';
-import { ceilingTableOf, tableOf } from './table.js';
+import { tableOf } from './table.js';
 
 async function main(): Promise<number> {
   const options = parseBenchArguments(process.argv.slice(2));
@@ -20,19 +17,14 @@ async function main(): Promise<number> {
     console.log(usageText);
     return 0;
   }
-  const { against, pageCost } = options;
+  const { against } = options;
   if (options.list) {
-    const ofStores = [...stages.flatMap(({ rows }) => rows), ...ceilings];
-    const rows = against ? comparedRows : pageCost ? loads : ofStores;
+    const rows = against ? comparedRows : stages.flatMap(({ rows }) => rows);
     for (const { name, about } of rows) console.log(`${name.padEnd(22)} ${about}`);
     return 0;
   }
   if (against) return compareWith(against, options);
-  if (pageCost) return measurePages(pageCost, options);
-  if (
-    !stages.some((stage) => wantedRows(stage, options).length > 0) &&
-    wantedCeilings(ceilings, options).length === 0
-  ) {
+  if (!stages.some((stage) => wantedRows(stage, options).length > 0)) {
     console.error('no row has such a name; --list tells all');
     return 2;
   }
@@ -46,12 +38,11 @@ async function main(): Promise<number> {
     return 2;
   }
   const results = new Results();
-  await runAll(stages, ceilings, stores, options, results, (line) => console.error(line));
-  const { rows, ceilingRows, failures } = results;
+  await runAll(stages, stores, options, results, (line) => console.error(line));
+  const { rows, failures } = results;
   const costs = rows.filter(({ isCost }) => isCost);
   if (rows.length > costs.length) console.log(`\n${tableOf(rows.filter(({ isCost }) => !isCost))}`);
   if (costs.length > 0) console.log(`\n${tableOf(costs, 'etcd / Quorate')}`);
-  if (ceilingRows.length > 0) console.log(`\n${ceilingTableOf(ceilingRows)}`);
   if (failures.length > 0) console.log(`\nNot a result, because of failures:\n${failures.join('\n')}`);
   results.save(options, stores);
   return failures.length > 0 ? 1 : 0;

@@ -3,11 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import os from 'node:os';
 import { fileURLToPath } from 'node:url';
-import type { Ceiling } from './ceiling/ceilings.js';
 import type { StoreKind } from './cluster/cluster.js';
-import { median } from './loads/samples.js';
 import type { Measured, Row } from './rows/row.js';
-import { type CeilingResult, ceilingVerdictOf, type RowResult, verdictOf } from './table.js';
+import { type RowResult, verdictOf } from './table.js';
 
 /** Those with TLS stand apart. */
 const fileOf = (tls: boolean) => fileURLToPath(new URL(tls ? 'results-tls.json' : 'results.json', import.meta.url));
@@ -21,16 +19,11 @@ interface Entry extends Measured {
 
 export class Results {
   private readonly entries = new Map<Row, Entry[]>();
-  private readonly ceilings = new Map<Ceiling, Measured[]>();
 
   add(row: Row, store: StoreName, run: number, measured: Measured): void {
     const all = this.entries.get(row) ?? [];
     all.push({ run, store, ...measured });
     this.entries.set(row, all);
-  }
-
-  addCeiling(ceiling: Ceiling, measured: Measured): void {
-    this.ceilings.set(ceiling, [...(this.ceilings.get(ceiling) ?? []), measured]);
   }
 
   value(row: string, store: StoreName, run: number): number | undefined {
@@ -56,26 +49,8 @@ export class Results {
     });
   }
 
-  get ceilingRows(): CeilingResult[] {
-    const { rows } = this;
-    return [...this.ceilings].map(([{ name, about, row, bar }, measured]) => {
-      const compared = rows.find((one) => one.name === row);
-      const samples = compared?.quorate ?? [];
-      const middle = median(samples);
-      // One caller's latency in milliseconds says how many calls it makes in a second.
-      const rate = compared?.unit === 'ms' ? 1_000 / middle : middle;
-      return {
-        ...{ name, about, row },
-        ...(bar === undefined ? {} : { bar }),
-        samples: measured.map(({ value }) => value),
-        quorate: samples.length > 0 ? rate : undefined,
-        failures: measured.flatMap(({ failures }) => failures.map((sentence) => `${name}: ${sentence}`)),
-      };
-    });
-  }
-
   get failures(): string[] {
-    return [...this.rows, ...this.ceilingRows].flatMap(({ failures }) => failures);
+    return this.rows.flatMap(({ failures }) => failures);
   }
 
   /** Writes bench/results.json or bench/results-tls.json. */
@@ -95,7 +70,6 @@ export class Results {
       versions: Object.fromEntries(stores.map((store) => [store.name, store.version()])),
       options,
       rows,
-      ceilings: this.ceilingRows.map((one) => ({ ...one, verdict: ceilingVerdictOf(one) })),
       details: Object.fromEntries(details),
     };
     writeFileSync(fileOf(options.tls), `${JSON.stringify(content, rounded, 2)}\n`);

@@ -3,7 +3,6 @@ import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import type { BenchOptions } from './arguments.js';
 import { isNamed } from './arguments.js';
-import type { Ceiling } from './ceiling/ceilings.js';
 import { Cluster, type StoreKind } from './cluster/cluster.js';
 import type { Results } from './results.js';
 import type { Measured, Row, Setting, Stage } from './rows/row.js';
@@ -13,15 +12,9 @@ export function wantedRows(stage: Stage, { only, quick }: BenchOptions): Row[] {
   return stage.rows.filter((row) => (only.length > 0 ? isNamed(row.name, only) : !quick || row.quick === true));
 }
 
-/** Those that are named, and those of the rows that are. */
-export function wantedCeilings(ceilings: readonly Ceiling[], { only }: BenchOptions): Ceiling[] {
-  return ceilings.filter(({ name, row }) => only.length === 0 || isNamed(name, only) || isNamed(row, only));
-}
-
 /** `tell`: lines for people who wait. */
 export async function runAll(
   stages: readonly Stage[],
-  ceilings: readonly Ceiling[],
   stores: readonly StoreKind[],
   options: BenchOptions,
   results: Results,
@@ -29,7 +22,6 @@ export async function runAll(
 ): Promise<void> {
   for (let run = 1; run <= options.runs; run++) {
     const notes = new Map<string, number>();
-    await runCeilings(wantedCeilings(ceilings, options), options, results, tell);
     for (const stage of stages) {
       const rows = wantedRows(stage, options);
       if (rows.length === 0) continue;
@@ -38,20 +30,6 @@ export async function runAll(
         await runStage(stage, rows, store, run, notes, options, results, tell);
       }
     }
-  }
-}
-
-async function runCeilings(
-  ceilings: readonly Ceiling[],
-  { seconds, directory }: BenchOptions,
-  results: Results,
-  tell: (line: string) => void,
-): Promise<void> {
-  const ms = seconds * 1_000;
-  for (const ceiling of ceilings) {
-    const measured = await ceiling.measure(directory ?? tmpdir(), ms, warmUpOf(ms));
-    results.addCeiling(ceiling, measured);
-    tellMeasured(tell, ceiling.name, quantity(measured.value, '/s'), measured);
   }
 }
 

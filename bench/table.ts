@@ -61,38 +61,6 @@ export function tableOf(rows: readonly RowResult[], ratioName = 'ratio'): string
   return aligned([['', 'etcd', 'Quorate', ratioName, 'should be', ''], ...lines]);
 }
 
-/** What the machine can do, and how much of that a row of Quorate reached. */
-export interface CeilingResult {
-  readonly name: string;
-  readonly about: string;
-  readonly row: string;
-  readonly bar?: number;
-  readonly samples: readonly number[];
-  /** Median of the row; undefined when it was not measured. */
-  readonly quorate: number | undefined;
-  readonly failures: readonly string[];
-}
-
-export function ceilingVerdictOf({ samples, quorate, bar }: CeilingResult): Pick<Verdict, 'ratio' | 'met'> {
-  const ratio = quorate === undefined ? undefined : quorate / median(samples);
-  return { ratio, met: ratio === undefined || bar === undefined ? undefined : ratio >= bar };
-}
-
-export function ceilingTableOf(ceilings: readonly CeilingResult[]): string {
-  const lines = ceilings.map((ceiling) => {
-    const { ratio, met } = ceilingVerdictOf(ceiling);
-    return [
-      ceiling.name,
-      quantity(median(ceiling.samples), '/s'),
-      ratio === undefined ? '' : ceiling.row,
-      times(ratio),
-      ceiling.bar === undefined ? '' : `≥ ${ceiling.bar}`,
-      ceiling.failures.length > 0 ? 'FAILED' : verdictText(met),
-    ];
-  });
-  return aligned([['', 'ceiling', 'Quorate', 'ratio', 'should be', ''], ...lines]);
-}
-
 function times(ratio: number | undefined): string {
   return ratio === undefined ? '' : `${ratio.toFixed(2)} ×`;
 }

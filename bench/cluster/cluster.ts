@@ -41,8 +41,6 @@ export interface StoreKind {
   readonly encrypts?: boolean;
   /** Users are on, and the load is one of them. */
   readonly hasUsers?: boolean;
-  /** Pages of the console that are open while it is compared. */
-  readonly pages?: number | undefined;
   /** Added to the environment of the members. */
   readonly environment?: Readonly<Record<string, string>>;
 }

@@ -32,7 +32,7 @@ export async function compareWith(
   { only, tls, directory = tmpdir() }: BenchOptions,
 ): Promise<number> {
   const old = quorateWith({ checkout: against.checkout });
-  const own = { ...quorateWith({ encrypts: tls, hasUsers: against.users }), pages: against.pages };
+  const own = quorateWith({ encrypts: tls, hasUsers: against.users });
   const missing = old.missing();
   const rows = loads
     .filter(({ name }) => only.length === 0 || isNamed(name, only))

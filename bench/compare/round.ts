@@ -6,7 +6,6 @@ import { median } from '../loads/samples.js';
 import { puts } from '../rows/calls.js';
 import type { Comparison, Side } from './comparison.js';
 import type { Load, Session, Slice } from './loads.js';
-import { OpenPages } from './pages.js';
 
 /** Whose turn it is: whatever changes steadily meanwhile, on the machine or in the members, strikes both alike. */
 const turns = [0, 1, 1, 0] as const;
@@ -28,12 +27,11 @@ class Player {
     readonly cluster: Cluster,
     private readonly load: Load,
     private readonly session: Session,
-    private readonly pages: OpenPages,
   ) {}
 
   static async open(cluster: Cluster, load: Load): Promise<Player> {
     const session = await load.open(cluster);
-    const player = new Player(cluster, load, session, await OpenPages.open(cluster.addresses, cluster.kind.pages ?? 0));
+    const player = new Player(cluster, load, session);
     player.term = (await cluster.state()).term;
     return player;
   }
@@ -57,7 +55,7 @@ class Player {
 
   async failures(): Promise<string[]> {
     const { term } = await this.cluster.state();
-    const found = [...this.slices.flatMap(({ failures }) => failures), ...this.pages.failures];
+    const found = this.slices.flatMap(({ failures }) => failures);
     return term === this.term ? found : [...found, 'another leader was elected meanwhile'];
   }
 
@@ -73,7 +71,6 @@ class Player {
   }
 
   close(): Promise<void> {
-    this.pages.close();
     return this.session.close();
   }
 }

@@ -31,20 +31,7 @@ describe('the arguments of the bench', () => {
     expect(parseBenchArguments(['--against', '/old', '--worst', '2']).against).toEqual({
       ...{ checkout: '/old', minutes: 10, worst: 2, file: undefined },
     });
-    expect(parseBenchArguments(['--against', '.', '--pages', '100']).against?.pages).toBe(100);
-    expect(() => parseBenchArguments(['--against', '.', '--pages', '1.5'])).toThrow('--pages is a whole number');
     expect(() => parseBenchArguments(['--worst', '2'])).toThrow('--worst needs --against');
     expect(() => parseBenchArguments(['--against', '/old', '--runs', '2'])).toThrow('--runs does not go with');
-  });
-
-  it('ask for the share of pages, unless another checkout is named', () => {
-    expect(parseBenchArguments(['--pages', '100', '--worst', '2'])).toMatchObject({
-      ...{ pageCost: { pages: 100, worst: 2 }, against: undefined, seconds: 18 },
-    });
-    expect(parseBenchArguments(['--pages', '1', '--seconds', '6'])).toMatchObject({
-      ...{ pageCost: { pages: 1, worst: 3 }, seconds: 6 },
-    });
-    expect(parseBenchArguments(['--against', '.', '--pages', '100']).pageCost).toBeUndefined();
-    expect(() => parseBenchArguments(['--pages', '100', '--users'])).toThrow('--users does not go with --pages');
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ceilingTableOf, quantity, type RowResult, tableOf, verdictOf } from '../../bench/table.js';
+import { quantity, type RowResult, tableOf, verdictOf } from '../../bench/table.js';
 
 const row = (given: Partial<RowResult>): RowResult => ({
   ...{ name: 'row', about: '', unit: '/s', better: 'higher', etcd: [100, 300, 200], quorate: [400], failures: [] },
@@ -41,15 +41,6 @@ put-latency   1.25 ms   0.50 ms  0.40 ×      ≤ 1.0  met
 overload                  91.3%            ≥ 80.0%  met
 broken         1.00/s    2.00/s  2.00 ×      ≥ 1.0  FAILED
 `);
-  });
-
-  it('shows how much of what the machine can do a row reaches', () => {
-    const ceiling = { name: 'empty-call', about: '', row: 'put', samples: [20, 40, 30], failures: [] };
-    expect(`\n${ceilingTableOf([{ ...ceiling, bar: 0.5, quorate: 12 }])}\n`).toBe(`
-            ceiling  Quorate   ratio  should be
-empty-call   30.0/s      put  0.40 ×      ≥ 0.5  NOT MET
-`);
-    expect(ceilingTableOf([{ ...ceiling, quorate: undefined }])).not.toContain('put');
   });
 
   it('tells quantities with as many digits as one reads', () => {
