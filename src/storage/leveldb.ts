@@ -9,7 +9,6 @@ import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, FoundPage, Scan } from 
 import { DataFiles } from './files/data-files.js';
 import type { Files, Verified } from './files/open-files.js';
 import { UnreadableFile } from './files/unreadable.js';
-import { LevelBatch } from './level-batch.js';
 import { RecordStore } from './record-store.js';
 import { keys } from './schema.js';
 import type { Loss, StoreOptions } from './store.js';
@@ -41,6 +40,7 @@ export class LevelStore extends RecordStore {
 }
 
 type Database = Level<Buffer, Buffer>;
+const chainedBatch = (db: Database) => db.batch();
 const explicitSnapshot = (db: Database) => db.snapshot();
 const iterate = (db: Database, from: Buffer, to: Buffer, snapshot: LevelSnapshot | undefined) =>
   db.iterator({ gte: from, lt: to, highWaterMarkBytes: PAGE_BYTES, ...(snapshot ? { snapshot: snapshot.taken } : {}) });
@@ -50,8 +50,6 @@ class LevelDisk implements Disk {
   /** The machine as the files had it; undefined once it is read, or when only the database can read it. */
   private found: Files | undefined;
   private readonly files: DataFiles;
-  /** The last batch that was written, to be filled again. */
-  private spare: LevelBatch | undefined;
   private closing = false;
 
   constructor(
@@ -131,30 +129,20 @@ class LevelDisk implements Disk {
   }
 
   batch(): LevelBatch {
-    const { spare } = this;
-    this.spare = undefined;
-    return spare ?? new LevelBatch(this.db.batch());
+    return new LevelBatch(chainedBatch(this.db));
   }
 
   write(batch: DiskBatch, synced: boolean, done: (error: unknown) => void): void {
     assert(batch instanceof LevelBatch, 'a batch goes to the disk that made it');
-    void this.written(batch, synced).then(done);
-  }
-
-  private async written(batch: LevelBatch, synced: boolean): Promise<FatalError | undefined> {
-    try {
-      // The database ignores a batch without any operation.
-      if (batch.length > 0) {
-        await batch.write(synced);
-        const following = this.files.wrote(synced);
-        if (following !== undefined) await following;
-      }
-      this.spare?.close();
-      this.spare = batch.emptied();
-      return undefined;
-    } catch (error) {
-      return this.failure('write to', error);
-    }
+    const isEmpty = batch.length === 0;
+    batch.chained
+      .write({ sync: synced })
+      // The database ignores an empty batch.
+      .then(() => (isEmpty ? undefined : this.files.wrote(synced)))
+      .then(
+        () => done(undefined),
+        (error: unknown) => done(this.failure('write to', error)),
+      );
   }
 
   /** Writes out the table in memory: LevelDB does not sync a log file that it has put aside before its table is written. */
@@ -193,6 +181,20 @@ class LevelDisk implements Disk {
       total += found?.size ?? 0;
     }
     return total;
+  }
+}
+
+/** Uses a chained batch, which copies each record at once and costs a quarter of an array of operations. */
+class LevelBatch implements DiskBatch {
+  constructor(readonly chained: ReturnType<typeof chainedBatch>) {}
+  put(key: Buffer, value: Buffer): void {
+    this.chained.put(key, value);
+  }
+  del(key: Buffer): void {
+    this.chained.del(key);
+  }
+  get length(): number {
+    return this.chained.length;
   }
 }
 

@@ -36,5 +36,6 @@ it('leaves no batch of LevelDB open for a chunk of an image that ends no record'
   const made = vi.spyOn(Level.prototype, 'batch');
   for await (const chunk of image.chunks()) await staged.write(chunk);
   await image.close();
-  expect(made).not.toHaveBeenCalled();
+  expect(made).toHaveBeenCalled();
+  for (const { value: batch } of made.mock.results) expect(() => batch.put('a', 'b')).toThrow('not open');
 });
