@@ -1,13 +1,13 @@
 /**
  * Loaded into a member before its program (--import): the first SIGUSR2 begins a CPU profile, the second one ends it and writes it to
- * $QUORATE_PROFILE/PID.cpuprofile, with what the process did in that time beside it in PID.json. PID.interval has the microseconds between samples.
- * Costs nothing before.
+ * $QUORATE_PROFILE/PID.cpuprofile, with what the process did in that time beside it in PID.json. Costs nothing before.
  */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { renameSync, writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector';
 import { PerformanceObserver, performance } from 'node:perf_hooks';
 
 const file = `${process.env.QUORATE_PROFILE}/${process.pid}`;
+const samplingMicroseconds = 250;
 let running;
 
 function begin() {
@@ -23,7 +23,7 @@ function begin() {
     }
   });
   session.post('Profiler.enable');
-  session.post('Profiler.setSamplingInterval', { interval: Number(readFileSync(`${file}.interval`, 'utf8')) });
+  session.post('Profiler.setSamplingInterval', { interval: samplingMicroseconds });
   session.post('Profiler.start', () => {
     observer.observe({ entryTypes: ['gc'] });
     running = { session, collections, observer, cpu: process.cpuUsage(), began: performance.now() };

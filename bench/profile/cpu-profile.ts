@@ -78,7 +78,7 @@ export function summarize(profile: CpuProfile): Summary {
 }
 
 /** Relative to this project or, of a package, to node_modules; the path of the rest of the world is of no interest. */
-export function fileName(url: string): string {
+function fileName(url: string): string {
   if (!url.startsWith('file:')) return url;
   const file = fileURLToPath(url);
   const packages = file.lastIndexOf('node_modules/');

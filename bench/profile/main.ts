@@ -1,15 +1,16 @@
 /** A CPU profile of one member of Quorate under one of the bench's loads; the text says where the time went, the file is for a flame graph. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { until } from '../../test/support/until.js';
 import { Cluster } from '../cluster/cluster.js';
+import { quorateWith } from '../cluster/quorate.js';
 import { callRows, measureCalls, operations, prepareCalls } from '../rows/calls.js';
 import type { Setting } from '../rows/row.js';
 import { stages } from '../stages.js';
-import { summarize } from './cpu-profile.js';
-import { Profiler } from './profiler.js';
-import { report, reportFacts } from './report.js';
+import { type CpuProfile, summarize } from './cpu-profile.js';
+import { type Facts, report, reportFacts } from './report.js';
 
 /** Those that are no calls of callers in a circle. */
 const rows = (stages.find(({ name }) => name === 'calls')?.rows ?? []).filter((row) => !callRows.includes(row));
@@ -41,7 +42,7 @@ const { values, positionals } = parseArgs({
   },
 });
 
-const samplingMicroseconds = 250;
+const agent = new URL('agent.mjs', import.meta.url).href;
 const warmUpMs = 3_000;
 
 async function main(): Promise<number> {
@@ -53,27 +54,36 @@ async function main(): Promise<number> {
     return values.help ? 0 : 2;
   }
   const directory = await mkdtemp(path.join(tmpdir(), 'bench-profile-'));
-  const profiler = new Profiler(directory);
-  const cluster = await Cluster.start(profiler.quorateWith({ hasUsers: values.users }), directory);
+  const kind = quorateWith({
+    inParts: true,
+    hasUsers: values.users,
+    nodeArguments: ['--import', agent],
+    environment: { QUORATE_PROFILE: directory },
+  });
+  const cluster = await Cluster.start(kind, directory);
   try {
     await prepareCalls({ cluster, warmUpMs: 500 });
     const leader = await cluster.leader();
     const member = values.of === 'leader' ? leader : cluster.others(leader)[0];
     if (!member) throw new Error('there is no such member');
+    const toggle = async () => {
+      await cluster.signal(member, 'SIGUSR2', false);
+    };
     const setting: Setting = {
       ...{ cluster, warmUpMs, ms: Number(values.seconds) * 1_000, quick: false, runs: 1 },
-      ...{ earlier: () => undefined, notes: new Map() },
-      onBegin: () => profiler.begin(cluster, member, samplingMicroseconds),
-      onEnd: () => profiler.end(cluster, member),
+      ...{ earlier: () => undefined, notes: new Map(), onBegin: toggle, onEnd: toggle },
     };
     const to = values.to === 'leader' ? 'leader' : 'spread';
     const callers = Number(values.callers);
     const measured = operation
       ? await measureCalls(setting, operation.requests, callers, to)
       : await row?.measure(setting);
-    const { profile, facts } = await profiler.take(cluster, member);
+    const results = path.join(directory, String(cluster.pid(member)));
+    const facts = await until('the profile is written', () => read<Facts>(`${results}.json`), 60_000);
+    const profile = await read<CpuProfile>(`${results}.cpuprofile`);
+    if (!profile) throw new Error('there is no profile');
     const file = path.resolve(values.file ?? `${load.name}.cpuprofile`);
-    await writeFile(file, JSON.stringify(profile));
+    await copyFile(`${results}.cpuprofile`, file);
     console.log(`${load.about}${operation ? `, ${callers} callers, to ${values.to}` : ''}; of the ${values.of}\n`);
     console.log(report(summarize(profile), Number(values.top)));
     console.log(reportFacts(facts, measured?.details ?? {}));
@@ -84,6 +94,14 @@ async function main(): Promise<number> {
   } finally {
     await cluster.stop();
     await rm(directory, { recursive: true, force: true });
+  }
+}
+
+async function read<T>(file: string): Promise<T | undefined> {
+  try {
+    return JSON.parse(await readFile(file, 'utf8')) as T;
+  } catch {
+    return undefined;
   }
 }
 
