@@ -1,5 +1,5 @@
 /**
- * A gRPC server over HTTP/2 of our own: an empty call costs it a fraction of what Node's HTTP/2 and grpc-js take for one (docs/performance.md).
+ * A gRPC server on our own HTTP/2. On two cores, grpc-js with an empty handler served fewer calls (24,000/s) than this one serves replicated puts (33,000/s).
  * It has what gRPC needs and no more: no push, no priorities, no TLS of its own.
  */
 import type { Socket } from 'node:net';

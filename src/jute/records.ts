@@ -1,4 +1,7 @@
-/** What both ends of ZooKeeper's client protocol read and write. */
+/**
+ * The records of ZooKeeper's client protocol, for both ends. They are hand-written because Apache's Jute compiler does not generate JavaScript, and a
+ * server needs the opposite direction from a client library, with bounds checks on untrusted input.
+ */
 
 import type { Stat } from '../model/znode.js';
 import type { Acl } from '../model/znode-acl.js';

@@ -1,6 +1,6 @@
 /**
  * `?filter=`: expressions over the fields of an answer, in the language of go-bexpr (https://developer.hashicorp.com/consul/api-docs/features/filtering):
- * `ServiceMeta.env == "prod" and "v2" in ServiceTags`.
+ * `ServiceMeta.env == "prod" and "v2" in ServiceTags`. Consul's parser is a Go library, so we have our own.
  */
 import type { RE2JS } from 're2js';
 import { compilePattern, expandedLength } from './pattern.js';
@@ -19,7 +19,7 @@ const maxPatternLength = 2_048;
 export function filterIn(request: ConsulRequest): Filter {
   const text = request.text('filter');
   if (text === '') return () => true;
-  const test = new Parser(text).parse();
+  const test = parseFilter(text);
   return (item) => test(item());
 }
 

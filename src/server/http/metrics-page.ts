@@ -1,4 +1,7 @@
-/** Metrics in Prometheus' text format (https://prometheus.io/docs/instrumenting/exposition_formats/). */
+/**
+ * Metrics in Prometheus' text format (https://prometheus.io/docs/instrumenting/exposition_formats/). Components keep their own counts, which are read at
+ * scrape time, so formatting is all that we would use of a client library.
+ */
 import { Histogram } from '../../base/histogram.js';
 
 export type Labels = Readonly<Record<string, string>>;

@@ -1,4 +1,7 @@
-/** JSON requests to messages: the proto3 JSON mapping, read as etcd's gateway reads it. */
+/**
+ * JSON requests to messages: the proto3 JSON mapping, read as etcd's gateway reads it. JSON.parse with protobufjs's `fromObject` would round 64-bit
+ * numbers, and would coerce values of the wrong type that etcd rejects.
+ */
 import { exceedsJsonElements } from '../../../base/json-elements.js';
 import { tooManyElements } from '../../../base/limit-errors.js';
 import type { Message } from '../../../proto/schema.js';
