@@ -1,8 +1,8 @@
 /** How leases come to be: those of clients, of registrations, and of the machine itself. */
-import { type LeaseId, NO_LEASE } from '../base/ids.js';
+import { mix } from '../base/hash.js';
+import { type Index, type LeaseId, NO_LEASE } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import { failure } from './failure.js';
-import { leaseIdAt } from './lease-ids.js';
 import type { Lease, LeaseOrigin } from './leases.js';
 import type { Parts } from './parts.js';
 import type { ErrorResult } from './types.js';
@@ -32,6 +32,17 @@ function freeId(parts: Parts): LeaseId {
     const id = leaseIdAt(parts.batchIndex, parts.chosenIds++);
     if (!parts.leases.has(id)) return id;
   }
+}
+
+/** A nonzero id of at most 63 bits for the `counter`-th try at log position `index`: the same on every member, and unlikely to collide with a client's. */
+function leaseIdAt(index: Index, counter: number): LeaseId {
+  const low = index >>> 0;
+  const high = Math.floor(index / 4_294_967_296) >>> 0;
+  const first = mix(low ^ mix(high ^ mix(counter + 0x9e3779b9)));
+  const second = mix(first ^ mix(low + 0x7f4a7c15) ^ counter);
+  const top = first & 0x7fffffff;
+  const text = top === 0 ? second.toString(16) : top.toString(16) + second.toString(16).padStart(8, '0');
+  return (text === '0' ? '1' : text) as LeaseId;
 }
 
 export function leaseNotFound(id: string): ErrorResult {
