@@ -3,8 +3,9 @@
  * checks of the service and its node, no session outlives a check that it depends on, and a txn leaks no lease.
  */
 import type { Key, LeaseId } from '../../../src/base/ids.js';
+import type { Batch } from '../../../src/machine/batch.js';
 import { parseObject } from '../../../src/machine/json-object.js';
-import type { Applied, Batch } from '../../../src/machine/types.js';
+import type { Applied } from '../../../src/machine/types.js';
 import { agentOfVersion, type CheckRecord, nodeKey, nodeRecordOf, nodeRoot } from '../../../src/model/agent-record.js';
 import { checkRoot, consulRoot, sessionRoot, ttlRoot } from '../../../src/model/consul-keys.js';
 import type { KeyVersion } from '../../../src/model/key-version.js';
