@@ -6,7 +6,7 @@ import {
   type KeepAliveResponse,
   registryService,
   type WatchRegistryResponse,
-} from '../src/proto/quorate.js';
+} from '../src/proto/gen/quorate.js';
 import type { Method } from '../src/proto/schema.js';
 
 /** Connections to the members, taken in turn. */

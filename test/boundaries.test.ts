@@ -359,8 +359,9 @@ describe.each(Object.entries(pure))('src/%s is pure', (folder, packages) => {
 
   it('loads nothing but what is pure, and its packages', () => {
     const loaded = new Set(own.flatMap((file) => [...loadedWith(file)]));
-    // What is generated has the numbers of enums, and types.
-    const isPure = (path: string) => [...Object.keys(pure), 'base'].includes(folderOf(path)) || path.includes('/gen/');
+    // The subfolders of gen hold only enums and types. The modules beside them hold the codecs.
+    const isPure = (path: string) =>
+      [...Object.keys(pure), 'base'].includes(folderOf(path)) || /\/gen\/.+\//.test(path);
     const wrong = [...loaded].filter((path) => !isPure(path));
     expect(wrong).toEqual([]);
     const used = [...loaded].flatMap((path) => {

@@ -1,7 +1,11 @@
-/** Parses the .proto files for src/proto/schema.ts, so that no process has to at its start. Arguments: a name, `keep` or `camel` for the case of fields, the files. */
+/**
+ * Parses the .proto files for src/proto/schema.ts, so that no process has to at its start, and writes their bindings.
+ * Arguments: a name, `keep` or `camel` for the case of fields, the files.
+ */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import protobuf from 'protobufjs';
+import { bindings } from './bindings.mjs';
 
 const [name, fieldCase, ...files] = process.argv.slice(2);
 const root = new protobuf.Root();
@@ -16,24 +20,16 @@ const usedBy = (type) => [
 ];
 
 const types = {};
-const methods = {};
 
 function collect(object) {
   if (object instanceof protobuf.Type || object instanceof protobuf.Enum)
     types[nameOf(object)] = JSON.stringify({ json: object.toJSON(), uses: [...new Set(usedBy(object))] });
-  else if (object instanceof protobuf.Service)
-    for (const method of object.methodsArray)
-      methods[`/${nameOf(object)}/${method.name}`] = {
-        request: nameOf(method.resolvedRequestType),
-        response: nameOf(method.resolvedResponseType),
-        requestStream: method.requestStream === true,
-        responseStream: method.responseStream === true,
-      };
   else object.nestedArray.forEach(collect);
 }
 
 collect(root);
 writeFileSync(
   `src/proto/gen/${name}-definitions.ts`,
-  `export const definitions = ${JSON.stringify({ types, methods }, undefined, 1)};\n`,
+  `export const definitions = ${JSON.stringify(types, undefined, 1)};\n`,
 );
+for (const [module, source] of bindings(root, name)) writeFileSync(`src/proto/gen/${module}.ts`, source);

@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { CertificateFolder } from '../../src/certs/folder.js';
-import { kVService, maintenanceService } from '../../src/proto/etcd.js';
+import { kvService, maintenanceService } from '../../src/proto/gen/etcd.js';
 import { freePorts } from '../../test/support/ports.js';
 import { until } from '../../test/support/until.js';
 import { ask } from '../driver/ask.js';
@@ -173,7 +173,7 @@ export class Cluster {
   /** Term and revision of the store. By a linearizable read: a leader's own status may be behind what others have acknowledged. */
   async state(): Promise<{ term: string; revision: number }> {
     const { client } = await this.leader();
-    const { header } = await ask(client, kVService.range, { key: Buffer.from('none') });
+    const { header } = await ask(client, kvService.range, { key: Buffer.from('none') });
     return { term: header?.raft_term ?? '', revision: Number(header?.revision) };
   }
 

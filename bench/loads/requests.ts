@@ -1,6 +1,6 @@
 /** The calls that the bench makes, with the bytes to send and the check of the answer. Both stores get the same ones. */
 
-import { kVService, type PutRequestIn, type RangeRequestIn, type TxnRequestIn } from '../../src/proto/etcd.js';
+import { kvService, type PutRequestIn, type RangeRequestIn, type TxnRequestIn } from '../../src/proto/gen/etcd.js';
 import {
   _etcdserverpb_Compare_CompareResult as CompareResult,
   _etcdserverpb_Compare_CompareTarget as CompareTarget,
@@ -59,8 +59,8 @@ export class Pairs {
   batches(length: number): Request[] {
     return Array.from({ length: Math.ceil(this.count / length) }, (_, n) => {
       const success = this.all.slice(n * length, (n + 1) * length).map((pair) => ({ request_put: pair }));
-      const message = prefixed(kVService.txn.request.encode({ success }));
-      return { path: kVService.txn.path, message, writes: true, check: checkWrite };
+      const message = prefixed(kvService.txn.request.encode({ success }));
+      return { path: kvService.txn.path, message, writes: true, check: checkWrite };
     });
   }
 
@@ -73,8 +73,8 @@ export class Pairs {
         success: [{ request_put: { key, value } }, { request_range: { key } }],
       };
       return {
-        path: kVService.txn.path,
-        message: prefixed(kVService.txn.request.encode(txn)),
+        path: kvService.txn.path,
+        message: prefixed(kvService.txn.request.encode(txn)),
         writes: true,
         check: (bytes, start, end, acknowledged) => checkTxn(bytes, start, end, acknowledged, pair),
       };
@@ -85,8 +85,8 @@ export class Pairs {
 export function put(key: Buffer, value: Buffer): Request {
   const request: PutRequestIn = { key, value };
   return {
-    path: kVService.put.path,
-    message: prefixed(kVService.put.request.encode(request)),
+    path: kvService.put.path,
+    message: prefixed(kvService.put.request.encode(request)),
     writes: true,
     check: checkPut,
   };
@@ -94,8 +94,8 @@ export function put(key: Buffer, value: Buffer): Request {
 
 function range(request: RangeRequestIn, expected: readonly Expected[]): Request {
   return {
-    path: kVService.range.path,
-    message: prefixed(kVService.range.request.encode(request)),
+    path: kvService.range.path,
+    message: prefixed(kvService.range.request.encode(request)),
     writes: false,
     check: (bytes, start, end, acknowledged) =>
       checkRange(bytes, start, end, request.serializable ? 1 : acknowledged, expected),

@@ -1,7 +1,7 @@
 /** A store of a million keys: what it weighs, and how long a member of it takes to come back. */
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { kVService, type TxnRequestIn } from '../../src/proto/etcd.js';
+import { kvService, type TxnRequestIn } from '../../src/proto/gen/etcd.js';
 import { until } from '../../test/support/until.js';
 import type { Cluster, MemberPlan } from '../cluster/cluster.js';
 import { ask } from '../driver/ask.js';
@@ -35,8 +35,8 @@ function* fill(keys: number): Generator<Request> {
       request_put: { key: Buffer.from(keyOf(n + i)), value: valueAt(n + i) },
     }));
     const txn: TxnRequestIn = { success };
-    const message = prefixed(kVService.txn.request.encode(txn));
-    yield { path: kVService.txn.path, message, writes: true, check: checkWrite };
+    const message = prefixed(kvService.txn.request.encode(txn));
+    yield { path: kvService.txn.path, message, writes: true, check: checkWrite };
   }
 }
 
@@ -46,7 +46,7 @@ export async function fillWith(keys: number, { addresses }: Cluster): Promise<vo
   if (filled.failed > 0) throw new Error(`the store could not be filled: ${filled.complaints().join('; ')}`);
   for (const address of addresses) {
     const all = { key: Buffer.from('million/'), range_end: Buffer.from('million0'), count_only: true };
-    const { count } = await ask(address, kVService.range, all, patienceMs);
+    const { count } = await ask(address, kvService.range, all, patienceMs);
     if (Number(count) !== keys) throw new Error(`${address} has ${count} keys, not ${keys}`);
   }
 }
@@ -101,7 +101,7 @@ export async function restartOf(cluster: Cluster, member: MemberPlan, keys: numb
   await until(
     'a member that was started again answers',
     async () => {
-      const answer = await ask(member.client, kVService.range, { key }, patienceMs).catch(() => undefined);
+      const answer = await ask(member.client, kvService.range, { key }, patienceMs).catch(() => undefined);
       return answer?.kvs[0]?.value.equals(valueAt(last));
     },
     patienceMs,

@@ -4,7 +4,7 @@ import type { Boundary } from '../base/faults.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { Serial } from '../base/serial.js';
-import type { ListAuditRequest } from '../proto/audit.js';
+import type { ListAuditRequest } from '../proto/gen/quorate.js';
 import type { Replica } from '../replica/types.js';
 import { AuditDirectory, type FileSettings } from './directory.js';
 import { type Action, Actor, type AuditOutcome, entryText, type Who } from './entry.js';

@@ -4,7 +4,7 @@ import type { Key } from '../base/ids.js';
 import { upperBound } from '../base/ranges.js';
 import type { Names } from '../model/grant.js';
 import { parseNames } from '../model/grant-text.js';
-import type { AuditEntry, ListAuditRequest } from '../proto/audit.js';
+import type { AuditEntry, ListAuditRequest } from '../proto/gen/quorate.js';
 
 /** Undefined: it is a seal, or damaged. */
 export function entryOf(line: string): AuditEntry | undefined {

@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
-import type { AuditEntry, ListAuditRequest } from '../proto/audit.js';
+import type { AuditEntry, ListAuditRequest } from '../proto/gen/quorate.js';
 import { chunkBytes, NEWLINE } from './chain.js';
 import { type AuditDirectory, begunAtMs, ifMissing } from './directory.js';
 import { entryOf, filterOf } from './filter.js';

@@ -2,9 +2,9 @@
 
 import { present } from '../base/assert.js';
 import { QuorateError } from '../base/errors.js';
-import type { ConsumerIn, ConsumersResponse } from '../proto/consumer.js';
-import type { RolloutOptions } from '../proto/plain-release.js';
 import {
+  type ConsumerIn,
+  type ConsumersResponse,
   configService,
   type DeleteConfigResponse,
   type ForgetResponse,
@@ -15,7 +15,8 @@ import {
   type PublishResponse,
   type PutConfigResponse,
   type RollbackResponse,
-} from '../proto/quorate.js';
+} from '../proto/gen/quorate.js';
+import type { RolloutOptions } from '../proto/plain-release.js';
 import { type BindOptions, ConfigBinding } from './binding/binding.js';
 import type { Place } from './binding/document-tree.js';
 import { SecretReferences } from './binding/secret-references.js';

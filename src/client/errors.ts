@@ -2,7 +2,7 @@
 
 import { Code, isDenial, QuorateError, type Reason, reasons } from '../base/errors.js';
 import type { CallEnd } from '../grpc/call-headers.js';
-import { ErrorInfo, RetryInfo, Status } from '../proto/rpc.js';
+import { ErrorInfo, RetryInfo, Status } from '../proto/gen/rpc.js';
 
 export interface CallFailure extends Omit<CallEnd, 'metadata'> {
   readonly metadata: Pick<CallEnd['metadata'], 'get'>;

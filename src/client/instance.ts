@@ -4,7 +4,7 @@ import type {
   Instance as InstanceMessage,
   InstanceIn as InstanceMessageIn,
   InstanceSelectorIn,
-} from '../proto/quorate.js';
+} from '../proto/gen/quorate.js';
 import { list, oneOf } from './checks.js';
 import { type HealthCheck, healthCheckMessage, healthChecksOf, type ResolvedHealthCheck } from './health-check.js';
 

@@ -3,11 +3,11 @@ import { QuorateError } from '../base/errors.js';
 import type { MergeRules } from '../base/merge-rules.js';
 import {
   type CheckConfigResponse,
-  configRulesService,
+  configService,
   type GetSourceResponse,
-  parts,
   schemaService,
-} from '../proto/config-rules.js';
+} from '../proto/gen/quorate.js';
+import { parts } from '../proto/parts.js';
 import { list, oneOf } from './checks.js';
 import type { DocumentName, Layer } from './document.js';
 import type { ReadOptions } from './options.js';
@@ -83,7 +83,7 @@ export function mergedOf(merged: readonly Merged[]): { readonly merged?: readonl
 }
 
 export const getSource = {
-  method: configRulesService.getSource,
+  method: configService.getSource,
   convert: (source: GetSourceResponse): DocumentSource => ({
     version: source.version,
     layers: source.layers.map(({ namespace, key, version }) => ({ namespace, key, version })),

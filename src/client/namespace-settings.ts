@@ -1,5 +1,5 @@
 import type { MergeRules } from '../base/merge-rules.js';
-import { configRulesService, type NamespaceResponse } from '../proto/config-rules.js';
+import { configService, type NamespaceResponse } from '../proto/gen/quorate.js';
 
 /** What holds for all documents of a namespace. */
 export interface NamespaceSettings {
@@ -19,5 +19,5 @@ function settingsOf({ settings }: NamespaceResponse): NamespaceSettings {
   };
 }
 
-export const getNamespace = { method: configRulesService.getNamespace, convert: settingsOf };
-export const putNamespace = { method: configRulesService.putNamespace, convert: settingsOf };
+export const getNamespace = { method: configService.getNamespace, convert: settingsOf };
+export const putNamespace = { method: configService.putNamespace, convert: settingsOf };

@@ -1,12 +1,13 @@
 /** Proposals: changes of documents that wait for approvals, for a time, or both. */
-import { type PlainProposal, plainProposal } from '../proto/plain-proposal.js';
-import type { RolloutOptions } from '../proto/plain-release.js';
+
 import {
   type ListProposalsResponse,
   type Proposal as ProposalMessage,
   type ProposalResponse,
   proposalService,
-} from '../proto/proposal.js';
+} from '../proto/gen/quorate.js';
+import { type PlainProposal, plainProposal } from '../proto/plain-proposal.js';
+import type { RolloutOptions } from '../proto/plain-release.js';
 import { wrong } from './checks.js';
 import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 import type { Connection } from './connection.js';

@@ -1,6 +1,14 @@
 /** Releases: changes of documents that go to some consumers first. */
 import { Code, QuorateError } from '../base/errors.js';
 import {
+  type BeginReleaseResponse,
+  type GetReleaseResponse,
+  type ListReleasesResponse,
+  type RolloutIn,
+  releaseService,
+} from '../proto/gen/quorate.js';
+import type { releaseMoves } from '../proto/plain-release.js';
+import {
   moveNumbers,
   plainPreview,
   plainRelease,
@@ -9,14 +17,6 @@ import {
   type RolloutOptions,
   rolloutRequest,
 } from '../proto/plain-release.js';
-import {
-  type BeginReleaseResponse,
-  type GetReleaseResponse,
-  type ListReleasesResponse,
-  type RolloutIn,
-  type releaseMoves,
-  releaseService,
-} from '../proto/release.js';
 import { list, wrong } from './checks.js';
 import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 import type { Connection } from './connection.js';

@@ -1,7 +1,12 @@
 /** Tells the member that serves a watch of documents what its program acts by, what it refuses, and how its calls fare. */
 import { setLongTimeout, type Timer } from '../base/timers.js';
-import type { HeldBack, ReportPace, ReportRequestIn, ReportResponse } from '../proto/consumer.js';
-import { configService } from '../proto/quorate.js';
+import {
+  configService,
+  type HeldBack,
+  type ReportPace,
+  type ReportRequestIn,
+  type ReportResponse,
+} from '../proto/gen/quorate.js';
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 import { messageOf, reasonOf } from './errors.js';

@@ -4,7 +4,7 @@ import { limits } from '../base/limits.js';
 import type { Machine } from '../machine/machine.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../model/config-keys.js';
 import { type Consumer, consumerName } from '../model/consumer.js';
-import type { ConsumerState, HeldBack, Uptake } from '../proto/consumer.js';
+import type { ConsumerState, HeldBack, Uptake } from '../proto/gen/quorate.js';
 import type { Replica } from '../replica/types.js';
 import { actsBy } from '../watch/subscribers.js';
 import { type Documents, isOfDocuments, type Subscription } from '../watch/subscriptions.js';

@@ -5,7 +5,7 @@ import { domainToASCII } from 'node:url';
 import type { Key } from '../base/ids.js';
 import { type Need, need } from '../model/grant.js';
 import { isUsable } from '../model/instance.js';
-import type { Instance } from '../proto/quorate.js';
+import type { Instance } from '../proto/gen/quorate.js';
 import { isHostName } from './host-name.js';
 import { srvWeight } from './srv.js';
 

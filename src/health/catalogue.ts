@@ -5,7 +5,7 @@ import { checksWithSecrets } from '../model/health-check.js';
 import { instanceFromVersion } from '../model/instance.js';
 import type { KeyVersion } from '../model/key-version.js';
 import { parseInstanceKey, SERVICE_ROOT, servicePrefix } from '../model/registry-keys.js';
-import type { HealthCheck, Instance } from '../proto/quorate.js';
+import type { HealthCheck, Instance } from '../proto/gen/quorate.js';
 import { type Check, checksOf } from './check.js';
 
 export interface CatalogueListener {

@@ -3,7 +3,7 @@
 import { formatAddress } from '../base/address.js';
 import type { CheckRecord } from '../model/agent-record.js';
 import { checkDefaults } from '../model/health-check.js';
-import type { HealthCheck, Instance } from '../proto/quorate.js';
+import type { HealthCheck, Instance } from '../proto/gen/quorate.js';
 import type { HttpRequest } from './http-request.js';
 import type { Thresholds } from './tally.js';
 import { isThisHost } from './this-host.js';

@@ -9,7 +9,7 @@ import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { InstanceMirror } from '../instances/mirror.js';
 import { Health } from '../proto/gen/quorate/v1/Health.js';
-import type { Instance } from '../proto/quorate.js';
+import type { Instance } from '../proto/gen/quorate.js';
 import { CommandQueue } from '../replica/command-queue.js';
 import type { Replica } from '../replica/types.js';
 import { Catalogue, type CatalogueListener } from './catalogue.js';

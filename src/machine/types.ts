@@ -4,7 +4,7 @@ import type { ClusterTime, Index, Key, LeaseId, MemberId, Principal, Revision, T
 import type { Need } from '../model/grant.js';
 import type { KeyVersion } from '../model/key-version.js';
 import type { Stat, ZnodeCode, ZnodeEvent, ZnodeRecord } from '../model/znode.js';
-import type { Command as CommandMessage } from '../proto/command.js';
+import type { Command as CommandMessage } from '../proto/gen/internal.js';
 
 // ---- queries and key operations ----
 

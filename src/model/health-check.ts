@@ -5,7 +5,7 @@ import { decodeJson } from '../base/bytes.js';
 import { QuorateError } from '../base/errors.js';
 import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
-import type { HealthCheck } from '../proto/quorate.js';
+import type { HealthCheck } from '../proto/gen/quorate.js';
 import { hiddenValue } from './check-secrets.js';
 import type { KeyVersion } from './key-version.js';
 import { checkAtMost, checkLabel, checkPort, checkSpan, invalidField, shown } from './validate.js';

@@ -4,7 +4,7 @@ import { decodeJson } from '../base/bytes.js';
 import { Health } from '../proto/gen/quorate/v1/Health.js';
 import { InstanceStatus } from '../proto/gen/quorate/v1/InstanceStatus.js';
 import type { StatusMark__Output as StatusMark } from '../proto/gen/quorate/v1/StatusMark.js';
-import type { Instance } from '../proto/quorate.js';
+import type { Instance } from '../proto/gen/quorate.js';
 import { readAgentInstance } from './agent-record-reader.js';
 import { checkChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import {

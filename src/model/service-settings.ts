@@ -3,7 +3,7 @@ import { AssertionFailure } from '../base/assert.js';
 import { decodeJson } from '../base/bytes.js';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
-import type { ServiceSettings } from '../proto/quorate.js';
+import type { ServiceSettings } from '../proto/gen/quorate.js';
 import { checkChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import type { KeyVersion } from './key-version.js';
 import { checkNamespace, checkServiceName, checkSpan, shown } from './validate.js';

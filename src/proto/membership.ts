@@ -1,6 +1,6 @@
 /** Memberships as records: on disk, in images on their way, and in the log. */
 import type { MemberId } from '../base/ids.js';
-import { Membership, type MembershipIn } from './record.js';
+import { Membership, type MembershipIn } from './gen/internal.js';
 
 interface MemberRecord {
   readonly id: MemberId;

@@ -1,8 +1,10 @@
 /** A proposal as plain data, for the client and the HTTP API alike. */
 import { present } from '../base/assert.js';
+import type { Document, Proposal as ProposalMessage } from './gen/quorate.js';
 import { plainRollout, type RolloutOptions } from './plain-release.js';
-import { type Proposal as ProposalMessage, proposalStates } from './proposal.js';
-import type { Document } from './quorate.js';
+
+/** The names of the enum's values, whose numbers count from 1. */
+const proposalStates = ['WAITING', 'OUTDATED', 'TEMPORARY', 'PUBLISHED', 'EXPIRED', 'WITHDRAWN'] as const;
 
 export interface PlainChange<Content> {
   readonly namespace: string;

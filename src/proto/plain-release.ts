@@ -1,16 +1,19 @@
 /** Releases as plain objects, which is how the client and the HTTP API have them. release.proto explains the fields. */
 import { present } from '../base/assert.js';
 import { _quorate_v1_MoveReleaseRequest_Move as Move } from './gen/quorate/v1/MoveReleaseRequest.js';
-import {
-  type PreviewReleaseResponse,
-  type Release as ReleaseMessage,
-  type RolloutIn,
-  type Rollout as RolloutMessage,
-  releaseStates,
-  verdicts,
-} from './release.js';
+import type {
+  PreviewReleaseResponse,
+  Release as ReleaseMessage,
+  RolloutIn,
+  Rollout as RolloutMessage,
+} from './gen/quorate.js';
 
 export const moveNumbers = Move;
+
+/** The names of enum values, whose numbers count from 1. */
+const releaseStates = ['RUNNING', 'WAITING', 'FOR_ALL', 'TAKEN_BACK'] as const;
+export const releaseMoves = ['NEXT', 'FINISH', 'BACK', 'HOLD'] as const;
+const verdicts = ['GOOD', 'BAD', 'UNSURE'] as const;
 
 /** Whom a step adds. All conditions given must hold; with neither `count` nor `percent` it is for all who fulfil them. */
 export interface ReleaseStep {

@@ -6,7 +6,7 @@ import { disabledMessage, exportHeader, type OptionalProtocol } from '../base/op
 import type { Method } from '../grpc/call.js';
 import type { GrpcServer } from '../grpc/server.js';
 import { UNIMPLEMENTED } from '../grpc/status.js';
-import { authService, kVService } from '../proto/etcd.js';
+import { authService, kvService } from '../proto/gen/etcd.js';
 import type { HttpSide } from '../server/http/http-side.js';
 import { sendText } from '../server/http/responses.js';
 import { consolePaths } from './console/console.js';
@@ -14,7 +14,7 @@ import { sendFailure } from './etcd/json/failures.js';
 import { gatewayPrefixes } from './etcd/json/gateway-paths.js';
 
 const etcdStatus = { code: UNIMPLEMENTED, details: disabledMessage('etcd') };
-const exportPaths = [kVService.range.path, authService.authenticate.path];
+const exportPaths = [kvService.range.path, authService.authenticate.path];
 
 export function rejectBelow(side: HttpSide, prefix: string, protocol: OptionalProtocol): void {
   side.routeUnknown(prefix, (response) => sendText(response, 501, `${disabledMessage(protocol)}\n`));

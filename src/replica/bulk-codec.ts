@@ -7,7 +7,7 @@ import type { BulkCommand, BulkOperation } from '../machine/commands/bulk.js';
 import type { ErrorResult } from '../machine/types.js';
 import type { Publication } from '../model/publication.js';
 import { BulkFields, bulkActions, operationsTag, reading } from '../proto/bulk-fields.js';
-import * as wire from '../proto/command.js';
+import * as wire from '../proto/gen/internal.js';
 import { varintLength } from '../proto/varint.js';
 import { WireWriter } from '../proto/wire-writer.js';
 import { principalTag } from './principal-codec.js';

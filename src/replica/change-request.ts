@@ -1,7 +1,7 @@
 /** A change of the membership as members ask for it, and what the leader makes of it. */
 import { createHash } from 'node:crypto';
 import { type ClusterId, index, type MemberId } from '../base/ids.js';
-import { ChangeAnswer as AnswerMessage, ChangeRequest } from '../proto/peer.js';
+import { ChangeAnswer as AnswerMessage, ChangeRequest } from '../proto/gen/internal.js';
 import type { Raft } from '../raft/raft.js';
 import type { ChangeRefusal, MemberRecord, Membership } from '../raft/types.js';
 import type { MemberChange } from './types.js';

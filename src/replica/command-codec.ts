@@ -3,7 +3,7 @@ import { asBuffer } from '../base/bytes.js';
 import { ANONYMOUS, type Principal } from '../base/ids.js';
 import type { Request } from '../machine/batch.js';
 import { type Command, commandFromMessage, commandToMessage } from '../machine/commands/all.js';
-import * as wire from '../proto/command.js';
+import * as wire from '../proto/gen/internal.js';
 import { decodeBulk, encodeBulk, isBulk } from './bulk-codec.js';
 import { withPrincipal } from './principal-codec.js';
 import { encodePut } from './put-codec.js';

@@ -7,7 +7,7 @@
  */
 import type { Index, MemberId, Term } from '../base/ids.js';
 import { limits } from '../base/limits.js';
-import { type ContentsStateIn, ContentsQuery as Query, ContentsState as State } from '../proto/peer.js';
+import { type ContentsStateIn, ContentsQuery as Query, ContentsState as State } from '../proto/gen/internal.js';
 import type { RaftStatus } from '../raft/types.js';
 import type { ContentsMessage } from '../transport/transport.js';
 import { replicaBounds } from './bounds.js';

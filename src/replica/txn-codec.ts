@@ -14,7 +14,7 @@ import type {
   TxnCommand,
 } from '../machine/types.js';
 import type { Need } from '../model/grant.js';
-import { RegistryChanges } from '../proto/command.js';
+import { RegistryChanges } from '../proto/gen/internal.js';
 import { NestingWriter } from '../proto/nesting-writer.js';
 import { sectionSize } from '../proto/varint.js';
 import { BYTES } from '../proto/wire-writer.js';

@@ -2,7 +2,7 @@
 import type { MemberId } from '../base/ids.js';
 import { KNOWN_LEVEL } from '../base/levels.js';
 import type { Machine } from '../machine/machine.js';
-import { Level } from '../proto/record.js';
+import { Level } from '../proto/gen/internal.js';
 import { allMembers } from '../raft/membership.js';
 import type { Raft } from '../raft/raft.js';
 import type { Standing } from '../transport/transport.js';

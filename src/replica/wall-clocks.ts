@@ -5,7 +5,7 @@
 import type { MemberId } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
-import { WallClock } from '../proto/peer.js';
+import { WallClock } from '../proto/gen/internal.js';
 import type { ClockMessage, Transport } from '../transport/transport.js';
 import type { Alarm, Alarms } from './alarms.js';
 import type { ReplicaOptions } from './options.js';

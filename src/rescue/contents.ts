@@ -2,7 +2,7 @@
 import { type Key, type LeaseId, NO_LEASE } from '../base/ids.js';
 import type { LeaseState } from '../machine/types.js';
 import { DecodeError } from '../proto/decode-error.js';
-import * as wire from '../proto/record.js';
+import * as wire from '../proto/gen/internal.js';
 import type { Entry, HardState, SnapshotMeta } from '../raft/types.js';
 import {
   checkedValue,

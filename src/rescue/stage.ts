@@ -4,8 +4,8 @@ import { clusterTime, index, type LeaseId, revision, term } from '../base/ids.js
 import { MARK_KEPT_MS } from '../machine/bounds.js';
 import type { LeaseState } from '../machine/types.js';
 import { MARK_ROOT, REGISTRY_ROOT } from '../model/registry-keys.js';
+import * as wire from '../proto/gen/internal.js';
 import { membershipRecord, noMembers } from '../proto/membership.js';
-import * as wire from '../proto/record.js';
 import type { SnapshotMeta } from '../raft/types.js';
 import { framed, type RawRecord } from '../snapshot/image-records.js';
 import { EMPTY_CHAIN } from '../storage/chain.js';

@@ -1,5 +1,5 @@
 import type { Revision } from '../base/ids.js';
-import type { ResponseHeaderIn } from '../proto/quorate.js';
+import type { ResponseHeaderIn } from '../proto/gen/quorate.js';
 import type { Member } from './access.js';
 
 /** Who answered, and the revision of the key space that the answer reflects. */

@@ -2,7 +2,7 @@ import { QuorateError } from '../base/errors.js';
 import type { Revision } from '../base/ids.js';
 import { checkRevision } from '../model/validate.js';
 import { Consistency } from '../proto/gen/quorate/v1/Consistency.js';
-import type { ReadOptions } from '../proto/quorate.js';
+import type { ReadOptions } from '../proto/gen/quorate.js';
 
 /**
  * What a read asks for: undefined for a linearizable one (the default), else the revision that the member must have reached, 0 for none.

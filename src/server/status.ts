@@ -1,7 +1,7 @@
 /** Errors on the wire: gRPC code and sentence, and in the rich status details `google.rpc.ErrorInfo` with the stable reason, and `RetryInfo`. */
 import { type Reason, reasons } from '../base/errors.js';
 import type { CallStatus } from '../grpc/status.js';
-import { ErrorInfo, RetryInfo, Status } from '../proto/rpc.js';
+import { ErrorInfo, RetryInfo, Status } from '../proto/gen/rpc.js';
 
 /** Where the reasons of this product are defined. */
 export const errorDomain = 'quorate';

@@ -2,7 +2,7 @@ import type { SingleCall } from '../grpc/call.js';
 import { CANCELLED, OK } from '../grpc/status.js';
 import type { Command } from '../machine/commands/all.js';
 import type { Machine } from '../machine/machine.js';
-import type { ReadOptions, ResponseHeaderIn } from '../proto/quorate.js';
+import type { ReadOptions, ResponseHeaderIn } from '../proto/gen/quorate.js';
 import type { Message } from '../proto/schema.js';
 import { checkAnswerSize } from './answer-size.js';
 import { Call, type ResultKind, type ResultOf } from './call.js';

@@ -3,7 +3,7 @@ import { assert, unreachable } from '../base/assert.js';
 import { type Index, index } from '../base/ids.js';
 import { since } from '../base/levels.js';
 import type { Write } from '../machine/types.js';
-import { Level } from '../proto/record.js';
+import { Level } from '../proto/gen/internal.js';
 import type { Entry, HardState } from '../raft/types.js';
 import { ChainHash } from './chain.js';
 import { ChainRing } from './chain-ring.js';

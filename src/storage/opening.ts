@@ -1,7 +1,7 @@
 /** What open() does: whose directory is it, is everything there, what is left over from a crash. */
 import { type Index, index, type Term, term } from '../base/ids.js';
 import { limits } from '../base/limits.js';
-import * as wire from '../proto/record.js';
+import * as wire from '../proto/gen/internal.js';
 import type { Entry, HardState, SnapshotMeta } from '../raft/types.js';
 import { foreign } from './damage.js';
 import { type Disk, type DiskBatch, forEachPage } from './disk.js';

@@ -5,7 +5,7 @@ import { type Key, keyBytes, keyOf, type LeaseId, revision } from '../base/ids.j
 import type { BulkResult, ErrorResult, OperationResult, Outcome, RangeResult, Result } from '../machine/types.js';
 import type { KeyVersion } from '../model/key-version.js';
 import { DecodeError } from '../proto/decode-error.js';
-import type * as wire from '../proto/record.js';
+import type * as wire from '../proto/gen/internal.js';
 
 export function outcomeToRecord(outcome: Outcome): wire.OutcomeIn {
   return { revision: outcome.revision, ...resultToRecord(outcome.result) };

@@ -2,7 +2,7 @@
 
 import type { ZnodeRecord } from '../model/znode.js';
 import { OPEN_ACL, unpackedAcl } from '../model/znode-acl.js';
-import * as wire from '../proto/record.js';
+import * as wire from '../proto/gen/internal.js';
 import type { RecordBuffer } from './record-buffer.js';
 
 export function writeZnode(out: RecordBuffer, record: Readonly<ZnodeRecord>): void {

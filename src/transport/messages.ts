@@ -6,7 +6,7 @@ import { assert, unreachable } from '../base/assert.js';
 import { index, type MemberId, term } from '../base/ids.js';
 import { KNOWN_LEVEL, since } from '../base/levels.js';
 import { DecodeError } from '../proto/decode-error.js';
-import { Level } from '../proto/record.js';
+import { Level } from '../proto/gen/internal.js';
 import { fieldSize, sectionSize } from '../proto/varint.js';
 import { BYTES, VARINT, WireWriter } from '../proto/wire-writer.js';
 import { type Entry, entryKinds } from '../raft/types.js';

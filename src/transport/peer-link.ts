@@ -8,7 +8,7 @@ import type { Random } from '../base/random.js';
 import type { CallEnd } from '../grpc/call-headers.js';
 import { ClientStream } from '../grpc/client-stream.js';
 import { ABORTED, FAILED_PRECONDITION, UNAUTHENTICATED, UNIMPLEMENTED } from '../grpc/status.js';
-import { peer as service } from '../proto/peer.js';
+import { peerService as service } from '../proto/gen/internal.js';
 import type { PeerTls } from '../tls/member-tls.js';
 import { sessionOptions } from './channel.js';
 import { CommitNotices } from './commit-notices.js';

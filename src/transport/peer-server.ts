@@ -11,7 +11,7 @@ import type { Requests, StreamCall } from '../grpc/call.js';
 import { GrpcServer } from '../grpc/server.js';
 import { ABORTED, FAILED_PRECONDITION, OK, UNAVAILABLE, UNIMPLEMENTED } from '../grpc/status.js';
 import { DecodeError } from '../proto/decode-error.js';
-import { peer as service } from '../proto/peer.js';
+import { peerService as service } from '../proto/gen/internal.js';
 import type { PeerTls } from '../tls/member-tls.js';
 import { PortSecurity } from '../tls/port-security.js';
 import { sessionOptions } from './channel.js';

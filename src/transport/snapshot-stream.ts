@@ -2,8 +2,8 @@
 import type { ServiceError } from '@grpc/grpc-js';
 import { assert } from '../base/assert.js';
 import { index, type MemberId, type Term, term } from '../base/ids.js';
+import { type SnapshotChunk, type SnapshotStart, peerService as service } from '../proto/gen/internal.js';
 import { membershipOf, membershipRecord, noMembers } from '../proto/membership.js';
-import { type SnapshotChunk, type SnapshotStart, peer as service } from '../proto/peer.js';
 import type { SnapshotMeta } from '../raft/types.js';
 import type { PeerTls } from '../tls/member-tls.js';
 import { type Called, openClient } from './channel.js';

@@ -1,7 +1,7 @@
 /** What the program behind a watch of documents has reported. Kept by the member that serves the watch, in memory only. */
 import { limits } from '../base/limits.js';
 import type { ConsumerInstance } from '../model/consumer.js';
-import type { HeldBack, ReportRequest } from '../proto/consumer.js';
+import type { HeldBack, ReportRequest } from '../proto/gen/quorate.js';
 
 export interface CallCounts {
   readonly calls: number;

@@ -1,7 +1,7 @@
 /** The watches of services and documents, for people and releases that ask who follows what. */
 import { limits } from '../base/limits.js';
 import type { Consumer } from '../model/consumer.js';
-import type { ReportRequest } from '../proto/consumer.js';
+import type { ReportRequest } from '../proto/gen/quorate.js';
 import type { Reports } from './reports.js';
 
 /** What a watch of a subscriber follows. */

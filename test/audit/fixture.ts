@@ -4,7 +4,7 @@ import path from 'node:path';
 import { onTestFinished } from 'vitest';
 import { Audit, type AuditSettings } from '../../src/audit/audit.js';
 import { silentLog } from '../../src/base/log.js';
-import type { ListAuditRequest } from '../../src/proto/audit.js';
+import type { ListAuditRequest } from '../../src/proto/gen/quorate.js';
 import { FakeReplica } from '../support/fake-replica.js';
 import { Users } from '../support/users.js';
 

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import { tokenHash } from '../../src/base/token-secret.js';
 import { Consistency } from '../../src/proto/gen/quorate/v1/Consistency.js';
-import { clusterService, configService, registryService } from '../../src/proto/quorate.js';
+import { clusterService, configService, registryService } from '../../src/proto/gen/quorate.js';
 import { putOf } from '../../src/protocols/etcd/lock-steps.js';
 import { type Api, collect, startApi } from '../server/api-client.js';
 import { Users } from '../support/users.js';

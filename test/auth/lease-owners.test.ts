@@ -3,10 +3,9 @@ import { Metadata } from '@grpc/grpc-js';
 import { describe, expect, it } from 'vitest';
 import type { LeaseId } from '../../src/base/ids.js';
 import { KNOWN_LEVEL, since } from '../../src/base/levels.js';
-import { bulkService } from '../../src/proto/bulk.js';
 import { bulkActions } from '../../src/proto/bulk-fields.js';
-import { kVService, leaseService } from '../../src/proto/etcd.js';
-import { registryService } from '../../src/proto/quorate.js';
+import { kvService, leaseService } from '../../src/proto/gen/etcd.js';
+import { bulkService, registryService } from '../../src/proto/gen/quorate.js';
 import { int64OfLease } from '../../src/protocols/etcd/int64.js';
 import { startMember } from '../protocols/zookeeper/fixture.js';
 import { collect } from '../server/api-client.js';
@@ -31,10 +30,10 @@ async function start(level = KNOWN_LEVEL) {
       token,
       revoke: (id: LeaseId) => client.call(leaseService.leaseRevoke, { ID: int64OfLease(id) }, {}, metadata),
       timeToLive: (id: LeaseId) => client.call(leaseService.leaseTimeToLive, { ID: int64OfLease(id) }, {}, metadata),
-      put: (id: LeaseId) => client.call(kVService.put, put(id), {}, metadata),
+      put: (id: LeaseId) => client.call(kvService.put, put(id), {}, metadata),
       txn: (id: LeaseId) =>
         client.call(
-          kVService.txn,
+          kvService.txn,
           { success: [{ request_txn: { success: [{ request_put: put(id) }] } }] },
           {},
           metadata,

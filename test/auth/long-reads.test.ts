@@ -1,7 +1,7 @@
 /** A read that takes several turns of the event loop must not return data written after its caller lost access. */
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { configService } from '../../src/proto/quorate.js';
+import { configService } from '../../src/proto/gen/quorate.js';
 import { document, publish, put } from '../machine/words.js';
 import { type Api, startApi } from '../server/api-client.js';
 import { HttpApi } from '../support/http-api.js';

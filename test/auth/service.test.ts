@@ -3,8 +3,7 @@ import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { newTokenSecret, tokenHash } from '../../src/base/token-secret.js';
-import { authService, type ChangeAuthRequestIn } from '../../src/proto/auth.js';
-import { configService } from '../../src/proto/quorate.js';
+import { authService, type ChangeAuthRequestIn, configService } from '../../src/proto/gen/quorate.js';
 import type { Method } from '../../src/proto/schema.js';
 import { type Api, startApi } from '../server/api-client.js';
 

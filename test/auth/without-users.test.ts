@@ -1,7 +1,7 @@
 /** A cluster that never had users does not wait or refuse for their sake. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { keyOf } from '../../src/base/ids.js';
-import { authService, lockService, maintenanceService } from '../../src/proto/etcd.js';
+import { authService, lockService, maintenanceService } from '../../src/proto/gen/etcd.js';
 import { type Api, startApi } from '../server/api-client.js';
 import { until } from '../support/until.js';
 

@@ -7,14 +7,14 @@ import {
   ServicePicker,
   type StandardSchema,
 } from '../../src/client/index.js';
-import { bulkService } from '../../src/proto/bulk.js';
 import {
+  bulkService,
   configService,
   type PublishRequest,
   type PutConfigRequest,
   type RegisterRequest,
   registryService,
-} from '../../src/proto/quorate.js';
+} from '../../src/proto/gen/quorate.js';
 import { FakeCluster, type FakeMember } from './fake-server.js';
 
 const header = { revision: 1 };

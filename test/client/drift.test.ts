@@ -2,7 +2,11 @@ import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Log, silentLog } from '../../src/base/log.js';
 import type { RegistryEvent } from '../../src/client/events.js';
-import { registryService, type WatchRegistryRequest, type WatchRegistryResponseIn } from '../../src/proto/quorate.js';
+import {
+  registryService,
+  type WatchRegistryRequest,
+  type WatchRegistryResponseIn,
+} from '../../src/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { FakeCluster, type FakeStream } from './fake-server.js';
 

@@ -2,8 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { since } from '../../src/base/levels.js';
 import { connect } from '../../src/client/index.js';
-import { configRulesService, schemaService } from '../../src/proto/config-rules.js';
-import { configService } from '../../src/proto/quorate.js';
+import { configService, schemaService } from '../../src/proto/gen/quorate.js';
 import { Call } from '../../src/server/call.js';
 import { FakeCluster } from '../client/fake-server.js';
 import { startApi } from '../server/api-client.js';
@@ -61,7 +60,7 @@ it("Spring's merge rules are not silently ignored by a member that knows only la
   onTestFinished(() => cluster.stop());
   cluster.member(0).onUnary(schemaService.check, (_request, call) => call.answer({}));
   cluster.member(0).onUnary(configService.put, (_request, call) => call.answer({ version: 1 }));
-  cluster.member(0).onUnary(configRulesService.putNamespace, (_request, call) => call.answer({ settings: {} }));
+  cluster.member(0).onUnary(configService.putNamespace, (_request, call) => call.answer({ settings: {} }));
   const { config } = cluster.client();
   expect(await said(config.put('prod/a', '1', { layers: ['base/all'] }))).toBe('ok');
   expect(await said(config.put('prod/a', '1', { merge: 'spring' }))).toMatch(/^LEVEL_NOT_KNOWN/);

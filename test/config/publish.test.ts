@@ -4,8 +4,8 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { limits } from '../../src/base/limits.js';
 import { contentWorker } from '../../src/config/content-worker.js';
-import { kVService } from '../../src/proto/etcd.js';
-import { configService } from '../../src/proto/quorate.js';
+import { kvService } from '../../src/proto/gen/etcd.js';
+import { configService } from '../../src/proto/gen/quorate.js';
 import { type Api, startApi } from '../server/api-client.js';
 import { Users } from '../support/users.js';
 
@@ -32,7 +32,7 @@ it('keeps the order of documents and keys that are written on one connection', a
     Array.from({ length: 20 }, (_, i) =>
       i % 2 === 0
         ? client.call(configService.put, put)
-        : client.call(kVService.put, { key: Buffer.from('k'), value: put.value }),
+        : client.call(kvService.put, { key: Buffer.from('k'), value: put.value }),
     ),
   );
   const revisions = responses.map(({ header }) => Number(header?.revision));

@@ -1,8 +1,8 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { QuorateError } from '../../src/base/errors.js';
 import { contentWorker } from '../../src/config/content-worker.js';
-import { kVService } from '../../src/proto/etcd.js';
-import { configService } from '../../src/proto/quorate.js';
+import { kvService } from '../../src/proto/gen/etcd.js';
+import { configService } from '../../src/proto/gen/quorate.js';
 import { save } from '../cli/workplace.js';
 import { yamlBomb } from '../content/jobs.js';
 import { begin } from '../machine/release-words.js';
@@ -54,7 +54,7 @@ describe('a schema', () => {
   it.each(['/quorate/config/prod/a', '/quorate/schema/prod/*'])(
     'leaves clients of etcd and Consul no way to write %s',
     async (key) => {
-      expect(await api().client.failure(kVService.put, { key: Buffer.from(key) })).toMatchObject({
+      expect(await api().client.failure(kvService.put, { key: Buffer.from(key) })).toMatchObject({
         text: expect.stringContaining('under /quorate/'),
       });
       const answer = await fetch(`http://${address()}/v1/kv/${encodeURIComponent(key)}`, { method: 'PUT', body: '9' });

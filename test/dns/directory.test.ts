@@ -1,6 +1,6 @@
 /** Which service answers to a name. */
 import { expect, test } from 'vitest';
-import type { InstanceIn } from '../../src/proto/quorate.js';
+import type { InstanceIn } from '../../src/proto/gen/quorate.js';
 import { ask, dataOf, knowledgeIn, knowledgeOf } from './knowledge.js';
 
 const shop = { namespace: 'shop', service: 'web.eu', address: '10.0.0.1' };

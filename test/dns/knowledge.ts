@@ -8,7 +8,7 @@ import { answerTo, type Way } from '../../src/dns/message.js';
 import type { Knowledge } from '../../src/dns/reply.js';
 import { ReadFilter } from '../../src/model/read-filter.js';
 import { Rights } from '../../src/model/rights.js';
-import { Instance, type InstanceIn } from '../../src/proto/quorate.js';
+import { Instance, type InstanceIn } from '../../src/proto/gen/quorate.js';
 
 export const unfiltered = new ReadFilter(Rights.all);
 

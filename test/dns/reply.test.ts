@@ -1,6 +1,6 @@
 import type { Packet } from 'dns-packet';
 import { describe, expect, test } from 'vitest';
-import type { InstanceIn } from '../../src/proto/quorate.js';
+import type { InstanceIn } from '../../src/proto/gen/quorate.js';
 import { ask, dataOf, knowledgeOf } from './knowledge.js';
 
 const four = { address: '10.0.0.1' };

@@ -8,7 +8,7 @@ import { Code } from '../../src/base/errors.js';
 import type { ClusterId, MemberId } from '../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { limits } from '../../src/base/limits.js';
-import { configService, registryService } from '../../src/proto/quorate.js';
+import { configService, registryService } from '../../src/proto/gen/quorate.js';
 import { clusterIdOf, memberIdOf } from '../../src/settings/identity.js';
 import { type Handshake, handshakeMetadata, type SentMetadata } from '../../src/transport/handshake.js';
 import { ApiClient, collect, type WireError } from '../server/api-client.js';

@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { Code, type Reason, reasons } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';
 import { Consistency } from '../../src/proto/gen/quorate/v1/Consistency.js';
-import { clusterService, configService, registryService } from '../../src/proto/quorate.js';
+import { clusterService, configService, registryService } from '../../src/proto/gen/quorate.js';
 import type { Method } from '../../src/proto/schema.js';
 import { ApiClient, collect } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';

@@ -1,6 +1,6 @@
 /** Bulk writes to real members that die: every operation is applied once, in order. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { kVService } from '../../src/proto/etcd.js';
+import { kvService } from '../../src/proto/gen/etcd.js';
 import { Wire } from '../etcd/wire.js';
 import { TestCluster } from '../support/cluster.js';
 import { expectEqualStates } from '../support/equal-states.js';
@@ -23,7 +23,7 @@ describe('bulk writes', { timeout: 120_000 }, () => {
   async function stored(member: string): Promise<{ key: string; value: string; version: number }[]> {
     const wire = new Wire(member);
     wires.push(wire);
-    const answer = await wire.unary(kVService.range, { key: Buffer.from('b/'), range_end: Buffer.from('b0') });
+    const answer = await wire.unary(kvService.range, { key: Buffer.from('b/'), range_end: Buffer.from('b0') });
     if (!('response' in answer)) throw new Error('the range was refused');
     return answer.response.kvs.map(({ key, value, version }) => ({
       key: key.toString(),

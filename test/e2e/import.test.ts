@@ -1,6 +1,6 @@
 /** A running etcd is copied: real processes on both sides. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { kVService, leaseService } from '../../src/proto/etcd.js';
+import { kvService, leaseService } from '../../src/proto/gen/etcd.js';
 import { EtcdCluster, missingEtcd } from '../etcd/etcd-cluster.js';
 import { Wire } from '../etcd/wire.js';
 import { TestCluster } from '../support/cluster.js';
@@ -29,10 +29,10 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
   });
 
   const put = (wire: Wire, key: string, value: string | Buffer, lease = '0') =>
-    wire.unary(kVService.put, { key: Buffer.from(key), value: Buffer.from(value), lease });
-  const remove = (wire: Wire, key: string) => wire.unary(kVService.deleteRange, { key: Buffer.from(key) });
+    wire.unary(kvService.put, { key: Buffer.from(key), value: Buffer.from(value), lease });
+  const remove = (wire: Wire, key: string) => wire.unary(kvService.deleteRange, { key: Buffer.from(key) });
   const get = async (wire: Wire, key: string) => {
-    const answer = await wire.unary(kVService.range, { key: Buffer.from(key) });
+    const answer = await wire.unary(kvService.range, { key: Buffer.from(key) });
     const [kv] = 'response' in answer ? answer.response.kvs : [];
     return kv && { value: kv.value.toString(), lease: kv.lease };
   };
@@ -83,7 +83,7 @@ describe.skipIf(missing !== undefined)('import', { timeout: 120_000 }, () => {
     await remove(source, 'c/2');
     const answer = await put(source, 'c/3', 'three');
     const revision = 'response' in answer ? (answer.response.header?.revision ?? '0') : '0';
-    await source.unary(kVService.compact, { revision });
+    await source.unary(kvService.compact, { revision });
     const { code, output } = await run('--prefix', 'c/');
     expect(code).toBe(0);
     expect(JSON.parse(output)).toMatchObject({ same: true, deletes: 1, others: 0, deletionsUnknown: false });

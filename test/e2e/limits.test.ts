@@ -3,7 +3,7 @@ import { connect } from 'node:http2';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { MessageReader } from '../../src/grpc/message-reader.js';
 import { JuteClient } from '../../src/jute/client.js';
-import { watchService } from '../../src/proto/etcd.js';
+import { watchService } from '../../src/proto/gen/etcd.js';
 import { queryFor } from '../dns/knowledge.js';
 import { message } from '../grpc/raw-client.js';
 import { head, MiB, Peer } from '../limits/fixture.js';

@@ -1,6 +1,6 @@
 /** Members with little room for data, and a newcomer with less: as programs see it. */
 import { afterEach, expect, it } from 'vitest';
-import { kVService, maintenanceService } from '../../src/proto/etcd.js';
+import { kvService, maintenanceService } from '../../src/proto/gen/etcd.js';
 import { ApiClient } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { freePorts } from '../support/ports.js';
@@ -50,11 +50,11 @@ it('the smallest member counts, a learner too; deletions make room, also after a
   const protocols = members.map(etcd);
   for (const door of protocols) {
     await until('it has heard of all', async () => (await door.call(maintenanceService.alarm, {})).alarms.length === 1);
-    expect(await door.failure(kVService.put, put)).toMatchObject({
+    expect(await door.failure(kvService.put, put)).toMatchObject({
       code: 8,
       text: 'etcdserver: mvcc: database space exceeded',
     });
-    expect((await door.call(kVService.range, { key: Buffer.of(0), range_end: Buffer.of(0), limit: '1' })).more).toBe(
+    expect((await door.call(kvService.range, { key: Buffer.of(0), range_end: Buffer.of(0), limit: '1' })).more).toBe(
       true,
     );
   }
@@ -64,11 +64,11 @@ it('the smallest member counts, a learner too; deletions make room, also after a
   cluster.boot('n2');
   const [first, second] = protocols;
   await until('the restarted member refuses, too', async () => {
-    const failed = await second?.failure(kVService.put, put).catch(() => undefined);
+    const failed = await second?.failure(kvService.put, put).catch(() => undefined);
     return failed?.code === 8;
   });
-  await first?.call(kVService.deleteRange, { key: Buffer.from('0'), range_end: Buffer.from('05') });
+  await first?.call(kvService.deleteRange, { key: Buffer.from('0'), range_end: Buffer.from('05') });
   for (const door of protocols)
-    await until('it takes writes again', () => door.call(kVService.put, put).then(Boolean, () => false));
+    await until('it takes writes again', () => door.call(kvService.put, put).then(Boolean, () => false));
   await until('the alarm is over', async () => (await first?.call(maintenanceService.alarm, {}))?.alarms.length === 0);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { kVService, PutRequest, RangeResponse, WatchRequest } from '../../src/proto/etcd.js';
+import { kvService, PutRequest, RangeResponse, WatchRequest } from '../../src/proto/gen/etcd.js';
 import { canonical, differences } from './fuzz/canonical.js';
 import { overlooksDuplicates } from './fuzz/overlooked.js';
 import { References } from './fuzz/references.js';
@@ -49,7 +49,7 @@ test('steps are sent with the numbers of the store', () => {
   const request = references.resolve({
     success: [{ request_put: { key: Buffer.from('k'), lease: '#2' } }, { request_range: { revision: '@-1' } }],
   });
-  const sent = kVService.txn.request.decode(kVService.txn.request.encode(request));
+  const sent = kvService.txn.request.decode(kvService.txn.request.encode(request));
   expect(sent.success[0]?.request_put?.lease).toBe('555');
   expect(sent.success[1]?.request_range?.revision).toBe('99');
 });

@@ -1,5 +1,5 @@
 /** etcd's API of one member, as the shared stories need it. */
-import { type KeyValue, kVService, leaseService, type WatchResponse, watchService } from '../../src/proto/etcd.js';
+import { type KeyValue, kvService, leaseService, type WatchResponse, watchService } from '../../src/proto/gen/etcd.js';
 import { type Failure, Wire } from './wire.js';
 
 export interface RawEvent {
@@ -18,20 +18,20 @@ export class EtcdClient {
 
   /** @returns the revision that wrote it */
   async put(key: string, value: string, lease = '0'): Promise<number> {
-    return revisionOf(await this.wire.unary(kVService.put, { key: bytes(key), value: bytes(value), lease }));
+    return revisionOf(await this.wire.unary(kvService.put, { key: bytes(key), value: bytes(value), lease }));
   }
 
   async delete(key: string): Promise<number> {
-    return revisionOf(await this.wire.unary(kVService.deleteRange, { key: bytes(key) }));
+    return revisionOf(await this.wire.unary(kvService.deleteRange, { key: bytes(key) }));
   }
 
   async get(key: string): Promise<KeyValue | undefined> {
-    const answer = await this.wire.unary(kVService.range, { key: bytes(key) });
+    const answer = await this.wire.unary(kvService.range, { key: bytes(key) });
     return done(answer).kvs[0];
   }
 
   async keys(prefix: string): Promise<string[]> {
-    const answer = await this.wire.unary(kVService.range, { ...rangeOf(prefix), keys_only: true });
+    const answer = await this.wire.unary(kvService.range, { ...rangeOf(prefix), keys_only: true });
     return done(answer).kvs.map(({ key }) => key.toString());
   }
 
@@ -57,11 +57,11 @@ export class EtcdClient {
     const put = { key: bytes(key), value: bytes('x') };
     const remove = { key: bytes(key) };
     const answers = [
-      await this.wire.unary(kVService.put, put),
-      await this.wire.unary(kVService.deleteRange, remove),
-      await this.wire.unary(kVService.deleteRange, rangeOf('/quorate/')),
-      await this.wire.unary(kVService.txn, { success: [{ request_put: put }] }),
-      await this.wire.unary(kVService.txn, { failure: [{ request_delete_range: remove }] }),
+      await this.wire.unary(kvService.put, put),
+      await this.wire.unary(kvService.deleteRange, remove),
+      await this.wire.unary(kvService.deleteRange, rangeOf('/quorate/')),
+      await this.wire.unary(kvService.txn, { success: [{ request_put: put }] }),
+      await this.wire.unary(kvService.txn, { failure: [{ request_delete_range: remove }] }),
     ];
     return answers.map((answer) => ('response' in answer ? 'done' : answer));
   }

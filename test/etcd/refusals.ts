@@ -3,11 +3,11 @@ import {
   authService,
   clusterService,
   electionService,
-  kVService,
+  kvService,
   leaseService,
   lockService,
   maintenanceService,
-} from '../../src/proto/etcd.js';
+} from '../../src/proto/gen/etcd.js';
 import type { Method } from '../../src/proto/schema.js';
 import { type Canonical, canonicalAnswer } from './fuzz/canonical.js';
 import { References } from './fuzz/references.js';
@@ -24,12 +24,12 @@ const leaderKey = { name: key, key, rev: 1, lease: 12345 };
 
 /** The calls of each row, in order. Nothing here depends on how many members there are. */
 const rows: readonly Row[] = [
-  [kVService.range, {}, { key, sort_order: 1 }, { key, revision: 1 << 30 }],
-  [kVService.put, {}, { key, ignore_value: true }, { key, ignore_value: true, value: key }],
-  [kVService.put, { key, lease: 12345 }, { key, ignore_lease: true }, { key, ignore_lease: true, lease: 1 }],
-  [kVService.deleteRange, {}, { key }],
+  [kvService.range, {}, { key, sort_order: 1 }, { key, revision: 1 << 30 }],
+  [kvService.put, {}, { key, ignore_value: true }, { key, ignore_value: true, value: key }],
+  [kvService.put, { key, lease: 12345 }, { key, ignore_lease: true }, { key, ignore_lease: true, lease: 1 }],
+  [kvService.deleteRange, {}, { key }],
   [
-    kVService.txn,
+    kvService.txn,
     {},
     { success: [{}] },
     { success: [{ request_range: {} }] },
@@ -42,7 +42,7 @@ const rows: readonly Row[] = [
     { success: [{ request_txn: { failure: Array.from({ length: 128 }, () => ({ request_range: { key } })) } }] },
     { success: [{ request_put: { key } }, { request_put: { key } }] },
   ],
-  [kVService.compact, { revision: -1 }, { revision: 1 << 30 }],
+  [kvService.compact, { revision: -1 }, { revision: 1 << 30 }],
   [leaseService.leaseGrant, { TTL: 9_000_000_001 }, { TTL: 100, ID: 4711 }, { TTL: 100, ID: 4711 }],
   [leaseService.leaseRevoke, {}, { ID: 4711 }, { ID: 4711 }],
   [leaseService.leaseTimeToLive, {}, { ID: 4711, keys: true }],

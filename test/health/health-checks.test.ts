@@ -12,7 +12,7 @@ import type { SetHealthCommand } from '../../src/machine/commands/set-health.js'
 import { instanceFromVersion, instanceJson } from '../../src/model/instance.js';
 import { REGISTRY_ROOT } from '../../src/model/registry-keys.js';
 import { settingsJson } from '../../src/model/service-settings.js';
-import { Instance, type InstanceIn, ServiceSettings, type ServiceSettingsIn } from '../../src/proto/quorate.js';
+import { Instance, type InstanceIn, ServiceSettings, type ServiceSettingsIn } from '../../src/proto/gen/quorate.js';
 import { FakeReplica } from '../support/fake-replica.js';
 import { FakeClock } from './fake-clock.js';
 import { FakeProbe } from './fake-probe.js';

@@ -6,7 +6,7 @@ import { silentLog } from '../../src/base/log.js';
 import { type HealthCheck, healthCheckMessage, healthChecksOf } from '../../src/client/health-check.js';
 import { HealthChecks, type HealthChecksOptions } from '../../src/health/health-checks.js';
 import { Health } from '../../src/proto/gen/quorate/v1/Health.js';
-import { registryService } from '../../src/proto/quorate.js';
+import { registryService } from '../../src/proto/gen/quorate.js';
 import { type Api, startApi } from '../server/api-client.js';
 import { authority, memberTexts } from '../support/certificates.js';
 import { until } from '../support/until.js';

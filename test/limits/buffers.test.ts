@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { BufferBudget } from '../../src/base/buffer-budget.js';
 import { Code } from '../../src/base/errors.js';
 import { ErrorCode } from '../../src/grpc/frames.js';
-import { kVService, watchService } from '../../src/proto/etcd.js';
+import { kvService, watchService } from '../../src/proto/gen/etcd.js';
 import { headers, request, word } from '../grpc/raw-client.js';
 import { get, post } from '../server/http/http-client.js';
 import { until } from '../support/until.js';
@@ -38,7 +38,7 @@ describe('stalled uploads', () => {
     expect(rejected()[0]?.received).toMatch(rejection);
     expect(budgets.requests.bytes).toBeLessThanOrEqual(MiB);
     expect((await post(port, '/v3/kv/put', { key: 'YQ==', value: 'YWJj'.repeat(10_000) })).status).toBe(200);
-    await client.call(kVService.put, { key: Buffer.from('a'), value: Buffer.alloc(40 * KiB) });
+    await client.call(kvService.put, { key: Buffer.from('a'), value: Buffer.alloc(40 * KiB) });
     for (const { socket } of peers) socket.destroy();
     await until('the budget is free', () => budgets.requests.bytes === 0);
   });
@@ -48,7 +48,7 @@ describe('stalled uploads', () => {
     const zookeeper = await open();
     zookeeper.wire.socket.write(Buffer.concat([word(500 * KiB), filler]));
     const grpc = await rawGrpc(port);
-    grpc.send(headers(1, kVService.put.path), ...dataFrames(1, filler).slice(0, -1));
+    grpc.send(headers(1, kvService.put.path), ...dataFrames(1, filler).slice(0, -1));
     const http = new Peer(port).send(...upload('PUT /v1/kv/a'));
     await until('all three are held', () => budgets.requests.bytes >= 296 * KiB);
 
@@ -64,33 +64,33 @@ describe('stalled uploads', () => {
 
 describe('unread responses', () => {
   const key = Buffer.from('large');
-  const range = kVService.range.request.encode({ key });
+  const range = kvService.range.request.encode({ key });
 
   test('get further large ones rejected until they are evicted, and small ones pass', async () => {
     const { port, budgets, client } = await limitedMember({ responseBufferBytes: 3 * MiB });
-    await client.call(kVService.put, { key, value: Buffer.alloc(MiB) });
+    await client.call(kvService.put, { key, value: Buffer.alloc(MiB) });
     const deaf = await rawGrpc(port);
-    deaf.send(...Array.from({ length: 20 }, (_, i) => request(2 * i + 1, kVService.range.path, range)));
+    deaf.send(...Array.from({ length: 20 }, (_, i) => request(2 * i + 1, kvService.range.path, range)));
     expect(await deaf.trailers(39)).toMatchObject({
       status: '8',
       message: expect.stringContaining('limits.responseBuffers'),
     });
     expect(budgets.responses.bytes).toBeLessThanOrEqual(4.1 * MiB);
-    await client.call(kVService.range, { key: Buffer.from('small') });
+    await client.call(kvService.range, { key: Buffer.from('small') });
     // The response to a write cannot be asked for again.
-    const { text } = await client.failure(kVService.put, { key, value: Buffer.alloc(MiB), prev_kv: true });
+    const { text } = await client.failure(kvService.put, { key, value: Buffer.alloc(MiB), prev_kv: true });
     expect(text).toContain('the write was applied');
 
     expect(await deaf.reset(1)).toBe(ErrorCode.ENHANCE_YOUR_CALM);
-    expect((await client.call(kVService.range, { key })).kvs).toHaveLength(1);
+    expect((await client.call(kvService.range, { key })).kvs).toHaveLength(1);
     deaf.close();
     await until('the budget is free', () => budgets.responses.bytes === 0);
   });
 
   test('do not include one that is read, however large it is', async () => {
     const { port, budgets, client } = await limitedMember({ responseBufferBytes: 128 * KiB });
-    await client.call(kVService.put, { key, value: Buffer.alloc(MiB) });
-    expect((await client.call(kVService.range, { key })).kvs[0]?.value).toHaveLength(MiB);
+    await client.call(kvService.put, { key, value: Buffer.alloc(MiB) });
+    expect((await client.call(kvService.range, { key })).kvs[0]?.value).toHaveLength(MiB);
     expect((await post(port, '/v3/kv/range', { key: key.toString('base64') })).status).toBe(200);
     expect((await get(port, '/v1/kv/large?raw')).text).toHaveLength(MiB);
     await until('the budget is free', () => budgets.responses.bytes === 0);
@@ -98,7 +98,7 @@ describe('unread responses', () => {
 
   test("of etcd's gateway have a lower size limit than over gRPC", async () => {
     const { port, client } = await limitedMember({ gatewayResponseBytes: 512 * KiB });
-    await client.call(kVService.put, { key, value: Buffer.alloc(MiB) });
+    await client.call(kvService.put, { key, value: Buffer.alloc(MiB) });
     const { text } = await post(port, '/v3/kv/range', { key: key.toString('base64') });
     expect(JSON.parse(text)).toMatchObject({
       code: Code.RESOURCE_EXHAUSTED,
@@ -123,7 +123,7 @@ describe('unread messages of watches', () => {
     const keyOf = (i: number) => Buffer.from(`k${i}`);
     const { client, budgets, deaf } = await stalledWatches(keyOf);
     for (let i = 0; i < 20; i++) {
-      await client.call(kVService.put, { key: keyOf(i), value: Buffer.alloc(MiB) });
+      await client.call(kvService.put, { key: keyOf(i), value: Buffer.alloc(MiB) });
       expect(budgets.streams.bytes).toBeLessThanOrEqual(4 * MiB);
     }
     expect(await deaf.reset(1)).toBe(ErrorCode.ENHANCE_YOUR_CALM);
@@ -134,7 +134,7 @@ describe('unread messages of watches', () => {
   test('count once if the streams share them', async () => {
     const key = Buffer.from('k');
     const { client, budgets, replica } = await stalledWatches(() => key);
-    await client.call(kVService.put, { key, value: Buffer.alloc(MiB) });
+    await client.call(kvService.put, { key, value: Buffer.alloc(MiB) });
     await until('the event waits', () => budgets.streams.bytes > MiB);
     expect([budgets.streams.bytes < 1.1 * MiB, replica.hub.size]).toEqual([true, 20]);
   });

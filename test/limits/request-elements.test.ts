@@ -5,9 +5,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { Code } from '../../src/base/errors.js';
 import { exceedsJsonElements } from '../../src/base/json-elements.js';
-import { bulkService } from '../../src/proto/bulk.js';
-import { kVService, TxnRequest, WatchRequest } from '../../src/proto/etcd.js';
-import { configService, registryService } from '../../src/proto/quorate.js';
+import { kvService, TxnRequest, WatchRequest } from '../../src/proto/gen/etcd.js';
+import { bulkService, configService, registryService } from '../../src/proto/gen/quorate.js';
 import { collect } from '../server/api-client.js';
 import { post } from '../server/http/http-client.js';
 import { until } from '../support/until.js';
@@ -71,8 +70,8 @@ test('gRPC rejects the same as protobuf, in both APIs', async () => {
   const { client } = await limitedMember();
   const rejected = { code: Code.INVALID_ARGUMENT, text: expect.stringContaining(setting) };
   const success = many(100_000, {});
-  expect(await client.failure(kVService.txn, { success })).toMatchObject(rejected);
-  expect(await client.failure(kVService.txn, { failure: [{ request_txn: { success } }] })).toMatchObject(rejected);
+  expect(await client.failure(kvService.txn, { success })).toMatchObject(rejected);
+  expect(await client.failure(kvService.txn, { failure: [{ request_txn: { success } }] })).toMatchObject(rejected);
   expect(await client.failure(configService.publish, { changes: success })).toMatchObject({
     ...rejected,
     reason: 'REQUEST_TOO_LARGE',
@@ -114,7 +113,7 @@ test('the largest flat txn passes, whatever its values contain', async () => {
   const value = Buffer.from('{},'.repeat(1_000));
   const puts = Array.from({ length: 128 }, (_, i) => ({ request_put: { key: Buffer.from(`k${i}`), value } }));
   const compare = many(128, { key: Buffer.from('k'), version: '0' });
-  expect(await client.call(kVService.txn, { compare, success: puts, failure: puts })).toMatchObject({
+  expect(await client.call(kvService.txn, { compare, success: puts, failure: puts })).toMatchObject({
     succeeded: true,
   });
   expect((await post(port, '/v3/kv/range', { key: 'YQ==', unknown: '\\",{['.repeat(10_000) })).status).toBe(200);

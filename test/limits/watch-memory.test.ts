@@ -3,8 +3,8 @@ import type { Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { CallMemory } from '../../src/connections/call-memory.js';
 import { FrameType } from '../../src/grpc/frames.js';
-import { kVService, leaseService, lockService, type WatchResponse, watchService } from '../../src/proto/etcd.js';
-import { registryService } from '../../src/proto/quorate.js';
+import { kvService, leaseService, lockService, type WatchResponse, watchService } from '../../src/proto/gen/etcd.js';
+import { registryService } from '../../src/proto/gen/quorate.js';
 import { headers } from '../grpc/raw-client.js';
 import { ApiClient, collect } from '../server/api-client.js';
 import { get, post } from '../server/http/http-client.js';
@@ -40,7 +40,7 @@ test('etcd watches beyond the share of a connection are canceled, and the others
   expect(replica.hub.size).toBeGreaterThan(400);
   expect(budgets.calls.bytes).toBeLessThanOrEqual(MiB / 2);
 
-  await client.call(kVService.put, { key: Buffer.from('0') });
+  await client.call(kvService.put, { key: Buffer.from('0') });
   await until('the event has come', () => responses.at(-1)?.events.length === 1);
   const other = new ApiClient(port);
   expect(await watchStream(other).create(['a'])).toMatchObject([{ canceled: false }]);
@@ -63,8 +63,8 @@ test.each([
   ['etcd watch streams', watchService.watch.path, {}],
   ['keep-alive streams', leaseService.leaseKeepAlive.path, {}],
   ['health watches', '/grpc.health.v1.Health/Watch', {}],
-  ['calls that never send their request', kVService.range.path, {}],
-  ['calls with large headers', kVService.range.path, { padding: 'x'.repeat(8 * KiB) }],
+  ['calls that never send their request', kvService.range.path, {}],
+  ['calls with large headers', kvService.range.path, { padding: 'x'.repeat(8 * KiB) }],
 ])('%s are limited', async (_what, path, more) => {
   const { port, budgets, client } = await limitedMember({ watchMemoryBytes: 256 * KiB });
   const greedy = await rawGrpc(port);
@@ -75,7 +75,7 @@ test.each([
     message: expect.stringContaining(setting),
   });
   expect(greedy.of(1, FrameType.RST_STREAM)).toEqual([]);
-  await client.call(kVService.put, { key: Buffer.from('a') });
+  await client.call(kvService.put, { key: Buffer.from('a') });
   greedy.close();
   await until('all is released', () => budgets.calls.bytes === 0);
 });
@@ -108,7 +108,7 @@ test('a lock waiter that is rejected leaves no key behind', async () => {
   const lease = async () => (await client.call(leaseService.leaseGrant, { TTL: '60' })).ID;
   await client.call(lockService.lock, { name: Buffer.from('a'), lease: await lease() });
   expect((await post(port, '/v3/lock/lock', { name: 'YQ==', lease: await lease() })).text).toContain(setting);
-  const { count } = await client.call(kVService.range, { key: Buffer.from('a/'), range_end: Buffer.from('a0') });
+  const { count } = await client.call(kvService.range, { key: Buffer.from('a/'), range_end: Buffer.from('a0') });
   expect(count).toBe('1');
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type Key, type LeaseId, NO_LEASE, revision } from '../../src/base/ids.js';
 import { checkInstance, instanceFromVersion, instanceJson, isUsable } from '../../src/model/instance.js';
 import type { KeyVersion } from '../../src/model/key-version.js';
-import { Instance, type InstanceIn } from '../../src/proto/quorate.js';
+import { Instance, type InstanceIn } from '../../src/proto/gen/quorate.js';
 import { refusal } from '../support/refusal.js';
 
 const minimal = { namespace: 'prod', service: 'compute', id: 'c-1', address: '10.0.0.1' };

@@ -5,8 +5,8 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Code, ExitCode, FatalError } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';
 import { type Log, silentLog } from '../../src/base/log.js';
-import { kVService } from '../../src/proto/etcd.js';
-import { clusterService, configService, PutConfigRequest, registryService } from '../../src/proto/quorate.js';
+import { kvService } from '../../src/proto/gen/etcd.js';
+import { clusterService, configService, PutConfigRequest, registryService } from '../../src/proto/gen/quorate.js';
 import { type Api, ApiClient, apiServer, collect, startApi, type WireError } from '../server/api-client.js';
 import { HttpStream, post } from '../server/http/http-client.js';
 import { until } from '../support/until.js';
@@ -103,7 +103,7 @@ function slowProxy(port: number, size: number): Server {
 
 describe('gRPC and HTTP/1.1', () => {
   test('are served on one port, to the same key space', async () => {
-    await api.client.call(kVService.put, { key: Buffer.from('a'), value: Buffer.from('1') });
+    await api.client.call(kvService.put, { key: Buffer.from('a'), value: Buffer.from('1') });
     const { text } = await post(api.server.port, '/v3/kv/range', '{"key":"YQ=="}');
     expect(JSON.parse(text)).toMatchObject({ kvs: [{ key: 'YQ==', value: 'MQ==' }] });
   });

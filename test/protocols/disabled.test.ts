@@ -2,7 +2,7 @@ import { Metadata } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
 import { Code } from '../../src/base/errors.js';
 import { exportHeader } from '../../src/base/optional-protocols.js';
-import { kVService, lockService, watchService } from '../../src/proto/etcd.js';
+import { kvService, lockService, watchService } from '../../src/proto/gen/etcd.js';
 import { withoutDisabledProtocols } from '../../src/settings/disabled-protocols.js';
 import { parseSettings } from '../../src/settings/settings.js';
 import { collect } from '../server/api-client.js';
@@ -24,7 +24,7 @@ test.each(Object.keys(paths))('%s can be disabled without the others', async (pr
 test("etcd's API can be disabled, with its gateway; probes and metrics stay", async () => {
   const { client, server } = (await startMember({ enabled: { etcd: false } })).api;
   const rejected = { code: Code.UNIMPLEMENTED, text: expect.stringContaining('etcd.enabled') };
-  expect(await client.failure(kVService.range, { key })).toMatchObject(rejected);
+  expect(await client.failure(kvService.range, { key })).toMatchObject(rejected);
   expect(await client.failure(lockService.lock, { name: key })).toMatchObject(rejected);
   expect((await collect(client.bidi(watchService.watch))).error).toMatchObject(rejected);
   for (const path of ['/v3/kv/range', '/v3beta/watch'])
@@ -36,10 +36,10 @@ test("etcd's API can be disabled, with its gateway; probes and metrics stay", as
 test('the header of exports only lets a caller read what it has permission for', async () => {
   const { api, users } = await startMember({ enabled: { etcd: false } });
   const metadata = Metadata.fromHttp2Headers({ [exportHeader]: 'true' });
-  expect(await api.client.call(kVService.range, { key }, {}, metadata)).toMatchObject({ kvs: [] });
-  expect(await api.client.failure(kVService.put, { key }, {}, metadata)).toMatchObject({ code: Code.UNIMPLEMENTED });
+  expect(await api.client.call(kvService.range, { key }, {}, metadata)).toMatchObject({ kvs: [] });
+  expect(await api.client.failure(kvService.put, { key }, {}, metadata)).toMatchObject({ code: Code.UNIMPLEMENTED });
   users.enable();
-  expect((await api.client.failure(kVService.range, { key }, {}, metadata)).text).toContain('user name is empty');
+  expect((await api.client.failure(kvService.range, { key }, {}, metadata)).text).toContain('user name is empty');
 });
 
 test("ZooKeeper's protocol can be disabled", async () => {

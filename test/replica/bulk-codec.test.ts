@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { BulkCommand } from '../../src/machine/commands/bulk.js';
-import * as wire from '../../src/proto/command.js';
 import { DecodeError } from '../../src/proto/decode-error.js';
+import * as wire from '../../src/proto/gen/internal.js';
 import { decodeBulk, encodeBulk, packBulk, writesOf } from '../../src/replica/bulk-codec.js';
 import { decodeCommand, encodeCommand } from '../../src/replica/command-codec.js';
 import { bulk, del, document, leaseId, publish, put } from '../machine/words.js';

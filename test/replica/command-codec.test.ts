@@ -3,7 +3,7 @@ import type { ClusterTime, Index, Key, LeaseId, MemberId, Principal, Revision, T
 import { seededRandom } from '../../src/base/random.js';
 import { commandToMessage } from '../../src/machine/commands/all.js';
 import type { Compare, CompareTarget, Operation, RegistryChanges, TxnCommand } from '../../src/machine/types.js';
-import { Command } from '../../src/proto/command.js';
+import { Command } from '../../src/proto/gen/internal.js';
 import { decodeBatch, encodeBatch } from '../../src/replica/batch-codec.js';
 import { decodeCommand, encodeCommand } from '../../src/replica/command-codec.js';
 

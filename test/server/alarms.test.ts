@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Code } from '../../src/base/errors.js';
 import type { MemberId } from '../../src/base/ids.js';
-import { kVService, maintenanceService } from '../../src/proto/etcd.js';
-import { clusterService, configService } from '../../src/proto/quorate.js';
+import { kvService, maintenanceService } from '../../src/proto/gen/etcd.js';
+import { clusterService, configService } from '../../src/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { type Api, collect, startApi } from './api-client.js';
 import { get, post } from './http/http-client.js';
@@ -48,7 +48,7 @@ test('sends the callers of a member that a majority is against to others, but th
   ).toMatchObject(refused);
   expect(await api.client.failure(configService.put, document)).toMatchObject(refused);
   expect((await collect(api.client.serverStream(clusterService.snapshot, {}))).error).toMatchObject(refused);
-  expect(await api.client.failure(kVService.range, { key: Buffer.from('a') })).toMatchObject({
+  expect(await api.client.failure(kvService.range, { key: Buffer.from('a') })).toMatchObject({
     code: Code.UNAVAILABLE,
   });
   expect((await post(api.server.port, '/v3/kv/range', '{"key":"YQ=="}')).status).toBe(503);

@@ -13,7 +13,7 @@ import { startInOrder, stopInReverse } from '../../src/base/components.js';
 import { type Log, silentLog } from '../../src/base/log.js';
 import { Connections } from '../../src/connections/connections.js';
 import { InstanceMirror } from '../../src/instances/mirror.js';
-import { ErrorInfo, Status } from '../../src/proto/rpc.js';
+import { ErrorInfo, Status } from '../../src/proto/gen/rpc.js';
 import type { Method } from '../../src/proto/schema.js';
 import { type ApiOptions, assembleApi } from '../../src/protocols/api.js';
 import { FakeReplica } from '../support/fake-replica.js';

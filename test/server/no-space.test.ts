@@ -2,11 +2,10 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code } from '../../src/base/errors.js';
 import { since } from '../../src/base/levels.js';
-import { bulkService } from '../../src/proto/bulk.js';
-import { electionService, kVService, leaseService, lockService, maintenanceService } from '../../src/proto/etcd.js';
+import { electionService, kvService, leaseService, lockService, maintenanceService } from '../../src/proto/gen/etcd.js';
 import { _etcdserverpb_AlarmRequest_AlarmAction as AlarmAction } from '../../src/proto/gen/etcdserverpb/AlarmRequest.js';
 import { BulkAction } from '../../src/proto/gen/quorate/v1/BulkAction.js';
-import { clusterService, configService, registryService } from '../../src/proto/quorate.js';
+import { bulkService, clusterService, configService, registryService } from '../../src/proto/gen/quorate.js';
 import { type Api, collect, startApi } from './api-client.js';
 import { get, post } from './http/http-client.js';
 
@@ -17,7 +16,7 @@ beforeEach(async () => {
   await client.call(configService.put, document);
   await client.call(registryService.register, { instance, ttlMs: 60_000 });
   await client.call(leaseService.leaseGrant, { ID: '7', TTL: '60' });
-  await client.call(kVService.put, { key, value: Buffer.from('old') });
+  await client.call(kvService.put, { key, value: Buffer.from('old') });
   replica.quotaBytes = replica.machine.memoryBytes - 1;
 });
 afterEach(() => api.stop());
@@ -47,8 +46,8 @@ describe('nothing new is taken', () => {
     const { client } = api;
     const noSpace = { code: Code.RESOURCE_EXHAUSTED, text: 'etcdserver: mvcc: database space exceeded' };
     const put = { request: 'request_put', request_put: { key: other, value: other } } as const;
-    expect(await client.failure(kVService.put, { key: other })).toMatchObject(noSpace);
-    expect(await client.failure(kVService.txn, { success: [put] })).toMatchObject(noSpace);
+    expect(await client.failure(kvService.put, { key: other })).toMatchObject(noSpace);
+    expect(await client.failure(kvService.txn, { success: [put] })).toMatchObject(noSpace);
     expect(await client.failure(leaseService.leaseGrant, { TTL: '60' })).toMatchObject(noSpace);
     // These two services of etcd answer with the text alone.
     const { text } = noSpace;
@@ -83,18 +82,18 @@ describe('nothing new is taken', () => {
       { number: 1, reason, code: Code.RESOURCE_EXHAUSTED },
       { number: 3, reason, code: Code.RESOURCE_EXHAUSTED },
     ]);
-    expect((await api.client.call(kVService.range, { key })).kvs).toEqual([]);
+    expect((await api.client.call(kvService.range, { key })).kvs).toEqual([]);
   });
 });
 
 test('what is there may change, be kept alive and go, and then there is room', async () => {
   const { client, replica } = api;
-  await client.call(kVService.put, { key, value: Buffer.from('new') });
+  await client.call(kvService.put, { key, value: Buffer.from('new') });
   const rename = [
     { request: 'request_delete_range', request_delete_range: { key } },
     { request: 'request_put', request_put: { key: other, value: other } },
   ] as const;
-  await client.call(kVService.txn, { success: [...rename] });
+  await client.call(kvService.txn, { success: [...rename] });
   await client.call(configService.put, document);
   await client.call(registryService.register, { instance, ttlMs: 60_000 });
   await client.call(registryService.setStatus, { ...instance, status: 3 });
@@ -104,7 +103,7 @@ test('what is there may change, be kept alive and go, and then there is room', a
   await client.call(registryService.deregister, instance);
   await client.call(leaseService.leaseRevoke, { ID: '7' });
   expect(replica.isFull).toBe(false);
-  await client.call(kVService.put, { key });
+  await client.call(kvService.put, { key });
 });
 
 test('the alarm is told everywhere, ends by itself, and takes nobody the reads', async () => {

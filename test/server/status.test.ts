@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Code, QuorateError } from '../../src/base/errors.js';
-import { RetryInfo, Status } from '../../src/proto/rpc.js';
+import { RetryInfo, Status } from '../../src/proto/gen/rpc.js';
 import { statusOf } from '../../src/server/status.js';
 
 const detailsOf = (error: QuorateError) =>

@@ -8,7 +8,7 @@ import type { Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import { Health } from '../../src/proto/gen/quorate/v1/Health.js';
 import { InstanceStatus } from '../../src/proto/gen/quorate/v1/InstanceStatus.js';
-import { WatchRegistryResponse } from '../../src/proto/quorate.js';
+import { WatchRegistryResponse } from '../../src/proto/gen/quorate.js';
 import type { MessageStream, Running } from '../../src/server/message-stream.js';
 import { type Holding, type Selected, SelectionChecker } from './checkers/selections.js';
 import { openWatch } from './door.js';

@@ -6,7 +6,7 @@ import {
   type WatchConfigRequestIn,
   WatchRegistryRequest,
   type WatchRegistryRequestIn,
-} from '../../src/proto/quorate.js';
+} from '../../src/proto/gen/quorate.js';
 import { watchConfig } from '../../src/protocols/quorate/config/watch.js';
 import { progressClock } from '../../src/protocols/quorate/watch-progress.js';
 import { watchRegistry } from '../../src/protocols/quorate/watch-registry.js';

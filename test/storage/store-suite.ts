@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { index, type Revision, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
-import { Level } from '../../src/proto/record.js';
+import { Level } from '../../src/proto/gen/internal.js';
 import { entryKinds } from '../../src/raft/types.js';
 import type { ImageRecord, Store, StoredState } from '../../src/storage/store.js';
 import { imageCases } from './image-cases.js';

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { assert } from '../../src/base/assert.js';
 import type { MemberId, Term } from '../../src/base/ids.js';
 import { since } from '../../src/base/levels.js';
-import { Level } from '../../src/proto/record.js';
+import { Level } from '../../src/proto/gen/internal.js';
 import type { SnapshotMeta } from '../../src/raft/types.js';
 import type {
   PeerAddress,

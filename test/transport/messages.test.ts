@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { index, type MemberId, term } from '../../src/base/ids.js';
 import { seededRandom } from '../../src/base/random.js';
 import { DecodeError } from '../../src/proto/decode-error.js';
-import { Envelope, type EnvelopeIn, type PeerMessageIn } from '../../src/proto/peer.js';
+import { Envelope, type EnvelopeIn, type PeerMessageIn } from '../../src/proto/gen/internal.js';
 import { decodeEnvelope, encodedSize, encodeEnvelope } from '../../src/transport/messages.js';
 import type { PeerMessage } from '../../src/transport/transport.js';
 

@@ -13,7 +13,7 @@ import {
   type ServerReadableStream,
   type ServiceError,
 } from '@grpc/grpc-js';
-import { Envelope, peer } from '../../src/proto/peer.js';
+import { Envelope, peerService } from '../../src/proto/gen/internal.js';
 import type { SentMetadata } from '../../src/transport/handshake.js';
 
 export type Cleanups = (() => unknown)[];
@@ -38,8 +38,12 @@ export function rawStream(address: string, fields: SentMetadata, cleanups: Clean
   const ended = new Promise<ServiceError | undefined>((resolve) => {
     end = resolve;
   });
-  const call = client.makeClientStreamRequest<Buffer, Buffer>(peer.exchange.path, same, same, metadata, (error) =>
-    end(error ?? undefined),
+  const call = client.makeClientStreamRequest<Buffer, Buffer>(
+    peerService.exchange.path,
+    same,
+    same,
+    metadata,
+    (error) => end(error ?? undefined),
   );
   call.on('error', () => undefined);
   const accepted = once(call, 'metadata').then(() => undefined);
@@ -51,7 +55,7 @@ export async function countingPeer(address: string, cleanups: Cleanups): Promise
   const envelopes: number[] = [];
   const server = new Server();
   cleanups.push(() => server.forceShutdown());
-  const definition = { path: peer.exchange.path, requestStream: true, responseStream: false };
+  const definition = { path: peerService.exchange.path, requestStream: true, responseStream: false };
   const coders = {
     requestSerialize: same,
     requestDeserialize: same,
@@ -95,7 +99,7 @@ export async function listener(address: string, serve: (socket: Socket) => void,
 }
 
 /** What a program of its own gives grpc-js to serve the streams of peers. */
-const definition = `{ exchange: { path: '${peer.exchange.path}', requestStream: true, responseStream: false,
+const definition = `{ exchange: { path: '${peerService.exchange.path}', requestStream: true, responseStream: false,
   ...Object.fromEntries(['requestSerialize', 'requestDeserialize', 'responseSerialize', 'responseDeserialize']
     .map((name) => [name, (bytes) => bytes])) } }`;
 

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { index, type MemberId, term } from '../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
-import { Level } from '../../src/proto/record.js';
+import { Level } from '../../src/proto/gen/internal.js';
 import type { PeerMessage, Standing, Transport } from '../../src/transport/transport.js';
 import { until } from '../support/until.js';
 import { A, B, C, chunksOf, heartbeat, meta, newcomer, Recorder } from './fixture.js';

@@ -3,7 +3,7 @@ import { type ChannelOptions, Client, type ClientDuplexStream, Metadata, type Se
 import { Code } from '../../base/errors.js';
 import { Secret } from '../../client/credentials.js';
 import { secureChannel } from '../../client/grpc-js-transport.js';
-import { authService } from '../../proto/etcd.js';
+import { authService } from '../../proto/gen/etcd.js';
 import type { Method } from '../../proto/schema.js';
 import type { Servers } from '../call.js';
 import { CommandError, CommandExit } from '../exit-codes.js';

@@ -1,7 +1,7 @@
 /** The keys of a range at one revision, page by page. */
 import { type Key, keyBytes, keyOf } from '../../base/ids.js';
 import { prefixEnd, RESERVED_BOUND, upperBound } from '../../base/ranges.js';
-import { type KeyValue, kVService } from '../../proto/etcd.js';
+import { type KeyValue, kvService } from '../../proto/gen/etcd.js';
 import type { EtcdServer } from './etcd-server.js';
 import { isReserved, type KeyRange, rangeAfter } from './key-range.js';
 
@@ -71,7 +71,7 @@ async function readPage(
   const range_end = isLast ? range.range_end : keyBytes(windowEnd);
   const limit = keysOnly ? pageKeysWithoutValues : pageKeys;
   const request = { key: keyBytes(key), range_end, revision, limit, keys_only: keysOnly };
-  const { kvs, more, count } = await server.call(kVService.range, request);
+  const { kvs, more, count } = await server.call(kvService.range, request);
   const last = kvs.at(-1);
   if (!more || !last) return { kvs, next: isLast ? undefined : { from: range_end, depth: depth - 1 } };
   const isCrowded = Number(count) > windowPages * limit;
@@ -117,6 +117,6 @@ export async function countKeys(
   range: KeyRange,
   revision = '0',
 ): Promise<{ readonly revision: string; readonly clusterId: string; readonly count: number }> {
-  const { header, count } = await server.call(kVService.range, { ...range, revision, count_only: true });
+  const { header, count } = await server.call(kvService.range, { ...range, revision, count_only: true });
   return { revision: header?.revision ?? '0', clusterId: header?.cluster_id ?? '0', count: Number(count) };
 }

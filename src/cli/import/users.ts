@@ -5,7 +5,7 @@ import { grantOf } from '../../model/etcd-permission.js';
 import { grantText } from '../../model/grant-text.js';
 import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
-import { authService } from '../../proto/etcd.js';
+import { authService } from '../../proto/gen/etcd.js';
 import { CommandError, CommandExit, exitCodeOf } from '../exit-codes.js';
 import type { EtcdServer } from './etcd-server.js';
 

@@ -1,6 +1,6 @@
 /** Writes to the cluster in transactions, which unlike bulk writes can make a delete conditional. */
 import { Code } from '../../base/errors.js';
-import { type KeyValue, kVService, type RequestOpIn, type TxnResponse } from '../../proto/etcd.js';
+import { type KeyValue, kvService, type RequestOpIn, type TxnResponse } from '../../proto/gen/etcd.js';
 import { CommandError } from '../exit-codes.js';
 import type { Copied, CopyParties } from './copy.js';
 import { Refused } from './etcd-server.js';
@@ -67,7 +67,7 @@ export class Writes {
   private async ownedVersions(keys: readonly Buffer[]): Promise<KeyValue[]> {
     const { cluster, ledger } = this.parties;
     const read = async (key: Buffer) => {
-      const { kvs } = await cluster.call(kVService.range, { key });
+      const { kvs } = await cluster.call(kvService.range, { key });
       if (kvs.length === 0) ledger.delete(key);
       return kvs.filter((kv) => ledger.owns(kv));
     };
@@ -76,7 +76,7 @@ export class Writes {
 
   private async commit(operations: RequestOpIn[], first: Buffer): Promise<TxnResponse> {
     try {
-      return await this.parties.cluster.call(kVService.txn, { success: operations });
+      return await this.parties.cluster.call(kvService.txn, { success: operations });
     } catch (error) {
       if (error instanceof Refused && error.code === Code.NOT_FOUND)
         throw new CommandError('a lease ended in the cluster while its keys were copied: run the import again');

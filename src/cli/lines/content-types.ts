@@ -1,7 +1,7 @@
 /** The content types of documents that were read as raw keys: their histories have them. */
 import { Code } from '../../base/errors.js';
 import { type ConfigClient, QuorateError } from '../../client/index.js';
-import { type KeyValue, kVService } from '../../proto/etcd.js';
+import { type KeyValue, kvService } from '../../proto/gen/etcd.js';
 import { CommandExit, exitCodeOf } from '../exit-codes.js';
 import { type EtcdServer, Refused } from '../import/etcd-server.js';
 import { rangeOf } from '../import/key-range.js';
@@ -37,7 +37,7 @@ export class ContentTypes {
       request_range: { ...rangeOf(historyOf(document)), revision: this.revision, sort_order: descending, limit: 1 },
     }));
     try {
-      const { responses } = await this.cluster.call(kVService.txn, { success });
+      const { responses } = await this.cluster.call(kvService.txn, { success });
       return responses.map(({ response_range }) => response_range?.kvs[0]);
     } catch (error) {
       const isEtcdDisabled = error instanceof Refused && error.code === Code.UNIMPLEMENTED;

@@ -2,8 +2,8 @@
 
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { setLongTimeout, type Timer } from '../../base/timers.js';
-import { type BulkRefusal, BulkWriteRequest, type BulkWriteResponse, bulkService } from '../../proto/bulk.js';
 import { bulkActions } from '../../proto/bulk-fields.js';
+import { type BulkRefusal, BulkWriteRequest, type BulkWriteResponse, bulkService } from '../../proto/gen/quorate.js';
 import type { Message } from '../../proto/schema.js';
 import type { Backoff } from '../backoff.js';
 import type { Connection } from '../connection.js';

@@ -13,7 +13,7 @@ import type { Release } from '../../model/release.js';
 import type { Group } from '../../model/rollout.js';
 import { isSecret } from '../../model/secret.js';
 import { settingsFromVersion } from '../../model/service-settings.js';
-import type { Instance } from '../../proto/quorate.js';
+import type { Instance } from '../../proto/gen/quorate.js';
 import type { Follower } from './census.js';
 
 /** `left`: it was stopped in order, and counts on neither side. `isOld`: it was failing before the release reached it. */

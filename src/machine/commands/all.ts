@@ -3,7 +3,7 @@
 import type { Principal } from '../../base/ids.js';
 import { type Need, need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
-import type { CommandIn, Command as CommandOut } from '../../proto/command.js';
+import type { CommandIn, Command as CommandOut } from '../../proto/gen/internal.js';
 import { type Growth, plainGrowth } from '../growth.js';
 import type { Parts } from '../parts.js';
 import type { DeleteRangeCommand, PutCommand, Result, TxnCommand } from '../types.js';

@@ -1,7 +1,7 @@
 import type { Principal } from '../../base/ids.js';
 import type { Need } from '../../model/grant.js';
 import type { Rights } from '../../model/rights.js';
-import type { CommandIn, Command as CommandOut } from '../../proto/command.js';
+import type { CommandIn, Command as CommandOut } from '../../proto/gen/internal.js';
 import type { Growth, GrowthKind } from '../growth.js';
 import type { KeySpace } from '../key-space.js';
 import type { Parts } from '../parts.js';

@@ -1,7 +1,7 @@
 /** The delete-range command, alone or inside a txn. */
 import { type Key, keyBytes, keyOf } from '../../base/ids.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import type { DeleteRange, DeleteRangeIn } from '../../proto/command.js';
+import type { DeleteRange, DeleteRangeIn } from '../../proto/gen/internal.js';
 import { lacksForKeys } from '../auth/key-rights.js';
 import type { KeyEntry } from '../key-index.js';
 import type { Parts } from '../parts.js';

@@ -1,7 +1,7 @@
 /** The put command, alone or inside a txn. The log has it as src/replica/put-codec.ts writes it, which is the same message. */
 import { asBuffer } from '../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../base/ids.js';
-import type { Put, PutIn } from '../../proto/command.js';
+import type { Put, PutIn } from '../../proto/gen/internal.js';
 import { lacksForPut } from '../auth/key-rights.js';
 import { failure } from '../failure.js';
 import { leaseNotFound } from '../grant.js';

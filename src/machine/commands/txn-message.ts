@@ -4,7 +4,7 @@ import { unreachable } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, type Revision } from '../../base/ids.js';
 import type { Need } from '../../model/grant.js';
-import type * as wire from '../../proto/command.js';
+import type * as wire from '../../proto/gen/internal.js';
 import type { Compare, CompareTarget, Operation, RangeQuery, TxnCommand } from '../types.js';
 import { deleteRangeFromMessage, deleteRangeToMessage, endOf } from './delete-range.js';
 import { putFromMessage, putToMessage } from './put.js';

@@ -6,7 +6,7 @@ import { asBuffer } from '../../base/bytes.js';
 import { type Key, keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { prefixEnd } from '../../base/ranges.js';
 import { REGISTRY_ROOT, serviceOf } from '../../model/registry-keys.js';
-import type * as wire from '../../proto/command.js';
+import type * as wire from '../../proto/gen/internal.js';
 import { grant } from '../grant.js';
 import { withResults } from '../instance-json.js';
 import { type JsonObject, parseObject } from '../json-object.js';

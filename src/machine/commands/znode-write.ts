@@ -4,7 +4,7 @@ import { asBuffer } from '../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId } from '../../base/ids.js';
 import { needOf, type ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
 import { type Identity, packedAcl, unpackedAcl } from '../../model/znode-acl.js';
-import type { ZnodeOperation as Message, ZnodeOperationIn as MessageIn } from '../../proto/command.js';
+import type { ZnodeOperation as Message, ZnodeOperationIn as MessageIn } from '../../proto/gen/internal.js';
 import { leaseNotFound } from '../grant.js';
 import { growthOfOperations } from '../znodes/growth.js';
 import { Transaction } from '../znodes/transaction.js';

@@ -3,7 +3,7 @@ import { asBuffer } from '../../base/bytes.js';
 import { revision } from '../../base/ids.js';
 import type { Source } from '../../model/layers.js';
 import { type ConfigChange, insistenceOf, type Label, type Publication } from '../../model/publication.js';
-import type * as wire from '../../proto/command.js';
+import type * as wire from '../../proto/gen/internal.js';
 
 export function publicationToMessage(publication: Publication & Label): wire.ConfigPublishIn {
   const { changes, preconditions, preparedAt, author, comment, publishedAtMs } = publication;

@@ -14,7 +14,7 @@ import { problemOutput } from '../../model/agent-record-reader.js';
 import { instanceFromVersion, isUsable } from '../../model/instance.js';
 import { healthName, statusName } from '../../model/instance-status.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import type { Instance } from '../../proto/quorate.js';
+import type { Instance } from '../../proto/gen/quorate.js';
 import { intervalOf, timeoutOf, typeOf } from './definitions.js';
 import { idOfNode, nodeOfAddress } from './names.js';
 import type { Json } from './request.js';

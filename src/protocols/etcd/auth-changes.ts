@@ -23,7 +23,7 @@ import {
   type AuthUserGrantRoleRequest,
   type AuthUserRevokeRoleRequest,
   authService,
-} from '../../proto/etcd.js';
+} from '../../proto/gen/etcd.js';
 import { asItIs } from '../../server/call.js';
 import { changeAuth, withPasswordHash } from '../../server/change-auth.js';
 import type { Handlers } from '../../server/handlers.js';

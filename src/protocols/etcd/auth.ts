@@ -4,7 +4,7 @@ import type { AuthTable } from '../../machine/auth/table.js';
 import { permissionsOf, rootPermission } from '../../model/etcd-permission.js';
 import { need } from '../../model/grant.js';
 import { ROOT_ROLE, type User } from '../../model/users.js';
-import { type AuthenticateRequest, type AuthenticateResponseIn, authService } from '../../proto/etcd.js';
+import { type AuthenticateRequest, type AuthenticateResponseIn, authService } from '../../proto/gen/etcd.js';
 import type { Handlers } from '../../server/handlers.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { readUsers, roleNamed, serveAuthChanges, userNamed } from './auth-changes.js';

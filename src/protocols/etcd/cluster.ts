@@ -17,7 +17,7 @@ import {
   type MemberUpdateRequest,
   type MemberUpdateResponseIn,
   type ResponseHeaderIn,
-} from '../../proto/etcd.js';
+} from '../../proto/gen/etcd.js';
 import type { MemberChange, MemberInfo } from '../../replica/types.js';
 import type { Member } from '../../server/access.js';
 import { type Handlers, needing } from '../../server/handlers.js';

@@ -1,7 +1,7 @@
 /** etcd's Compact. */
 import { QuorateError } from '../../base/errors.js';
 import { need } from '../../model/grant.js';
-import type { CompactionRequest, CompactionResponseIn } from '../../proto/etcd.js';
+import type { CompactionRequest, CompactionResponseIn } from '../../proto/gen/etcd.js';
 import { asItIs } from '../../server/call.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { etcdError } from './errors.js';

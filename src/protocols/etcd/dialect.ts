@@ -1,5 +1,5 @@
 import { limits } from '../../base/limits.js';
-import { leaseService } from '../../proto/etcd.js';
+import { leaseService } from '../../proto/gen/etcd.js';
 import type { Dialect } from '../../server/dialect.js';
 import { etcdError, etcdStatusOf } from './errors.js';
 

@@ -5,7 +5,7 @@ import type { Change } from '../../machine/types.js';
 import { keepable } from '../../machine/values.js';
 import { need } from '../../model/grant.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import { LeaderResponse } from '../../proto/etcd.js';
+import { LeaderResponse } from '../../proto/gen/etcd.js';
 import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
 import type { Watcher, WatchSink } from '../../watch/types.js';

@@ -12,7 +12,7 @@ import {
   type ProclaimResponseIn,
   type ResignRequest,
   type ResignResponseIn,
-} from '../../proto/etcd.js';
+} from '../../proto/gen/etcd.js';
 import { behind } from '../../replica/recovery-watch.js';
 import type { Member } from '../../server/access.js';
 import type { Handlers } from '../../server/handlers.js';

@@ -1,5 +1,5 @@
 import type { Revision } from '../../base/ids.js';
-import type { ResponseHeaderIn } from '../../proto/etcd.js';
+import type { ResponseHeaderIn } from '../../proto/gen/etcd.js';
 import type { Member } from '../../server/access.js';
 
 /** Who answered, and the revision of the key space when it did. */

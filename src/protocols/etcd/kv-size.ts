@@ -1,6 +1,6 @@
 /** etcd's bound on what a write may replicate. */
 import { limits } from '../../base/limits.js';
-import { DeleteRangeRequest, PutRequest, type RequestOp, TxnRequest } from '../../proto/etcd.js';
+import { DeleteRangeRequest, PutRequest, type RequestOp, TxnRequest } from '../../proto/gen/etcd.js';
 import type { Message } from '../../proto/schema.js';
 import { etcdError } from './errors.js';
 

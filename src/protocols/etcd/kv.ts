@@ -10,14 +10,14 @@ import { REGISTRY_ROOT } from '../../model/registry-keys.js';
 import {
   type DeleteRangeRequest,
   type DeleteRangeResponseIn,
-  kVService,
+  kvService,
   type PutRequest,
   type PutResponseIn,
   type RangeRequest,
   type RangeResponseIn,
   type TxnRequest,
   type TxnResponseIn,
-} from '../../proto/etcd.js';
+} from '../../proto/gen/etcd.js';
 import { asItIs } from '../../server/call.js';
 import type { Handlers } from '../../server/handlers.js';
 import type { UnaryCall } from '../../server/unary-call.js';
@@ -37,12 +37,12 @@ const newest = revisionOf(0);
 const needsAtOnce = 10_000;
 
 export function serveKv(table: Handlers): void {
-  table.unary(kVService.range, onRange);
-  table.serverStream(kVService.rangeStream, streamRange);
-  table.unary(kVService.put, onPut);
-  table.unary(kVService.deleteRange, onDeleteRange);
-  table.unary(kVService.txn, onTxn);
-  table.unary(kVService.compact, onCompact);
+  table.unary(kvService.range, onRange);
+  table.serverStream(kvService.rangeStream, streamRange);
+  table.unary(kvService.put, onPut);
+  table.unary(kvService.deleteRange, onDeleteRange);
+  table.unary(kvService.txn, onTxn);
+  table.unary(kvService.compact, onCompact);
 }
 
 function onRange(request: RangeRequest, call: UnaryCall<RangeResponseIn>): void {

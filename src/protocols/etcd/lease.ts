@@ -16,7 +16,7 @@ import {
   type LeaseTimeToLiveRequest,
   type LeaseTimeToLiveResponseIn,
   leaseService,
-} from '../../proto/etcd.js';
+} from '../../proto/gen/etcd.js';
 import type { Replica } from '../../replica/types.js';
 import type { Access } from '../../server/access.js';
 import { memberChecksLeaseOwners } from '../../server/foreign-leases.js';

@@ -9,7 +9,7 @@ import { isReserved } from '../../machine/reserved.js';
 import type { Compare, Operation, PutCommand, RangeQuery, Result, TxnResult } from '../../machine/types.js';
 import { type Need, need } from '../../model/grant.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import type { ResponseHeaderIn } from '../../proto/etcd.js';
+import type { ResponseHeaderIn } from '../../proto/gen/etcd.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { Access } from '../../server/access.js';
 import type { Failure } from '../../server/status.js';

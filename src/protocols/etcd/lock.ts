@@ -7,7 +7,7 @@ import {
   lockService,
   type UnlockRequest,
   type UnlockResponseIn,
-} from '../../proto/etcd.js';
+} from '../../proto/gen/etcd.js';
 import type { Handlers } from '../../server/handlers.js';
 import { otherEtcdError } from './errors.js';
 import { int64OfLease } from './int64.js';

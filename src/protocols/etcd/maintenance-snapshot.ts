@@ -1,5 +1,5 @@
 /** Snapshots as etcd's clients save them: storage/snapshot-layout.ts has the layout, which passes their check. */
-import { SnapshotResponse } from '../../proto/etcd.js';
+import { SnapshotResponse } from '../../proto/gen/etcd.js';
 import { ImageSender } from '../../server/image-sender.js';
 import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';

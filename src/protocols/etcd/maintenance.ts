@@ -15,7 +15,7 @@ import {
   maintenanceService,
   type StatusRequest,
   type StatusResponseIn,
-} from '../../proto/etcd.js';
+} from '../../proto/gen/etcd.js';
 import { _etcdserverpb_AlarmRequest_AlarmAction as AlarmAction } from '../../proto/gen/etcdserverpb/AlarmRequest.js';
 import { AlarmType } from '../../proto/gen/etcdserverpb/AlarmType.js';
 import type { AlarmKind } from '../../replica/alarms.js';

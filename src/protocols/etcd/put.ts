@@ -7,7 +7,7 @@ import type {
   PutRequest,
   PutResponseIn,
   ResponseHeaderIn,
-} from '../../proto/etcd.js';
+} from '../../proto/gen/etcd.js';
 import { etcdError } from './errors.js';
 import { leaseIdOf } from './int64.js';
 import { keyValueOf } from './key-value.js';

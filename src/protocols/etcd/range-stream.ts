@@ -5,7 +5,7 @@ import { confined } from '../../machine/auth/key-rights.js';
 import { isPlain } from '../../machine/range.js';
 import type { RangeQuery } from '../../machine/types.js';
 import { need } from '../../model/grant.js';
-import { type RangeRequest, RangeResponse } from '../../proto/etcd.js';
+import { type RangeRequest, RangeResponse } from '../../proto/gen/etcd.js';
 import { sectionSize } from '../../proto/varint.js';
 import { WireWriter } from '../../proto/wire-writer.js';
 import type { Waiting } from '../../replica/types.js';

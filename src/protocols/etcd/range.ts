@@ -2,7 +2,7 @@
 import type { Key } from '../../base/ids.js';
 import { keyOf } from '../../base/ids.js';
 import type { RangeQuery } from '../../machine/types.js';
-import type { RangeRequest } from '../../proto/etcd.js';
+import type { RangeRequest } from '../../proto/gen/etcd.js';
 import { etcdError } from './errors.js';
 import { numberOf, revisionOfInt64 } from './int64.js';
 

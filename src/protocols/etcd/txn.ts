@@ -2,7 +2,7 @@
 import { limits } from '../../base/limits.js';
 import { validateTxn } from '../../machine/commands/txn-validation.js';
 import type { Operation, TxnCommand } from '../../machine/types.js';
-import type { RequestOp, TxnRequest } from '../../proto/etcd.js';
+import type { RequestOp, TxnRequest } from '../../proto/gen/etcd.js';
 import { etcdError } from './errors.js';
 import { deleteCommandOf, putCommandOf } from './put.js';
 import { rangeQueryOf } from './range.js';

@@ -3,7 +3,7 @@ import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Machine } from '../../machine/machine.js';
 import type { Change } from '../../machine/types.js';
-import { type EventIn, WatchResponse, type WatchResponseIn } from '../../proto/etcd.js';
+import { type EventIn, WatchResponse, type WatchResponseIn } from '../../proto/gen/etcd.js';
 import { _mvccpb_Event_EventType as EventType } from '../../proto/gen/mvccpb/Event.js';
 import { keyValueOf } from './key-value.js';
 

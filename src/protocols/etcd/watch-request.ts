@@ -1,6 +1,6 @@
 import { keyOf } from '../../base/ids.js';
 import { TO_THE_END } from '../../base/ranges.js';
-import type { WatchCreateRequest } from '../../proto/etcd.js';
+import type { WatchCreateRequest } from '../../proto/gen/etcd.js';
 import { _etcdserverpb_WatchCreateRequest_FilterType as FilterType } from '../../proto/gen/etcdserverpb/WatchCreateRequest.js';
 import type { KeyRange } from '../../watch/types.js';
 import { numberOf } from './int64.js';

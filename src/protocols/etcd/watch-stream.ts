@@ -3,7 +3,12 @@ import { Code, QuorateError } from '../../base/errors.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { need } from '../../model/grant.js';
-import { type WatchCreateRequest, type WatchRequest, WatchResponse, type WatchResponseIn } from '../../proto/etcd.js';
+import {
+  type WatchCreateRequest,
+  type WatchRequest,
+  WatchResponse,
+  type WatchResponseIn,
+} from '../../proto/gen/etcd.js';
 import type { Conversation, Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
 import type { KeyRange } from '../../watch/types.js';

@@ -1,5 +1,5 @@
 import { limits } from '../../base/limits.js';
-import { watchService } from '../../proto/etcd.js';
+import { watchService } from '../../proto/gen/etcd.js';
 import { behind } from '../../replica/recovery-watch.js';
 import type { Member } from '../../server/access.js';
 import type { Handlers } from '../../server/handlers.js';

@@ -9,7 +9,7 @@ import { instanceFromVersion } from '../../model/instance.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { instanceKey } from '../../model/registry-keys.js';
 import { Health } from '../../proto/gen/quorate/v1/Health.js';
-import type { Instance } from '../../proto/quorate.js';
+import type { Instance } from '../../proto/gen/quorate.js';
 import { defaultCountry, defaultLease, defaultSecurePort, type Registration, storedDetails } from './registration.js';
 import { fromNative, type Status } from './status.js';
 

@@ -9,7 +9,7 @@ import { instanceFromVersion, isUsable } from '../../model/instance.js';
 import { healthName, statusName } from '../../model/instance-status.js';
 import { namespacePrefix, registrySpan, servicePrefix } from '../../model/registry-keys.js';
 import { checkNamespace, checkServiceName } from '../../model/validate.js';
-import type { Instance } from '../../proto/quorate.js';
+import type { Instance } from '../../proto/gen/quorate.js';
 import type { Calls } from '../../server/calls.js';
 import { type HttpCall, HttpHandlers } from '../../server/http/http-call.js';
 import type { HttpSide } from '../../server/http/http-side.js';

@@ -3,7 +3,7 @@
 import type { Audit } from '../../audit/audit.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../model/grant.js';
-import { auditService } from '../../proto/audit.js';
+import { auditService } from '../../proto/gen/quorate.js';
 import type { Access } from '../../server/access.js';
 import type { Handlers } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';

@@ -7,7 +7,7 @@ import type { AuthChange } from '../../machine/commands/change-auth.js';
 import { type Grant, need } from '../../model/grant.js';
 import { parseGrant } from '../../model/grant-text.js';
 import { checkAuthName, checkRequestId, checkSpan } from '../../model/validate.js';
-import type { AuthRole, ChangeAuthRequest, ChangeAuthResponseIn, NewToken } from '../../proto/auth.js';
+import type { AuthRole, ChangeAuthRequest, ChangeAuthResponseIn, NewToken } from '../../proto/gen/quorate.js';
 import { changeAuth, withPasswordHash } from '../../server/change-auth.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';

@@ -17,7 +17,7 @@ import type {
   WhoAmIResponseIn,
   WhoCanRequest,
   WhoCanResponseIn,
-} from '../../proto/auth.js';
+} from '../../proto/gen/quorate.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 

@@ -2,7 +2,7 @@
 import type { AnonymousCallers } from '../../auth/anonymous-callers.js';
 import { QuorateError } from '../../base/errors.js';
 import { need } from '../../model/grant.js';
-import { authService, type LoginRequest, type LoginResponseIn } from '../../proto/auth.js';
+import { authService, type LoginRequest, type LoginResponseIn } from '../../proto/gen/quorate.js';
 import type { Handlers } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import { protocolOf } from '../../server/protocol-of.js';

@@ -11,7 +11,7 @@ import { asError } from '../../machine/failure.js';
 import type { BulkRefused, Outcome } from '../../machine/types.js';
 import { need } from '../../model/grant.js';
 import type { ConfigChange } from '../../model/publication.js';
-import { type BulkRefusalIn, BulkWriteResponse, bulkService } from '../../proto/bulk.js';
+import { type BulkRefusalIn, BulkWriteResponse, bulkService } from '../../proto/gen/quorate.js';
 import type { Message } from '../../proto/schema.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import { mustRejectLease } from '../../server/foreign-leases.js';

@@ -19,7 +19,7 @@ import {
   type TransferLeadershipResponseIn,
   type UpgradeRequest,
   type UpgradeResponseIn,
-} from '../../proto/quorate.js';
+} from '../../proto/gen/quorate.js';
 import type { Role } from '../../raft/types.js';
 import type { Replica } from '../../replica/types.js';
 import type { Access, Member } from '../../server/access.js';

@@ -4,7 +4,12 @@ import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { need } from '../../model/grant.js';
 import { checkInstanceName, checkLabel, checkRequestId, checkRevision, checkSubscriber } from '../../model/validate.js';
-import type { AcknowledgeRequest, AcknowledgeResponseIn, DrainRequest, DrainResponseIn } from '../../proto/quorate.js';
+import type {
+  AcknowledgeRequest,
+  AcknowledgeResponseIn,
+  DrainRequest,
+  DrainResponseIn,
+} from '../../proto/gen/quorate.js';
 import type { Member } from '../../server/access.js';
 import type { Call } from '../../server/call.js';
 import { headerOf } from '../../server/header.js';

@@ -1,7 +1,7 @@
 /** The methods of `quorate.v1.ClusterService` that list and delete invalid records. */
 import { keyBytes, keyOfText } from '../../base/ids.js';
 import { need } from '../../model/grant.js';
-import { clusterService } from '../../proto/quorate.js';
+import { clusterService } from '../../proto/gen/quorate.js';
 import type { Handlers } from '../../server/handlers.js';
 import { headerOf } from '../../server/header.js';
 import type { RecordScan } from '../../server/record-scan.js';

@@ -5,7 +5,7 @@ import { need } from '../../model/grant.js';
 import { instanceFromVersion } from '../../model/instance.js';
 import { instanceKey } from '../../model/registry-keys.js';
 import { checkInstanceName, checkLease } from '../../model/validate.js';
-import { type InstanceRef, type KeepAliveRequest, KeepAliveResponse } from '../../proto/quorate.js';
+import { type InstanceRef, type KeepAliveRequest, KeepAliveResponse } from '../../proto/gen/quorate.js';
 import type { Access } from '../../server/access.js';
 import { headerOf } from '../../server/header.js';
 import type { KeepAliveMessages } from '../../server/keep-alive.js';

@@ -14,7 +14,7 @@ import {
   type RemoveMemberResponseIn,
   type ReplaceMemberRequest,
   type ReplaceMemberResponseIn,
-} from '../../proto/quorate.js';
+} from '../../proto/gen/quorate.js';
 import type { MemberInfo } from '../../replica/types.js';
 import type { Member } from '../../server/access.js';
 import { type Handlers, needing } from '../../server/handlers.js';

@@ -6,7 +6,7 @@ import { keysBelow, walkKeys } from '../../instances/walk.js';
 import { CONFIG_ROOT } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
 import { REGISTRY_ROOT, serviceOf } from '../../model/registry-keys.js';
-import type { ListNamespacesRequest, ListNamespacesResponseIn } from '../../proto/quorate.js';
+import type { ListNamespacesRequest, ListNamespacesResponseIn } from '../../proto/gen/quorate.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { Consistency } from '../../proto/gen/quorate/v1/Consistency.js';
-import type { ReadOptions } from '../../proto/quorate.js';
+import type { ReadOptions } from '../../proto/gen/quorate.js';
 
 /** Where a page ended: the next one begins after `key`, in the state of `revision`. */
 export interface PagePosition {

@@ -15,7 +15,7 @@ import type {
   ListInstancesResponseIn,
   ListServicesRequest,
   ListServicesResponseIn,
-} from '../../proto/quorate.js';
+} from '../../proto/gen/quorate.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';
 import { pageToken, parsePageToken, readOfPage } from './page-token.js';

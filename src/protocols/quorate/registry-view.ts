@@ -14,7 +14,7 @@ import {
   type ProgressIn,
   type ResponseHeaderIn,
   WatchRegistryResponse,
-} from '../../proto/quorate.js';
+} from '../../proto/gen/quorate.js';
 import type { InstanceFilter } from './selector.js';
 import { existedBefore } from './watch-backlog.js';
 import type { News, StateReader, WatchView } from './watch-view.js';

@@ -18,7 +18,7 @@ import {
   registryService,
   type SetStatusRequest,
   type SetStatusResponseIn,
-} from '../../proto/quorate.js';
+} from '../../proto/gen/quorate.js';
 import type { Replica } from '../../replica/types.js';
 import type { Handlers } from '../../server/handlers.js';
 import { KeepAliveBatcher, KeepAliveConversation } from '../../server/keep-alive.js';

@@ -3,7 +3,7 @@ import { limits } from '../../base/limits.js';
 import { metadataFilter } from '../../model/expression.js';
 import { checkStatus, healthName } from '../../model/instance-status.js';
 import { checkLabel, checkMetadata } from '../../model/validate.js';
-import type { Instance, InstanceSelector } from '../../proto/quorate.js';
+import type { Instance, InstanceSelector } from '../../proto/gen/quorate.js';
 
 /** Whether an instance is selected. */
 export type InstanceFilter = (instance: Instance) => boolean;

@@ -15,7 +15,7 @@ import type {
   PutServiceRequest,
   PutServiceResponseIn,
   ServiceSettings,
-} from '../../proto/quorate.js';
+} from '../../proto/gen/quorate.js';
 import type { Access } from '../../server/access.js';
 import { headerOf } from '../../server/header.js';
 import type { UnaryCall } from '../../server/unary-call.js';

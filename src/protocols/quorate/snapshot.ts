@@ -1,4 +1,4 @@
-import { type ResponseHeaderIn, SnapshotResponse } from '../../proto/quorate.js';
+import { type ResponseHeaderIn, SnapshotResponse } from '../../proto/gen/quorate.js';
 import { headerOf } from '../../server/header.js';
 import { ImageSender } from '../../server/image-sender.js';
 import type { Running } from '../../server/message-stream.js';

@@ -6,7 +6,7 @@ import { prefixRange } from '../../base/ranges.js';
 import { need } from '../../model/grant.js';
 import { namespacePrefix, servicePrefix } from '../../model/registry-keys.js';
 import { checkNamespace, checkRevision, checkServiceName } from '../../model/validate.js';
-import type { WatchRegistryRequest } from '../../proto/quorate.js';
+import type { WatchRegistryRequest } from '../../proto/gen/quorate.js';
 import type { Running } from '../../server/message-stream.js';
 import type { StreamingCall } from '../../server/streaming-call.js';
 import { RegistryView } from './registry-view.js';

@@ -3,7 +3,7 @@ import type { Key, Revision } from '../../base/ids.js';
 import type { Machine } from '../../machine/machine.js';
 import type { Change } from '../../machine/types.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import type { ProgressIn, ResponseHeaderIn } from '../../proto/quorate.js';
+import type { ProgressIn, ResponseHeaderIn } from '../../proto/gen/quorate.js';
 import type { KeyRange } from '../../watch/types.js';
 
 /** The newest change to a key over one or several revisions. */

@@ -2,12 +2,12 @@ import {
   authService,
   clusterService,
   electionService,
-  kVService,
+  kvService,
   leaseService,
   lockService,
   maintenanceService,
   watchService,
-} from '../../../src/proto/etcd.js';
+} from '../../../src/proto/gen/etcd.js';
 import type { Method } from '../../../src/proto/schema.js';
 import { gatewayPaths } from '../../../src/protocols/etcd/json/gateway-paths.js';
 import { writeMessage } from '../../../src/protocols/etcd/json/json-write.js';
@@ -38,21 +38,21 @@ const members = ['members'];
 const peerURLs = ['http://127.0.0.1:2'];
 
 export const etcdRows: readonly Row[] = [
-  both(kVService.range, ['key read k'], { key }),
-  both(kVService.range, ['config read prod/web/a'], {
+  both(kvService.range, ['key read k'], { key }),
+  both(kvService.range, ['config read prod/web/a'], {
     key: Buffer.from('/quorate/config/prod/web/a'),
     serializable: true,
   }),
-  both(kVService.rangeStream, ['key read k'], { key }),
-  both(kVService.put, ['key write k'], { key }),
-  both(kVService.put, ['key write l', 'key write k'], { key: name, lease: 7 }),
-  both(kVService.deleteRange, ['key read k', 'key write k'], { key, prev_kv: true }),
-  both(kVService.txn, ['key read k', 'key write l'], {
+  both(kvService.rangeStream, ['key read k'], { key }),
+  both(kvService.put, ['key write k'], { key }),
+  both(kvService.put, ['key write l', 'key write k'], { key: name, lease: 7 }),
+  both(kvService.deleteRange, ['key read k', 'key write k'], { key, prev_kv: true }),
+  both(kvService.txn, ['key read k', 'key write l'], {
     compare: [{ key }],
     success: [{ request_txn: { failure: [{ request_put: { key: name } }] } }],
   }),
-  both(kVService.txn, ['key read k'], { success: [{ request_range: { key } }] }),
-  both(kVService.compact, admin, { revision: 2 }),
+  both(kvService.txn, ['key read k'], { success: [{ request_range: { key } }] }),
+  both(kvService.compact, admin, { revision: 2 }),
   both(watchService.watch, ['key read k'], { create_request: { key } }, { streams: true }),
 
   both(leaseService.leaseGrant, 'a name', { TTL: 60 }),

@@ -1,12 +1,16 @@
 import { tokenHash } from '../../../src/base/token-secret.js';
-import { auditService } from '../../../src/proto/audit.js';
-import { authService } from '../../../src/proto/auth.js';
-import { bulkService } from '../../../src/proto/bulk.js';
-import { configRulesService, schemaService } from '../../../src/proto/config-rules.js';
-import { proposalService } from '../../../src/proto/proposal.js';
-import { clusterService, configService, registryService } from '../../../src/proto/quorate.js';
-import { releaseService } from '../../../src/proto/release.js';
-import { secretService } from '../../../src/proto/secret.js';
+import {
+  auditService,
+  authService,
+  bulkService,
+  clusterService,
+  configService,
+  proposalService,
+  registryService,
+  releaseService,
+  schemaService,
+  secretService,
+} from '../../../src/proto/gen/quorate.js';
 import { consolePaths } from '../../../src/protocols/console/console.js';
 import { grpc, http, type Row } from './row.js';
 
@@ -46,9 +50,9 @@ const changes = [
 
 export const nativeRows: readonly Row[] = [
   grpc(configService.get, reads, document),
-  grpc(configRulesService.getSource, reads, document),
-  grpc(configRulesService.getNamespace, reads, document, { lists: true }),
-  grpc(configRulesService.putNamespace, ['admin'], { namespace: 'prod', settings: { checkForm: true } }),
+  grpc(configService.getSource, reads, document),
+  grpc(configService.getNamespace, reads, document, { lists: true }),
+  grpc(configService.putNamespace, ['admin'], { namespace: 'prod', settings: { checkForm: true } }),
   grpc(schemaService.put, ['config write prod/web/*'], { ...schema, text: '{}' }),
   grpc(schemaService.delete, ['config write prod/web/*'], schema, { fails: /no schema/ }),
   grpc(schemaService.get, reads, schema, { fails: /no schema/, lists: true }),

@@ -1,8 +1,8 @@
 /** A member with users on, and one of everything that the rows ask for. */
 import { PasswordHasher } from '../../../src/auth/password-hasher.js';
 import type { Command } from '../../../src/machine/commands/all.js';
-import { electionService, kVService, leaseService } from '../../../src/proto/etcd.js';
-import { configService, registryService } from '../../../src/proto/quorate.js';
+import { electionService, kvService, leaseService } from '../../../src/proto/gen/etcd.js';
+import { configService, registryService } from '../../../src/proto/gen/quorate.js';
 import { Rest } from '../../eureka/rest.js';
 import { startApi } from '../../server/api-client.js';
 import { Users } from '../../support/users.js';
@@ -21,7 +21,7 @@ async function record(): Promise<{ commands: readonly Command[]; session: string
     new Users(replica);
     for (const ID of [7, 8, 9]) await client.call(leaseService.leaseGrant, { ID, TTL: 60 });
     await client.call(electionService.campaign, { name: leader.name, lease: leader.lease });
-    await client.call(kVService.put, { key, lease: 7 });
+    await client.call(kvService.put, { key, lease: 7 });
     await client.call(configService.put, { ...document, value: Buffer.from('1') });
     await client.call(registryService.register, registration);
     await put('agent/service/register', { Name: 'web', Check: { TTL: '60s', Status: 'passing' } });

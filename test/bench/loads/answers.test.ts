@@ -1,7 +1,7 @@
 /** The checks of answers: what is right passes, and nothing else does. */
 import { describe, expect, it } from 'vitest';
 import { Pairs } from '../../../bench/loads/requests.js';
-import { kVService } from '../../../src/proto/etcd.js';
+import { kvService } from '../../../src/proto/gen/etcd.js';
 
 const pairs = new Pairs(200, 256);
 const header = {
@@ -18,7 +18,7 @@ function lying(answer: Buffer): [bytes: Buffer, start: number, end: number] {
   return [Buffer.concat([Buffer.from('before'), answer, Buffer.from('after')]), 6, 6 + answer.length];
 }
 
-const putAnswer = (revision: number) => lying(kVService.put.response.encode({ header: { ...header, revision } }));
+const putAnswer = (revision: number) => lying(kvService.put.response.encode({ header: { ...header, revision } }));
 type Kv = { key: Buffer; value: Buffer };
 const kv = ({ key, value }: Kv) => ({ key, value, create_revision: 5, mod_revision: 300, version: 9, lease: 0 });
 const rangeOf = (kvs: readonly Kv[], revision = 70_000) => ({
@@ -27,7 +27,7 @@ const rangeOf = (kvs: readonly Kv[], revision = 70_000) => ({
   count: kvs.length,
 });
 const rangeAnswer = (kvs: readonly Kv[], revision?: number) =>
-  lying(kVService.range.response.encode(rangeOf(kvs, revision)));
+  lying(kvService.range.response.encode(rangeOf(kvs, revision)));
 
 describe('an answer to a put', () => {
   const [put] = pairs.puts();
@@ -68,7 +68,7 @@ describe('an answer to a get', () => {
 describe('an answer to a txn', () => {
   const [txn] = pairs.txns();
   const answer = (succeeded: boolean, responses: readonly object[]) =>
-    lying(kVService.txn.response.encode({ header, succeeded, responses: [...responses] }));
+    lying(kvService.txn.response.encode({ header, succeeded, responses: [...responses] }));
   const put = { response_put: { header: { revision: 70_000 } } };
   const get = { response_range: rangeOf([first]) };
 

@@ -3,7 +3,7 @@
  * whoever holds something else there has lost it or has another history.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { kVService } from '../../../src/proto/etcd.js';
+import { kvService } from '../../../src/proto/gen/etcd.js';
 import { Wire } from '../../etcd/wire.js';
 import { until } from '../../support/until.js';
 
@@ -51,7 +51,7 @@ export class NumberedWrites {
       const number = ++this.count;
       const key = `${prefix}${number}`;
       this.underWay++;
-      const answer = await wire.unary(kVService.put, { key: Buffer.from(key), value: valueAt(key) });
+      const answer = await wire.unary(kvService.put, { key: Buffer.from(key), value: valueAt(key) });
       this.underWay--;
       // Whatever else came back: it may have been applied, and nothing is promised of it.
       if ('response' in answer) this.acknowledged.push({ key, revision: Number(answer.response.header?.revision) });
@@ -94,7 +94,7 @@ function valueAt(key: string): Buffer {
 export async function contentsOf(address: string): Promise<Contents> {
   const wire = new Wire(address);
   try {
-    const answer = await wire.unary(kVService.range, { ...range, serializable: true });
+    const answer = await wire.unary(kvService.range, { ...range, serializable: true });
     if (!('response' in answer)) throw new Error(`${address} cannot be read: ${answer.text}`);
     const contents = new Map<string, number>();
     for (const { key, value, mod_revision: revision } of answer.response.kvs) {

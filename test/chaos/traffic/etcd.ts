@@ -1,5 +1,5 @@
 /** Traffic through etcd's API of every member. */
-import { kVService } from '../../../src/proto/etcd.js';
+import { kvService } from '../../../src/proto/gen/etcd.js';
 import { Wire } from '../../etcd/wire.js';
 import { until } from '../../support/until.js';
 import type { World } from '../world.js';
@@ -51,7 +51,7 @@ export class EtcdTraffic {
   /** Reads all raw keys, and waits until every watch has come as far. */
   async settle(): Promise<void> {
     const { kvs, header } = await until('all raw keys are read', async () => {
-      const answer = await this.wire().unary(kVService.range, rangeOf(rawPrefix));
+      const answer = await this.wire().unary(kvService.range, rangeOf(rawPrefix));
       return 'response' in answer && answer.response;
     });
     for (const { key, value, mod_revision, version } of kvs)

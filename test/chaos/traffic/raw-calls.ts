@@ -1,6 +1,6 @@
 /** Puts, deletes and txns of raw keys through etcd's API of any member, by a client that never repeats them. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { type DeleteRangeRequestIn, kVService, type RequestOpIn } from '../../../src/proto/etcd.js';
+import { type DeleteRangeRequestIn, kvService, type RequestOpIn } from '../../../src/proto/gen/etcd.js';
 import type { Answer, Wire } from '../../etcd/wire.js';
 import type { RawCall, RawChange } from '../etcd-history.js';
 import type { TrafficOptions } from './caller.js';
@@ -48,7 +48,7 @@ export class RawCaller {
   private put(): Promise<void> {
     const change = { key: this.key(), value: this.value() };
     return this.call(undefined, async (wire) => {
-      const answer = await wire.unary(kVService.put, { key: bytes(change.key), value: bytes(change.value) });
+      const answer = await wire.unary(kvService.put, { key: bytes(change.key), value: bytes(change.value) });
       return resultOf(answer, [change], ({ header }) => ({ revision: Number(header?.revision), changes: [change] }));
     });
   }
@@ -65,7 +65,7 @@ export class RawCaller {
 
   private delete(changes: RawChange[], prefix: string | undefined, request: DeleteRangeRequestIn): Promise<void> {
     return this.call(prefix, async (wire) => {
-      const answer = await wire.unary(kVService.deleteRange, { ...request, prev_kv: true });
+      const answer = await wire.unary(kvService.deleteRange, { ...request, prev_kv: true });
       return resultOf(answer, changes, ({ header, prev_kvs }) => ({
         revision: prev_kvs.length === 0 ? undefined : Number(header?.revision),
         changes: prev_kvs.map(({ key }) => ({ key: key.toString() })),
@@ -82,7 +82,7 @@ export class RawCaller {
     const success = parts.map(({ operation }) => operation);
     const all = parts.map(({ change }) => change);
     return this.call(undefined, async (wire) => {
-      const answer = await wire.unary(kVService.txn, { compare, success });
+      const answer = await wire.unary(kvService.txn, { compare, success });
       return resultOf(answer, all, ({ header, succeeded, responses }) => {
         if (!succeeded) return { revision: undefined, changes: [] };
         const changes = all.filter((_, i) => responses[i]?.response_delete_range?.deleted !== '0');

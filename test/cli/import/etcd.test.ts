@@ -7,7 +7,7 @@ import { EtcdServer } from '../../../src/cli/import/etcd-server.js';
 import { rangeOf } from '../../../src/cli/import/key-range.js';
 import { scan } from '../../../src/cli/import/pages.js';
 import { run } from '../../../src/cli/program.js';
-import { kVService, leaseService, watchService } from '../../../src/proto/etcd.js';
+import { kvService, leaseService, watchService } from '../../../src/proto/gen/etcd.js';
 import { EtcdCluster, missingEtcd } from '../../etcd/etcd-cluster.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { until } from '../../support/until.js';
@@ -25,7 +25,7 @@ class Side {
   }
 
   put(key: string, value = '1', lease = '0') {
-    return this.server.call(kVService.put, { key: Buffer.from(key), value: Buffer.from(value), lease });
+    return this.server.call(kvService.put, { key: Buffer.from(key), value: Buffer.from(value), lease });
   }
 
   async putAll(keys: readonly Buffer[]) {
@@ -33,12 +33,12 @@ class Side {
       const success = keys
         .slice(at, at + 100)
         .map((key) => ({ request: 'request_put' as const, request_put: { key } }));
-      await this.server.call(kVService.txn, { success });
+      await this.server.call(kvService.txn, { success });
     }
   }
 
   delete(key: string) {
-    return this.server.call(kVService.deleteRange, { key: Buffer.from(key) });
+    return this.server.call(kvService.deleteRange, { key: Buffer.from(key) });
   }
 
   grant(ID: string, TTL: number) {
@@ -46,7 +46,7 @@ class Side {
   }
 
   async contents(): Promise<Record<string, string>> {
-    const { kvs } = await this.server.call(kVService.range, rangeOf(''));
+    const { kvs } = await this.server.call(kvService.range, rangeOf(''));
     return Object.fromEntries(kvs.map(({ key, value }) => [key.toString(), value.toString()]));
   }
 }
@@ -131,13 +131,13 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
     await source.stop();
   });
   beforeEach(async () => {
-    await there.server.call(kVService.deleteRange, rangeOf(''));
+    await there.server.call(kvService.deleteRange, rangeOf(''));
     for (const key of ['a', 'b']) await there.put(key);
   });
 
   const compact = async () => {
     const { header } = await there.put('a', 'compacted');
-    await there.server.call(kVService.compact, { revision: header?.revision ?? '0' });
+    await there.server.call(kvService.compact, { revision: header?.revision ?? '0' });
   };
 
   test('a live lease that reports TTL 0 keeps its keys', async () => {
@@ -285,7 +285,7 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
     await importing();
     await there.put('a', '2');
     const fields = new Set<string>();
-    intercept((path, request) => path === kVService.range.path && Object.keys(request).map((name) => fields.add(name)));
+    intercept((path, request) => path === kvService.range.path && Object.keys(request).map((name) => fields.add(name)));
     expect(await importing()).toMatchObject({ code: 0, puts: 1 });
     expect([...fields].sort()).toEqual(['count_only', 'key', 'keys_only', 'limit', 'range_end', 'revision']);
   });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { run } from '../../../src/cli/program.js';
-import { kVService, leaseService } from '../../../src/proto/etcd.js';
+import { kvService, leaseService } from '../../../src/proto/gen/etcd.js';
 import { Wire } from '../../etcd/wire.js';
 import { TestCluster } from '../../support/cluster.js';
 import { FakeTerminal } from '../fake-terminal.js';
@@ -43,7 +43,7 @@ test('everything that is exported is imported, and prints alike again', async ()
   await bulk.end();
   const wire = new Wire(source.endpoints[0] ?? '');
   await wire.unary(leaseService.leaseGrant, { ID: '77', TTL: 600 });
-  await wire.unary(kVService.put, { key: Buffer.from('leased'), value: Buffer.from('x'), lease: '77' });
+  await wire.unary(kvService.put, { key: Buffer.from('leased'), value: Buffer.from('x'), lease: '77' });
   wire.close();
 
   const first = await quorate(source, 'export');

@@ -7,7 +7,7 @@ import {
   type WatchRequestIn,
   type WatchResponse,
   watchService,
-} from '../../../src/proto/etcd.js';
+} from '../../../src/proto/gen/etcd.js';
 import type { Method } from '../../../src/proto/schema.js';
 import { until } from '../../support/until.js';
 import type { Wire, WireStream } from '../wire.js';

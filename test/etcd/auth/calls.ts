@@ -6,13 +6,13 @@ import {
   clusterService as cluster,
   electionService as election,
   type KeyValue,
-  kVService as kv,
+  kvService as kv,
   leaseService as lease,
   lockService as lock,
   maintenanceService as maintenance,
   type RequestOpIn,
   type TxnRequestIn,
-} from '../../../src/proto/etcd.js';
+} from '../../../src/proto/gen/etcd.js';
 import type { Method } from '../../../src/proto/schema.js';
 import type { Failure, Wire } from '../wire.js';
 

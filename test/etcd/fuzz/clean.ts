@@ -1,5 +1,5 @@
 /** Makes a store as empty as a session wants it, whatever came before. */
-import { kVService, leaseService } from '../../../src/proto/etcd.js';
+import { kvService, leaseService } from '../../../src/proto/gen/etcd.js';
 import { until } from '../../support/until.js';
 import type { Answer, Wire } from '../wire.js';
 
@@ -13,10 +13,10 @@ export async function clean(wire: Wire): Promise<number> {
   await until('no lease is left', async () => {
     return expectResponse(await wire.unary(leaseService.leaseLeases, {})).leases.length === 0;
   });
-  expectResponse(await wire.unary(kVService.put, { key: Buffer.from('a'), value: Buffer.from('first') }));
-  const { header } = expectResponse(await wire.unary(kVService.deleteRange, all));
+  expectResponse(await wire.unary(kvService.put, { key: Buffer.from('a'), value: Buffer.from('first') }));
+  const { header } = expectResponse(await wire.unary(kvService.deleteRange, all));
   const revision = Number(header?.revision ?? 0);
-  expectResponse(await wire.unary(kVService.compact, { revision, physical: true }));
+  expectResponse(await wire.unary(kvService.compact, { revision, physical: true }));
   return revision;
 }
 

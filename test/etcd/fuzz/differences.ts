@@ -1,5 +1,5 @@
 /** The differences from etcd that docs/etcd-compatibility.md lists, as far as the fuzzer meets them. */
-import type { RangeRequestIn, TxnRequestIn } from '../../../src/proto/etcd.js';
+import type { RangeRequestIn, TxnRequestIn } from '../../../src/proto/gen/etcd.js';
 import { type Canonical, entry } from './canonical.js';
 import { overlooksDuplicates } from './overlooked.js';
 import type { Step } from './steps.js';

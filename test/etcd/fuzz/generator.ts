@@ -1,6 +1,6 @@
 /** Random sessions: the seed and what the stores answered decide everything. */
 import { seededRandom } from '../../../src/base/random.js';
-import type { WatchRequestIn } from '../../../src/proto/etcd.js';
+import type { WatchRequestIn } from '../../../src/proto/gen/etcd.js';
 import { Dice } from './dice.js';
 import { KvRequests } from './kv-requests.js';
 import type { NextStep, SessionView } from './session.js';

@@ -7,7 +7,7 @@ import type {
   RangeRequestIn,
   RequestOpIn,
   TxnRequestIn,
-} from '../../../src/proto/etcd.js';
+} from '../../../src/proto/gen/etcd.js';
 import type { Dice } from './dice.js';
 import type { SessionView } from './session.js';
 import { anyEnd, anyKey, anyRevision, anyValue, bytes, nearRevision, oddNumber, smallNumber } from './words.js';

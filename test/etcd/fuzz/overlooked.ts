@@ -1,7 +1,7 @@
 /** Txns that change a key twice without etcd noticing. */
 import type { Key } from '../../../src/base/ids.js';
 import { inRange } from '../../../src/base/ranges.js';
-import type { RequestOpIn, TxnRequestIn } from '../../../src/proto/etcd.js';
+import type { RequestOpIn, TxnRequestIn } from '../../../src/proto/gen/etcd.js';
 
 interface Span {
   readonly start: Key;

@@ -2,17 +2,17 @@
  * What the fuzzer does to both stores. A step is data, so that it can be printed, recorded and played again. In 64-bit fields `@5` stands for the fifth
  * revision of the session and `#2` for the lease of the session's second grant: each store has its own numbers for them.
  */
-import { kVService, leaseService, type WatchRequestIn } from '../../../src/proto/etcd.js';
+import { kvService, leaseService, type WatchRequestIn } from '../../../src/proto/gen/etcd.js';
 import type { Method } from '../../../src/proto/schema.js';
 
 export type Calling = Method<object, object, object, object>;
 
 export const calls = {
-  range: kVService.range,
-  put: kVService.put,
-  deleteRange: kVService.deleteRange,
-  txn: kVService.txn,
-  compact: kVService.compact,
+  range: kvService.range,
+  put: kvService.put,
+  deleteRange: kvService.deleteRange,
+  txn: kvService.txn,
+  compact: kvService.compact,
   grant: leaseService.leaseGrant,
   revoke: leaseService.leaseRevoke,
   timeToLive: leaseService.leaseTimeToLive,

@@ -1,14 +1,14 @@
 /** One store during a session: calls with its own numbers, and answers without them. */
 import { setTimeout as delay } from 'node:timers/promises';
 import {
-  kVService,
+  kvService,
   type LeaseGrantResponse,
   type LeaseKeepAliveRequestIn,
   type LeaseKeepAliveResponse,
   leaseService,
   type RangeResponse,
   type WatchRequestIn,
-} from '../../../src/proto/etcd.js';
+} from '../../../src/proto/gen/etcd.js';
 import { until } from '../../support/until.js';
 import type { Wire, WireStream } from '../wire.js';
 import { type Canonical, canonical, canonicalAnswer } from './canonical.js';
@@ -122,7 +122,7 @@ export class Target {
   private async rangeStream(via: number, request: object): Promise<Canonical> {
     await this.freshen(via);
     const parts: (RangeResponse | null)[] = [];
-    const stream = this.wireOf(via).stream(kVService.rangeStream, ({ range_response }) => parts.push(range_response));
+    const stream = this.wireOf(via).stream(kvService.rangeStream, ({ range_response }) => parts.push(range_response));
     stream.send(this.references.resolve(request));
     stream.halfClose();
     const status = await until('a range has ended', () => stream.ended, answerMs, 1);

@@ -1,5 +1,5 @@
 /** One store's watch streams during a session, and what came out of them. */
-import { type WatchRequestIn, type WatchResponse, watchService } from '../../../src/proto/etcd.js';
+import { type WatchRequestIn, type WatchResponse, watchService } from '../../../src/proto/gen/etcd.js';
 import { until } from '../../support/until.js';
 import type { Wire, WireStream } from '../wire.js';
 import { type Canonical, canonical } from './canonical.js';

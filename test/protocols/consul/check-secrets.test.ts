@@ -5,8 +5,8 @@ import { keyOfText, NO_LEASE, revision } from '../../../src/base/ids.js';
 import { publicValue } from '../../../src/model/check-secrets.js';
 import { instanceFromVersion } from '../../../src/model/instance.js';
 import type { KeyVersion } from '../../../src/model/key-version.js';
-import { kVService, watchService } from '../../../src/proto/etcd.js';
-import { registryService } from '../../../src/proto/quorate.js';
+import { kvService, watchService } from '../../../src/proto/gen/etcd.js';
+import { registryService } from '../../../src/proto/gen/quorate.js';
 import { serviceOf } from '../../../src/protocols/consul/views.js';
 import { httpTarget, type Received } from '../../health/targets.js';
 import { until } from '../../support/until.js';
@@ -83,10 +83,10 @@ it('the probes send the secrets', () => {
 it("etcd's API hides them in ranges, transactions and watches", async () => {
   const { client } = consul.api;
   const responses = [
-    await client.call(kVService.range, prefix, {}, as(reader)),
-    await client.call(kVService.range, { key: Buffer.from(consulKey) }, {}, as(reader)),
-    await client.call(kVService.range, { key: Buffer.from(nativeKey) }, {}, as(reader)),
-    await client.call(kVService.txn, { success: [{ request_range: prefix }] }, {}, as(reader)),
+    await client.call(kvService.range, prefix, {}, as(reader)),
+    await client.call(kvService.range, { key: Buffer.from(consulKey) }, {}, as(reader)),
+    await client.call(kvService.range, { key: Buffer.from(nativeKey) }, {}, as(reader)),
+    await client.call(kvService.txn, { success: [{ request_range: prefix }] }, {}, as(reader)),
   ].map(textOf);
   const watch = client.bidi(watchService.watch, as(reader));
   const events: string[] = [];
@@ -105,8 +105,8 @@ it('comparing the value of an instance needs the permission to register it', asy
   const compare = [{ key: Buffer.from(consulKey), target: 3 as const, result: 1 as const, value: Buffer.from('{') }];
   const ranged = [{ ...compare[0], ...prefix }];
   for (const txn of [{ compare }, { compare: ranged }, { failure: [{ request_txn: { compare } }] }])
-    expect(await client.failure(kVService.txn, txn, {}, as(reader))).toMatchObject({ code: 7 });
-  expect(await client.call(kVService.txn, { compare }, {}, as(owner))).toMatchObject({ succeeded: true });
+    expect(await client.failure(kvService.txn, txn, {}, as(reader))).toMatchObject({ code: 7 });
+  expect(await client.call(kvService.txn, { compare }, {}, as(owner))).toMatchObject({ succeeded: true });
 });
 
 it("the native API, the HTTP API and Consul's API hide them", async () => {

@@ -9,7 +9,7 @@ import { prefixRange } from '../../../src/base/ranges.js';
 import { DnsServer } from '../../../src/dns/server.js';
 import { current } from '../../../src/instances/range-query.js';
 import { instanceFromVersion, isUsable } from '../../../src/model/instance.js';
-import { registryService } from '../../../src/proto/quorate.js';
+import { registryService } from '../../../src/proto/gen/quorate.js';
 import { recordsIn } from '../../../src/protocols/consul/index-records.js';
 import { consulRecordProblem, deleteConsulRecord } from '../../../src/protocols/consul/invalid-records.js';
 import { RecordTxn } from '../../../src/server/record-txn.js';

@@ -6,7 +6,7 @@ import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
 import { prefixRange } from '../../../src/base/ranges.js';
 import { instanceFromVersion } from '../../../src/model/instance.js';
 import { healthName } from '../../../src/model/instance-status.js';
-import { registryService } from '../../../src/proto/quorate.js';
+import { registryService } from '../../../src/proto/gen/quorate.js';
 import { replaceCheck, reported } from '../../../src/protocols/consul/check-writes.js';
 import { recordsIn } from '../../../src/protocols/consul/index-records.js';
 import { dependentsOn, ttlKey } from '../../../src/protocols/consul/names.js';

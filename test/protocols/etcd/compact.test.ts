@@ -1,7 +1,7 @@
 /** Compact over gRPC. What is said of etcd was seen on etcd 3.4.23, or is in its API documents. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
-import { type CompactionRequestIn, kVService } from '../../../src/proto/etcd.js';
+import { type CompactionRequestIn, kvService } from '../../../src/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { b, fill } from './etcd-words.js';
 
@@ -15,7 +15,7 @@ const compacted = '11 etcdserver: mvcc: required revision has been compacted';
 
 async function compact(request: CompactionRequestIn): Promise<string | undefined> {
   try {
-    const { header } = await api.client.call(kVService.compact, request);
+    const { header } = await api.client.call(kvService.compact, request);
     return header?.revision;
   } catch (error) {
     const { code, text } = error as { code: number; text: string };
@@ -65,8 +65,8 @@ test('a physical one is answered when this member has forgotten everything', asy
     return answer;
   });
   // The read is answered after the compaction was applied, and the entry that ends the work has not come yet.
-  while (api.replica.machine.compactedRevision < revision) await api.client.call(kVService.range, { key: b('k1') });
-  await api.client.call(kVService.range, { key: b('k1') });
+  while (api.replica.machine.compactedRevision < revision) await api.client.call(kvService.range, { key: b('k1') });
+  await api.client.call(kvService.range, { key: b('k1') });
   expect(answered).toBe(false);
   api.replica.advance(1);
   expect(api.replica.machine.compacting).toBe(false);
@@ -77,7 +77,7 @@ test('a physical one that is not finished in time says so', async () => {
   const { machine } = api.replica;
   await fill(api, 'a=1', 'a=2');
   Object.defineProperty(machine, 'compacting', { get: () => true });
-  expect(await api.client.failureWithin(1_500, kVService.compact, { revision: 2, physical: true })).toMatchObject({
+  expect(await api.client.failureWithin(1_500, kvService.compact, { revision: 2, physical: true })).toMatchObject({
     code: 14,
     text: 'etcdserver: request timed out',
   });

@@ -1,7 +1,7 @@
 /** `v3electionpb.Election` as etcd's server has it. Keys and texts as seen on its wire. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { keyOfText, NO_LEASE } from '../../../src/base/ids.js';
-import { electionService, type LeaderKeyIn, LeaderResponse, leaseService } from '../../../src/proto/etcd.js';
+import { electionService, type LeaderKeyIn, LeaderResponse, leaseService } from '../../../src/proto/gen/etcd.js';
 import { Observer } from '../../../src/protocols/etcd/election-observer.js';
 import { claimPrefix } from '../../../src/protocols/etcd/lock-steps.js';
 import { streamingCall } from '../../support/streaming-call.js';

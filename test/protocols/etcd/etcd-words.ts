@@ -3,10 +3,10 @@ import { expect } from 'vitest';
 import {
   type CompareIn,
   type KeyValue,
-  kVService,
+  kvService,
   type RequestOpIn,
   type TxnResponse,
-} from '../../../src/proto/etcd.js';
+} from '../../../src/proto/gen/etcd.js';
 import type { Api } from '../../server/api-client.js';
 
 export const b = (text: string): Buffer => Buffer.from(text, 'latin1');
@@ -15,7 +15,7 @@ export const b = (text: string): Buffer => Buffer.from(text, 'latin1');
 export async function fill(api: Api, ...pairs: readonly string[]): Promise<void> {
   for (const pair of pairs) {
     const [key = '', value = ''] = pair.split('=');
-    await api.client.call(kVService.put, { key: b(key), value: b(value) });
+    await api.client.call(kvService.put, { key: b(key), value: b(value) });
   }
 }
 
@@ -48,7 +48,7 @@ export function txn(
   compare: CompareIn[] = [],
   failure: RequestOpIn[] = [],
 ): Promise<TxnResponse> {
-  return api.client.call(kVService.txn, { compare, success, failure });
+  return api.client.call(kvService.txn, { compare, success, failure });
 }
 
 /** How a txn is refused; it must not have changed anything. */
@@ -58,7 +58,7 @@ export async function refusedTxn(
   compare: CompareIn[] = [],
 ): Promise<{ code: number; text: string }> {
   const before = api.replica.machine.revision;
-  const { code, text } = await api.client.failure(kVService.txn, { compare, success });
+  const { code, text } = await api.client.failure(kvService.txn, { compare, success });
   expect(api.replica.machine.revision).toBe(before);
   return { code, text };
 }

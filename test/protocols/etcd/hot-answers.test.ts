@@ -4,7 +4,7 @@ import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { RangeResult } from '../../../src/machine/types.js';
 import type { KeyVersion } from '../../../src/model/key-version.js';
-import { kVService } from '../../../src/proto/etcd.js';
+import { kvService } from '../../../src/proto/gen/etcd.js';
 import { etcdHeader } from '../../../src/protocols/etcd/header.js';
 import { putAnswer, RangeAnswer } from '../../../src/protocols/etcd/hot-answers.js';
 import { keyValueOf } from '../../../src/protocols/etcd/key-value.js';
@@ -43,7 +43,7 @@ function version(): KeyVersion {
 
 /** What a decoded answer says, whether a zero was written or left out. */
 function saidBy(bytes: Buffer): unknown {
-  const { header, kvs, more, count } = kVService.range.response.decode(bytes);
+  const { header, kvs, more, count } = kvService.range.response.decode(bytes);
   const { cluster_id, member_id, revision, raft_term } = header ?? {};
   return {
     header: [cluster_id, member_id, revision, raft_term],
@@ -65,7 +65,7 @@ test('the answer to a put says what protobufjs would', () => {
   for (let n = 0; n < 300; n++) {
     const replica = new Numbered();
     const revision = number() as Revision;
-    const theirs = kVService.put.response.encode(
+    const theirs = kvService.put.response.encode(
       putResponseOf({ kind: 'put', previous: undefined }, etcdHeader(replica, revision)),
     );
     // The header of every answer is the same field.
@@ -88,7 +88,7 @@ test('the answer to a range says what protobufjs would', () => {
     const revision = number() as Revision;
     const items = Array.from({ length: below(5) }, version);
     const result: RangeResult = { kind: 'range', items, more: below(2) === 0, count: number() };
-    const theirs = kVService.range.response.encode({
+    const theirs = kvService.range.response.encode({
       ...result,
       header: etcdHeader(replica, revision),
       kvs: items.map(keyValueOf),
@@ -103,7 +103,7 @@ test('a long one is written in steps', () => {
   const items = Array.from({ length: 25_000 }, () => item);
   const result: RangeResult = { kind: 'range', items, more: false, count: items.length };
   const { bytes, steps } = answered(result, replica, 1 as Revision);
-  expect(kVService.range.response.decode(bytes).kvs).toHaveLength(25_000);
+  expect(kvService.range.response.decode(bytes).kvs).toHaveLength(25_000);
   expect(steps).toBeGreaterThan(10);
 });
 

@@ -1,6 +1,6 @@
 /** Put and DeleteRange over gRPC. What is said of etcd was seen on etcd 3.4.23. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type DeleteRangeRequestIn, kVService, leaseService, type PutRequestIn } from '../../../src/proto/etcd.js';
+import { type DeleteRangeRequestIn, kvService, leaseService, type PutRequestIn } from '../../../src/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { b, fill, shown, stored } from './etcd-words.js';
 
@@ -10,8 +10,8 @@ beforeEach(async () => {
 });
 afterEach(() => api.stop());
 
-const putAll = (request: PutRequestIn) => api.client.call(kVService.put, request);
-const get = async (key: string) => (await api.client.call(kVService.range, { key: b(key) })).kvs[0];
+const putAll = (request: PutRequestIn) => api.client.call(kvService.put, request);
+const get = async (key: string) => (await api.client.call(kvService.range, { key: b(key) })).kvs[0];
 
 describe('put', () => {
   test('makes a revision, which its header has', async () => {
@@ -60,7 +60,7 @@ describe('put', () => {
     ['1.5 MiB', { key: b('a'), value: Buffer.alloc(1_572_864) }, '3 etcdserver: request is too large'],
     ['just too much', { key: b('big'), value: Buffer.alloc(1_572_864 - 25) }, '3 etcdserver: request is too large'],
   ])('refused: %s', async (_name, request, expected) => {
-    const { code, text } = await api.client.failure(kVService.put, request);
+    const { code, text } = await api.client.failure(kvService.put, request);
     expect(`${code} ${text}`).toBe(expected);
     expect(api.replica.machine.revision).toBe(1);
   });
@@ -70,20 +70,20 @@ describe('put', () => {
   });
 
   test('keys of the native API are read and not written', async () => {
-    const failure = await api.client.failure(kVService.put, { key: b('/quorate/config/a/b') });
+    const failure = await api.client.failure(kvService.put, { key: b('/quorate/config/a/b') });
     expect(failure).toMatchObject({ code: 3, text: expect.stringMatching(/^etcdserver: .*\/quorate\//) });
   });
 
   test('without a quorum, etcd says that it timed out', async () => {
     api.replica.quorum = false;
-    const { code, text } = await api.client.failureWithin(1_500, kVService.put, { key: b('a') });
+    const { code, text } = await api.client.failureWithin(1_500, kvService.put, { key: b('a') });
     expect(`${code} ${text}`).toBe('14 etcdserver: request timed out');
   });
 });
 
 describe('delete', () => {
   const remove = async (request: DeleteRangeRequestIn) => {
-    const { deleted, prev_kvs, header } = await api.client.call(kVService.deleteRange, request);
+    const { deleted, prev_kvs, header } = await api.client.call(kvService.deleteRange, request);
     return [deleted, shown(prev_kvs), header?.revision];
   };
   beforeEach(() => fill(api, 'a=1', 'b=2', 'c=3'));
@@ -112,14 +112,14 @@ describe('delete', () => {
   });
 
   test('refused: no key', async () => {
-    const { code, text } = await api.client.failure(kVService.deleteRange, { range_end: b('z') });
+    const { code, text } = await api.client.failure(kvService.deleteRange, { range_end: b('z') });
     expect(`${code} ${text}`).toBe('3 etcdserver: key is not provided');
   });
 });
 
 describe('bytes that nobody should send', () => {
-  const path = kVService.put.path;
-  const valid = () => kVService.put.request.encode({ key: b('a'), value: b('1') });
+  const path = kvService.put.path;
+  const valid = () => kvService.put.request.encode({ key: b('a'), value: b('1') });
 
   test('fields of another version are passed over', async () => {
     const unknown = Buffer.from([0xfa, 0x01, 0x02, 0x68, 0x69, 0xf8, 0x06, 0x01]);
@@ -141,12 +141,12 @@ describe('bytes that nobody should send', () => {
   });
 
   test('a txn of very many nested txns is refused, not followed for ever', async () => {
-    let request = kVService.txn.request.encode({});
+    let request = kvService.txn.request.encode({});
     for (let depth = 0; depth < 2_000; depth++) {
       const operation = Buffer.concat([Buffer.from([0x22]), varint(request.length), request]);
       request = Buffer.concat([Buffer.from([0x12]), varint(operation.length), operation]);
     }
-    await expect(api.client.send(kVService.txn.path, request)).rejects.toMatchObject({ code: 3 });
+    await expect(api.client.send(kvService.txn.path, request)).rejects.toMatchObject({ code: 3 });
     await api.client.send(path, valid());
   });
 });

@@ -1,7 +1,7 @@
 /** Lease over gRPC. What is said of etcd was seen on etcd 3.4.23. */
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { kVService, type LeaseTimeToLiveRequestIn, leaseService } from '../../../src/proto/etcd.js';
+import { kvService, type LeaseTimeToLiveRequestIn, leaseService } from '../../../src/proto/gen/etcd.js';
 import { type Api, collect, startApi } from '../../server/api-client.js';
 import { post } from '../../server/http/http-client.js';
 import { until } from '../../support/until.js';
@@ -14,7 +14,7 @@ beforeEach(async () => {
 afterEach(() => api.stop());
 
 const grant = (TTL: number | string, ID: number | string = 0) => api.client.call(leaseService.leaseGrant, { TTL, ID });
-const put = (key: string, lease: number | string) => api.client.call(kVService.put, { key: b(key), lease });
+const put = (key: string, lease: number | string) => api.client.call(kvService.put, { key: b(key), lease });
 const header = { cluster_id: '77', member_id: '1', raft_term: '3' };
 
 describe('grant', () => {
@@ -178,15 +178,15 @@ describe('hasleader (the Go client asks for it with WithRequireLeader)', () => {
   test('calls and streams are refused by a member that has had no leader for long', async () => {
     api.replica.loseLeader();
     const noLeader = { code: 14, text: 'etcdserver: no leader' };
-    const read = api.client.call(kVService.range, { key: b('a') }, {}, asking());
+    const read = api.client.call(kvService.range, { key: b('a') }, {}, asking());
     await expect(read).rejects.toMatchObject(noLeader);
     expect((await collect(api.client.bidi(leaseService.leaseKeepAlive, asking()))).error).toMatchObject(noLeader);
   });
 
   test('others are answered', async () => {
     api.replica.loseLeader();
-    await api.client.call(kVService.range, { key: b('a'), serializable: true });
+    await api.client.call(kvService.range, { key: b('a'), serializable: true });
     api.replica.leader = api.replica.memberId;
-    await api.client.call(kVService.range, { key: b('a') }, {}, asking());
+    await api.client.call(kvService.range, { key: b('a') }, {}, asking());
   });
 });

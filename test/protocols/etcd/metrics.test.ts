@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { kVService, watchService } from '../../../src/proto/etcd.js';
+import { kvService, watchService } from '../../../src/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { get, HttpStream, post } from '../../server/http/http-client.js';
 import { until } from '../../support/until.js';
@@ -27,7 +27,7 @@ async function callsOf(method: string): Promise<Record<string, number>> {
 test('calls are counted by their code, over gRPC and as JSON', async () => {
   await fill(api, 'a=1');
   await post(api.server.port, '/v3/kv/put', { key: 'YQ' });
-  await api.client.failure(kVService.put, {});
+  await api.client.failure(kvService.put, {});
   expect(await callsOf('Put')).toEqual({ started: 3, OK: 2, InvalidArgument: 1 });
   expect(await scrape()).toContain('{grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"} 3');
 });

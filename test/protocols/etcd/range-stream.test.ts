@@ -4,7 +4,7 @@ import type { QuorateError } from '../../../src/base/errors.js';
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { parseGrant } from '../../../src/model/grant-text.js';
-import { kVService, RangeRequest, type RangeRequestIn, type RangeResponse } from '../../../src/proto/etcd.js';
+import { kvService, RangeRequest, type RangeRequestIn, type RangeResponse } from '../../../src/proto/gen/etcd.js';
 import { putOf } from '../../../src/protocols/etcd/lock-steps.js';
 import { streamRange } from '../../../src/protocols/etcd/range-stream.js';
 import { FakeReplica } from '../../support/fake-replica.js';
@@ -40,7 +40,7 @@ class SlowReader {
   }
 
   write(message: Buffer): boolean {
-    const { range_response } = kVService.rangeStream.response.decode(message);
+    const { range_response } = kvService.rangeStream.response.decode(message);
     return range_response !== null && this.parts.push(range_response) > 1;
   }
 

@@ -1,6 +1,6 @@
 /** Range over gRPC. What is said of etcd was seen on etcd 3.4.23, where no other version is named. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { kVService, type RangeRequestIn } from '../../../src/proto/etcd.js';
+import { kvService, type RangeRequestIn } from '../../../src/proto/gen/etcd.js';
 import {
   _etcdserverpb_RangeRequest_SortOrder as Order,
   _etcdserverpb_RangeRequest_SortTarget as Target,
@@ -17,42 +17,42 @@ afterEach(() => api.stop());
 const keysFrom = (more: RangeRequestIn): RangeRequestIn => ({ key: b('k'), range_end: b('l'), ...more });
 
 async function keys(more: RangeRequestIn): Promise<string> {
-  const { kvs, count, more: flag } = await api.client.call(kVService.range, keysFrom(more));
+  const { kvs, count, more: flag } = await api.client.call(kvService.range, keysFrom(more));
   return `${kvs.map(({ key }) => key.toString()).join()} of ${count}${flag ? ', more' : ''}`;
 }
 
 describe('what it answers', () => {
   test('an empty store is at revision 1; the header names the member that answers', async () => {
-    const { header, kvs, count, more } = await api.client.call(kVService.range, { key: b('a') });
+    const { header, kvs, count, more } = await api.client.call(kvService.range, { key: b('a') });
     expect(header).toEqual({ cluster_id: '77', member_id: '1', revision: '1', raft_term: '3' });
     expect([kvs, count, more]).toEqual([[], '0', false]);
   });
 
   test('a key with all that is known of it', async () => {
     await fill(api, 'a=1', 'a=2', 'b=3');
-    const { kvs } = await api.client.call(kVService.range, { key: b('a') });
+    const { kvs } = await api.client.call(kvService.range, { key: b('a') });
     expect(kvs).toEqual([{ key: b('a'), value: b('2'), create_revision: '2', mod_revision: '3', version: '2' }]);
     expect(kvs[0]?.lease).toBe('0');
   });
 
   test('keys are bytes', async () => {
-    await api.client.call(kVService.put, { key: Buffer.from([0xff, 0x00, 0x80]), value: Buffer.from([0xfe]) });
-    const { kvs } = await api.client.call(kVService.range, { key: Buffer.from([0xff]), range_end: b('\0') });
+    await api.client.call(kvService.put, { key: Buffer.from([0xff, 0x00, 0x80]), value: Buffer.from([0xfe]) });
+    const { kvs } = await api.client.call(kvService.range, { key: Buffer.from([0xff]), range_end: b('\0') });
     expect(kvs[0]?.key).toEqual(Buffer.from([0xff, 0x00, 0x80]));
     expect(kvs[0]?.value).toEqual(Buffer.from([0xfe]));
   });
 
   test('an old revision under the current header', async () => {
     await fill(api, 'a=1', 'a=2');
-    const old = await api.client.call(kVService.range, { key: b('a'), revision: 2 });
+    const old = await api.client.call(kvService.range, { key: b('a'), revision: 2 });
     expect(shown(old.kvs)).toEqual(['a=1']);
     expect(old.header?.revision).toBe('3');
   });
 
   test('an answer of more than a client message', async () => {
     const value = Buffer.alloc(1 << 20);
-    for (const key of ['k1', 'k2', 'k3', 'k4', 'k5']) await api.client.call(kVService.put, { key: b(key), value });
-    const { kvs } = await api.client.call(kVService.range, keysFrom({}));
+    for (const key of ['k1', 'k2', 'k3', 'k4', 'k5']) await api.client.call(kvService.put, { key: b(key), value });
+    const { kvs } = await api.client.call(kvService.range, keysFrom({}));
     expect(kvs.map((kv) => kv.value.length)).toEqual(Array(5).fill(1 << 20));
   });
 });
@@ -92,14 +92,14 @@ describe('options', () => {
 
   test('keys only, sorted by the values that are left out', async () => {
     const request = keysFrom({ keys_only: true, sort_target: Target.VALUE, sort_order: Order.DESCEND });
-    const { kvs } = await api.client.call(kVService.range, request);
+    const { kvs } = await api.client.call(kvService.range, request);
     expect(shown(kvs)).toEqual(['k1=', 'k5=', 'k2=', 'k3=', 'k4=']);
   });
 });
 
 describe('refusals', () => {
   const refusal = async (request: RangeRequestIn) => {
-    const { code, text } = await api.client.failure(kVService.range, request);
+    const { code, text } = await api.client.failure(kvService.range, request);
     return `${code} ${text}`;
   };
 
@@ -120,11 +120,11 @@ describe('refusals', () => {
 
   test('a compacted revision, but not the one that it was compacted to', async () => {
     await fill(api, 'a=1', 'a=2', 'a=3');
-    await api.client.call(kVService.compact, { revision: 3 });
+    await api.client.call(kvService.compact, { revision: 3 });
     expect(await refusal({ key: b('a'), revision: 2 })).toBe(
       '11 etcdserver: mvcc: required revision has been compacted',
     );
-    expect(shown((await api.client.call(kVService.range, { key: b('a'), revision: 3 })).kvs)).toEqual(['a=2']);
+    expect(shown((await api.client.call(kvService.range, { key: b('a'), revision: 3 })).kvs)).toEqual(['a=2']);
   });
 });
 
@@ -132,9 +132,9 @@ describe('consistency', () => {
   test('a cut-off member answers serializable reads only', async () => {
     await fill(api, 'a=1');
     api.replica.quorum = false;
-    const { kvs } = await api.client.call(kVService.range, { key: b('a'), serializable: true });
+    const { kvs } = await api.client.call(kvService.range, { key: b('a'), serializable: true });
     expect(shown(kvs)).toEqual(['a=1']);
-    expect(await api.client.failureWithin(1_500, kVService.range, { key: b('a') })).toMatchObject({
+    expect(await api.client.failureWithin(1_500, kvService.range, { key: b('a') })).toMatchObject({
       code: 14,
       text: 'etcdserver: request timed out',
       reason: undefined,
@@ -144,8 +144,8 @@ describe('consistency', () => {
   test('no read makes an entry of the log', async () => {
     await fill(api, 'a=1');
     const before = api.replica.submitted.length;
-    await api.client.call(kVService.range, { key: b('a') });
-    await api.client.call(kVService.range, { key: b('a'), serializable: true });
+    await api.client.call(kvService.range, { key: b('a') });
+    await api.client.call(kvService.range, { key: b('a'), serializable: true });
     expect(api.replica.submitted).toHaveLength(before);
   });
 });

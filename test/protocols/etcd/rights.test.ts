@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { tokenHash } from '../../../src/base/token-secret.js';
-import { electionService, kVService, type RangeRequestIn } from '../../../src/proto/etcd.js';
+import { electionService, kvService, type RangeRequestIn } from '../../../src/proto/gen/etcd.js';
 import { leaseIdOf } from '../../../src/protocols/etcd/int64.js';
 import { putOf } from '../../../src/protocols/etcd/lock-steps.js';
 import { WatchedRange } from '../../../src/protocols/etcd/watched-range.js';
@@ -67,8 +67,8 @@ test('all keys are those outside the reserved root, in pages, counts, sorts and 
   ];
   for (const [way, last] of ways) {
     const request_range = { ...rangeOf('*'), ...way };
-    const answer = await api.client.call(kVService.range, request_range, {}, wire.metadata);
-    const { responses } = await api.client.call(kVService.txn, { success: [{ request_range }] }, {}, wire.metadata);
+    const answer = await api.client.call(kvService.range, request_range, {}, wire.metadata);
+    const { responses } = await api.client.call(kvService.txn, { success: [{ request_range }] }, {}, wire.metadata);
     for (const each of [answer, responses[0]?.response_range])
       expect([each?.count, each?.kvs.map(pairOf).at(-1)]).toEqual([count, last]);
   }

@@ -1,6 +1,6 @@
 /** Txn over gRPC. What is said of etcd was seen on etcd 3.4.23. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type CompareIn, kVService, leaseService, type RequestOpIn } from '../../../src/proto/etcd.js';
+import { type CompareIn, kvService, leaseService, type RequestOpIn } from '../../../src/proto/gen/etcd.js';
 import {
   _etcdserverpb_Compare_CompareResult as Result,
   _etcdserverpb_Compare_CompareTarget as Target,
@@ -88,7 +88,7 @@ describe('compares', () => {
   beforeEach(async () => {
     await api.client.call(leaseService.leaseGrant, { ID: '-7', TTL: 60 });
     await fill(api, 'a=1', 'b=2', 'b=3');
-    await api.client.call(kVService.put, { key: b('c'), value: b('4'), lease: '-7' });
+    await api.client.call(kvService.put, { key: b('c'), value: b('4'), lease: '-7' });
   });
   const { VERSION, CREATE, MOD, VALUE, LEASE } = Target;
   const { EQUAL, GREATER, LESS, NOT_EQUAL } = Result;
@@ -140,7 +140,7 @@ describe('refused whole', () => {
 
   test('a range at a future or compacted revision, before and after a put, nested too', async () => {
     await fill(api, 'a=1', 'a=2', 'a=3');
-    await api.client.call(kVService.compact, { revision: 3 });
+    await api.client.call(kvService.compact, { revision: 3 });
     expect(await refusedTxn(api, [putOp('b'), rangeOp('a', { revision: 99 })])).toEqual(future);
     expect(await refusedTxn(api, [rangeOp('a', { revision: 5 }), putOp('b')])).toEqual(future);
     expect(await refusedTxn(api, [putOp('b'), rangeOp('a', { revision: 2 })])).toEqual(compacted);
@@ -228,14 +228,14 @@ describe('reads', () => {
     const serializable = rangeOp('a', { serializable: true });
     expect((await txn(api, [serializable, nested([serializable])])).succeeded).toBe(true);
     const request = { success: [serializable, rangeOp('a')] };
-    const failure = await api.client.failureWithin(1_500, kVService.txn, request);
+    const failure = await api.client.failureWithin(1_500, kvService.txn, request);
     expect(failure).toMatchObject({ code: 14, text: 'etcdserver: request timed out' });
   });
 
   test('one with compares alone is never answered from an old state, though etcd may do so', async () => {
     api.replica.quorum = false;
     const request = { compare: [{ target: Target.VERSION, result: Result.EQUAL, key: b('a'), version: 0 }] };
-    const failure = await api.client.failureWithin(1_500, kVService.txn, request);
+    const failure = await api.client.failureWithin(1_500, kvService.txn, request);
     expect(failure).toMatchObject({ code: 14, text: 'etcdserver: request timed out' });
   });
 });

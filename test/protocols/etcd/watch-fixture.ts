@@ -12,13 +12,13 @@ import { revision as revisionOf } from '../../../src/base/ids.js';
 import { silentLog } from '../../../src/base/log.js';
 import {
   type EventIn,
-  kVService,
+  kvService,
   leaseService,
   type WatchCreateRequestIn,
   type WatchRequestIn,
   type WatchResponse,
   watchService,
-} from '../../../src/proto/etcd.js';
+} from '../../../src/proto/gen/etcd.js';
 import type { Method } from '../../../src/proto/schema.js';
 import { etcdDialect } from '../../../src/protocols/etcd/dialect.js';
 import { serveElection } from '../../../src/protocols/etcd/election.js';
@@ -102,19 +102,19 @@ export class EtcdPort {
   }
 
   async put(key: string, value: string | Buffer = '', lease = '0'): Promise<number> {
-    const { header } = await this.call(kVService.put, { key: Buffer.from(key), value: Buffer.from(value), lease });
+    const { header } = await this.call(kvService.put, { key: Buffer.from(key), value: Buffer.from(value), lease });
     return Number(header?.revision);
   }
 
   async delete(key: string, end = ''): Promise<number> {
     const range_end = Buffer.from(end);
-    const { header } = await this.call(kVService.deleteRange, { key: Buffer.from(key), range_end });
+    const { header } = await this.call(kvService.deleteRange, { key: Buffer.from(key), range_end });
     return Number(header?.revision);
   }
 
   /** The keys from here to the end, with their values. */
   async keys(): Promise<string[]> {
-    const { kvs } = await this.call(kVService.range, { key: Buffer.of(0), range_end: Buffer.of(0) });
+    const { kvs } = await this.call(kvService.range, { key: Buffer.of(0), range_end: Buffer.of(0) });
     return kvs.map(({ key, value }) => `${key}=${value}`);
   }
 

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { keyOfText, NO_LEASE } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import type { Operation } from '../../../src/machine/types.js';
-import { kVService, WatchRequest, type WatchRequestIn, WatchResponse } from '../../../src/proto/etcd.js';
+import { kvService, WatchRequest, type WatchRequestIn, WatchResponse } from '../../../src/proto/gen/etcd.js';
 import { EtcdWatchStream } from '../../../src/protocols/etcd/watch-stream.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';
@@ -138,7 +138,7 @@ describe('over the wire', () => {
     const watch = etcd.watch();
     await watch.created('..', { prev_kv: true });
     await watch.created('..');
-    const { deleted } = await etcd.call(kVService.deleteRange, { key: Buffer.of(0), range_end: Buffer.of(0) });
+    const { deleted } = await etcd.call(kvService.deleteRange, { key: Buffer.of(0), range_end: Buffer.of(0) });
     await etcd.put('a', 'after');
     const messages = await watch.take(4);
     const big = messages.filter(({ events }) => events.length > 1);

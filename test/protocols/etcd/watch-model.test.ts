@@ -7,7 +7,7 @@ import { type Key, keyOfText, NO_LEASE } from '../../../src/base/ids.js';
 import { type Random, seededRandom } from '../../../src/base/random.js';
 import { inRange } from '../../../src/base/ranges.js';
 import type { Operation } from '../../../src/machine/types.js';
-import { WatchRequest, type WatchRequestIn, WatchResponse } from '../../../src/proto/etcd.js';
+import { WatchRequest, type WatchRequestIn, WatchResponse } from '../../../src/proto/gen/etcd.js';
 import { EtcdWatchStream } from '../../../src/protocols/etcd/watch-stream.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';

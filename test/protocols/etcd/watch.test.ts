@@ -1,6 +1,6 @@
 /** `etcdserverpb.Watch` over the wire. Rules are those of etcd's API guarantees and of its server as it answers (3.4 and 3.5). */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { kVService } from '../../../src/proto/etcd.js';
+import { kvService } from '../../../src/proto/gen/etcd.js';
 import { _etcdserverpb_WatchCreateRequest_FilterType as FilterType } from '../../../src/proto/gen/etcdserverpb/WatchCreateRequest.js';
 import { compact, EtcdPort, type WatchClient } from './watch-fixture.js';
 
@@ -50,7 +50,7 @@ describe('a watch', () => {
   it('gets a revision whole and in operation order, and a range deletion in key order', async () => {
     await watch.created('t*');
     const put = (key: string) => ({ request_put: { key: Buffer.from(key), value: Buffer.from('1') } });
-    await etcd.call(kVService.txn, { success: [put('t3'), put('x'), put('t1'), put('t2')] });
+    await etcd.call(kvService.txn, { success: [put('t3'), put('x'), put('t1'), put('t2')] });
     await etcd.delete('a', 'z');
     expect(await watch.next(2)).toEqual(['0@2 t3=1 t1=1 t2=1', '0@3 -t1 -t2 -t3']);
   });

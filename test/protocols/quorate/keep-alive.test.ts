@@ -12,7 +12,7 @@ import {
   type KeepAliveRequestIn,
   KeepAliveResponse,
   registryService,
-} from '../../../src/proto/quorate.js';
+} from '../../../src/proto/gen/quorate.js';
 import { nativeKeepAlive } from '../../../src/protocols/quorate/keep-alive-messages.js';
 import { KeepAliveBatcher, KeepAliveConversation } from '../../../src/server/keep-alive.js';
 import { type Api, collect, startApi } from '../../server/api-client.js';

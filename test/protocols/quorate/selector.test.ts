@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { Instance, type InstanceIn, InstanceSelector, type InstanceSelectorIn } from '../../../src/proto/quorate.js';
+import {
+  Instance,
+  type InstanceIn,
+  InstanceSelector,
+  type InstanceSelectorIn,
+} from '../../../src/proto/gen/quorate.js';
 import { instanceFilter, selectorText } from '../../../src/protocols/quorate/selector.js';
 import { refusal } from '../../support/refusal.js';
 

@@ -15,7 +15,7 @@ import {
   WatchRegistryRequest,
   type WatchRegistryRequestIn,
   WatchRegistryResponse,
-} from '../../../src/proto/quorate.js';
+} from '../../../src/proto/gen/quorate.js';
 import { watchConfig } from '../../../src/protocols/quorate/config/watch.js';
 import { watchRegistry } from '../../../src/protocols/quorate/watch-registry.js';
 import type { MessageStream, Running } from '../../../src/server/message-stream.js';

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { type Random, seededRandom } from '../../../src/base/random.js';
 import { InstanceStatus } from '../../../src/proto/gen/quorate/v1/InstanceStatus.js';
-import type { WatchConfigResponse, WatchRegistryResponse } from '../../../src/proto/quorate.js';
+import type { WatchConfigResponse, WatchRegistryResponse } from '../../../src/proto/gen/quorate.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import {
   compact,

@@ -12,8 +12,8 @@ import { clusterTime, index, type MemberId, term } from '../../../src/base/ids.j
 import { since } from '../../../src/base/levels.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { Machine } from '../../../src/machine/machine.js';
+import { Level } from '../../../src/proto/gen/internal.js';
 import { membershipCodec } from '../../../src/proto/membership.js';
-import { Level } from '../../../src/proto/record.js';
 import type { Entry } from '../../../src/raft/types.js';
 import { encodeBatch } from '../../../src/replica/batch-codec.js';
 import { encodeCommand } from '../../../src/replica/command-codec.js';

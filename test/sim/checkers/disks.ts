@@ -3,7 +3,7 @@
  * said of itself survives (Raft figure 2). Looked up there, not believed: so it shows without the crash that would make it felt.
  */
 import { type Index, index, type MemberId, type Term, term } from '../../../src/base/ids.js';
-import * as wire from '../../../src/proto/record.js';
+import * as wire from '../../../src/proto/gen/internal.js';
 import type { Raft } from '../../../src/raft/raft.js';
 import type { HardState, SnapshotMeta } from '../../../src/raft/types.js';
 import {

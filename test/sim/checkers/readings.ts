@@ -8,7 +8,7 @@ import type { Revision } from '../../../src/base/ids.js';
 import { prefixRange } from '../../../src/base/ranges.js';
 import { configKey, historyKey, parseHistoryRecord } from '../../../src/model/config-keys.js';
 import { isOpen, parseRelease, type Release, releasePrefix } from '../../../src/model/release.js';
-import type { WatchConfigResponse } from '../../../src/proto/quorate.js';
+import type { WatchConfigResponse } from '../../../src/proto/gen/quorate.js';
 import type { History } from '../history.js';
 import type { World } from '../world.js';
 

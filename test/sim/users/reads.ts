@@ -1,7 +1,7 @@
 /** What users read and watch, each with what the manual says that it takes. */
-import { kVService, watchService } from '../../../src/proto/etcd.js';
+import { kvService, watchService } from '../../../src/proto/gen/etcd.js';
 import { Consistency } from '../../../src/proto/gen/quorate/v1/Consistency.js';
-import { configService, registryService } from '../../../src/proto/quorate.js';
+import { configService, registryService } from '../../../src/proto/gen/quorate.js';
 import type { Caller } from './caller.js';
 import type { Dice } from './dice.js';
 import { needOfKey } from './policy.js';
@@ -16,9 +16,9 @@ export function read(caller: Caller, dice: Dice): void {
     () => caller.read(configService.get, { namespace, key: name, read }, `config read ${path}`),
     () => caller.read(configService.list, { namespace, read }, `config read ${namespace}/*`),
     () => caller.read(registryService.listInstances, { namespace, service: name, read }, `service read ${path}`),
-    () => caller.read(kVService.range, range, need, ({ kvs }) => kvs.map(needToRead)),
+    () => caller.read(kvService.range, range, need, ({ kvs }) => kvs.map(needToRead)),
     () =>
-      caller.read(kVService.txn, { success: [{ request_range: range }] }, need, ({ responses }) =>
+      caller.read(kvService.txn, { success: [{ request_range: range }] }, need, ({ responses }) =>
         responses.flatMap(({ response_range }) => response_range?.kvs.map(needToRead) ?? []),
       ),
   ])();

@@ -1,9 +1,8 @@
 /** What users write, each with what the manual says that it takes. */
 import type { LeaseId } from '../../../src/base/ids.js';
-import { bulkService } from '../../../src/proto/bulk.js';
-import { kVService, leaseService } from '../../../src/proto/etcd.js';
+import { kvService, leaseService } from '../../../src/proto/gen/etcd.js';
 import { BulkAction } from '../../../src/proto/gen/quorate/v1/BulkAction.js';
-import { configService, registryService } from '../../../src/proto/quorate.js';
+import { bulkService, configService, registryService } from '../../../src/proto/gen/quorate.js';
 import { int64OfLease } from '../../../src/protocols/etcd/int64.js';
 import type { World } from '../world.js';
 import type { Caller } from './caller.js';
@@ -59,7 +58,7 @@ export class Writes {
     this.grant(owner(), (lease) => {
       const hang = (caller: Caller, key: string): void =>
         caller.write(
-          kVService.put,
+          kvService.put,
           { ...putOf(key, caller.tag), lease: int64OfLease(lease) },
           { needs: [`key write ${key}`], lease },
         );
@@ -73,14 +72,14 @@ export class Writes {
     const { path } = this.dice.place();
     const [lease, prev_kv] = [this.someLease(), this.dice.chance(0.2)];
     const request = { ...putOf(path, caller.tag), prev_kv, lease: lease ? int64OfLease(lease) : 0 };
-    caller.write(kVService.put, request, { needs: [`key ${prev_kv ? 'readwrite' : 'write'} ${path}`], lease });
+    caller.write(kvService.put, request, { needs: [`key ${prev_kv ? 'readwrite' : 'write'} ${path}`], lease });
   }
 
   private deleteRange(caller: Caller): void {
     const { path } = this.dice.place();
     const label = path + caller.tag;
     const request = { key: Buffer.from(path), range_end: Buffer.from(label) };
-    caller.write(kVService.deleteRange, request, { needs: [`key write ${path}*`], label });
+    caller.write(kvService.deleteRange, request, { needs: [`key write ${path}*`], label });
   }
 
   private txn(caller: Caller): void {
@@ -91,7 +90,7 @@ export class Writes {
       failure: [{ request_put: putOf(otherwise, caller.tag) }],
     };
     const needs = [`key read ${compared}`, `key write ${then}`, `key write ${otherwise}`];
-    caller.write(kVService.txn, request, { needs });
+    caller.write(kvService.txn, request, { needs });
   }
 
   private publish(caller: Caller): void {

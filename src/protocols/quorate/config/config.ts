@@ -14,7 +14,7 @@ import {
   type GetConfigResponseIn,
   type HistoryRequest,
   type HistoryResponseIn,
-} from '../../../proto/quorate.js';
+} from '../../../proto/gen/quorate.js';
 import type { Handlers } from '../../../server/handlers.js';
 import { headerOf } from '../../../server/header.js';
 import type { UnaryCall } from '../../../server/unary-call.js';

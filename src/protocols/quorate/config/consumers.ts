@@ -22,7 +22,7 @@ import type {
   ReportRequest,
   ReportResponseIn,
   Uptake,
-} from '../../../proto/consumer.js';
+} from '../../../proto/gen/quorate.js';
 import type { Access, Member } from '../../../server/access.js';
 import type { Call } from '../../../server/call.js';
 import { headerOf } from '../../../server/header.js';

@@ -2,7 +2,7 @@ import type { Given } from '../../../config/releases/given.js';
 import { reveal } from '../../../config/reveal.js';
 import type { ConfigVersion } from '../../../model/config-keys.js';
 import { isSecret, KEYED_HASH } from '../../../model/secret.js';
-import type { DocumentIn } from '../../../proto/quorate.js';
+import type { DocumentIn } from '../../../proto/gen/quorate.js';
 import type { Access } from '../../../server/access.js';
 
 const noValue = Buffer.alloc(0);

@@ -1,7 +1,7 @@
 import { since } from '../../../base/levels.js';
 import { need } from '../../../model/grant.js';
 import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../model/validate.js';
-import type { ForgetRequest, ForgetResponseIn } from '../../../proto/quorate.js';
+import type { ForgetRequest, ForgetResponseIn } from '../../../proto/gen/quorate.js';
 import { atLevel } from '../../../server/level.js';
 import type { UnaryCall } from '../../../server/unary-call.js';
 

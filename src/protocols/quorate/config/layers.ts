@@ -5,7 +5,7 @@ import { type MergeRules, mergeRules } from '../../../base/merge-rules.js';
 import type { RequestedContent } from '../../../config/publish-request.js';
 import { type DocumentName, splitNamespace } from '../../../model/config-keys.js';
 import { checkAtMost, checkConfigKey, checkNamespace, invalidField, shown } from '../../../model/validate.js';
-import { parts } from '../../../proto/config-rules.js';
+import { parts } from '../../../proto/parts.js';
 
 /** @param at is put before the names of fields in errors */
 export function layeringOf(

@@ -9,7 +9,7 @@ import { configKey, configPrefix, parseConfigKey } from '../../../model/config-k
 import { checkConsumer } from '../../../model/consumer.js';
 import { need } from '../../../model/grant.js';
 import { checkConfigPrefix, checkLimit, checkNamespace } from '../../../model/validate.js';
-import type { DocumentIn, ListConfigRequest, ListConfigResponseIn } from '../../../proto/quorate.js';
+import type { DocumentIn, ListConfigRequest, ListConfigResponseIn } from '../../../proto/gen/quorate.js';
 import type { Access } from '../../../server/access.js';
 import { headerOf } from '../../../server/header.js';
 import type { UnaryCall } from '../../../server/unary-call.js';

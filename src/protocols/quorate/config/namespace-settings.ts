@@ -4,7 +4,7 @@ import { limits } from '../../../base/limits.js';
 import { levelFor } from '../../../machine/commands/put-namespace.js';
 import { need } from '../../../model/grant.js';
 import { checkNamespace, checkRequestId, checkSpan } from '../../../model/validate.js';
-import type { GetNamespaceRequest, NamespaceResponseIn, PutNamespaceRequest } from '../../../proto/config-rules.js';
+import type { GetNamespaceRequest, NamespaceResponseIn, PutNamespaceRequest } from '../../../proto/gen/quorate.js';
 import { headerOf } from '../../../server/header.js';
 import { atLevel } from '../../../server/level.js';
 import type { UnaryCall } from '../../../server/unary-call.js';

@@ -22,7 +22,7 @@ import {
   checkNotNegative,
   checkRequestId,
 } from '../../../model/validate.js';
-import type * as wire from '../../../proto/quorate.js';
+import type * as wire from '../../../proto/gen/quorate.js';
 import { runAsync } from '../../../server/async-call.js';
 import { headerOf } from '../../../server/header.js';
 import type { UnaryCall } from '../../../server/unary-call.js';

@@ -9,7 +9,7 @@ import {
   checkNotNegative,
   invalidField,
 } from '../../../model/validate.js';
-import type { PurgeRequest, PurgeResponseIn } from '../../../proto/quorate.js';
+import type { PurgeRequest, PurgeResponseIn } from '../../../proto/gen/quorate.js';
 import { headerOf } from '../../../server/header.js';
 import { atLevel } from '../../../server/level.js';
 import type { UnaryCall } from '../../../server/unary-call.js';

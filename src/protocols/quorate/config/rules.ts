@@ -1,5 +1,5 @@
 /** The methods for schemas, layers and the settings of namespaces. */
-import { configRulesService, schemaService } from '../../../proto/config-rules.js';
+import { configService, schemaService } from '../../../proto/gen/quorate.js';
 import type { Handlers } from '../../../server/handlers.js';
 import { onGetNamespace, onPutNamespace } from './namespace-settings.js';
 import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from './schemas.js';
@@ -11,7 +11,7 @@ export function serveConfigRules(table: Handlers): void {
   table.unary(schemaService.delete, onDeleteSchema);
   table.unary(schemaService.list, onListSchemas);
   table.unary(schemaService.check, onCheck);
-  table.unary(configRulesService.getSource, onGetSource);
-  table.unary(configRulesService.getNamespace, onGetNamespace);
-  table.unary(configRulesService.putNamespace, onPutNamespace);
+  table.unary(configService.getSource, onGetSource);
+  table.unary(configService.getNamespace, onGetNamespace);
+  table.unary(configService.putNamespace, onPutNamespace);
 }

@@ -15,7 +15,7 @@ import { coveredBy, prefixOf, type SchemaName, schemaKey } from '../../../model/
 import { need } from '../../../model/grant.js';
 import { needsOf, withKeptTypes } from '../../../model/publication.js';
 import { checkConfigKey, checkConfigPrefix, checkNamespace, checkRequestId } from '../../../model/validate.js';
-import type * as wire from '../../../proto/config-rules.js';
+import type * as wire from '../../../proto/gen/quorate.js';
 import { runAsync, waitForLevel } from '../../../server/async-call.js';
 import { headerOf } from '../../../server/header.js';
 import { atLevel } from '../../../server/level.js';

@@ -13,7 +13,7 @@ import {
   type SecretStatusResponseIn,
   secretService,
   type UseMasterKeyRequest,
-} from '../../../proto/secret.js';
+} from '../../../proto/gen/quorate.js';
 import { masterKeyName, masterKeyNameRule } from '../../../secrets/key-file.js';
 import type { Access } from '../../../server/access.js';
 import type { Call } from '../../../server/call.js';

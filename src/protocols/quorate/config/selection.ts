@@ -7,7 +7,7 @@ import type { Span } from '../../../instances/key-pages.js';
 import { configKey, configPrefix, historyPrefix } from '../../../model/config-keys.js';
 import { type Need, need } from '../../../model/grant.js';
 import { checkAtMost, checkConfigKey, checkConfigPrefix, checkNamespace } from '../../../model/validate.js';
-import type { WatchConfigRequest } from '../../../proto/quorate.js';
+import type { WatchConfigRequest } from '../../../proto/gen/quorate.js';
 
 export interface ConfigSelection {
   /** Equal only for equal selections. */

@@ -3,7 +3,7 @@ import { originsOf } from '../../../config/origins.js';
 import { fullName } from '../../../model/config-keys.js';
 import { need } from '../../../model/grant.js';
 import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../model/validate.js';
-import type { GetSourceRequest, GetSourceResponseIn } from '../../../proto/config-rules.js';
+import type { GetSourceRequest, GetSourceResponseIn } from '../../../proto/gen/quorate.js';
 import { headerOf } from '../../../server/header.js';
 import type { UnaryCall } from '../../../server/unary-call.js';
 import { missing } from './config.js';

@@ -20,14 +20,14 @@ import { checkConsumer } from '../../../model/consumer.js';
 import type { KeyVersion } from '../../../model/key-version.js';
 import { releasePrefix } from '../../../model/release.js';
 import { checkRevision, checkSubscriber } from '../../../model/validate.js';
-import type { ReportPace } from '../../../proto/consumer.js';
 import {
   type DocumentIn,
   type ProgressIn,
+  type ReportPace,
   type ResponseHeaderIn,
   type WatchConfigRequest,
   WatchConfigResponse,
-} from '../../../proto/quorate.js';
+} from '../../../proto/gen/quorate.js';
 import type { Running } from '../../../server/message-stream.js';
 import type { StreamingCall } from '../../../server/streaming-call.js';
 import { Reports } from '../../../watch/reports.js';

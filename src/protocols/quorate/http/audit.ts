@@ -7,7 +7,7 @@ import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { RecentMap } from '../../../base/recent-map.js';
 import { namesText } from '../../../model/grant-text.js';
-import type { ListAuditRequest } from '../../../proto/audit.js';
+import type { ListAuditRequest } from '../../../proto/gen/quorate.js';
 import type { Calls } from '../../../server/calls.js';
 import { ifMayReadAudit } from '../audit.js';
 import { type Heard, Inquirer } from '../inquiry/inquirer.js';

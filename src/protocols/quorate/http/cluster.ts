@@ -1,5 +1,5 @@
 import { need } from '../../../model/grant.js';
-import { clusterService } from '../../../proto/quorate.js';
+import { clusterService } from '../../../proto/gen/quorate.js';
 import { needing } from '../../../server/handlers.js';
 import { onTransferLeadership } from '../cluster.js';
 import type { ClusterSurvey } from './cluster-survey.js';

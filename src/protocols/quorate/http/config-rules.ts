@@ -1,6 +1,7 @@
 import type { NamespaceSettings, SchemaSummary } from '../../../api/config-rules.js';
 import { present } from '../../../base/assert.js';
-import { configRulesService, type NamespaceResponse, parts, schemaService } from '../../../proto/config-rules.js';
+import { configService, type NamespaceResponse, schemaService } from '../../../proto/gen/quorate.js';
+import { parts } from '../../../proto/parts.js';
 import { onGetNamespace, onPutNamespace } from '../config/namespace-settings.js';
 import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from '../config/schemas.js';
 import { onGetSource } from '../config/source.js';
@@ -25,7 +26,7 @@ export const configRuleRoutes = {
     }),
     ({ merged }) => ({ merged: merged.map(mergedJson) }),
   ),
-  'GET /source/{namespace}/{key...}': native(configRulesService.getSource, onGetSource, withRead, (source) => ({
+  'GET /source/{namespace}/{key...}': native(configService.getSource, onGetSource, withRead, (source) => ({
     version: source.version,
     layers: source.layers.map(({ namespace, key, version }) => ({ namespace, key, version })),
     own: source.own,
@@ -33,9 +34,9 @@ export const configRuleRoutes = {
     origins: source.origins.map(({ path, value, name, version }) => ({ path, value, name, version })),
     dependents: source.dependents,
   })),
-  'GET /namespaces/{namespace}/settings': native(configRulesService.getNamespace, onGetNamespace, withRead, settingsOf),
+  'GET /namespaces/{namespace}/settings': native(configService.getNamespace, onGetNamespace, withRead, settingsOf),
   'PUT /namespaces/{namespace}/settings': native(
-    configRulesService.putNamespace,
+    configService.putNamespace,
     onPutNamespace,
     ({ namespace, requestId, ...settings }) => ({ namespace, requestId, settings }),
     settingsOf,

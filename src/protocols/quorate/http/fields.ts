@@ -8,7 +8,7 @@ import { QuorateError } from '../../../base/errors.js';
 import type { LeaseId } from '../../../base/ids.js';
 import type { Machine } from '../../../machine/machine.js';
 import { Consistency } from '../../../proto/gen/quorate/v1/Consistency.js';
-import type { PutConfigResponse, ReadOptions, ResponseHeader } from '../../../proto/quorate.js';
+import type { PutConfigResponse, ReadOptions, ResponseHeader } from '../../../proto/gen/quorate.js';
 import type { Access } from '../../../server/access.js';
 
 export const defaultPageSize = 100;

@@ -11,7 +11,7 @@ import { statusName, statusOfName } from '../../../model/instance-status.js';
 import type { KeyVersion } from '../../../model/key-version.js';
 import { instanceKey } from '../../../model/registry-keys.js';
 import { checkInstanceName } from '../../../model/validate.js';
-import { registryService } from '../../../proto/quorate.js';
+import { registryService } from '../../../proto/gen/quorate.js';
 import type { Call } from '../../../server/call.js';
 import type { Calls } from '../../../server/calls.js';
 import { awaitSubscribers, type DrainProgress, drain } from '../drain.js';

@@ -1,7 +1,7 @@
 import type { Change } from '../../../api/overview.js';
 import { readEachKey } from '../../../instances/walk.js';
 import { need } from '../../../model/grant.js';
-import { configService } from '../../../proto/quorate.js';
+import { configService } from '../../../proto/gen/quorate.js';
 import type { Calls } from '../../../server/calls.js';
 import { onListNamespaces } from '../namespaces.js';
 import type { SharedCatalog } from './catalog.js';

@@ -6,7 +6,7 @@ import { instanceFromVersion, isUsable } from '../../../model/instance.js';
 import { healthName, statusName } from '../../../model/instance-status.js';
 import { instancePath, servicePrefix } from '../../../model/registry-keys.js';
 import { checkNamespace, checkServiceName } from '../../../model/validate.js';
-import type { Instance } from '../../../proto/quorate.js';
+import type { Instance } from '../../../proto/gen/quorate.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
 import { ConditionalRead, checkQuery, flagOf } from './conditional-read.js';
 

@@ -1,5 +1,4 @@
-import { configService } from '../../../proto/quorate.js';
-import { secretService } from '../../../proto/secret.js';
+import { configService, secretService } from '../../../proto/gen/quorate.js';
 import { onForget } from '../config/forget.js';
 import { onSecretStatus } from '../config/secrets.js';
 import { published } from './fields.js';

@@ -4,7 +4,7 @@ import { need } from '../../../model/grant.js';
 import { optionsOf } from '../../../model/health-check.js';
 import { guardDefaults } from '../../../model/service-settings.js';
 import { checkNamespace, checkServiceName, invalidField } from '../../../model/validate.js';
-import { type HealthCheck, type HealthCheckIn, registryService } from '../../../proto/quorate.js';
+import { type HealthCheck, type HealthCheckIn, registryService } from '../../../proto/gen/quorate.js';
 import type { Access } from '../../../server/access.js';
 import { editableSettings, onPutService } from '../service.js';
 import type { SharedCatalog } from './catalog.js';

@@ -3,7 +3,7 @@ import { UNKNOWN_CALLER } from '../../../base/ids.js';
 import { allNames, type NamedGrant, type NamedKind, need } from '../../../model/grant.js';
 import { namesText } from '../../../model/grant-text.js';
 import { ANONYMOUS_ROLE } from '../../../model/users.js';
-import { authService } from '../../../proto/auth.js';
+import { authService } from '../../../proto/gen/quorate.js';
 import type { Access } from '../../../server/access.js';
 import { asItIs } from '../../../server/call.js';
 import { onLogin } from '../auth.js';

@@ -8,8 +8,7 @@ import type { Places, PlacesQuery, WatchRow } from '../../../config/releases/cen
 import type { UptakeQuery } from '../../../config/uptake.js';
 import type { LastProbe } from '../../../health/running-check.js';
 import type { MasterKeyId } from '../../../model/secret.js';
-import type { ListAuditRequest } from '../../../proto/audit.js';
-import type { Uptake } from '../../../proto/consumer.js';
+import type { ListAuditRequest, Uptake } from '../../../proto/gen/quorate.js';
 import type { Subject } from '../../../watch/subscriptions.js';
 
 export interface Questions {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { limits } from '../../../../src/base/limits.js';
-import * as etcd from '../../../../src/proto/etcd.js';
+import * as etcd from '../../../../src/proto/gen/etcd.js';
 import { gatewayPaths } from '../../../../src/protocols/etcd/json/gateway-paths.js';
 import { type Api, startApi } from '../../../server/api-client.js';
 import { type Answer, exchange, get, HttpStream, post } from '../../../server/http/http-client.js';
@@ -149,7 +149,7 @@ describe('the paths', () => {
     const services = Object.entries(etcd).filter(([name]) => name.endsWith('Service'));
     const methods = services.flatMap(([, service]) => Object.values(service as Record<string, { path: string }>));
     expect(methods.length).toBeGreaterThan(40);
-    for (const { path } of methods.filter((method) => method !== etcd.kVService.rangeStream)) {
+    for (const { path } of methods.filter((method) => method !== etcd.kvService.rangeStream)) {
       const paths = gatewayPaths(path);
       expect(paths.length, path).toBeGreaterThan(1);
       for (const each of paths) expect((await get(api.server.port, each)).status, each).toBe(405);

@@ -16,7 +16,7 @@ import {
   TxnResponse,
   WatchRequest,
   WatchResponse,
-} from '../../../../src/proto/etcd.js';
+} from '../../../../src/proto/gen/etcd.js';
 import { readMessage } from '../../../../src/protocols/etcd/json/json-read.js';
 import { JsonTexts } from '../../../../src/protocols/etcd/json/json-texts.js';
 import { JsonError, parseJson } from '../../../../src/protocols/etcd/json/json-value.js';

@@ -3,7 +3,7 @@ import { Metadata } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
 import { NO_LEASE } from '../../../../src/base/ids.js';
 import { instanceKey } from '../../../../src/model/registry-keys.js';
-import { registryService } from '../../../../src/proto/quorate.js';
+import { registryService } from '../../../../src/proto/gen/quorate.js';
 import { deregister, register } from '../../../support/registered.js';
 import { api, compute, http, replica, users, withMember } from './member.js';
 

@@ -2,7 +2,7 @@ import { approvalsNeeded, approversOf } from '../../../../machine/config/approva
 import { need } from '../../../../model/grant.js';
 import { isUnpublished, type Proposal } from '../../../../model/proposal.js';
 import { ProposalState } from '../../../../proto/gen/quorate/v1/ProposalState.js';
-import type { ProposalIn, ProposedChangeIn } from '../../../../proto/proposal.js';
+import type { ProposalIn, ProposedChangeIn } from '../../../../proto/gen/quorate.js';
 import type { Access } from '../../../../server/access.js';
 import { documentOf } from '../document.js';
 import { rolloutMessage } from '../releases/rollout.js';

@@ -1,5 +1,5 @@
 /** `quorate.v1.ProposalService`. */
-import { proposalService } from '../../../../proto/proposal.js';
+import { proposalService } from '../../../../proto/gen/quorate.js';
 import type { Handlers } from '../../../../server/handlers.js';
 import { onGetProposal, onListProposals } from './reads.js';
 import { onApprove, onPropose, onWithdraw } from './writes.js';

@@ -11,7 +11,7 @@ import type {
   ListProposalsResponseIn,
   ProposalIn,
   ProposalResponseIn,
-} from '../../../../proto/proposal.js';
+} from '../../../../proto/gen/quorate.js';
 import type { Access } from '../../../../server/access.js';
 import { headerOf } from '../../../../server/header.js';
 import type { UnaryCall } from '../../../../server/unary-call.js';

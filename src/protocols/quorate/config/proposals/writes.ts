@@ -16,7 +16,7 @@ import type { Publication } from '../../../../model/publication.js';
 import { NO_PLACE } from '../../../../model/release.js';
 import { isSecret } from '../../../../model/secret.js';
 import { checkLabel, checkRequestId, checkSpan, invalidField, shown } from '../../../../model/validate.js';
-import type { ApproveRequest, ProposeRequest, WithdrawRequest } from '../../../../proto/proposal.js';
+import type { ApproveRequest, ProposeRequest, WithdrawRequest } from '../../../../proto/gen/quorate.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/async-call.js';
 import { censusOf } from '../../inquiry/census.js';
 import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';

@@ -13,9 +13,9 @@ import {
   type BeginReleaseResponseIn,
   type MoveReleaseRequest,
   type MoveReleaseResponseIn,
-  releaseMoves,
   releaseService,
-} from '../../../../proto/release.js';
+} from '../../../../proto/gen/quorate.js';
+import { releaseMoves } from '../../../../proto/plain-release.js';
 import { readBarrier, runAsync, waitForLevel } from '../../../../server/async-call.js';
 import type { Handlers } from '../../../../server/handlers.js';
 import { headerOf } from '../../../../server/header.js';

@@ -7,7 +7,7 @@ import { metadataFilter } from '../../../../model/expression.js';
 import type { Audience, Step } from '../../../../model/release.js';
 import type { Rollout } from '../../../../model/rollout.js';
 import { checkAtMost, checkLabel, checkNotNegative, invalidField } from '../../../../model/validate.js';
-import type { RolloutIn, Rollout as RolloutMessage } from '../../../../proto/release.js';
+import type { RolloutIn, Rollout as RolloutMessage } from '../../../../proto/gen/quorate.js';
 
 type StepMessage = RolloutMessage['steps'][number];
 
