@@ -83,7 +83,8 @@ export function endIn(
   }
   const http = textOf(metadata, ':status');
   if (!isLast && (http === '200' || http?.startsWith('1'))) return undefined;
-  return ownEnd(ofHttpStatus[Number(http)] ?? UNKNOWN, `the answer is none of gRPC: HTTP status ${http}`);
+  const code = ofHttpStatus[Number(http)] ?? UNKNOWN;
+  return { code, details: `the answer is none of gRPC: HTTP status ${http}`, metadata };
 }
 
 const ofReset: Readonly<Record<number, number>> = {

@@ -1,6 +1,9 @@
 /**
  * A call of gRPC that sends any number of messages, on a connection of its own, as the members of a cluster keep it open to each other: a message costs a
  * frame in a buffer, and a turn's messages one write. What is answered is how the call was taken and how it ended.
+ *
+ * It shares its HTTP/2 (Session) with Channel, but skips Channel's stream table and send scheduler: Raft needs to flush
+ * at once, to see how many bytes are waiting, and to reconnect by its own rules.
  */
 
 import type { Socket } from 'node:net';

@@ -15,6 +15,8 @@ export interface CallRequest {
 export interface CallEvents {
   /** A view of what came with it: who keeps it copies it. */
   onMessage(message: Buffer): void;
+  /** All written messages have been handed to the connection. May be called from within write(). */
+  onDrained?(): void;
   /** Once, and never from within a method of the call or its channel. After all messages if the code is OK, else at once. */
   onEnded(end: CallEnd): void;
 }
@@ -151,7 +153,7 @@ export class OutgoingCall {
     } else if (this.sending === 'ending') {
       this.sending = 'ended';
       this.host.output.frame(FrameType.DATA, Flag.END_STREAM, this.id, nothing);
-    }
+    } else this.events.onDrained?.();
   }
 
   private deliver(): void {

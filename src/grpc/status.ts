@@ -14,6 +14,16 @@ export const INTERNAL = 13;
 export const UNAVAILABLE = 14;
 export const UNAUTHENTICATED = 16;
 
+const names = (
+  'OK CANCELLED UNKNOWN INVALID_ARGUMENT DEADLINE_EXCEEDED NOT_FOUND ALREADY_EXISTS PERMISSION_DENIED RESOURCE_EXHAUSTED ' +
+  'FAILED_PRECONDITION ABORTED OUT_OF_RANGE UNIMPLEMENTED INTERNAL UNAVAILABLE DATA_LOSS UNAUTHENTICATED'
+).split(' ');
+
+/** Returns the name of a status code, or its digits if gRPC does not define it. */
+export function statusName(code: number): string {
+  return names[code] ?? String(code);
+}
+
 /** How a call ended. */
 export interface CallStatus {
   readonly code: number;

@@ -1,45 +1,26 @@
 /**
- * The health protocol of gRPC over HTTP/2 itself. grpc-js would do, were it not that it never gives up a connection on which the other side accepts and says
- * nothing: every probe of a stopped process would cost this member a socket.
+ * The gRPC health protocol, over our own client. grpc-js never gives up a connection that is accepted and then silent,
+ * so every probe of a stopped process would cost this member a socket.
  */
-
-import {
-  type ClientHttp2Session,
-  constants,
-  type IncomingHttpHeaders,
-  type IncomingHttpStatusHeader,
-} from 'node:http2';
 import { present } from '../base/assert.js';
 import { limits } from '../base/limits.js';
 import { load } from '../base/load.js';
-import { percentDecoded } from '../grpc/answer.js';
+import { type CallEnd, ownEnd, textOf } from '../grpc/call-headers.js';
+import { Channel } from '../grpc/channel.js';
+import { OK, RESOURCE_EXHAUSTED, statusName } from '../grpc/status.js';
 import { type Check, checkedAddress } from './check.js';
 import type { Dialer } from './dialer.js';
-import { openSession } from './http2-session.js';
-import { connectionEnded, failed, type Probe, type ProbeResult, passed, unguarded } from './probe.js';
+import { connectionEnded, failed, type Guard, type Probe, type ProbeResult, passed, unguarded } from './probe.js';
 
-/** Before each message: whether it is compressed, and its length. */
-const frameHeadBytes = 5;
-
-interface Connection {
-  readonly session: ClientHttp2Session;
-  error: Error | undefined;
-  /** A probe was answered on it. */
-  used: boolean;
-}
-
-/** What has come of an answer. */
-interface Answer {
-  headers: IncomingHttpHeaders & IncomingHttpStatusHeader;
-  trailers: IncomingHttpHeaders;
-  readonly chunks: Buffer[];
-  bytes: number;
-  error: Error | undefined;
-}
+/** The check's own timeout ends a probe, so the channel's timers are set out of reach. */
+const neverMs = 2 ** 31 - 1;
+const metadata = { 'user-agent': 'quorate-health' };
 
 /** `grpc.health.v1.Health/Check`; passes with SERVING. The connection is kept while it works. */
 export class GrpcProbe implements Probe {
-  private connection: Connection | undefined;
+  private channel: Channel | undefined;
+  /** The state of the channel's latest connection. `used` is set once a probe was answered on it. */
+  private connection: { used: boolean; error?: unknown } = { used: false };
 
   constructor(
     private readonly check: Check & { readonly kind: 'grpc' },
@@ -47,138 +28,98 @@ export class GrpcProbe implements Probe {
   ) {}
 
   run(done: (result: ProbeResult) => void, guard = unguarded): () => void {
-    let over = false;
-    const ask = () => {
-      const connection = this.connect();
-      this.ask(
-        connection,
-        guard((answer: Answer) => {
-          if (over) return;
-          const result = resultIn(answer);
-          if (result) {
-            over = true;
-            connection.used = true;
-            if (this.check.reconnects) this.drop(connection);
-            done(result);
-            return;
-          }
-          this.drop(connection);
-          // Servers end connections that were idle for long: that says nothing about them.
-          if (connection.used) ask();
-          else {
-            over = true;
-            const error = connection.error ?? answer.error;
-            done(error ? this.dialer.resultOf(error) : connectionEnded);
-          }
-        }),
-      );
+    let aborted = false;
+    const onResult = (result: ProbeResult | undefined): void => {
+      const { used, error } = this.connection;
+      if (result) {
+        this.connection.used = true;
+        if (this.check.reconnects) this.close();
+        done(result);
+        return;
+      }
+      this.close();
+      // Servers close idle connections, which says nothing about their health.
+      if (used) ask();
+      else done(error ? this.dialer.resultOf(error) : connectionEnded);
     };
+    const ask = () => this.call(guard, (end, response) => aborted || onResult(resultIn(end, response)));
     ask();
     return () => {
-      over = true;
+      aborted = true;
       this.close();
     };
   }
 
   close(): void {
-    if (this.connection) this.drop(this.connection);
+    this.channel?.close();
+    this.channel = undefined;
   }
 
-  private connect(): Connection {
-    const { connection: kept, check } = this;
-    // One that has just broken says so a little later, and takes no requests meanwhile.
-    if (kept && !kept.session.closed && !kept.session.destroyed) return kept;
-    const session = openSession(check, this.dialer);
-    const connection: Connection = { session, error: undefined, used: false };
-    this.connection = connection;
-    session.on('error', (error) => {
-      connection.error = error;
-    });
-    const leave = () => {
-      if (this.connection === connection) this.connection = undefined;
-    };
-    session.on('close', leave);
-    session.on('goaway', () => {
-      leave();
-      session.close();
-    });
-    return connection;
-  }
-
-  private drop(connection: Connection): void {
-    if (this.connection === connection) this.connection = undefined;
-    connection.session.destroy();
-  }
-
-  private ask({ session }: Connection, done: (answer: Answer) => void): void {
-    const answer: Answer = { headers: {}, trailers: {}, chunks: [], bytes: 0, error: undefined };
+  private call(guard: Guard, done: (end: CallEnd, response: Buffer | undefined) => void): void {
     const { path, requestSerialize } = protocol();
-    const stream = session.request({
-      ':method': 'POST',
-      ':authority': checkedAddress(this.check),
-      ':path': path,
-      'content-type': 'application/grpc',
-      te: 'trailers',
-      'user-agent': 'quorate-health',
+    let response: Buffer | undefined;
+    this.channel ??= this.openChannel();
+    const call = this.channel.call(
+      { path, metadata },
+      {
+        onMessage: (message) => {
+          if (response) call.finish(ownEnd(RESOURCE_EXHAUSTED, 'more than one response'));
+          else response = Buffer.from(message);
+        },
+        onEnded: guard((end) => done(end, response)),
+      },
+    );
+    call.write(requestSerialize({ service: this.check.service }));
+    call.end();
+  }
+
+  private openChannel(): Channel {
+    return new Channel({
+      authority: checkedAddress(this.check),
+      isEncrypted: this.check.tls,
+      dial: () => {
+        const connection: typeof this.connection = { used: false };
+        this.connection = connection;
+        return this.dialer.connect(this.check, ['h2']).on('error', (error) => {
+          connection.error = error;
+        });
+      },
+      // The connection is closed next, and the probe fails with this error.
+      onBug: (thrown) => {
+        this.connection.error = thrown;
+      },
+      messageBytes: limits.healthBodyBytes,
+      windowBytes: limits.healthBodyBytes,
+      connectMs: neverMs,
+      keepaliveTimeMs: neverMs,
+      keepaliveTimeoutMs: neverMs,
+      slowPeerMs: 0,
+      reconnectStartMs: 0,
+      reconnectCapMs: 0,
     });
-    stream.on('response', (headers) => {
-      answer.headers = headers;
-    });
-    stream.on('trailers', (trailers) => {
-      answer.trailers = trailers;
-    });
-    stream.on('data', (chunk: Buffer) => {
-      answer.bytes += chunk.length;
-      if (answer.bytes <= limits.healthBodyBytes) answer.chunks.push(chunk);
-      else stream.close(constants.NGHTTP2_CANCEL);
-    });
-    stream.on('error', (error) => {
-      answer.error = error;
-    });
-    // What the connection has to say of its end comes in the same turn.
-    stream.on('close', () => setImmediate(done, answer));
-    stream.end(frame(requestSerialize({ service: this.check.service })));
   }
 }
 
-/** How the protocol asks, and what it answers. */
 function protocol() {
   const { service } = load('grpc-health-check') as typeof import('grpc-health-check');
   return present(service.Check, 'the health protocol has Check');
 }
 
-/** A status by its name, such as UNAVAILABLE. */
-function nameOf(code: string): string {
-  const { status } = load('@grpc/grpc-js') as typeof import('@grpc/grpc-js');
-  return status[Number(code)] ?? code;
+/** Returns undefined if the call ended without a complete response. */
+function resultIn({ code, details, metadata }: CallEnd, response: Buffer | undefined): ProbeResult | undefined {
+  const httpStatus = textOf(metadata, ':status') ?? '200';
+  if (httpStatus !== '200') return failed(`answers ${httpStatus} of HTTP`);
+  if (textOf(metadata, 'grpc-status') === undefined)
+    return code === RESOURCE_EXHAUSTED ? failed('the answer is too long') : undefined;
+  if (code !== OK) return failed(`answers ${statusName(code)}${details && `: ${details}`}`);
+  const status = servingStatus(response);
+  return status === 'SERVING' ? passed : failed(`answers ${status}`);
 }
 
-function frame(message: Buffer): Buffer {
-  const head = Buffer.alloc(frameHeadBytes);
-  head.writeUInt32BE(message.length, 1);
-  return Buffer.concat([head, message]);
-}
-
-/** Undefined: there is no whole answer. */
-function resultIn({ headers, trailers, chunks, bytes }: Answer): ProbeResult | undefined {
-  const { ':status': httpStatus } = headers;
-  if (httpStatus === undefined) return undefined;
-  if (httpStatus !== 200) return failed(`answers ${httpStatus} of HTTP`);
-  if (bytes > limits.healthBodyBytes) return failed('the answer is too long');
-  const { 'grpc-status': code, 'grpc-message': text } = 'grpc-status' in trailers ? trailers : headers;
-  if (code === undefined) return undefined;
-  if (code !== '0') return failed(`answers ${nameOf(String(code))}${text ? `: ${percentDecoded(String(text))}` : ''}`);
-  const said = servingStatus(Buffer.concat(chunks));
-  return said === 'SERVING' ? passed : failed(`answers ${said}`);
-}
-
-/** The status by its name in the protocol. */
-function servingStatus(body: Buffer): string {
-  if (body.length < frameHeadBytes || body[0] !== 0) return 'something else';
+/** Returns the status by its name in the protocol. */
+function servingStatus(response: Buffer | undefined): string {
   try {
-    const answer: unknown = protocol().responseDeserialize(
-      body.subarray(frameHeadBytes, frameHeadBytes + body.readUInt32BE(1)),
-    );
+    const answer: unknown = response && protocol().responseDeserialize(response);
     return typeof answer === 'object' && answer && 'status' in answer ? String(answer.status) : 'something else';
   } catch {
     return 'something else';

@@ -1,16 +1,20 @@
-/** What the connections between members have in common, and the client over which images travel. */
-import type { ChannelCredentials, ChannelOptions, Client, Metadata } from '@grpc/grpc-js';
+/** The settings of connections between members, and the channel that carries Raft snapshots. */
+import { connect } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { parseAddress } from '../base/address.js';
+import { present } from '../base/assert.js';
 import { limits } from '../base/limits.js';
-import { load } from '../base/load.js';
 import type { Log } from '../base/log.js';
+import { Channel } from '../grpc/channel.js';
 import type { SessionOptions } from '../grpc/session.js';
 import type { PeerTls } from '../tls/member-tls.js';
-import { wrongMember } from './peer-tls.js';
+import { peerClientTls } from './peer-tls.js';
 
 /** A silent connection is given up after this long without an answer to a ping, twice. TCP alone may wait minutes; a new connection works at once. */
 const KEEPALIVE_MS = 5_000;
 /** Of an image all that the windows hold is before the ping: so a line of 400 KiB a second will do. */
 const IMAGE_PING_ANSWER_MS = 20_000;
+const CONNECT_MS = 20_000;
 
 export function sessionOptions(log: Log): SessionOptions {
   return {
@@ -23,25 +27,6 @@ export function sessionOptions(log: Log): SessionOptions {
   };
 }
 
-const clientOptions: ChannelOptions = {
-  'grpc.enable_channelz': 0,
-  'grpc.max_receive_message_length': limits.peerMessageBytes,
-  'grpc.max_send_message_length': limits.peerMessageBytes,
-  'grpc-node.flow_control_window': limits.peerWindowBytes,
-  'grpc.keepalive_time_ms': KEEPALIVE_MS,
-  'grpc.keepalive_timeout_ms': IMAGE_PING_ANSWER_MS,
-  'grpc.enable_retries': 0,
-  'grpc.enable_http_proxy': 0,
-  // One connection a client: closing the client closes it.
-  'grpc.use_local_subchannel_pool': 1,
-  'grpc.service_config_disable_resolution': 1,
-  'grpc.initial_reconnect_backoff_ms': 50,
-  'grpc.max_reconnect_backoff_ms': 1_000,
-};
-
-/** Members are known by their certificates, not by where they are: any name will do, and none may be an address. */
-const byCertificate: ChannelOptions = { 'grpc.ssl_target_name_override': 'member' };
-
 /** A peer, by where it was reached. */
 export interface Called {
   readonly address: string;
@@ -49,29 +34,18 @@ export interface Called {
   readonly knownName: string | undefined;
 }
 
-/** A client of one peer, with a connection of its own, and what it is to send along with a call. */
-export function openClient(
-  { address, knownName }: Called,
-  sent: Readonly<Record<string, string>>,
-  tls: PeerTls | undefined,
-): { readonly client: Client; readonly metadata: Metadata } {
-  const library = load('@grpc/grpc-js') as typeof import('@grpc/grpc-js');
-  const metadata = new library.Metadata();
-  for (const [name, value] of Object.entries(sent)) metadata.set(name, value);
-  const client = tls
-    ? new library.Client(address, encrypted(knownName, tls, library), { ...clientOptions, ...byCertificate })
-    : new library.Client(address, library.credentials.createInsecure(), clientOptions);
-  return { client, metadata };
-}
-
-function encrypted(
-  member: string | undefined,
-  { credentials, names }: PeerTls,
-  library: typeof import('@grpc/grpc-js'),
-): ChannelCredentials {
-  const { ca, key, cert } = credentials.current;
-  return library.credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert), {
-    rejectUnauthorized: true,
-    checkServerIdentity: (_host, certificate) => wrongMember(certificate, member, names),
+/** Opens a channel with its own connection to a peer, for one snapshot. */
+export function snapshotChannel({ address, knownName }: Called, tls: PeerTls | undefined, log: Log): Channel {
+  const target = present(parseAddress(address), `${address} is a peer address`);
+  return new Channel({
+    ...sessionOptions(log),
+    keepaliveTimeoutMs: IMAGE_PING_ANSWER_MS,
+    authority: address,
+    isEncrypted: tls !== undefined,
+    dial: () => (tls ? connectTls({ ...target, ...peerClientTls(knownName, tls) }) : connect(target)),
+    messageBytes: limits.peerMessageBytes,
+    connectMs: CONNECT_MS,
+    reconnectStartMs: 0,
+    reconnectCapMs: 0,
   });
 }

@@ -7,12 +7,13 @@ import type { Log } from '../base/log.js';
 import { Connections } from '../connections/connections.js';
 import type { SnapshotMeta } from '../raft/types.js';
 import type { PeerTls } from '../tls/member-tls.js';
+import { snapshotChannel } from './channel.js';
 import { type Handshake, handshakeMetadata } from './handshake.js';
 import { type LinkEvents, PeerLink } from './peer-link.js';
 import { PeerServer, type Self } from './peer-server.js';
 import { counted, PeerTraffic } from './peer-traffic.js';
 import { isOutdated, type Run } from './runs.js';
-import { isStreamError, streamSnapshot } from './snapshot-stream.js';
+import { SnapshotStreamError, streamSnapshot } from './snapshot-stream.js';
 import type { PeerAddress, PeerMessage, Standing, Transport, TransportHandlers } from './transport.js';
 
 export interface GrpcTransportOptions {
@@ -162,13 +163,14 @@ export class GrpcTransport implements Transport {
     });
     try {
       const image = { term, meta, chunks: sent, sha256 };
-      return await streamSnapshot(peer, metadata, image, this.stopping.signal, this.ownTls);
+      const channel = snapshotChannel(peer, this.ownTls, this.options.log);
+      return await streamSnapshot(channel, metadata, image, this.stopping.signal);
     } catch (error) {
-      if (!isStreamError(error)) throw error;
+      if (!(error instanceof SnapshotStreamError)) throw error;
       peer.traffic.sendFailures++;
       if (!this.stopping.signal.aborted) {
-        const fields = { peer: peer.name, error: error.details };
-        this.options.log.warn(fields, `snapshot to ${peer.name} failed: ${error.details}`);
+        const fields = { peer: peer.name, error: error.message };
+        this.options.log.warn(fields, `snapshot to ${peer.name} failed: ${error.message}`);
       }
       return false;
     }

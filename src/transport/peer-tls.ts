@@ -1,6 +1,6 @@
 /** How members encrypt what they say to each other, and prove who they are: each side shows a certificate that names it. */
 import type { Socket } from 'node:net';
-import { connect, type PeerCertificate, type TLSSocket } from 'node:tls';
+import { type ConnectionOptions, connect, type PeerCertificate, type TLSSocket } from 'node:tls';
 import type { MemberNames } from '../tls/member-names.js';
 import type { PeerTls } from '../tls/member-tls.js';
 import type { PortTls } from '../tls/port-security.js';
@@ -22,6 +22,18 @@ export function peerPortTls({ credentials, names, mode }: PeerTls): PortTls {
   };
 }
 
+/** TLS options for a connection to a member. Members are identified by their certificates, not by their addresses. */
+export function peerClientTls(member: string | undefined, { credentials, names }: PeerTls): ConnectionOptions {
+  return {
+    ...credentials.current,
+    minVersion,
+    ALPNProtocols: ['h2'],
+    // Even if NODE_TLS_REJECT_UNAUTHORIZED turns verification off.
+    rejectUnauthorized: true,
+    checkServerIdentity: (_host, certificate) => wrongMember(certificate, member, names),
+  };
+}
+
 /** Encrypts a connection to a member. Calls `done` once, later, unless the returned function was called before. */
 export function encrypt(
   socket: Socket,
@@ -30,15 +42,7 @@ export function encrypt(
   timeoutMs: number,
   done: (result: TLSSocket | Error) => void,
 ): () => void {
-  const secure = connect({
-    socket,
-    ...tls.credentials.current,
-    minVersion,
-    ALPNProtocols: ['h2'],
-    // Also where the environment says that programs need not look (NODE_TLS_REJECT_UNAUTHORIZED).
-    rejectUnauthorized: true,
-    checkServerIdentity: (_host, certificate) => wrongMember(certificate, member, tls.names),
-  });
+  const secure = connect({ socket, ...peerClientTls(member, tls) });
   let settled = false;
   const settle = (result: TLSSocket | Error | undefined) => {
     if (settled) return;
@@ -57,7 +61,7 @@ export function encrypt(
 }
 
 /** @param member undefined: any member will do */
-export function wrongMember(
+function wrongMember(
   { subjectaltname }: PeerCertificate,
   member: string | undefined,
   names: MemberNames,

@@ -1,12 +1,14 @@
 /** A whole image on its way to a member that is behind the log: a start record, chunks, an end record with the hash. */
-import type { ServiceError } from '@grpc/grpc-js';
+
 import { assert } from '../base/assert.js';
 import { index, type MemberId, type Term, term } from '../base/ids.js';
+import type { CallEnd } from '../grpc/call-headers.js';
+import type { Channel } from '../grpc/channel.js';
+import { OK } from '../grpc/status.js';
+import { DecodeError } from '../proto/decode-error.js';
 import { type SnapshotChunk, type SnapshotStart, peerService as service } from '../proto/gen/internal.js';
 import { membershipOf, membershipRecord, noMembers } from '../proto/membership.js';
 import type { SnapshotMeta } from '../raft/types.js';
-import type { PeerTls } from '../tls/member-tls.js';
-import { type Called, openClient } from './channel.js';
 import type { SentMetadata } from './handshake.js';
 import type { IncomingSnapshot } from './transport.js';
 
@@ -18,54 +20,68 @@ export interface OutgoingSnapshot {
   sha256(): Promise<string>;
 }
 
+/** The stream broke or was rejected, as opposed to an error in reading the snapshot. */
+export class SnapshotStreamError extends Error {
+  override readonly name = 'SnapshotStreamError';
+}
+
 /**
- * Streams an image over a connection of its own, so that heartbeats do not queue behind it, as fast as the receiver takes it. Resolves with its
- * answer; rejects with a ServiceError when the stream breaks or is refused or `signal` is aborted, or with the error of the source.
+ * Streams a snapshot as fast as the receiver takes it, then closes the channel. A separate connection keeps heartbeats
+ * from queueing behind the snapshot. Returns whether the receiver installed it.
+ * @throws SnapshotStreamError, also if `signal` is aborted; or the error of the source
  */
 export async function streamSnapshot(
-  peer: Called,
-  handshake: SentMetadata,
+  channel: Channel,
+  metadata: SentMetadata,
   snapshot: OutgoingSnapshot,
   signal: AbortSignal,
-  tls?: PeerTls,
 ): Promise<boolean> {
-  const { client, metadata } = openClient(peer, handshake, tls);
   const { path, request, response } = service.installSnapshot;
-  let ended = false;
-  let wake = () => {};
-  let settle: { resolve(installed: boolean): void; reject(error: ServiceError): void } | undefined;
-  const answer = new Promise<boolean>((resolve, reject) => {
-    settle = { resolve, reject };
+  let reply: Buffer | undefined;
+  let isOpen = true;
+  let onDrained = () => {};
+  let onEnded = (_end: CallEnd) => {};
+  const ended = new Promise<CallEnd>((resolve) => {
+    onEnded = resolve;
   });
-  // Awaited below; until then a rejection is no accident.
-  answer.catch(() => undefined);
-  const call = client.makeClientStreamRequest(path, request.encode, response.decode, metadata, (error, reply) => {
-    ended = true;
-    if (error) settle?.reject(error);
-    else settle?.resolve(reply?.installed ?? false);
-    wake();
-  });
-  call.on('error', () => undefined);
-  call.on('drain', () => wake());
+  const call = channel.call(
+    { path, metadata },
+    {
+      onMessage: (message) => {
+        reply = Buffer.from(message);
+      },
+      onDrained: () => onDrained(),
+      onEnded: (end) => {
+        isOpen = false;
+        onDrained();
+        onEnded(end);
+      },
+    },
+  );
   const abort = () => call.cancel();
   signal.addEventListener('abort', abort, { once: true });
   try {
     if (signal.aborted) abort();
-    call.write({ start: startRecord(snapshot.term, snapshot.meta) });
-    for await (const chunk of snapshot.chunks) {
-      if (ended) break;
-      if (call.write({ data: chunk })) continue;
+    call.write(request.encode({ start: startRecord(snapshot.term, snapshot.meta) }));
+    for await (const data of snapshot.chunks) {
+      if (!isOpen) break;
       await new Promise<void>((resolve) => {
-        wake = resolve;
-        if (ended) resolve();
+        onDrained = resolve;
+        call.write(request.encode({ data }));
       });
     }
-    if (!ended) call.end({ end: { sha256: await snapshot.sha256() } });
-    return await answer;
+    if (isOpen) call.write(request.encode({ end: { sha256: await snapshot.sha256() } }));
+    call.end();
+    const { code, details } = await ended;
+    if (code !== OK) throw new SnapshotStreamError(details);
+    try {
+      return reply !== undefined && response.decode(reply).installed;
+    } catch (error) {
+      throw error instanceof DecodeError ? new SnapshotStreamError(error.message) : error;
+    }
   } finally {
     signal.removeEventListener('abort', abort);
-    if (!ended) call.cancel();
-    client.close();
+    channel.close();
   }
 }
 
@@ -116,9 +132,4 @@ function startRecord(term: Term, { index, term: indexTerm, membership }: Snapsho
 function metaOf(start: SnapshotStart): SnapshotMeta {
   const membership = start.membership ? membershipOf(start.membership) : noMembers;
   return { index: index(start.index), term: term(start.indexTerm), membership };
-}
-
-/** Whether the stream failed or was refused, as opposed to what was to be sent on it. */
-export function isStreamError(error: unknown): error is ServiceError {
-  return error instanceof Error && 'code' in error && typeof error.code === 'number' && 'details' in error;
 }

@@ -2,20 +2,29 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import { limits } from '../../base/limits.js';
-import { hostOf, secureContext } from '../../client/tls.js';
+import type { Tuning } from '../../client/options.js';
+import { hostOf, secureContext, type TlsOptions } from '../../client/tls.js';
 import type { OpenTransport } from '../../client/transport.js';
 import { Channel } from '../../grpc/channel.js';
 import { MessageStream } from './message-stream.js';
 
 const connectMs = 20_000;
 
-export const lightTransport: OpenTransport = (address, tls, tuning) => {
+type Timings = Pick<Tuning, 'reconnectStartMs' | 'reconnectCapMs' | 'pingMs' | 'pingAnswerMs'>;
+
+/** @param messageBytes the size limit for responses */
+export function openChannel(
+  address: string,
+  tls: TlsOptions | undefined,
+  tuning: Timings,
+  messageBytes: number,
+): Channel {
   const context = secureContext(tls);
-  const channel = new Channel({
+  return new Channel({
     authority: address,
     isEncrypted: tls !== undefined,
     dial: () => dial(address, context),
-    messageBytes: limits.clientMessageBytes,
+    messageBytes,
     windowBytes: limits.clientWindowBytes,
     connectMs,
     reconnectStartMs: tuning.reconnectStartMs,
@@ -28,6 +37,10 @@ export const lightTransport: OpenTransport = (address, tls, tuning) => {
         throw thrown;
       }),
   });
+}
+
+export const lightTransport: OpenTransport = (address, tls, tuning) => {
+  const channel = openChannel(address, tls, tuning, limits.clientMessageBytes);
   return {
     unary: (method, request, metadata, deadline, done) =>
       new MessageStream(channel, method, { metadata, timeoutMs: Math.max(1, deadline - Date.now()) })

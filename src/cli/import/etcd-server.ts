@@ -1,11 +1,14 @@
 /** A cluster that speaks etcd's protocol: the one that is copied, and ours. Calls move on to the next endpoint when one does not answer. */
-import { type ChannelOptions, Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { present } from '../../base/assert.js';
 import { Code } from '../../base/errors.js';
 import { Secret } from '../../client/credentials.js';
-import { secureChannel } from '../../client/grpc-js-transport.js';
+import type { CallEnd, SentMetadata } from '../../grpc/call-headers.js';
+import type { Channel } from '../../grpc/channel.js';
 import { authService } from '../../proto/gen/etcd.js';
 import type { Method } from '../../proto/schema.js';
 import type { Servers } from '../call.js';
+import { openChannel } from '../connect/light-transport.js';
+import { MessageStream } from '../connect/message-stream.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 
 const pauseMs = 200;
@@ -16,15 +19,9 @@ const isRefusedForGood = /^(etcdserver|auth): (permission denied|authentication 
 /** For one call. A token of etcd's may be void again at once, when somebody changes a role. */
 const mostLogins = 3;
 
-const clientOptions: ChannelOptions = {
-  'grpc.max_receive_message_length': -1,
-  'grpc.enable_retries': 0,
-  'grpc.enable_http_proxy': 0,
-  'grpc.initial_reconnect_backoff_ms': 100,
-  'grpc.max_reconnect_backoff_ms': 1_000,
-  'grpc.keepalive_time_ms': 10_000,
-  'grpc.keepalive_timeout_ms': 5_000,
-};
+const timings = { reconnectStartMs: 100, reconnectCapMs: 1_000, pingMs: 10_000, pingAnswerMs: 5_000 };
+/** etcd's own limit for responses: a page or a watch response may hold many large values. */
+const maxResponseBytes = 2 ** 31 - 1;
 
 /** A call was refused, with the code and the text of the server. */
 export class Refused extends Error {
@@ -44,13 +41,13 @@ export class Refused extends Error {
 
 export class EtcdServer {
   readonly endpoints: readonly string[];
-  private readonly clients: readonly Client[];
+  private readonly channels: readonly Channel[];
   private current = 0;
   private closed = false;
   private readonly user: string | undefined;
   private readonly secret: Secret | undefined;
   /** What calls show; undefined: the next one logs in. */
-  private login: Promise<Metadata> | undefined;
+  private login: Promise<SentMetadata> | undefined;
 
   /**
    * @param role what people call it: "the etcd", "the cluster"
@@ -68,10 +65,7 @@ export class EtcdServer {
     this.user = credentials.user;
     this.secret = Secret.of(credentials);
     this.endpoints = endpoints;
-    this.clients = endpoints.map((endpoint) => {
-      const security = secureChannel(endpoint, tls);
-      return new Client(endpoint, security.credentials, { ...security.options, ...clientOptions });
-    });
+    this.channels = endpoints.map((endpoint) => openChannel(endpoint, tls, timings, maxResponseBytes));
   }
 
   /**
@@ -107,29 +101,28 @@ export class EtcdServer {
   /** After it has failed, call moveOn(): its token may have ended. */
   async stream<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,
-  ): Promise<ClientDuplexStream<Req, Res>> {
+  ): Promise<MessageStream<Req, Res>> {
     const metadata = await this.loggedIn(Date.now() + attemptMs);
-    return this.client.makeBidiStreamRequest(method.path, method.request.encode, method.response.decode, metadata);
+    // Cancelling emits an error, also when the caller no longer listens.
+    return new MessageStream(this.channel, method, { metadata }).on('error', () => {});
   }
 
   /** The next call asks another member, and logs in there. */
   moveOn(): void {
     this.login = undefined;
-    this.current = (this.current + 1) % this.clients.length;
+    this.current = (this.current + 1) % this.channels.length;
   }
 
   close(): void {
     this.closed = true;
-    for (const client of this.clients) client.close();
+    for (const channel of this.channels) channel.close();
   }
 
-  private get client(): Client {
-    const client = this.clients[this.current];
-    if (!client) throw new Error('there is an endpoint');
-    return client;
+  private get channel(): Channel {
+    return present(this.channels[this.current], 'there is an endpoint');
   }
 
-  private loggedIn(deadline: number): Promise<Metadata> {
+  private loggedIn(deadline: number): Promise<SentMetadata> {
     this.login ??= this.token(deadline).then(
       (token) => this.metadata(token),
       (error: unknown) => {
@@ -142,8 +135,8 @@ export class EtcdServer {
     return this.login;
   }
 
-  private metadata(token?: string): Metadata {
-    return Metadata.fromHttp2Headers({ ...this.headers, ...(token ? { token } : {}) });
+  private metadata(token?: string): SentMetadata {
+    return token ? { ...this.headers, token } : this.headers;
   }
 
   private async token(deadline: number): Promise<string | undefined> {
@@ -162,32 +155,28 @@ export class EtcdServer {
     );
   }
 
-  private attempt<Res extends object>(
-    { path, response }: Method<never, object, object, Res>,
+  private attempt<Req extends object, Res extends object>(
+    method: Method<Req, object, object, Res>,
     request: Buffer,
-    metadata: Metadata,
+    metadata: SentMetadata,
     deadline: number,
   ): Promise<Res> {
     return new Promise((resolve, reject) => {
-      const done = (error: ServiceError | null, answer?: Res) => {
-        if (answer === undefined) reject(error);
-        else resolve(answer);
-      };
-      this.client.makeUnaryRequest(path, asIs, response.decode, request, metadata, { deadline }, done);
+      new MessageStream(this.channel, method, { metadata, timeoutMs: Math.max(1, deadline - Date.now()) })
+        .send(request)
+        .answer((failure, response) => (response ? resolve(response) : reject(refusal(failure))));
     });
   }
 
   private unreachable(error: unknown): CommandError {
     const { message } = refusal(error);
-    const [, cause = message] = /Last error: (?:Error: )?(.+?)(?:\. Resolution note|$)/.exec(message) ?? [];
+    const [, cause = message] = /Last error: (.+)/.exec(message) ?? [];
     return new CommandError(
       `${this.role} does not answer at ${this.endpoints.join(', ')} (${cause})`,
       CommandExit.UNAVAILABLE,
     );
   }
 }
-
-const asIs = (bytes: Buffer): Buffer => bytes;
 
 export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
@@ -202,16 +191,16 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
 }
 
 function isTransient(error: unknown): boolean {
-  if (!isServiceError(error)) return false;
+  if (!(error instanceof Refused)) return false;
   return error.code === Code.UNAVAILABLE || error.code === Code.DEADLINE_EXCEEDED;
 }
 
 /** What the server said; anything else stays what it is. */
 export function refusal(error: unknown): Error {
-  if (isServiceError(error)) return new Refused(error.code, error.details);
+  if (isCallEnd(error)) return new Refused(error.code, error.details);
   return error instanceof Error ? error : new Error(String(error));
 }
 
-function isServiceError(error: unknown): error is ServiceError {
-  return error instanceof Error && 'code' in error && 'details' in error && 'metadata' in error;
+function isCallEnd(error: unknown): error is CallEnd {
+  return typeof error === 'object' && error !== null && 'code' in error && 'details' in error && 'metadata' in error;
 }

@@ -74,7 +74,7 @@ class Watch {
       if (signal.aborted) cancel();
       const start_revision = (BigInt(state.progress.revision) + 1n).toString();
       stream.write({ request_union: 'create_request', create_request: { ...range, start_revision } });
-      for await (const message of messages(stream)) {
+      for await (const message of stream) {
         if (message.created) this.onCreated();
         // A restored etcd accepts a watch on a future revision, and sends nothing until it gets there.
         const current = message.created && !message.canceled ? message.header?.revision : undefined;
@@ -114,12 +114,4 @@ class Watch {
     await ledger.save();
     await state.save(state.progress);
   }
-}
-
-async function* messages(stream: AsyncIterable<unknown>): AsyncGenerator<WatchResponse> {
-  for await (const message of stream) if (isMessage(message)) yield message;
-}
-
-function isMessage(message: unknown): message is WatchResponse {
-  return typeof message === 'object' && message !== null && 'watch_id' in message;
 }

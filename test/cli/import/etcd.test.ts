@@ -182,8 +182,8 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
   test('it catches up if the watch is behind at Ctrl-C', async () => {
     vi.spyOn(EtcdServer.prototype, 'stream').mockImplementation(async function (this: EtcdServer, method) {
       const opened = await stream.call(this, method);
-      // The request stays in the buffer, so no event arrives.
-      if (method.path === watchService.watch.path) opened.cork();
+      // The request is never sent, so no event arrives.
+      if (method.path === watchService.watch.path) vi.spyOn(opened, 'write').mockReturnValue();
       return opened;
     });
     const stop = await following();
