@@ -2,9 +2,8 @@
  * Reads operations of bulk writes (`quorate.v1.BulkOperation` and its twin of the inside, which share their field numbers) field by field: there are so
  * many of them that an object for each, only to see whether it is well formed, would cost as much as all the rest.
  */
-import { QuorateError } from '../base/errors.js';
 import { DecodeError } from './decode-error.js';
-import { NumberReader } from './number-reader.js';
+import { Reader } from './reader.js';
 
 /** Kinds of operations, as on the wire. */
 export const bulkActions = { put: 0, delete: 1, publish: 2, unpublish: 3 } as const;
@@ -28,21 +27,17 @@ export class BulkFields {
   /** The message BulkRefusal; undefined: it was not refused. */
   refusedStart: number | undefined = undefined;
   refusedEnd = 0;
-  private readonly reader: NumberReader;
+  /** Callers read the fields around the operations with it too. */
+  readonly reader: Reader;
 
   constructor(readonly bytes: Buffer) {
-    this.reader = new NumberReader(bytes);
-  }
-
-  /** What comes before and after the operations is read by this too. */
-  get rest(): NumberReader {
-    return this.reader;
+    this.reader = new Reader(bytes);
   }
 
   /** Reads the operation whose length comes next. @throws DecodeError */
   next(): void {
     const { reader } = this;
-    const end = this.length();
+    const end = reader.enter();
     this.action = 0;
     this.keyStart = this.keyEnd = this.valueStart = this.valueEnd = 0;
     this.lease = this.namespace = this.contentType = this.sha256 = '';
@@ -58,12 +53,12 @@ export class BulkFields {
         this.action = reader.uint32();
         return;
       case 0x12:
-        this.keyEnd = this.length();
+        this.keyEnd = reader.enter();
         this.keyStart = reader.pos;
         reader.pos = this.keyEnd;
         return;
       case 0x1a:
-        this.valueEnd = this.length();
+        this.valueEnd = reader.enter();
         this.valueStart = reader.pos;
         reader.pos = this.valueEnd;
         return;
@@ -83,7 +78,7 @@ export class BulkFields {
         this.sha256 = reader.string();
         return;
       case 0x4a:
-        this.refusedEnd = this.length();
+        this.refusedEnd = reader.enter();
         this.refusedStart = reader.pos;
         reader.pos = this.refusedEnd;
         return;
@@ -93,23 +88,5 @@ export class BulkFields {
       default:
         reader.skipType(tag & 7);
     }
-  }
-
-  /** Reads a length. @returns where what it is of ends */
-  private length(): number {
-    const { reader } = this;
-    const end = reader.uint32() + reader.pos;
-    if (end > reader.len) throw new DecodeError('an operation is cut off');
-    return end;
-  }
-}
-
-/** Runs what reads: whatever it meets in the bytes is a DecodeError. Refusals pass. */
-export function reading<T>(name: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof DecodeError || error instanceof QuorateError) throw error;
-    throw new DecodeError(`not a ${name}: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

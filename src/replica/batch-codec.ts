@@ -2,13 +2,12 @@
 import { asBuffer } from '../base/bytes.js';
 import type { ClusterTime, MemberId, Principal } from '../base/ids.js';
 import type { Batch, Request, Run } from '../machine/batch.js';
-import { reading } from '../proto/bulk-fields.js';
 import { Batch as BatchMessage, Level } from '../proto/gen/internal.js';
+import { Reader, reading } from '../proto/reader.js';
 import { fieldSize, sectionSize } from '../proto/varint.js';
 import { BYTES, FIXED64, WireWriter } from '../proto/wire-writer.js';
 import type { Entry } from '../raft/types.js';
 import { decodeCommand } from './command-codec.js';
-import { EntryReader } from './entry-reader.js';
 import { principalTag } from './principal-codec.js';
 import { putTag, REQUEST_ID, readPut } from './put-codec.js';
 import { readTxn, txnTag } from './txn-codec.js';
@@ -66,7 +65,7 @@ export function decodeBatch(entry: Entry): Batch {
   if (entry.kind !== 'commands') return { ...noCommands, index, term };
   return reading('batch', () => {
     const bytes = asBuffer(data);
-    const reader = new EntryReader(bytes);
+    const reader = new Reader(bytes);
     const runs: Run[] = [];
     let clock = 0;
     let wallMs = 0;
@@ -81,7 +80,7 @@ export function decodeBatch(entry: Entry): Batch {
   });
 }
 
-function readRun(reader: EntryReader, bytes: Buffer): Run {
+function readRun(reader: Reader, bytes: Buffer): Run {
   let member = 0;
   let incarnation = 0;
   let firstSequence = 0;
@@ -108,7 +107,7 @@ function readRun(reader: EntryReader, bytes: Buffer): Run {
   return { member: member as MemberId, incarnation, firstSequence, requests };
 }
 
-function readRequest(reader: EntryReader, bytes: Buffer): Request {
+function readRequest(reader: Reader, bytes: Buffer): Request {
   const end = reader.enter();
   const start = reader.pos;
   const kind = end > start ? reader.uint32() : 0;

@@ -6,8 +6,9 @@ import type { Request } from '../machine/batch.js';
 import type { BulkCommand, BulkOperation } from '../machine/commands/bulk.js';
 import type { ErrorResult } from '../machine/types.js';
 import type { Publication } from '../model/publication.js';
-import { BulkFields, bulkActions, operationsTag, reading } from '../proto/bulk-fields.js';
+import { BulkFields, bulkActions, operationsTag } from '../proto/bulk-fields.js';
 import * as wire from '../proto/gen/internal.js';
+import { reading } from '../proto/reader.js';
 import { varintLength } from '../proto/varint.js';
 import { WireWriter } from '../proto/wire-writer.js';
 import { principalTag } from './principal-codec.js';
@@ -120,43 +121,44 @@ class Decoder {
 
   request(): ReturnType<typeof decodeBulk> {
     const { fields, label } = this;
-    const { rest } = fields;
+    const { reader } = fields;
     let stream = '';
     let first = 0;
     let acknowledged = 0;
     const operations: BulkOperation[] = [];
-    rest.pos = bulkTag.length;
-    const end = rest.uint32() + rest.pos;
-    while (rest.pos < end) {
-      const tag = rest.uint32();
+    reader.pos = bulkTag.length;
+    const end = reader.uint32() + reader.pos;
+    while (reader.pos < end) {
+      const tag = reader.uint32();
       switch (tag) {
         case operationsTag:
           fields.next();
           operations.push(this.operation());
           break;
         case 0x12:
-          stream = rest.string();
+          stream = reader.string();
           break;
         case 0x18:
-          first = rest.uint64();
+          first = reader.uint64();
           break;
         case 0x20:
-          acknowledged = rest.uint64();
+          acknowledged = reader.uint64();
           break;
         case 0x2a:
-          label.author = rest.string();
+          label.author = reader.string();
           break;
         case 0x32:
-          label.comment = rest.string();
+          label.comment = reader.string();
           break;
         case 0x40:
-          label.publishedAtMs = rest.int64();
+          label.publishedAtMs = reader.int64();
           break;
         default:
-          rest.skipType(tag & 7);
+          reader.skipType(tag & 7);
       }
     }
-    const principal = rest.pos < rest.len && rest.uint32() === principalTag ? (rest.uint64() as Principal) : undefined;
+    const principal =
+      reader.pos < reader.len && reader.uint32() === principalTag ? (reader.uint64() as Principal) : undefined;
     return { command: { kind: 'bulk', stream, first, acknowledged, operations }, requestId: '', principal };
   }
 

@@ -1,12 +1,13 @@
 /**
- * Puts between the machine's types and the bytes in the log, by hand: they are the most frequent commands, each is encoded once and decoded by every
- * member, and the objects that protobufjs makes in between cost more than all the rest. The bytes are those of the messages Command and Put.
+ * Encodes and decodes the message Put by hand, because src/replica/txn-codec.ts needs that for the puts in a txn.
+ * Single puts use the same code, which saves 1.9 µs of their 54 µs of CPU time (docs/performance.md).
  */
-import { ANONYMOUS, type LeaseId } from '../base/ids.js';
+import { asBuffer } from '../base/bytes.js';
+import { ANONYMOUS, type Key, type LeaseId } from '../base/ids.js';
 import type { PutCommand } from '../machine/types.js';
+import type { Reader } from '../proto/reader.js';
 import { sectionSize } from '../proto/varint.js';
 import { BYTES, WireWriter } from '../proto/wire-writer.js';
-import type { EntryReader } from './entry-reader.js';
 import { principalBytes, writePrincipal } from './principal-codec.js';
 
 /** Fields of Command. */
@@ -65,7 +66,7 @@ export function writePut(
 }
 
 /** The reader stands at its length. @throws DecodeError or RangeError when it is none */
-export function readPut(reader: EntryReader): PutCommand {
+export function readPut(reader: Reader): PutCommand {
   let key = '';
   let value: Uint8Array = nothing;
   let lease = '';
@@ -76,7 +77,7 @@ export function readPut(reader: EntryReader): PutCommand {
     const tag = reader.uint32();
     switch (tag) {
       case keyTag:
-        key = reader.key();
+        key = readKey(reader);
         break;
       case valueTag:
         value = reader.bytes();
@@ -109,3 +110,19 @@ export function readPut(reader: EntryReader): PutCommand {
 }
 
 const nothing = new Uint8Array(0);
+let lastKey = '' as Key;
+
+/** A txn often names one key several times. Reusing the string means that it is allocated and hashed once. */
+export function readKey(reader: Reader): Key {
+  const end = reader.enter();
+  const { buf, pos } = reader;
+  if (!isLastKey(buf, pos, end)) lastKey = asBuffer(buf).toString('latin1', pos, end) as Key;
+  reader.pos = end;
+  return lastKey;
+}
+
+function isLastKey(bytes: Uint8Array, start: number, end: number): boolean {
+  if (lastKey.length !== end - start) return false;
+  for (let i = lastKey.length - 1; i >= 0; i--) if (bytes[start + i] !== lastKey.charCodeAt(i)) return false;
+  return true;
+}

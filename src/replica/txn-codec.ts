@@ -1,4 +1,7 @@
-/** Txns between the machine's types and the bytes in the log, by hand for the same reason as puts (put-codec.ts). The bytes are those of the message Txn. */
+/**
+ * Encodes and decodes the message Txn by hand, without protobufjs's intermediate objects. A txn is encoded once and
+ * decoded by each of three members, and this saves 5.4 µs of its 76 µs of CPU time (docs/performance.md).
+ */
 
 import { unreachable } from '../base/assert.js';
 import { asBuffer } from '../base/bytes.js';
@@ -16,11 +19,11 @@ import type {
 import type { Need } from '../model/grant.js';
 import { RegistryChanges } from '../proto/gen/internal.js';
 import { NestingWriter } from '../proto/nesting-writer.js';
+import type { Reader } from '../proto/reader.js';
 import { sectionSize } from '../proto/varint.js';
 import { BYTES } from '../proto/wire-writer.js';
-import type { EntryReader } from './entry-reader.js';
 import { writePrincipal } from './principal-codec.js';
-import { putLength, REQUEST_ID, readPut, writePut } from './put-codec.js';
+import { putLength, REQUEST_ID, readKey, readPut, writePut } from './put-codec.js';
 
 const TXN = 3;
 /** First byte of a Command that is a txn. */
@@ -147,7 +150,7 @@ const missing: CompareTarget = { kind: 'version', value: 0 };
 export const emptyTxn: TxnCommand = { kind: 'txn', compares: none, success: none, failure: none };
 
 /** The reader stands at its length. @throws DecodeError or RangeError when it is none */
-export function readTxn(reader: EntryReader): TxnCommand {
+export function readTxn(reader: Reader): TxnCommand {
   let compares: Compare[] | undefined;
   let success: Operation[] | undefined;
   let failure: Operation[] | undefined;
@@ -180,14 +183,14 @@ function appended<T>(list: T[] | undefined, element: T): T[] {
   return list;
 }
 
-function readCompare(reader: EntryReader): Compare {
+function readCompare(reader: Reader): Compare {
   const compare: Draft<Compare> = { operator: 'equal', key: noKey, end: undefined, target: missing };
   for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     const field = tag >>> 3;
     if (field === ofCompare.operator) compare.operator = operators[reader.int32()] ?? 'equal';
-    else if (field === ofCompare.key) compare.key = reader.key();
-    else if (field === ofCompare.end) compare.end = reader.key() || undefined;
+    else if (field === ofCompare.key) compare.key = readKey(reader);
+    else if (field === ofCompare.end) compare.end = readKey(reader) || undefined;
     else if (field === ofCompare.version) compare.target = { kind: 'version', value: reader.int64() };
     else if (field === ofCompare.createRevision) compare.target = { kind: 'createRevision', value: reader.int64() };
     else if (field === ofCompare.modRevision) compare.target = { kind: 'modRevision', value: reader.int64() };
@@ -198,7 +201,7 @@ function readCompare(reader: EntryReader): Compare {
   return compare;
 }
 
-function readOperation(reader: EntryReader): Operation {
+function readOperation(reader: Reader): Operation {
   let operation: Operation = emptyTxn;
   for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
@@ -212,20 +215,20 @@ function readOperation(reader: EntryReader): Operation {
   return operation;
 }
 
-function readDelete(reader: EntryReader): DeleteRangeCommand {
+function readDelete(reader: Reader): DeleteRangeCommand {
   const command: Draft<DeleteRangeCommand> = { kind: 'deleteRange', key: noKey, end: undefined, prevKv: false };
   for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     const field = tag >>> 3;
-    if (field === ofDelete.key) command.key = reader.key();
-    else if (field === ofDelete.end) command.end = reader.key() || undefined;
+    if (field === ofDelete.key) command.key = readKey(reader);
+    else if (field === ofDelete.end) command.end = readKey(reader) || undefined;
     else if (field === ofDelete.prevKv) command.prevKv = reader.bool();
     else reader.skipType(tag & 7);
   }
   return command;
 }
 
-function readRange(reader: EntryReader): RangeQuery {
+function readRange(reader: Reader): RangeQuery {
   const range: Draft<RangeQuery> = {
     kind: 'range',
     key: noKey,
@@ -245,10 +248,10 @@ function readRange(reader: EntryReader): RangeQuery {
     const tag = reader.uint32();
     switch (tag >>> 3) {
       case ofRange.key:
-        range.key = reader.key();
+        range.key = readKey(reader);
         break;
       case ofRange.end:
-        range.end = reader.key() || undefined;
+        range.end = readKey(reader) || undefined;
         break;
       case ofRange.limit:
         range.limit = reader.int64();

@@ -8,7 +8,7 @@ import { INVALID_ARGUMENT, NOT_FOUND, OK } from '../grpc/status.js';
 import { DecodeError } from '../proto/decode-error.js';
 import { DescriptorSet } from '../proto/descriptor-set.js';
 import { definitions } from '../proto/gen/reflection-definitions.js';
-import { NumberReader } from '../proto/number-reader.js';
+import { Reader } from '../proto/reader.js';
 import { type Message, protoDirectory, Schema } from '../proto/schema.js';
 
 const healthFile = 'grpc/health/v1/health.proto';
@@ -56,7 +56,7 @@ class Reflection {
 
   constructor() {
     // Both versions say the same.
-    const schema = new Schema({ definitions, reader: NumberReader, zero: 0 });
+    const schema = new Schema({ definitions, reader: Reader, zero: 0 });
     this.request = schema.message('grpc.reflection.v1.ServerReflectionRequest');
     this.response = schema.message('grpc.reflection.v1.ServerReflectionResponse');
   }

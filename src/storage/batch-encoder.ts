@@ -22,7 +22,7 @@ import {
 import { begin, keys, logKey } from './schema.js';
 import type { AppliedWrites } from './store.js';
 import { writeVersion } from './version-record.js';
-import { writeZnode } from './znode-record.js';
+import { encodeZnode } from './znode-record.js';
 
 export class BatchEncoder {
   private readonly out = new RecordBuffer();
@@ -121,7 +121,7 @@ export class BatchEncoder {
           this.del(batch);
           return;
         }
-        writeZnode(out, write.record);
+        out.bytes(encodeZnode(write.record));
         this.put(batch);
         return;
       case 'request':

@@ -14,7 +14,10 @@ export function writeVersion(out: RecordBuffer, version: KeyVersion): void {
   out.numberField(6, version.deleted ? 1 : 0);
 }
 
-/** Where the fields of a version lie. One object serves for many. */
+/**
+ * The offsets of a version's fields; one object is reused for all records. It does not use src/proto/reader.ts, so that
+ * the threads that read the database at startup need not load protobufjs.
+ */
 export class VersionFields {
   keyFrom = 0;
   keyTo = 0;

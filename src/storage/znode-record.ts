@@ -1,24 +1,26 @@
-/** The message ZnodeRecord, written by hand: there is one for nearly every write of a ZooKeeper client. */
+/** A znode's metadata as a stored record: the message ZnodeRecord. */
 
 import type { ZnodeRecord } from '../model/znode.js';
 import { OPEN_ACL, unpackedAcl } from '../model/znode-acl.js';
 import * as wire from '../proto/gen/internal.js';
-import type { RecordBuffer } from './record-buffer.js';
 
-export function writeZnode(out: RecordBuffer, record: Readonly<ZnodeRecord>): void {
-  out.numberField(1, record.czxid);
-  out.numberField(2, record.mzxid);
-  out.numberField(3, record.pzxid);
-  out.numberField(4, record.ctime);
-  out.numberField(5, record.mtime);
-  out.numberField(6, record.version >>> 0);
-  out.numberField(7, record.aversion >>> 0);
-  out.numberField(8, record.childrenEver);
-  out.flagField(9, record.isNull);
-  out.flagField(10, record.isContainer);
-  out.numberField(11, record.ttlMs);
-  out.numberField(12, record.deadline);
-  if (record.acl !== OPEN_ACL) out.bytes(wire.ZnodeRecord.encode({ acl: [...record.acl] }));
+/** Omits zeros, which protobufjs would write, to keep the stored format. */
+export function encodeZnode(record: Readonly<ZnodeRecord>): Buffer {
+  return wire.ZnodeRecord.encode({
+    czxid: record.czxid || undefined,
+    mzxid: record.mzxid || undefined,
+    pzxid: record.pzxid || undefined,
+    ctime: record.ctime || undefined,
+    mtime: record.mtime || undefined,
+    version: record.version >>> 0 || undefined,
+    aversion: record.aversion >>> 0 || undefined,
+    childrenEver: record.childrenEver || undefined,
+    isNull: record.isNull || undefined,
+    isContainer: record.isContainer || undefined,
+    ttlMs: record.ttlMs || undefined,
+    deadline: record.deadline || undefined,
+    acl: record.acl === OPEN_ACL ? undefined : [...record.acl],
+  });
 }
 
 export function decodeZnode(value: Buffer): ZnodeRecord {

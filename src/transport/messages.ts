@@ -1,17 +1,18 @@
 /**
  * Peer messages as an Envelope of `proto/quorate/internal/peer.proto` and back. Sender and addressee are not in the bytes: the stream that
- * carries them was opened in their names. A test holds this against the general coder.
+ * carries them was opened in their names. Written by hand because protobufjs allocates several objects per field and takes about twice
+ * as long. A test compares the two.
  */
 import { assert, unreachable } from '../base/assert.js';
 import { index, type MemberId, term } from '../base/ids.js';
 import { KNOWN_LEVEL, since } from '../base/levels.js';
 import { DecodeError } from '../proto/decode-error.js';
 import { Level } from '../proto/gen/internal.js';
+import { Reader, reading } from '../proto/reader.js';
 import { fieldSize, sectionSize } from '../proto/varint.js';
 import { BYTES, VARINT, WireWriter } from '../proto/wire-writer.js';
 import { type Entry, entryKinds } from '../raft/types.js';
 import type { PeerMessage, QuestionMessage } from './transport.js';
-import { WireReader } from './wire.js';
 
 /** Field numbers in PeerMessage. */
 const Kind = {
@@ -126,18 +127,20 @@ function kindSize(kind: number, body: number): number {
  * @throws DecodeError
  */
 export function decodeEnvelope(bytes: Buffer, from: MemberId, to: MemberId): PeerMessage[] {
-  const messages: PeerMessage[] = [];
-  const reader = new WireReader(bytes);
-  while (reader.position < bytes.length) {
-    const tag = reader.varint(bytes.length);
-    if (tag !== ((1 << 3) | BYTES)) {
-      reader.skip(tag, bytes.length);
-      continue;
+  return reading('peer envelope', () => {
+    const messages: PeerMessage[] = [];
+    const reader = new Reader(bytes);
+    while (reader.isBefore(bytes.length)) {
+      const tag = reader.uint32();
+      if (tag !== ((1 << 3) | BYTES)) {
+        reader.skipType(tag & 7);
+        continue;
+      }
+      const message = readMessage(reader, reader.enter(), from, to);
+      if (message) messages.push(message);
     }
-    const message = readMessage(reader, reader.section(bytes.length), from, to);
-    if (message) messages.push(message);
-  }
-  return messages;
+    return messages;
+  });
 }
 
 function bodySize(message: PeerMessage): number {
@@ -218,34 +221,28 @@ function numbersOf(m: PeerMessage): Numbers {
   }
 }
 
-function readMessage(reader: WireReader, end: number, from: MemberId, to: MemberId): PeerMessage | undefined {
+function readMessage(reader: Reader, end: number, from: MemberId, to: MemberId): PeerMessage | undefined {
   let message: PeerMessage | undefined;
-  while (reader.position < end) {
-    const tag = reader.varint(end);
+  while (reader.isBefore(end)) {
+    const tag = reader.uint32();
     const kind = tag >>> 3;
-    if ((tag & 7) !== BYTES || kind > newestKind) reader.skip(tag, end);
-    else message = readBody(reader, kind, reader.section(end), from, to);
+    if ((tag & 7) !== BYTES || kind > newestKind) reader.skipType(tag & 7);
+    else message = readBody(reader, kind, reader.enter(), from, to);
   }
   return message;
 }
 
-function readBody(
-  reader: WireReader,
-  kind: number,
-  end: number,
-  from: MemberId,
-  to: MemberId,
-): PeerMessage | undefined {
+function readBody(reader: Reader, kind: number, end: number, from: MemberId, to: MemberId): PeerMessage | undefined {
   const entries: Entry[] | undefined = kind === Kind.appendRequest ? [] : undefined;
   const commands: Uint8Array[] | undefined = kind >= Kind.forward ? [] : undefined;
   numbers.set(0, 0, 0, 0, 0);
-  while (reader.position < end) {
-    const tag = reader.varint(end);
+  while (reader.isBefore(end)) {
+    const tag = reader.uint32();
     const field = tag >>> 3;
-    if ((tag & 7) === VARINT) numbers.put(field, reader.varint(end));
-    else if (entries && tag === ((ENTRIES << 3) | BYTES)) entries.push(readEntry(reader, reader.section(end)));
-    else if (commands && tag === ((COMMANDS << 3) | BYTES)) commands.push(reader.bytes(end));
-    else reader.skip(tag, end);
+    if ((tag & 7) === VARINT) numbers.put(field, reader.uint64());
+    else if (entries && tag === ((ENTRIES << 3) | BYTES)) entries.push(readEntry(reader, reader.enter()));
+    else if (commands && tag === ((COMMANDS << 3) | BYTES)) commands.push(reader.bytes());
+    else reader.skipType(tag & 7);
   }
   if (entries) return appendRequest(from, to, entries);
   const question = questionKinds[kind];
@@ -273,18 +270,18 @@ function appendRequest(from: MemberId, to: MemberId, entries: readonly Entry[]):
 }
 
 /** Does not touch `numbers`, which hold the fields of the append around it. */
-function readEntry(reader: WireReader, end: number): Entry {
+function readEntry(reader: Reader, end: number): Entry {
   let position = 0;
   let entryTerm = 0;
   let kind = 0;
-  let data: Buffer = emptyData;
-  while (reader.position < end) {
-    const tag = reader.varint(end);
-    if (tag === ((1 << 3) | VARINT)) position = reader.varint(end);
-    else if (tag === ((2 << 3) | VARINT)) entryTerm = reader.varint(end);
-    else if (tag === ((3 << 3) | VARINT)) kind = reader.varint(end);
-    else if (tag === ((4 << 3) | BYTES)) data = reader.bytes(end);
-    else reader.skip(tag, end);
+  let data: Uint8Array = emptyData;
+  while (reader.isBefore(end)) {
+    const tag = reader.uint32();
+    if (tag === ((1 << 3) | VARINT)) position = reader.uint64();
+    else if (tag === ((2 << 3) | VARINT)) entryTerm = reader.uint64();
+    else if (tag === ((3 << 3) | VARINT)) kind = reader.uint64();
+    else if (tag === ((4 << 3) | BYTES)) data = reader.bytes();
+    else reader.skipType(tag & 7);
   }
   const known = entryKinds[kind];
   if (known === undefined) throw new DecodeError(`an entry has the unknown kind ${kind}`);

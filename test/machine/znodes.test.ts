@@ -10,8 +10,7 @@ import { OPEN_ACL } from '../../src/model/znode-acl.js';
 import { ROOT } from '../../src/model/znode-path.js';
 import { writesOf } from '../../src/replica/bulk-codec.js';
 import { decodeCommand, encodeCommand } from '../../src/replica/command-codec.js';
-import { RecordBuffer } from '../../src/storage/record-buffer.js';
-import { decodeZnode, writeZnode } from '../../src/storage/znode-record.js';
+import { decodeZnode, encodeZnode } from '../../src/storage/znode-record.js';
 import { RandomCalls } from '../zookeeper/random-calls.js';
 import { batchFor, Driver, WALL } from './driver.js';
 import { compact, del, key, leaseId, put, revoke } from './words.js';
@@ -89,11 +88,7 @@ test.each(Array.from({ length: Number(process.env.ZNODE_SEEDS ?? 3) }, (_, at) =
       else byEvents.add(path);
     }
     expect([...byEvents].sort()).toEqual(pathsOf(machine));
-    for (const record of driver.image.znodes.values()) {
-      const out = new RecordBuffer();
-      writeZnode(out, record);
-      expect(decodeZnode(out.written)).toEqual(record);
-    }
+    for (const record of driver.image.znodes.values()) expect(decodeZnode(encodeZnode(record))).toEqual(record);
   }
 });
 

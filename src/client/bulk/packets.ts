@@ -74,7 +74,7 @@ export class Packets {
     if (packet === undefined) return undefined;
     const fields = new BulkFields(packet.operations);
     for (let at = packet.first; at <= number; at++) {
-      fields.rest.uint32();
+      fields.reader.uint32();
       fields.next();
     }
     return fields;

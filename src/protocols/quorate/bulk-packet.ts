@@ -6,7 +6,8 @@ import { limits } from '../../base/limits.js';
 import type { ConfigPublishCommand } from '../../machine/commands/config-publish.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
 import { checkComment, checkLabel, checkLease, checkStream, invalidField } from '../../model/validate.js';
-import { BulkFields, bulkActions, operationsTag, reading } from '../../proto/bulk-fields.js';
+import { BulkFields, bulkActions, operationsTag } from '../../proto/bulk-fields.js';
+import { reading } from '../../proto/reader.js';
 import { encodeOperation, packBulk, publicationToWire, refusalToWire } from '../../replica/bulk-codec.js';
 import { changeOf, contentOf } from './config/publish.js';
 
@@ -60,37 +61,37 @@ class PacketReader {
   }
 
   read(publishedAtMs: number): BulkPacket {
-    const { rest } = this.fields;
+    const { reader } = this.fields;
     let stream = '';
     let first = 0;
     let acknowledged = 0;
     let author = '';
     let comment = '';
-    while (rest.pos < rest.len) {
-      const start = rest.pos;
-      const tag = rest.uint32();
+    while (reader.pos < reader.len) {
+      const start = reader.pos;
+      const tag = reader.uint32();
       switch (tag) {
         case operationsTag:
           this.fields.next();
-          this.add(start, rest.pos);
+          this.add(start, reader.pos);
           break;
         case 0x0a:
-          stream = rest.string();
+          stream = reader.string();
           break;
         case 0x10:
-          first = rest.int64();
+          first = reader.int64();
           break;
         case 0x18:
-          acknowledged = rest.int64();
+          acknowledged = reader.int64();
           break;
         case 0x22:
-          author = rest.string();
+          author = reader.string();
           break;
         case 0x2a:
-          comment = rest.string();
+          comment = reader.string();
           break;
         default:
-          rest.skipType(tag & 7);
+          reader.skipType(tag & 7);
       }
     }
     this.endSlice();
