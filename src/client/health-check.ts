@@ -33,7 +33,7 @@ interface RequestOptions {
 }
 
 /** grpc.health.v1.Health/Check: passes with SERVING. */
-export interface GrpcHealthCheck extends HealthCheckPace, TlsOptions {
+export interface GrpcHealthCheck extends HealthCheckPace {
   readonly kind: 'grpc';
   /** The server as a whole unless told. */
   readonly service?: string;
@@ -42,7 +42,7 @@ export interface GrpcHealthCheck extends HealthCheckPace, TlsOptions {
 }
 
 /** Passes with 200 to 299. */
-export interface HttpHealthCheck extends HealthCheckPace, TlsOptions, RequestOptions {
+export interface HttpHealthCheck extends HealthCheckPace {
   readonly kind: 'http';
   /** Path and query; "/" unless told. */
   readonly path?: string;
@@ -55,15 +55,27 @@ export interface TcpHealthCheck extends HealthCheckPace {
   readonly kind: 'tcp';
 }
 
-/** What a member of the cluster does, now and then, to see whether an instance works. */
-export type HealthCheck = GrpcHealthCheck | HttpHealthCheck | TcpHealthCheck;
+// The options have types of their own so that a check in a response, which omits those that are not set, remains a
+// `Required<HealthCheck>`, as in release 0.2.0.
 
-type WithDefaults<Check, Options> = Required<Omit<Check, keyof Options>> & Options;
+/** A gRPC check with TLS options. */
+export interface GrpcHealthCheckWithOptions extends GrpcHealthCheck, TlsOptions {}
+
+/** An HTTP check with TLS and request options. */
+export interface HttpHealthCheckWithOptions extends HttpHealthCheck, TlsOptions, RequestOptions {}
+
+/** What a member of the cluster does, now and then, to see whether an instance works. */
+export type HealthCheck =
+  | GrpcHealthCheck
+  | GrpcHealthCheckWithOptions
+  | HttpHealthCheck
+  | HttpHealthCheckWithOptions
+  | TcpHealthCheck;
 
 /** A check in a response: defaults are filled in, except for TLS and request options that are not set. */
 export type ResolvedHealthCheck =
-  | WithDefaults<GrpcHealthCheck, TlsOptions>
-  | WithDefaults<HttpHealthCheck, TlsOptions & RequestOptions>
+  | (Required<GrpcHealthCheck> & TlsOptions)
+  | (Required<HttpHealthCheck> & TlsOptions & RequestOptions)
   | Required<TcpHealthCheck>;
 
 /** The check of a request. */
@@ -73,8 +85,11 @@ export function healthCheckMessage(check: HealthCheck): HealthCheckMessageIn {
   switch (check.kind) {
     case 'grpc':
       return { ...pace, grpc: { service: check.service, tls: check.tls, ...tlsOptions(check) } };
-    case 'http':
-      return { ...pace, http: { path: check.path, tls: check.tls, ...tlsOptions(check), ...requestOptions(check) } };
+    case 'http': {
+      // Passed on as given, so that encoding rejects a Map or Headers object instead of sending no headers.
+      const { path, tls, method, headers, body, followRedirects }: HttpHealthCheckWithOptions = check;
+      return { ...pace, http: { path, tls, ...tlsOptions(check), method, headers, body, followRedirects } };
+    }
     case 'tcp':
       return { ...pace, tcp: {} };
     default:
@@ -98,7 +113,7 @@ export function healthChecksOf(messages: readonly HealthCheckMessage[]): Resolve
   return messages.map(healthCheckOf).filter((check) => check !== undefined);
 }
 
-function tlsOptions({ verifyTls, serverName }: TlsOptions): TlsOptions {
+function tlsOptions({ verifyTls, serverName }: TlsOptions & { readonly tls?: boolean }): TlsOptions {
   return { ...(verifyTls && { verifyTls }), ...(serverName && { serverName }) };
 }
 

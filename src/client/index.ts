@@ -92,8 +92,10 @@ export type {
 } from './events.js';
 export type {
   GrpcHealthCheck,
+  GrpcHealthCheckWithOptions,
   HealthCheck,
   HttpHealthCheck,
+  HttpHealthCheckWithOptions,
   ResolvedHealthCheck,
   TcpHealthCheck,
 } from './health-check.js';

@@ -262,3 +262,10 @@ describe('options of this process', () => {
       expect(() => connect(untyped<ConnectOptions>(options))).toThrow(/^endpoints.* must be /);
   });
 });
+
+test.each([new Headers({ a: 'b' }), new Map([['a', 'b']])])('rejects %o as the headers of a check', async (headers) => {
+  const checks = [{ kind: 'http', headers: untyped<Record<string, string>>(headers) }] as const;
+  await expect(client.registry.register({ ...instance, checks })).rejects.toThrow(
+    'instance.checks[0].http.headers must be an object with a value for each name',
+  );
+});

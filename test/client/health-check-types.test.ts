@@ -1,0 +1,26 @@
+/** The compiler checks that programs written for the types of release 0.2.0 still compile. */
+import { expect, it } from 'vitest';
+import { healthCheckMessage } from '../../src/client/health-check.js';
+import type { HealthCheck, HttpHealthCheck, Instance, ServiceInfo } from '../../src/client/index.js';
+
+const pace = { port: 80, intervalMs: 1_000, timeoutMs: 500, rise: 1, fall: 1 };
+
+it('a check in a response is a Required<HealthCheck>, which needs none of the later options', () => {
+  const http: Required<HttpHealthCheck> = { kind: 'http', path: '/', tls: false, ...pace };
+  const written: readonly Required<HealthCheck>[] = [http, { kind: 'grpc', service: '', tls: false, ...pace }];
+  const ofInstance: Instance['checks'] = written;
+  const ofService: ServiceInfo['checks'] = ofInstance;
+  const read: readonly Required<HealthCheck>[] = ofService;
+  expect(read.map(healthCheckMessage)).toEqual([
+    { ...pace, http: { path: '/', tls: false } },
+    { ...pace, grpc: { service: '', tls: false } },
+  ]);
+});
+
+it('a HealthCheck takes the options of its kind only', () => {
+  const http: HealthCheck = { kind: 'http', method: 'POST', tls: true, verifyTls: true };
+  // @ts-expect-error A gRPC check has no method.
+  const grpc: HealthCheck = { kind: 'grpc', method: 'POST' };
+  expect(healthCheckMessage(http).http).toEqual({ method: 'POST', tls: true, verifyTls: true });
+  expect(healthCheckMessage(grpc).grpc).toEqual({});
+});
