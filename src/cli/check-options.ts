@@ -124,5 +124,8 @@ function checks(text: string, previous: readonly HealthCheck[] = []): HealthChec
 function headers(text: string, previous: CheckOptions['checkHeader'] = {}): CheckOptions['checkHeader'] {
   const colon = text.indexOf(':');
   if (colon < 1) throw new InvalidArgumentError('A header is "Name: value".');
-  return { ...previous, [text.slice(0, colon)]: text.slice(colon + 1).trim() };
+  const name = text.slice(0, colon);
+  if (Object.hasOwn(previous, name))
+    throw new InvalidArgumentError(`The header ${name} is given twice. Put all of its values in one option.`);
+  return { ...previous, [name]: text.slice(colon + 1).trim() };
 }

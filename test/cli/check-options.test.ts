@@ -1,6 +1,6 @@
-import { InvalidArgumentError } from 'commander';
+import { Command, InvalidArgumentError } from 'commander';
 import { expect, it } from 'vitest';
-import { check, checksOf } from '../../src/cli/check-options.js';
+import { addCheckOptions, check, checksOf } from '../../src/cli/check-options.js';
 
 it.each([
   ['tcp', { kind: 'tcp' }],
@@ -39,4 +39,16 @@ it('gives HTTP and TLS options to the checks that they fit, and rejects those th
   ]);
   expect(() => checksOf({ check: [check('http')], ...options })).toThrow('need an https or grpcs check');
   expect(() => checksOf({ check: [check('grpcs')], ...options })).toThrow('need an http or https check');
+});
+
+it('rejects a repeated header instead of dropping its first value', () => {
+  const parse = (...headers: string[]) =>
+    addCheckOptions(new Command().exitOverride().configureOutput({ writeErr: () => {} }), 'a check')
+      .parse(
+        headers.flatMap((header) => ['--check-header', header]),
+        { from: 'user' },
+      )
+      .opts();
+  expect(parse('A: 1', 'B: 2')).toEqual({ checkHeader: { A: '1', B: '2' } });
+  expect(() => parse('A: 1', 'A: 2')).toThrow('The header A is given twice');
 });
