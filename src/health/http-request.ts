@@ -18,6 +18,8 @@ export interface HttpRequest {
 }
 
 const credentialHeader = /^(?:(?:proxy-)?authorization|www-authenticate|cookie2?)$/i;
+/** Also custom headers, such as `X-Api-Key` and `X-Vault-Token`. */
+const secretHeader = /auth|cookie|token|key|secret|passw/i;
 const bodyHeader = /^content-(?:type|encoding|language|location)$/i;
 /** These follow from the body that is sent. */
 const framingHeader = /^(?:content-length|transfer-encoding|trailer)$/i;
@@ -97,7 +99,8 @@ export function wireHeaders(request: HttpRequest): OutgoingHttpHeaders {
 /** The credentials that a request carries, with and without their scheme, so that an echo of them can be removed. */
 export function credentialsOf({ headers = {} }: HttpRequest): string[] {
   return Object.entries(headers)
-    .flatMap(([name, values]) => (credentialHeader.test(name) ? values : []))
+    .flatMap(([name, values]) => (secretHeader.test(name) ? values : []))
+    .map((value) => value.trim())
     .flatMap((value) => [value, value.slice(value.indexOf(' ') + 1)]);
 }
 

@@ -21,6 +21,7 @@ export function outputOf(check: AnyCheck, result: ProbeResult): string {
       // Some servers echo the request.
       const text = credentialsOf(check)
         .filter(({ length }) => length >= minCredentialLength)
+        .flatMap(spellingsOf)
         .reduce((shown, credential) => shown.replaceAll(credential, hiddenValue), body.toString());
       return withoutLogins(`${request}: ${status} Output: ${Buffer.from(text).subarray(0, shownBodyBytes)}`);
     }
@@ -33,4 +34,10 @@ export function outputOf(check: AnyCheck, result: ProbeResult): string {
     case 'h2ping':
       return why === undefined ? 'HTTP2 ping was successful' : `HTTP2 ping of ${target} failed: ${why}`;
   }
+}
+
+/** A value as it is, and as common JSON encoders escape it: PHP escapes `/`, and Gson `=`. Base64 contains both. */
+function spellingsOf(value: string): string[] {
+  const json = JSON.stringify(value).slice(1, -1);
+  return [...new Set([value, json, json.replaceAll('/', '\\/'), json.replaceAll('=', '\\u003d')])];
 }

@@ -43,7 +43,7 @@ function redact(value: Uint8Array): Uint8Array {
     const definition = fieldsOf(check.definition);
     replace(definition, 'header', (headers) => hideValues(headers, [hiddenValue]));
     replace(definition, 'body', () => hiddenValue);
-    replace(definition, 'http', hideLogins);
+    replace(definition, 'http', hideUrlLogin);
     replace(check, 'output', hideLogins);
   }
   if (instance.agent !== undefined) replace(instance, 'healthReason', hideLogins);
@@ -62,6 +62,12 @@ function hideValues(headers: unknown, hidden: unknown): Fields {
 
 function hideLogins(value: unknown): string {
   return typeof value === 'string' ? withoutLogins(value) : hiddenValue;
+}
+
+/** An unescaped `/` in the password or a missing scheme makes a URL invalid, and then its login may end at any `@`. */
+function hideUrlLogin(url: unknown): string {
+  if (typeof url !== 'string' || (/^https?:\/\//i.test(url) && URL.canParse(url))) return hideLogins(url);
+  return url.includes('@') ? hiddenValue + url.slice(url.lastIndexOf('@')) : url;
 }
 
 function isFields(value: unknown): value is Fields {

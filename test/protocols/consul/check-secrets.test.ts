@@ -148,6 +148,8 @@ it('records stored by 0.2.0 show no secret, whatever the types of their fields',
     { http: 'http://me:s3cret@db/', header: { Authorization: 's3cret' }, body: 's3cret' },
     { http: ['http://me:s3cret@db/'], header: ['s3cret'], body: { a: 's3cret' } },
     { http: 'http://db/', header: 'Authorization: s3cret' },
+    { http: 'http://me:s3cret/x@db/' },
+    { http: 'me:s3cret@db/' },
   ];
   const checks = definitions.map((definition, at) => ({
     id: `c${at}`,
