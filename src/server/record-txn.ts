@@ -34,6 +34,8 @@ const retryForMs = 15_000;
 export class RecordTxn {
   private readonly compares = new Map<string, Compare>();
   private readonly writes = new Map<Key, Operation>();
+  /** The keys that were put with each lease. A later write may have replaced one. */
+  private readonly attached = new Map<LeaseId, Set<Key>>();
   private readonly instances = new Map<Key, InstanceWrite>();
   /** By the name of the node. */
   private readonly nodeFaults = new Map<string, NodeFault>();
@@ -82,16 +84,14 @@ export class RecordTxn {
 
   /** The keys that are attached to a lease as this txn leaves them so far. */
   keysOn(lease: LeaseId): readonly Key[] {
-    const written = [...this.writes].flatMap(([key, each]) =>
-      each.kind === 'put' && each.lease === lease ? [key] : [],
-    );
-    const keys = new Set([...(this.machine.lease(lease)?.keys ?? []), ...written]);
+    const keys = new Set([...(this.machine.lease(lease)?.keys ?? []), ...(this.attached.get(lease) ?? [])]);
     return lease === NO_LEASE ? [] : [...keys].filter((key) => this.get(key)?.lease === lease);
   }
 
   /** @param lease that must exist, or that this txn grants */
   put(key: Key, value: string | Uint8Array, lease: LeaseId = NO_LEASE): void {
     this.writes.set(key, putOf(key, typeof value === 'string' ? Buffer.from(value) : value, lease));
+    if (lease !== NO_LEASE) this.attached.set(lease, (this.attached.get(lease) ?? new Set<Key>()).add(key));
   }
 
   delete(key: Key): void {

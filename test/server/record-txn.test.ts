@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { keyOfText } from '../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { RecordTxn } from '../../src/server/record-txn.js';
 import { startApi } from './api-client.js';
@@ -27,4 +28,20 @@ it('gives up on a contended write after 15 seconds, and changes nothing', async 
   expect([response.status, await response.text()]).toEqual([500, expect.stringContaining('ask again')]);
   expect(replica.submitted.length).toBeLessThanOrEqual(3);
   expect(replica.machine.revision).toBe(revision);
+});
+
+// A scan of all writes for each lease would be quadratic, and exceed the test's timeout.
+it('finds the keys of each of many leases, as its own writes leave them', async () => {
+  const { replica, stop } = await startApi();
+  onTestFinished(stop);
+  const txn = new RecordTxn(replica.machine);
+  const [kept, moved, deleted] = [keyOfText('kept'), keyOfText('moved'), keyOfText('deleted')];
+  const [first, second] = [txn.grant(1_000), txn.grant(1_000)];
+  for (const key of [kept, moved, deleted]) txn.put(key, '', first);
+  txn.put(moved, '', second);
+  txn.delete(deleted);
+  expect([txn.keysOn(first), txn.keysOn(second)]).toEqual([[kept], [moved]]);
+  const leases = Array.from({ length: 30_000 }, () => txn.grant(1_000));
+  for (const lease of leases) txn.put(keyOfText(lease), '', lease);
+  expect(leases.flatMap((lease) => txn.keysOn(lease))).toEqual(leases);
 });
