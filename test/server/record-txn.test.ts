@@ -1,6 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { keyOfText } from '../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
+import { limits } from '../../src/base/limits.js';
+import { validateTxn } from '../../src/machine/commands/txn-validation.js';
 import { RecordTxn } from '../../src/server/record-txn.js';
 import { startApi } from './api-client.js';
 
@@ -44,4 +46,12 @@ it('finds the keys of each of many leases, as its own writes leave them', async 
   const leases = Array.from({ length: 30_000 }, () => txn.grant(1_000));
   for (const lease of leases) txn.put(keyOfText(lease), '', lease);
   expect(leases.flatMap((lease) => txn.keysOn(lease))).toEqual(leases);
+});
+
+it('names the limit of record txns when a write exceeds it', async () => {
+  const { replica, stop } = await startApi();
+  onTestFinished(stop);
+  const txn = new RecordTxn(replica.machine);
+  for (let at = 0; at <= limits.recordsPerRegistryTxn; at++) txn.delete(keyOfText(`k${at}`));
+  expect(validateTxn(txn.command(true), KNOWN_LEVEL)?.message).toContain('at most 16384 records');
 });

@@ -18,7 +18,9 @@ export function validateTxn(txn: TxnCommand, level: number = since.first): Error
   if (!fits(txn, txn.ownsRecords ? maxRecords : limits.changesPerPublish)) {
     return failure(
       'TOO_MANY_CHANGES',
-      `a txn has at most ${limits.changesPerPublish} compares and operations in each list`,
+      txn.ownsRecords
+        ? `one write may read or change at most ${maxRecords} records; remove some of the services or sessions that it affects first`
+        : `a txn has at most ${limits.changesPerPublish} compares and operations in each list`,
     );
   }
   if (isPlainlyValid(txn.success) && isPlainlyValid(txn.failure)) return undefined;
