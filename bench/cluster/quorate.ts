@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { memberGcFlags } from '../../src/base/memory.js';
 import type { StoreKind } from './cluster.js';
 
 /** The checkout that this file is of. */
@@ -56,6 +57,7 @@ export function quorateWith({
     command(directory, _members, { name }) {
       return [
         process.execPath,
+        ...memberGcFlags,
         ...nodeArguments,
         main,
         'member',

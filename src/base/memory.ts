@@ -21,6 +21,12 @@ const dataShare = 0.4;
 /** Up to this share there may be data in memory, of one state or two: they take less than is reckoned, and what is beside them is small at a start. */
 const startShare = 1.05;
 
+/**
+ * Options of Node.js with which members are started (docs/operations.md#memory). Without the first, waking V8's helper threads for each small young collection
+ * costs more than they save. Without the second, V8 allocates requests in the old generation once a few have outlived a collection while waiting for a commit.
+ */
+export const memberGcFlags = ['--no-parallel-scavenge', '--no-allocation-site-pretenuring'];
+
 /** Bytes that this process may use: of the machine, or of its container (cgroup v1 and v2). */
 export function memoryThere(total = totalmem(), constrained = process.constrainedMemory()): number {
   // 0, or a number beyond all memory: there is no limit.

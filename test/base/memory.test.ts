@@ -1,5 +1,15 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { heapMiBFor, heapOfEach, memoryThere, mostDataOf, quotaOf, withHeap } from '../../src/base/memory.js';
+import {
+  heapMiBFor,
+  heapOfEach,
+  memberGcFlags,
+  memoryThere,
+  mostDataOf,
+  quotaOf,
+  withHeap,
+} from '../../src/base/memory.js';
 
 const MiB = 1024 ** 2;
 const GiB = 1024 * MiB;
@@ -43,3 +53,11 @@ test.each([250 * MiB, 1 * GiB, 4 * GiB, 64 * GiB])(
     expect(heapMiBFor(quota) * MiB).toBeLessThan(heap + 65 * MiB);
   },
 );
+
+test('Node.js accepts the garbage collector flags', () => {
+  expect(execFileSync(process.execPath, [...memberGcFlags, '-p', '1 + 1'], { encoding: 'utf8' })).toContain('2');
+});
+
+test.each(['deploy/systemd/quorate.service', 'deploy/Containerfile'])('%s passes the same flags', (file) => {
+  expect(readFileSync(file, 'utf8').match(/--no-[a-z-]+/g)).toEqual(memberGcFlags);
+});

@@ -1,7 +1,7 @@
 /** One member as a child process of `quorate up`. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { withHeap } from '../../base/memory.js';
+import { memberGcFlags, withHeap } from '../../base/memory.js';
 import { packageFile } from '../../base/package.js';
 import { type ReadyAnswer, readyQuestion } from '../../base/parent-channel.js';
 import { errorSentence } from './log-line.js';
@@ -41,6 +41,7 @@ export class MemberProcess {
     this.child = spawn(
       process.execPath,
       [
+        ...memberGcFlags,
         ...withHeap(nodeOptions(), heap, process.env.NODE_OPTIONS ?? ''),
         main,
         'member',
