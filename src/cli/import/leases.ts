@@ -1,6 +1,7 @@
 /** Leases of the etcd as leases of the cluster: under the same id if that is free. */
 import { Code } from '../../base/errors.js';
 import { leaseService } from '../../proto/gen/etcd.js';
+import { CommandExit, exitCodeOf } from '../exit-codes.js';
 import { type EtcdServer, pause, Refused, refusal } from './etcd-server.js';
 import type { ImportState } from './import-state.js';
 
@@ -57,10 +58,9 @@ export class Leases {
     }
     const full = Number(found.grantedTTL);
     const ttl = Math.max(minTtl, this.fullTtl ? full : Math.min(full, Number(found.TTL)));
-    const id = await this.grant(lease, String(ttl), known === lease);
+    const id = await this.obtain(lease, ttl);
     this.state.leases.set(lease, id);
     this.isSaved = false;
-    this.schedule(lease, ttl);
     return id;
   }
 
@@ -144,18 +144,44 @@ export class Leases {
     });
   }
 
-  /** @param ours a lease with this id in the cluster was made by an earlier run */
-  private async grant(lease: string, ttl: string, ours: boolean): Promise<string> {
-    this.granted++;
-    try {
-      await this.cluster.call(leaseService.leaseGrant, { ID: lease, TTL: ttl });
-      return lease;
-    } catch (error) {
-      if (!(error instanceof Refused) || error.code !== Code.FAILED_PRECONDITION) throw error;
+  /** The holder renews its lease by id, so the copy gets another id only if an unrelated lease has that one. */
+  private async obtain(lease: string, ttl: number): Promise<string> {
+    let isTaken = exists(await this.cluster.call(leaseService.leaseTimeToLive, { ID: lease }));
+    if (isTaken && (await this.isCopy(lease))) {
+      if (await this.resume(lease, lease)) return lease;
+      isTaken = false;
     }
-    if (ours) return lease;
-    this.renamed++;
-    const { ID } = await this.cluster.call(leaseService.leaseGrant, { ID: '0', TTL: ttl });
-    return ID;
+    const id = await this.grant(isTaken ? '0' : lease, ttl);
+    this.granted++;
+    if (isTaken) this.renamed++;
+    this.schedule(lease, ttl);
+    return id;
+  }
+
+  /** Recognizes a copy that the state does not have, because it is from the import of another prefix or the file is lost. */
+  private async isCopy(lease: string): Promise<boolean> {
+    const keysAt = async (server: EtcdServer) => {
+      const { keys } = await server.call(leaseService.leaseTimeToLive, { ID: lease, keys: true });
+      return keys.map((key) => key.toString('latin1'));
+    };
+    try {
+      const here = new Set(await keysAt(this.cluster));
+      return here.size > 0 && (await keysAt(this.etcd)).some((key) => here.has(key));
+    } catch (error) {
+      // The user may not read all keys of the lease.
+      if (exitCodeOf(error) === CommandExit.DENIED) return false;
+      throw error;
+    }
+  }
+
+  /** @param id a free id, or '0' to let the cluster choose one */
+  private async grant(id: string, ttl: number): Promise<string> {
+    try {
+      return (await this.cluster.call(leaseService.leaseGrant, { ID: id, TTL: String(ttl) })).ID;
+    } catch (error) {
+      // The request was retried, for example after a leader change, and its first attempt had been applied.
+      if (error instanceof Refused && error.code === Code.FAILED_PRECONDITION) return id;
+      throw error;
+    }
   }
 }

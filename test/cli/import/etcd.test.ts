@@ -174,6 +174,34 @@ describe.each(sources)('from $name', { timeout: 60_000 }, ({ startSource }) => {
     expect(await importing()).toMatchObject({ code: 0, puts: 1, leases: 1, leasesRenamed: 0 });
   });
 
+  test('a lease keeps its id across prefixes and after the state file is lost', async () => {
+    await there.grant('14', 600);
+    for (const key of ['x/1', 'y/1']) await there.put(key, '1', '14');
+    for (const prefix of ['x/', 'y/', '']) {
+      expect(await importing('--prefix', prefix)).toMatchObject({ code: 0, leasesRenamed: 0 });
+      await rm(stateFile());
+    }
+    const { keys } = await here.server.call(leaseService.leaseTimeToLive, { ID: '14', keys: true });
+    expect(keys.map(String).sort()).toEqual(['x/1', 'y/1']);
+  });
+
+  test('a lease keeps its id if the grant is retried', async () => {
+    await there.grant('15', 600);
+    await there.put('leased', '1', '15');
+    vi.spyOn(EtcdServer.prototype, 'call').mockImplementation(async function (this: EtcdServer, method, request) {
+      if (method.path === leaseService.leaseGrant.path) await call.call(this, method, request);
+      return call.call(this, method, request);
+    });
+    expect(await importing()).toMatchObject({ code: 0, leases: 1, leasesRenamed: 0 });
+  });
+
+  test('an unrelated lease with the same id is not reused', async () => {
+    for (const side of [here, there]) await side.grant('16', 600);
+    await here.put('own', '1', '16');
+    await there.put('leased', '1', '16');
+    expect(await importing()).toMatchObject({ code: 0, leasesRenamed: 1 });
+  });
+
   test('leases without keys are listed', async () => {
     await there.grant('255', 600);
     expect((await importing()).names.skippedLeases).toContain('ff');
