@@ -44,7 +44,9 @@ function forEveryone(about: (request: ConsulRequest) => Json): Handler {
 function rejectAcl(message: string): Handler {
   return ({ call }) => {
     call.require();
-    throw refusal(401, message);
+    // Lists do not tell an anonymous caller that they are filtered, so the import has to learn that they may be.
+    const isAnonymous = call.caller.isAnonymous && !call.rights.isAdmin;
+    throw refusal(401, message, isAnonymous ? { anonymous: 'true' } : {});
   };
 }
 

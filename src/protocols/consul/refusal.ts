@@ -3,8 +3,8 @@ import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { Failure } from '../../server/status.js';
 
 /** What Consul would answer: a status and a sentence that clients know. */
-export function refusal(status: number, text: string): QuorateError {
-  return new QuorateError('INVALID_FIELD', text, { status: String(status) });
+export function refusal(status: number, text: string, metadata: Readonly<Record<string, string>> = {}): QuorateError {
+  return new QuorateError('INVALID_FIELD', text, { ...metadata, status: String(status) });
 }
 
 /** Errors are plain text. Clients take 500 for a failure that may pass (IsRetryableError of Go's client). */
@@ -16,5 +16,6 @@ export function failureAnswer({ reason, message, metadata }: Failure): HttpAnswe
   if (reason === 'OVERLOADED' && metadata.limit !== undefined) return { status: 429, headers, body: text };
   // Consul has no status for this, and our importer must not retry it.
   if (reason === 'NO_SPACE') return { status: 500, headers: { ...headers, 'x-quorate-reason': reason }, body: text };
-  return { status: Number(metadata.status ?? 500), headers, body: text };
+  const anonymous = metadata.anonymous && { 'x-quorate-anonymous': metadata.anonymous };
+  return { status: Number(metadata.status ?? 500), headers: { ...headers, ...anonymous }, body: text };
 }

@@ -21,6 +21,8 @@ export interface ConsulResponse {
   readonly index: number;
   /** True if the server reported that ACLs removed some results. */
   readonly filtered: boolean;
+  /** True if the ACL endpoint of a Quorate cluster reported that authentication is enabled and the caller is anonymous. */
+  readonly anonymous: boolean;
   readonly text: string;
 }
 
@@ -183,6 +185,7 @@ export class ConsulServer {
       status: response.statusCode ?? 0,
       index: Number(response.headers['x-consul-index']) || 0,
       filtered: response.headers['x-consul-results-filtered-by-acls'] === 'true',
+      anonymous: response.headers['x-quorate-anonymous'] === 'true',
       text,
     };
   }

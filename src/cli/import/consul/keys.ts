@@ -6,6 +6,7 @@ import { type Blocking, type ConsulServer, pathOf } from './consul-server.js';
 import { type Comparison, type Copied, Findings } from './findings.js';
 import { flags, listOf, orElse, text } from './json.js';
 import { digestOf, unknownOrigin, type WrittenKey } from './state.js';
+import { isAnonymousAt } from './visibility.js';
 
 const itemSchema = z.object({
   Key: z.string(),
@@ -66,9 +67,9 @@ export class KeyCopy {
     const changed = [...items.values()].filter(
       (item) => whyUnsupported(item) === undefined && this.handled.get(item.Key) !== itemDigest(item),
     );
-    const gone = isComplete ? [...this.written.keys()].filter((key) => !items.has(key)) : [];
+    const gone = isComplete ? this.goneFrom(items) : [];
     if (changed.length + gone.length === 0) return;
-    const { items: here } = await readKeys(this.cluster, this.prefix);
+    const { items: here, filtered } = await this.readCluster(gone);
     // Without a record, keys on both sides suggest an earlier import, which may have written the others too.
     if (this.written.size === 0 && changed.some(({ Key }) => here.has(Key)))
       for (const key of here.keys()) this.written.set(key, unknownOrigin);
@@ -90,15 +91,16 @@ export class KeyCopy {
     const toDelete: Item[] = [];
     for (const key of gone) {
       const existing = here.get(key);
-      if (!existing) this.written.delete(key);
-      else if (this.isAsWritten(existing)) toDelete.push({ ...existing, Value: '' });
+      // If the copy is only hidden from this user, a later run still has to delete it.
+      if (!existing && !filtered) this.written.delete(key);
+      if (existing && this.isAsWritten(existing)) toDelete.push({ ...existing, Value: '' });
     }
     for (const batch of batchesOf(toDelete)) if (!signal?.aborted) await this.delete(batch);
     for (const batch of batchesOf(toSet)) if (!signal?.aborted) await this.set(batch);
   }
 
   async compare({ items, isComplete }: SourceKeys, comparison: Comparison): Promise<void> {
-    const { items: here, filtered } = await readKeys(this.cluster, this.prefix);
+    const { items: here, filtered } = await this.readCluster(this.goneFrom(items));
     const { differences, extra, leftAlone, notImported } = comparison;
     if (filtered)
       comparison.incomplete.add('the cluster hides some keys from this user: log in as one who can read all');
@@ -119,6 +121,17 @@ export class KeyCopy {
       else if (this.isAsWritten(existing)) differences.add('keys deleted at the source during the import', key);
       else extra.add('keys deleted at the source, but changed in the cluster and therefore kept', key);
     }
+  }
+
+  private goneFrom(source: Items): readonly string[] {
+    return [...this.written.keys()].filter((key) => !source.has(key));
+  }
+
+  /** @param gone copies of deleted keys. An anonymous caller cannot tell whether a missing one is deleted or hidden. */
+  private async readCluster(gone: readonly string[]): Promise<{ readonly items: Items; readonly filtered: boolean }> {
+    const { items, filtered } = await readKeys(this.cluster, this.prefix);
+    const isInDoubt = gone.some((key) => !items.has(key));
+    return { items, filtered: filtered || (isInDoubt && (await isAnonymousAt(this.cluster))) };
   }
 
   private differenceOf(item: Item, existing: Item | undefined): string | undefined {

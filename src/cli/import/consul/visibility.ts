@@ -6,6 +6,7 @@ import * as z from 'zod';
 import type { ConsulServer } from './consul-server.js';
 import { listOf, text } from './json.js';
 
+const tokenPath = 'acl/token/self';
 const anonymousToken = '00000000-0000-0000-0000-000000000002';
 const globalManagement = '00000000-0000-0000-0000-000000000001';
 
@@ -28,16 +29,22 @@ const agentSchema = z.object({
 export async function whyIncomplete(consul: ConsulServer, filtered: boolean): Promise<string | undefined> {
   if (filtered)
     return "Consul's ACLs hide some entries from this token: use a token that can read all keys, nodes and services";
-  const path = 'acl/token/self';
-  const response = await consul.send({ method: 'GET', path });
+  const response = await consul.send({ method: 'GET', path: tokenPath });
+  if (response.anonymous)
+    return 'the source has authentication enabled and does not tell anonymous callers what it hides: set CONSUL_HTTP_TOKEN';
   if (response.status === 401 && response.text.includes('ACL support disabled')) return whyServersFilter(consul);
   if (response.status === 404) return whyUnknownWithoutTokenApi(consul);
-  const token = response.status === 200 ? consul.parse(path, response.text, tokenSchema) : undefined;
+  const token = response.status === 200 ? consul.parse(tokenPath, response.text, tokenSchema) : undefined;
   if (token && isManagement(token)) return undefined;
   if (!token || token.AccessorID === anonymousToken)
     return 'Consul has ACLs enabled and does not tell anonymous callers what it hides: set CONSUL_HTTP_TOKEN';
   if (await reportsFiltering(consul)) return undefined;
   return 'this Consul may be too old to report what its ACLs hide: use a token that has only the global-management policy';
+}
+
+/** Returns true if the cluster may filter its lists without reporting it. */
+export async function isAnonymousAt(cluster: ConsulServer): Promise<boolean> {
+  return (await cluster.send({ method: 'GET', path: tokenPath })).anonymous;
 }
 
 /** A second policy could deny something. */
