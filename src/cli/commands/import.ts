@@ -4,7 +4,8 @@ import { CommandError, CommandExit } from '../exit-codes.js';
 import { type ArchiveOptions, withArchiveOptions, zipOf } from '../import/archive/options.js';
 import { checkNotConsulExport } from '../import/consul/export-hint.js';
 import type { ConsulOptions } from '../import/consul/import-consul.js';
-import { type ConsulFlags, checkConsulFlags, consulServers, withConsulOptions } from '../import/consul/options.js';
+import { type ConsulFlags, consulServers, withConsulOptions } from '../import/consul/options.js';
+import { checkImportFlags } from '../import/flags.js';
 import { type EtcdOptions, importEtcd } from '../import/import-etcd.js';
 import { importZooKeeper, type ZooKeeperOptions } from '../import/zookeeper/import-zookeeper.js';
 import { importLines } from '../lines/import-lines.js';
@@ -81,9 +82,8 @@ Examples:
   quorate import --from-nacos export.zip --namespace prod --secret '*/datasource*'`,
     )
     .action(async (file: string | undefined, options: ImportOptions, self: Command) => {
-      checkConsulFlags(file, options);
+      checkImportFlags(self);
       const zip = zipOf(file ?? options.fromConsulExport, options);
-      checkZooKeeperOptions(file ?? zip, options);
       if (zip !== undefined) {
         await checkNotConsulExport(zip);
         const { importArchive } = await import('../import/archive/import-archive.js');
@@ -99,26 +99,15 @@ Examples:
         const source = { file: fromConsulExport, encoding, prefix: consulPrefix(options), keepExtra };
         return importConsulExport(source, settings, terminal);
       }
-      if (options.fromConsul === undefined) return importEtcd(ofEtcd(options), settings, terminal);
+      const { fromEtcd, prefix = '' } = options;
+      if (fromEtcd) return importEtcd({ ...options, fromEtcd, prefix }, settings, terminal);
       const { importConsul } = await import('../import/consul/import-consul.js');
       return importConsul(ofConsul(options, terminal), settings, terminal);
     });
 }
 
-function checkZooKeeperOptions(file: string | undefined, options: ImportOptions): void {
-  const { fromZookeeper, zookeeperAuthFile, fromEtcd, fromConsul, follow, state } = options;
-  if (!fromZookeeper && zookeeperAuthFile !== undefined)
-    throw new CommandError('--zookeeper-auth-file needs --from-zookeeper', CommandExit.USAGE);
-  if (fromZookeeper && (file ?? fromEtcd ?? fromConsul ?? follow ?? state) !== undefined)
-    throw new CommandError(
-      '--from-zookeeper goes with no file, no other source, and neither --follow nor --state',
-      CommandExit.USAGE,
-    );
-}
-
 function ofConsul(options: ImportOptions, terminal: Terminal): ConsulOptions {
-  const { fromEtcd, follow = false, state, keepExtra } = options;
-  if (fromEtcd !== undefined) throw new CommandError('give either --from-etcd or --from-consul', CommandExit.USAGE);
+  const { follow = false, state, keepExtra } = options;
   return {
     servers: consulServers(options, terminal.environment),
     prefix: consulPrefix(options),
@@ -133,28 +122,8 @@ function consulPrefix({ prefix = '' }: ImportOptions): string {
   throw new CommandError(`Consul's keys do not begin with "/": leave it out of --prefix`, CommandExit.USAGE);
 }
 
-function ofEtcd({ fromEtcd, prefix = '', ...options }: ImportOptions): EtcdOptions {
-  if (fromEtcd === undefined)
-    throw new CommandError(
-      'name a file, an etcd with --from-etcd, a Consul with --from-consul or --from-consul-export, a ZooKeeper with --from-zookeeper, or a zip with --from-apollo or --from-nacos',
-      CommandExit.USAGE,
-    );
-  return { ...options, fromEtcd, prefix };
-}
-
 function importFile(file: string, options: ImportOptions, self: Command, terminal: Terminal): Promise<void> {
-  const { fromEtcd, fromConsul, prefix, follow: following, state, author, comment = '' } = options;
-  if (
-    fromEtcd !== undefined ||
-    fromConsul !== undefined ||
-    prefix !== undefined ||
-    following !== undefined ||
-    state !== undefined
-  )
-    throw new CommandError(
-      '--from-etcd, --from-consul, --prefix, --follow and --state are not for the import of a file',
-      CommandExit.USAGE,
-    );
+  const { author, comment = '' } = options;
   const { timeoutMs } = callSettings(self, terminal);
   return withClient(self, terminal, async (session) => {
     await session.tellCluster();

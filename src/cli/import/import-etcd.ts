@@ -41,6 +41,8 @@ const reservedRoot = '/quorate/';
 const maxCatchUps = 3;
 
 function etcdServers({ fromEtcd, etcdCacert, etcdCert, etcdKey }: EtcdOptions): Servers {
+  if ((etcdCert === undefined) !== (etcdKey === undefined))
+    throw new CommandError('a client certificate needs both --etcd-cert and --etcd-key', CommandExit.USAGE);
   const file = (name: string | undefined, option: string) => (name === undefined ? undefined : readPem(name, option));
   const tls = {
     ca: file(etcdCacert, '--etcd-cacert'),

@@ -1,7 +1,7 @@
 /** The flags of the Consul import, and the environment variables that Consul's own CLI reads. */
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { parseEndpoint, wantTls } from '../../../client/endpoint-list.js';
 import { secretIn } from '../../../client/secret-file.js';
 import { readPem, secureContext, type TlsOptions } from '../../../client/tls.js';
@@ -31,11 +31,7 @@ export function withConsulOptions(command: Command): Command {
       "addresses of Consul's HTTP API: host:port,host:port (default: CONSUL_HTTP_ADDR)",
       consulEndpoints,
     )
-    .addOption(
-      new Option('--from-consul-export <file>', 'output of "consul kv export"; - reads standard input')
-        .argParser(filePath)
-        .conflicts(['fromEtcd', 'fromConsul', 'fromZookeeper', 'fromApollo', 'fromNacos', 'follow', 'state']),
-    )
+    .option('--from-consul-export <file>', 'output of "consul kv export"; - reads standard input', filePath)
     .option('--consul-cacert <file>', "certificate of Consul's CA (default: CONSUL_CACERT)", filePath)
     .option('--consul-cert <file>', 'client certificate for Consul (default: CONSUL_CLIENT_CERT)', filePath)
     .option('--consul-key <file>', 'its key (default: CONSUL_CLIENT_KEY)', filePath);
@@ -46,20 +42,13 @@ function consulEndpoints(text: string): string[] {
   return endpoints(text);
 }
 
-export function checkConsulFlags(file: string | undefined, flags: ConsulFlags): void {
-  const { fromConsul, fromConsulExport, consulCacert, consulCert, consulKey } = flags;
-  if (fromConsulExport !== undefined && file !== undefined)
-    throw usage(`import either ${fromConsulExport} or ${file}, not both`);
-  if (!fromConsul && (consulCacert ?? consulCert ?? consulKey) !== undefined)
-    throw usage('--consul-cacert, --consul-cert and --consul-key need --from-consul');
-}
-
 export function consulServers(flags: ConsulFlags, environment: NodeJS.ProcessEnv): ConsulServers {
-  const { fromConsul, consulCacert, consulCert } = flags;
+  const { fromConsul, consulCacert, consulCert, consulKey } = flags;
   const given = typeof fromConsul === 'object' ? fromConsul : addressIn(environment);
   const servers = { endpoints: given.map(parseEndpoint), headers: asUsage(() => headersOf(environment)) };
   // As in Consul's CLI, certificates in the environment do not turn TLS on.
-  const isEncrypted = wantTls(given) || consulCacert || consulCert || switchIn(environment, 'CONSUL_HTTP_SSL');
+  const isEncrypted =
+    wantTls(given) || consulCacert || consulCert || consulKey || switchIn(environment, 'CONSUL_HTTP_SSL');
   if (!isEncrypted) return { ...servers, tls: undefined };
   const servername = environment.CONSUL_TLS_SERVER_NAME;
   const rejectUnauthorized = switchIn(environment, 'CONSUL_HTTP_SSL_VERIFY') ?? true;
