@@ -2,6 +2,7 @@
  * How a protocol changes records of its own: it reads them as this member has them, and says what they are to be; the txn then takes effect only if all that was
  * read is still so, else it is made anew (software transactional memory, as in etcd's clientv3/concurrency). So the machine needs no rules for each protocol.
  */
+
 import { randomBytes } from 'node:crypto';
 import { asBuffer } from '../base/bytes.js';
 import { QuorateError } from '../base/errors.js';
@@ -10,6 +11,7 @@ import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
 import { prefixRange } from '../base/ranges.js';
 import { current, rangeQuery } from '../instances/range-query.js';
+import { maxRecordsAt } from '../machine/commands/txn-validation.js';
 import { asError } from '../machine/failure.js';
 import { isObject, type JsonObject, objectBytes, parseObject } from '../machine/json-object.js';
 import type { Machine } from '../machine/machine.js';
@@ -30,6 +32,12 @@ const mostTries = 100;
 /** A call starts no further attempt after this long. On a busy member, all attempts together could take minutes. */
 const retryForMs = 15_000;
 
+interface CleanUp {
+  /** The most records that it writes. */
+  readonly records: number;
+  readonly step: (txn: RecordTxn) => void;
+}
+
 /** What a txn has read and is to write. Each key is written once. */
 export class RecordTxn {
   private readonly compares = new Map<string, Compare>();
@@ -42,6 +50,8 @@ export class RecordTxn {
   private readonly grants = new Map<LeaseId, number>();
   private readonly renewals = new Set<LeaseId>();
   private readonly releases = new Set<LeaseId>();
+  private readonly cleanUps: CleanUp[] = [];
+  private hasPostponed = false;
   private abandoned = false;
 
   constructor(
@@ -162,6 +172,34 @@ export class RecordTxn {
     return target?.kind !== 'modRevision' || this.writes.has(key) || this.instances.has(key) ? undefined : target.value;
   }
 
+  /**
+   * Removes records that depend on what this txn changes, of which there may be any number. If the steps do not all fit, they are applied first, in batches,
+   * and the txn is then planned again. A step must remove at least one record, and the next plan must not repeat it.
+   * @param records the most that the step writes
+   */
+  cleanUp(records: number, step: (txn: RecordTxn) => void): void {
+    this.cleanUps.push({ records, step });
+    this.hasPostponed ||= !this.hasRoomFor(records);
+    if (!this.hasPostponed) step(this);
+  }
+
+  /** The txn to apply before this one is planned again, if any. It too takes effect only if all that this one has read is unchanged. */
+  firstBatch(): RecordTxn | undefined {
+    if (!this.hasPostponed || this.abandoned) return undefined;
+    const batch = new RecordTxn(this.machine, this.newLeaseId);
+    for (const [key, compare] of this.compares) batch.compares.set(key, compare);
+    for (const { records, step } of this.cleanUps) {
+      if (!batch.hasRoomFor(records)) break;
+      step(batch);
+    }
+    return batch;
+  }
+
+  /** Half of the limit is left for the rest of the plan. */
+  private hasRoomFor(records: number): boolean {
+    return this.writes.size + records <= maxRecordsAt(this.machine.level) / 2;
+  }
+
   /** Nothing is to be written after all. */
   abandon(): void {
     this.abandoned = true;
@@ -258,9 +296,10 @@ export function transactBy<T>(
       throw thrown;
     };
   }
-  send(txn.command(!isRefused), (succeeded, revision) => {
-    if (succeeded) finish(revision);
-    else transactBy(machine, send, plan, done, newLeaseId, triesLeft - 1);
+  const batch = isRefused ? undefined : txn.firstBatch();
+  send((batch ?? txn).command(!isRefused), (succeeded, revision) => {
+    if (succeeded && !batch) finish(revision);
+    else transactBy(machine, send, plan, done, newLeaseId, succeeded ? triesLeft : triesLeft - 1);
   });
 }
 

@@ -14,18 +14,23 @@ import type { ErrorResult, Operation, TxnCommand } from '../types.js';
  * @returns undefined: valid
  */
 export function validateTxn(txn: TxnCommand, level: number = since.first): ErrorResult | undefined {
-  const maxRecords = level >= since.registryTxn ? limits.recordsPerRegistryTxn : limits.recordsPerTxn;
+  const maxRecords = maxRecordsAt(level);
   if (!fits(txn, txn.ownsRecords ? maxRecords : limits.changesPerPublish)) {
     return failure(
       'TOO_MANY_CHANGES',
       txn.ownsRecords
-        ? `one write may read or change at most ${maxRecords} records; remove some of the services or sessions that it affects first`
+        ? `one write may read or change at most ${maxRecords} records; remove some of the services that it affects first`
         : `a txn has at most ${limits.changesPerPublish} compares and operations in each list`,
     );
   }
   if (isPlainlyValid(txn.success) && isPlainlyValid(txn.failure)) return undefined;
   const footprint = footprintOf(txn);
   return footprint === undefined ? failure('DUPLICATE_KEY', 'a txn changes a key twice') : undefined;
+}
+
+/** For a txn over a protocol's own records. */
+export function maxRecordsAt(level: number): number {
+  return level >= since.registryTxn ? limits.recordsPerRegistryTxn : limits.recordsPerTxn;
 }
 
 /** As most branches are, and told without making anything: beside ranges it has one delete, or puts of rising keys. */

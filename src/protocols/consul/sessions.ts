@@ -125,23 +125,41 @@ export function heldBy(machine: Machine, { lease }: SessionRecord): readonly Key
   return (machine.lease(lease)?.keys ?? []).filter((key) => !key.startsWith(sessionRoot));
 }
 
+/** A session that holds more keys releases them in several steps. */
+const keysPerStep = 200;
+/** The session's own records. */
+const recordsPerSession = 4;
+
 /** Ends a session. Its keys are free, or gone, after the lock delay. */
 export function endSession(txn: RecordTxn, session: SessionRecord): void {
-  // The txn is planned again if the session takes another lock meanwhile.
-  txn.get(lastLockKey(session.id));
-  txn.delete(sessionKey(session.id));
-  txn.delete(claimKey(session.id));
+  const held = heldBy(txn.machine, session);
+  let released = 0;
+  for (; held.length - released > keysPerStep; released += keysPerStep) {
+    const keys = held.slice(released, released + keysPerStep);
+    txn.cleanUp(2 * keysPerStep, (step) => releaseKeys(step, session, keys));
+  }
+  txn.cleanUp(recordsPerSession + 2 * (held.length - released), (step) => {
+    if (!step.get(sessionKey(session.id))) return;
+    // The txn is planned again if the session takes another lock meanwhile.
+    step.get(lastLockKey(session.id));
+    step.delete(sessionKey(session.id));
+    step.delete(claimKey(session.id));
+    releaseKeys(step, session, step.keysOn(session.lease));
+    step.release(session.lease);
+    step.release(session.delayLease);
+  });
+}
+
+function releaseKeys(txn: RecordTxn, session: SessionRecord, keys: readonly Key[]): void {
   const delayMs = Math.min(session.lockDelayMs, mostDelayMs);
   let delayLease: LeaseId | undefined;
-  for (const key of txn.keysOn(session.lease)) {
-    if (key.startsWith(sessionRoot)) continue;
+  for (const key of keys) {
+    if (key.startsWith(sessionRoot) || txn.get(key)?.lease !== session.lease) continue;
     txn.delete(key);
     if (!key.startsWith(lockRoot) || delayMs === 0) continue;
     delayLease ??= txn.grant(delayMs);
     txn.put(`${delayRoot}${key.slice(lockRoot.length)}` as Key, session.id, delayLease);
   }
-  txn.release(session.lease);
-  txn.release(session.delayLease);
 }
 
 /** Ends the sessions that depend on one of these checks of a node, which are critical or gone; `all`: the node is gone. */
@@ -151,7 +169,7 @@ export function endSessionsOn(txn: RecordTxn, node: string, checks: readonly str
   if (isAll) txn.unchanged(allSessions);
   for (const session of isAll ? sessionsOn(txn.machine, node) : dependentSessions(txn, node)) {
     const isAffected = checks === 'all' || checkIdsOf(session).some((id) => checks.includes(id));
-    if (isAffected && txn.get(sessionKey(session.id))) endSession(txn, session);
+    if (isAffected) endSession(txn, session);
   }
 }
 

@@ -74,6 +74,51 @@ function addOn(node: string, id: string, status: 'passing' | 'critical' = 'passi
   write((txn) => registerService(txn, { agent: { node, id, name: 'web' }, port: 80, meta: {} }, [check], options));
 }
 
+// At the older level, because its limit of 1,024 records is quicker to reach.
+describe('more dependent records than one write may change', () => {
+  beforeEach(async () => {
+    await start(since.znodes);
+    await add('web', ttl('c'));
+  });
+
+  async function sessionWithLocks(name: string, count: number): Promise<string> {
+    const { ID } = (await consul.put('session/create', { Checks: ['c'] })).json;
+    for (let at = 0; at < count; at += 128) {
+      const lock = (n: number) => ({ KV: { Verb: 'lock', Key: `${name}/${at + n}`, Session: ID } });
+      await ok(
+        'txn',
+        Array.from({ length: Math.min(128, count - at) }, (_, n) => lock(n)),
+      );
+    }
+    return ID;
+  }
+
+  async function expectAllEnded(locks: number): Promise<void> {
+    expect((await consul.get('session/list')).json).toEqual([]);
+    expect(records('/quorate/consul/lock/')).toEqual([]);
+    expect(records('/quorate/consul/delay/')).toHaveLength(locks);
+  }
+
+  it('do not keep a check from failing', async () => {
+    for (let n = 0; n < 250; n++) await sessionWithLocks(`s${n}`, 1);
+    await ok('agent/check/fail/c');
+    expect(healths()).toEqual(['FAILING']);
+    await expectAllEnded(250);
+  });
+
+  it('do not keep a session from being destroyed', async () => {
+    await ok(`session/destroy/${await sessionWithLocks('many', 700)}`);
+    await expectAllEnded(700);
+  });
+
+  it('stay if the request is rejected', async () => {
+    await sessionWithLocks('many', 700);
+    const failing = { KV: { Verb: 'check-not-exists', Key: 'many/0' } };
+    expect((await consul.put('txn', [...txnCheck('delete', { CheckID: 'c' }), failing])).status).toBe(409);
+    expect(records('/quorate/consul/lock/')).toHaveLength(700);
+  });
+});
+
 describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
   beforeEach(() => start(level));
 
