@@ -1,6 +1,7 @@
-/** Which flags each kind of import takes. Any other flag is rejected, because ignoring it would mislead the operator. */
+/** Which flags each kind of import takes. Ignoring any other flag silently would mislead the operator. */
 import type { Command } from 'commander';
 import { CommandError, CommandExit } from '../exit-codes.js';
+import type { Terminal } from '../terminal.js';
 
 const file = 'a file';
 const etcd = '--from-etcd';
@@ -40,8 +41,11 @@ const sourcesByFlag: Readonly<Record<string, readonly string[]>> = {
   '--yes': archives,
 };
 
+/** Release 0.2.0 ignored these where they do not apply. Scripts may rely on that, so they only get a warning. */
+const tolerated = /^--(?:author|comment|no-users|etcd-.*)$/;
+
 /** @throws CommandError unless the command line names exactly one source, and only flags that apply to it */
-export function checkImportFlags(command: Command): void {
+export function checkImportFlags(command: Command, terminal: Terminal): void {
   const given = command.options
     .filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli')
     // --secret and --no-secret share one value.
@@ -53,7 +57,10 @@ export function checkImportFlags(command: Command): void {
   if (second !== undefined) throw usage(`import either ${source} or ${second}, not both`);
   for (const flag of given) {
     const allowed = sourcesByFlag[flag];
-    if (allowed && !allowed.includes(source)) throw usage(`${flag} is only for ${listOf(allowed, 'conjunction')}`);
+    if (!allowed || allowed.includes(source)) continue;
+    const message = `${flag} is only for ${listOf(allowed, 'conjunction')}`;
+    if (!tolerated.test(flag)) throw usage(message);
+    terminal.complain(`warning: ${message}, and is ignored`);
   }
 }
 
