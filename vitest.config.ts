@@ -16,7 +16,7 @@ const alone = [
 /** Files that start real processes. Their workers stay small: to start a process takes the longer, the more memory its parent has. */
 const processes = ['test/{cli,console,consul,demo,docs,e2e,etcd}/**/*.test.ts'];
 
-/** `npm run test:slow`: with these CI would take more than 15 minutes. */
+/** `npm run test:all`: with these CI would take more than 15 minutes. */
 const slow = [
   'test/e2e/{overload,pause,slow-disks}.test.ts',
   'test/etcd/membership.test.ts',

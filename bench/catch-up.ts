@@ -2,7 +2,7 @@
  * A member is stopped while many writes pass and the log is trimmed; then it comes back while writes go on. Prints how long it took until its state
  * was equal to the others', and fails when it never is.
  *
- *   npm run bench:catch-up -- [--writes 200000]
+ *   npm run bench -- catch-up [--writes 200000]
  */
 import { parseArgs } from 'node:util';
 import { TestCluster } from '../test/support/cluster.js';

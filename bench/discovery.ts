@@ -3,7 +3,7 @@
  * one is added, one turns unhealthy, the store's leader is killed, and the whole store is stopped for 30 s. Prints the failed calls of each part, once
  * without and once with a retry policy. Fails when a call fails that should not: without retries only a killed provider may cost calls.
  *
- *   npm run bench:discovery -- [--rate 1000] [--away 30] [--policy round_robin] [--retry] [--plain] [--parts kill,drain,…]
+ *   npm run bench -- discovery [--rate 1000] [--away 30] [--policy round_robin] [--retry] [--plain] [--parts kill,drain,…]
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

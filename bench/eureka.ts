@@ -2,7 +2,7 @@
  * What Eureka's clients cost the members of a cluster of three: heartbeats every 30 s, spread over the members and all at one, and then with a poll for the delta
  * beside each.
  *
- *   npm run bench:eureka -- [--instances 5000] [--seconds 20]
+ *   npm run bench -- eureka [--instances 5000] [--seconds 20]
  */
 import { parseArgs } from 'node:util';
 import { Rest } from '../test/eureka/rest.js';

@@ -1,8 +1,8 @@
 /**
  * What puts, reads and elections take when the three members of docs/deploying.md are far apart. One caller, close to the member that it calls.
- * Needs what `npm run verify:deploy` needs.
+ * Needs what `npm run verify -- deploy` needs.
  *
- *   npm run bench:lines -- [--seconds 2] [--rounds 1] [--election 1s] [--only '5 % loss']
+ *   npm run bench -- links [--seconds 2] [--rounds 1] [--election 1s] [--only '5 % loss']
  */
 import { randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';

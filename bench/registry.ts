@@ -2,7 +2,7 @@
  * A registry of real size: 2,000 services of 10 instances, each kept alive by an owner of its own, and 500 watchers of 100 of the services. Measures how
  * long a change takes from the call to each watcher of its service, whether any other is woken, and what the members cost while nothing changes.
  *
- *   npm run bench:registry -- [--services 2000] [--instances 10] [--watchers 500] [--changes 300] [--ttl 30] [--seconds 40]
+ *   npm run bench -- registry [--services 2000] [--instances 10] [--watchers 500] [--changes 300] [--ttl 30] [--seconds 40]
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';

@@ -1,4 +1,4 @@
-/** `npm run bench:config -- --against DIR`: what documents cost here and in another checkout. Both clusters run, and take short slices of each load in turns. */
+/** `npm run bench -- config --against DIR`: what documents cost here and in another checkout. Both clusters run, and take short slices of each load in turns. */
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';

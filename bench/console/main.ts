@@ -1,7 +1,7 @@
 /**
  * The console in Chromium, on three members with 10,000 instances of 2,000 services. Ends with 1 if a figure is beyond its limit.
  *
- *   npm run bench:console -- [--only size,idle,first-view,change,heap,key-press] [--changes 100000] [--seconds 16]
+ *   npm run bench -- console [--only size,idle,first-view,change,heap,key-press] [--changes 100000] [--seconds 16]
  */
 import { parseArgs } from 'node:util';
 import { launchBrowser } from '../../test/console/browser.js';

@@ -2,7 +2,7 @@
  * Consul's API under load. `waiting`: how long after a change blocked queries are answered while 1,000 wait, and how many wake for a change of another service.
  * `ttl`: what 10,000 services cost that report their checks every ten seconds; with `--consul BINARY` the same beside a real Consul, in turns.
  *
- *   npm run bench:consul -- [--parts waiting,ttl] [--waiting 1000] [--ask-at-once] [--services 10000] [--seconds 20] [--rounds 3] [--consul /path/to/consul]
+ *   npm run bench -- consul [--parts waiting,ttl] [--waiting 1000] [--ask-at-once] [--services 10000] [--seconds 20] [--rounds 3] [--consul /path/to/consul]
  */
 import { parseArgs } from 'node:util';
 import { TestCluster } from '../../test/support/cluster.js';

@@ -2,7 +2,7 @@
  * A long run at full load: memory, latency and data directory must stay as they are once the store has settled. History is kept for a minute instead of an
  * hour, so that it has to settle within the run.
  *
- *   npm run bench:endurance -- [--minutes 10] [--load put] [--callers 512] [--interval 10]
+ *   npm run bench -- endurance [--minutes 10] [--load put] [--callers 512] [--interval 10]
  */
 import { tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';

@@ -15,7 +15,7 @@ import { type Facts, report, reportFacts } from './report.js';
 /** Those that are no calls of callers in a circle. */
 const rows = (stages.find(({ name }) => name === 'calls')?.rows ?? []).filter((row) => !callRows.includes(row));
 
-const usageText = `npm run profile -- LOAD [options]
+const usageText = `npm run bench -- profile LOAD [options]
 
 LOAD is one of ${operations.map(({ name }) => name).join(', ')},
 or a row of the bench: ${rows.map(({ name }) => name).join(', ')}

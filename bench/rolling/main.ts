@@ -2,7 +2,7 @@
  * `quorate cluster restart` under load: from the released version to this one, back, forth again with the level raised, and a plain restart. Fails when a call
  * fails or a watch misses something.
  *
- *   npm run bench:rolling -- [--rate 500] [--from 0.1.0]
+ *   npm run bench -- rolling [--rate 500] [--from 0.1.0]
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

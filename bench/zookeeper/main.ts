@@ -1,7 +1,7 @@
 /**
  * Three members beside three ZooKeepers, called by one client over 64 connections. The two take turns, and a row has the medians of its runs.
  *
- *   npm run bench:zookeeper -- [--runs 3] [--seconds 3] [--warm-up 15] [--only setData] [--profile]
+ *   npm run bench -- zookeeper [--runs 3] [--seconds 3] [--warm-up 15] [--only setData] [--profile]
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';

@@ -1,5 +1,5 @@
 /**
- * The one place that turns messages into bytes and back. Types and definitions are generated from `proto/` (npm run gen); protobufjs
+ * The one place that turns messages into bytes and back. Types and definitions are generated from `proto/` (npm run build -- types); protobufjs
  * compiles a coder when it is first used. Hot calls use them directly: no proto-loader conversion of objects.
  */
 

@@ -1,4 +1,4 @@
-/** The order and the brakes of a rolling restart, on members that are played. `npm run bench:rolling` has real ones. */
+/** The order and the brakes of a rolling restart, on members that are played. `npm run bench -- rolling` has real ones. */
 import { describe, expect, it } from 'vitest';
 import { present } from '../../src/base/assert.js';
 import { QuorateError } from '../../src/base/errors.js';

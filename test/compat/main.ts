@@ -1,7 +1,7 @@
 /**
  * Checks that this checkout keeps what each release offered (README.md beside this file). Exits with 1 when a check fails.
  *
- *   npm run verify:compat -- [GROUP…] [--release VERSION] [--short] [--tls] [--verbose] [--keep] [--report FILE]
+ *   npm run verify -- compat [GROUP…] [--release VERSION] [--short] [--tls] [--verbose] [--keep] [--report FILE]
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

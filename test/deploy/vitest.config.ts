@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
 
-/** `npm run verify:deploy`: no part of `npm test`, since it needs root and boots machines. */
+/** `npm run verify -- deploy`: no part of `npm test`, since it needs root and boots machines. */
 export default defineConfig({
   test: {
     include: ['test/deploy/*.verify.ts'],

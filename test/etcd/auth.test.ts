@@ -1,4 +1,4 @@
-/** Users and roles, against what etcd 3.7.4 has answered. `npm run etcd:auth` asks it again, and a real member. */
+/** Users and roles, against what etcd 3.7.4 has answered. `npm run verify -- etcd-auth` asks it again, and a real member. */
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';

@@ -1,4 +1,4 @@
-/** `npm run etcd:record`: asks the pinned etcd what the tests ask a member, and writes its answers into test/etcd/recorded. */
+/** `npm run verify -- etcd-record`: asks the pinned etcd what the tests ask a member, and writes its answers into test/etcd/recorded. */
 import { buildEtcdctl } from '../support/etcd-programs.js';
 import { compareCommands, recordingOf } from './commands/compare.js';
 import { missingEtcd, startPinnedEtcd } from './etcd-cluster.js';

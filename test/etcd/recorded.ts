@@ -1,4 +1,4 @@
-/** What the pinned etcd has answered, for machines without it. `npm run etcd:record` asks it again. */
+/** What the pinned etcd has answered, for machines without it. `npm run verify -- etcd-record` asks it again. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
 export type Transcript<Answer> = [question: string, answer: Answer][];
@@ -21,6 +21,6 @@ export function recorded<Answer>(name: string): Transcript<Answer> {
 /** @throws when another question was recorded at that place */
 export function answerAt<Answer>(transcript: Transcript<Answer>, at: number, question: string): Answer {
   const line = transcript[at];
-  if (line?.[0] !== question) throw new Error(`"${question}" was not recorded here: run npm run etcd:record`);
+  if (line?.[0] !== question) throw new Error(`"${question}" was not recorded here: run npm run verify -- etcd-record`);
   return line[1];
 }

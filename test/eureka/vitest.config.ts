@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
 
-/** `npm run verify:eureka`: no part of `npm test`, since it needs Java and Maven. */
+/** `npm run verify -- eureka`: no part of `npm test`, since it needs Java and Maven. */
 export default defineConfig({
   test: {
     include: ['test/eureka/*.verify.ts'],

@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
 
-/** `npm run verify:zookeeper`: no part of `npm test`, since it needs ZooKeeper, kazoo and Maven. */
+/** `npm run verify -- zookeeper`: no part of `npm test`, since it needs ZooKeeper, kazoo and Maven. */
 export default defineConfig({
   test: {
     include: ['test/zookeeper/*.verify.ts'],

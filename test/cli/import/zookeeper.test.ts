@@ -1,4 +1,4 @@
-/** From one member in this process to another; `npm run verify:zookeeper` imports from a real ZooKeeper. */
+/** From one member in this process to another; `npm run verify -- zookeeper` imports from a real ZooKeeper. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test, vi } from 'vitest';

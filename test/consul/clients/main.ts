@@ -2,7 +2,7 @@
  * Tries clients of Consul, unchanged: npm's consul, python-consul and Go's own. Exits with 1 when one of them is not content. Go is needed, and
  * python-consul is left out where python3 has none.
  *
- *   npm run verify:consul -- [--against consul]     CONSUL_HTTP_ADDR names a server that runs already
+ *   npm run verify -- consul [--against consul]     CONSUL_HTTP_ADDR names a server that runs already
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

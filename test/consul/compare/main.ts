@@ -2,7 +2,7 @@
  * Sends the same HTTP calls to a real Consul and to Quorate, and compares the responses: in each setup first its scripts in `calls`, then random calls.
  * Exits with 1 when responses differ, and with 2 when the comparison cannot run (test/consul/judge/build.mjs builds Consul).
  *
- *   npm run consul:compare -- [--setup one-host,two-hosts,acl] [--only AREA] [--short] [--calls 2000] [--seed N] [--all] [--trace]
+ *   npm run verify -- consul-compare [--setup one-host,two-hosts,acl] [--only AREA] [--short] [--calls 2000] [--seed N] [--all] [--trace]
  *                             [--url http://127.0.0.1:PORT | --against consul]
  */
 import { readdir, readFile } from 'node:fs/promises';

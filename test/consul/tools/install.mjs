@@ -1,5 +1,5 @@
 /**
- * Brings the programs that `npm run verify:consul` tries: `node test/consul/tools/install.mjs [NAME…]`. They lie in a folder of their own, QUORATE_CONSUL_TOOLS or
+ * Brings the programs that `npm run verify -- consul` tries: `node test/consul/tools/install.mjs [NAME…]`. They lie in a folder of their own, QUORATE_CONSUL_TOOLS or
  * one beside other temporary files, and nothing else of the system changes. What is there stays; remove the folder to begin anew.
  */
 import { spawnSync } from 'node:child_process';

@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
 
-/** `npm run verify:consul`: no part of `npm test`, since it needs programs that install.mjs brings. */
+/** `npm run verify -- consul`: no part of `npm test`, since it needs programs that install.mjs brings. */
 export default defineConfig({
   test: {
     include: ['test/consul/tools/*.verify.ts'],

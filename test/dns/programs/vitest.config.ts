@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
 
-/** `npm run verify:dns`: no part of `npm test`, since it starts proxies and name servers of the system. */
+/** `npm run verify -- dns`: no part of `npm test`, since it starts proxies and name servers of the system. */
 export default defineConfig({
   test: {
     include: ['test/dns/programs/*.verify.ts'],

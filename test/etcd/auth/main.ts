@@ -1,7 +1,7 @@
 /**
  * Plays scenarios.txt against a real etcd and a real member.
  *
- *   npm run etcd:auth -- [--record] [PART OF A NAME]
+ *   npm run verify -- etcd-auth [--record] [PART OF A NAME]
  *
  * ETCD names the program; without it, it is built from test/etcd/judge, which needs Go. --record writes etcd's answers into the file, and asks no member.
  */

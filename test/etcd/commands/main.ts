@@ -2,7 +2,7 @@
  * Runs the whole script of etcdctl commands against the pinned etcd and against ours, three members each, and compares the outputs. Exits with 1 when one
  * differs. Without Go it runs the short script with the installed etcdctl, beside etcd's recorded outputs, and exits with 2 if there is none.
  *
- *   npm run etcd:compare -- [--members 3] [--against etcd] [--short]
+ *   npm run verify -- etcd-compare [--members 3] [--against etcd] [--short]
  */
 import { parseArgs } from 'node:util';
 import { buildEtcdctl, canBuildEtcd } from '../../support/etcd-programs.js';

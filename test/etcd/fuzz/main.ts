@@ -2,7 +2,7 @@
  * Sends the same random requests of KV, Lease and Watch to the pinned etcd and to ours, and compares every answer and event. Exits with 1 at the first
  * difference that is not documented. Without Go it plays the recorded sessions.
  *
- *   npm run etcd:fuzz -- [--requests 100000] [--seed N] [--session N] [--members 3] [--against etcd]
+ *   npm run verify -- etcd-fuzz [--requests 100000] [--seed N] [--session N] [--members 3] [--against etcd]
  */
 import { parseArgs } from 'node:util';
 import { canBuildEtcd } from '../../support/etcd-programs.js';

@@ -72,7 +72,7 @@ async function sessions(pairOf: (session: number) => Pair, options: FuzzOptions)
     }
     requests += steps.length;
     if (difference) {
-      const again = `again: npm run etcd:fuzz -- --seed ${seed} --session ${session}`;
+      const again = `again: npm run verify -- etcd-fuzz --seed ${seed} --session ${session}`;
       const found = { steps, difference };
       const short = options.shrinking ? await shrink(stores, found, shrinkMs) : undefined;
       const shortest = short ? ['the least that shows it:', ...report(short.steps, short.difference)] : [];

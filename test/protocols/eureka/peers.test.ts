@@ -1,4 +1,4 @@
-/** Against a peer that only listens; `npm run verify:eureka` has a real one. */
+/** Against a peer that only listens; `npm run verify -- eureka` has a real one. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

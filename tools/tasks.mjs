@@ -1,0 +1,95 @@
+/**
+ * What `npm run verify`, `npm run bench` and `npm run example` can run. A task is a description followed by its commands,
+ * which run in order after a build. The last command receives the task's options.
+ */
+
+const ts = (file) => ['node', '--import', 'tsx', file];
+const vitest = (config) => ['node', 'node_modules/vitest/vitest.mjs', 'run', '--config', config];
+const withoutNetwork = (command) => ['unshare', '--net', ...command];
+const deploymentImages = [['npm', 'run', 'archive', '--silent'], ts('test/deploy/prepare.ts')];
+
+export const tasks = {
+  verify: {
+    compat: ['Compatibility with every release (5 min; needs a full clone)', ts('test/compat/main.ts')],
+    deploy: [
+      'docs/deploying.md on hosts in network namespaces; parts: machines, lines, container, kubernetes (12 min; needs root)',
+      ...deploymentImages,
+      withoutNetwork(vitest('test/deploy/vitest.config.ts')),
+    ],
+    console: [
+      'Screenshots and accessibility checks of every view; --to DIR, --only NAMES (3 min; needs Chromium)',
+      ts('test/console/pictures/main.ts'),
+    ],
+    dns: ['HAProxy, nginx and BIND find instances by DNS (1 min)', vitest('test/dns/programs/vitest.config.ts')],
+    spring: [
+      "Merged layers against Spring Boot's own loaders; --files FOLDER uses yours (needs Java 17 and Maven)",
+      ts('test/spring/main.ts'),
+    ],
+    consul: [
+      "Consul's clients, and programs written for it; test/consul/tools/install.mjs installs those (5 min)",
+      ts('test/consul/clients/main.ts'),
+      vitest('test/consul/tools/vitest.config.ts'),
+    ],
+    'consul-compare': [
+      'The same requests to Quorate and to a real Consul, which test/consul/judge/build.mjs builds with Go; two hosts need root',
+      ts('test/consul/compare/main.ts'),
+    ],
+    'etcd-compare': [
+      'The same etcdctl commands on Quorate and on etcd 3.7.4 (2 min; needs Go)',
+      ts('test/etcd/commands/main.ts'),
+    ],
+    'etcd-fuzz': ['The same with 100,000 random requests (needs Go)', ts('test/etcd/fuzz/main.ts')],
+    'etcd-auth': ['The same with users and permissions (needs Go)', ts('test/etcd/auth/main.ts')],
+    'etcd-record': [
+      "Records etcd's responses for npm test, after the requests or etcd's version change (1 min; needs Go)",
+      ts('test/etcd/record.ts'),
+    ],
+    kubernetes: [
+      'A Kubernetes API server while the leader is killed; --etcd runs it on etcd (1 min)',
+      ts('test/etcd/applications/kubernetes.ts'),
+    ],
+    patroni: ['The same for Patroni (1 min)', ts('test/etcd/applications/patroni.ts')],
+    eureka: [
+      "Netflix's and Spring Cloud's clients, and a real Eureka (3 min; needs Java 17 and Maven)",
+      vitest('test/eureka/vitest.config.ts'),
+    ],
+    zookeeper: [
+      "kazoo, zkCli, Curator, Kafka, and a real ZooKeeper (5 min; needs Maven and Debian's zookeeper and python3-{kazoo,pytest,mock,objgraph,gevent})",
+      vitest('test/zookeeper/vitest.config.ts'),
+    ],
+  },
+
+  bench: {
+    etcd: [
+      "etcd's API beside etcd (over 1 h; --quick: 3 min), or beside another checkout (--against DIR: 10 min)",
+      ts('bench/main.ts'),
+    ],
+    profile: ["A member's CPU profile under a load, as text and flame graph (1 min)", ts('bench/profile/main.ts')],
+    rolling: ['A rolling upgrade, downgrade and restart under load (1 min)', ts('bench/rolling/main.ts')],
+    'catch-up': ['How long a member takes to catch up while writes continue (1 min)', ts('bench/catch-up.ts')],
+    links: [
+      'Puts, reads and failover over slow and lossy links (3 min; needs root)',
+      ...deploymentImages,
+      withoutNetwork(ts('bench/lines.ts')),
+    ],
+    discovery: ["A consumer's failed requests while providers and members fail", ts('bench/discovery.ts')],
+    registry: ['20,000 instances and 500 watchers: change latency and idle cost', ts('bench/registry.ts')],
+    config: ['Gets, puts and watches of documents; --against DIR compares (2 min)', ts('bench/config/main.ts')],
+    consul: ["Consul's blocking queries and TTL checks (2 min)", ts('bench/consul/main.ts')],
+    eureka: ['Heartbeats and polls of 5,000 Eureka clients (2.5 min)', ts('bench/eureka.ts')],
+    zookeeper: ['Reads, writes and creates beside ZooKeeper (4.5 min)', ts('bench/zookeeper/main.ts')],
+    console: ['The console in Chromium with 10,000 instances (3 min)', ts('bench/console/main.ts')],
+    cli: ['CPU time of `quorate config get` beside `node -e 0` (30 s)', ts('bench/command.ts')],
+    endurance: ['Memory, latency and data size under full load (10 min)', ts('bench/endurance/main.ts')],
+    checker: ['Speed of the linearizability checker (1 min)', ts('test/chaos/linearizability/bench.ts')],
+  },
+
+  example: {
+    compute: ['Two Python services written for Consul', ts('examples/compute/main.ts')],
+    kubernetes: ['A Kubernetes API server that stores its data in Quorate', ts('examples/kubernetes/main.ts')],
+    patroni: ['PostgreSQL failover with Patroni', ts('examples/patroni/main.ts')],
+  },
+};
+
+/** The task that runs when there are options but no name. */
+export const defaults = { bench: 'etcd' };
