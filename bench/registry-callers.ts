@@ -6,8 +6,8 @@ import {
   type KeepAliveResponse,
   registryService,
   type WatchRegistryResponse,
-} from '../src/proto/gen/quorate.js';
-import type { Method } from '../src/proto/schema.js';
+} from '../src/wire/proto/gen/quorate.js';
+import type { Method } from '../src/wire/proto/schema.js';
 
 /** Connections to the members, taken in turn. */
 export class Connections {

@@ -6,8 +6,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { InstanceStatus } from '../src/proto/gen/quorate/v1/InstanceStatus.js';
-import { registryService } from '../src/proto/gen/quorate.js';
+import { InstanceStatus } from '../src/wire/proto/gen/quorate/v1/InstanceStatus.js';
+import { registryService } from '../src/wire/proto/gen/quorate.js';
 import { TestCluster } from '../test/support/cluster.js';
 import { until } from '../test/support/until.js';
 import { inParallel } from './in-parallel.js';

@@ -2,9 +2,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { startPinnedEtcd } from '../test/etcd/etcd-cluster.js';
-import { startQuorate } from '../test/etcd/quorate-cluster.js';
-import { type Store, withStore } from '../test/etcd/store.js';
+import { startPinnedEtcd } from '../test/protocols/etcd/etcd-cluster.js';
+import { startQuorate } from '../test/protocols/etcd/quorate-cluster.js';
+import { type Store, withStore } from '../test/protocols/etcd/store.js';
 
 export interface Application {
   /** Resolves when it serves. @param directory for its files */

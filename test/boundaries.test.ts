@@ -1,143 +1,45 @@
-/** How the folders of src may depend on each other (docs/architecture.md), proved from the sources. */
+/** Checks the import rules of src (docs/architecture.md) against the sources. */
 import { describe, expect, it } from 'vitest';
 import { parseSource, resolveImport, type SourceFile, sourceFiles } from './support/source-files.js';
 
-/** Which folders (or files) a folder may import. Nothing may import cli. */
-const mayImport: Readonly<Record<string, readonly string[]>> = {
-  base: [],
-  api: [],
-  proto: ['base'],
-  connections: ['base'],
-  raft: ['base'],
-  model: ['base', 'proto'],
-  machine: ['base', 'model', 'proto'],
-  settings: ['base', 'tls'],
-  certs: ['base', 'tls', 'settings'],
-  log: ['base'],
-  watch: ['base', 'proto', 'model', 'raft', 'machine'],
-  storage: ['base', 'proto', 'model', 'raft', 'machine'],
-  tls: ['base', 'connections', 'grpc'],
-  transport: ['base', 'connections', 'proto', 'grpc', 'tls', 'model', 'raft', 'machine'],
-  replica: ['base', 'proto', 'model', 'raft', 'machine', 'watch', 'storage', 'transport'],
-  grpc: [],
-  jute: ['base', 'model'],
-  instances: ['base', 'model', 'machine', 'watch'],
-  secrets: ['base', 'model', 'machine'],
-  auth: ['base', 'model', 'machine', 'replica'],
-  audit: ['base', 'proto', 'model', 'machine', 'replica'],
-  server: [
-    'secrets',
-    'audit',
-    'auth',
-    'base',
-    'connections',
-    'proto',
-    'model',
-    'grpc',
-    'tls',
-    'machine',
-    'instances',
-    'watch',
-    'storage',
-    'replica',
-  ],
-  content: ['base'],
-  config: [
-    'audit',
-    'content',
-    'secrets',
-    'base',
-    'proto',
-    'model',
-    'machine',
-    'instances',
-    'watch',
-    'replica',
-    'server',
-  ],
-  protocols: [
-    'jute',
-    'config',
-    'secrets',
-    'api',
-    'audit',
-    'auth',
-    'base',
-    'connections',
-    'proto',
-    'model',
-    'grpc',
-    'tls',
-    'raft',
-    'machine',
-    'instances',
-    'watch',
-    'storage',
-    'replica',
-    'server',
-    'health',
-  ],
-  health: ['base', 'proto', 'model', 'grpc', 'machine', 'instances', 'watch', 'replica'],
-  dns: ['audit', 'auth', 'base', 'connections', 'proto', 'model', 'machine', 'instances', 'watch', 'replica'],
-  'open-member.ts': ['base', 'settings', 'storage', 'replica'],
-  'member.ts': ['assemble.ts', 'base', 'open-member.ts', 'settings', 'storage', 'tls'],
-  'assemble.ts': [
-    'model',
-    'config',
-    'audit',
-    'open-member.ts',
-    'snapshot',
-    'server',
-    'base',
-    'connections',
-    'proto',
-    'raft',
-    'machine',
-    'watch',
-    'storage',
-    'transport',
-    'replica',
-    'instances',
-    'protocols',
-    'health',
-    'dns',
-    'settings',
-    'tls',
-    'log',
-  ],
-  'start-member.ts': ['base', 'settings', 'log', 'storage', 'open-member.ts', 'member.ts'],
-  snapshot: ['base', 'proto', 'model', 'raft', 'machine', 'settings', 'storage', 'replica'],
-  rescue: ['base', 'proto', 'model', 'raft', 'machine', 'storage', 'replica', 'snapshot'],
-  console: ['api', 'base'],
-  // Only quorate/parsers imports content: test/client/binding/parsers.test.ts checks that.
-  client: ['base', 'content', 'grpc', 'proto'],
-  cli: [
-    'content',
-    'secrets',
-    'base',
-    'proto',
-    'model',
-    'client',
-    'settings',
-    'certs',
-    'grpc',
-    'jute',
-    'tls',
-    'log',
-    'storage',
-    'snapshot',
-    'rescue',
-    'health',
-    'open-member.ts',
-    'start-member.ts',
-  ],
+/** The layers, and what each may import. */
+const layers: Readonly<Record<string, string>> = {
+  base: '',
+  wire: 'base',
+  net: 'base',
+  core: 'base wire',
+  storage: 'base wire core',
+  replica: 'base wire net core storage',
+  server: 'base wire net core storage replica',
+  protocols: 'base wire net core storage replica server',
+  member: 'base wire net core storage replica server protocols',
+  client: 'base wire net',
+  cli: 'base wire net core storage replica server protocols member client',
+  console: 'base wire/http',
 };
 
-/** The pure cores, and the packages that each may use; of node:net, what tells IP addresses from names. */
+/** Subfolders that may import less than their layer. */
+const narrower: Readonly<Record<string, string>> = {
+  'wire/http': '',
+  'net/grpc': '',
+  'net/connections': 'base',
+  'core/raft': 'base',
+  'core/model': 'base wire/proto',
+  'core/machine': 'base wire/proto core',
+  'replica/watch': 'base wire/proto core',
+  'replica/transport': 'base wire/proto net core',
+  'server/auth': 'base core replica',
+  'server/audit': 'base wire/proto core replica',
+  'server/secrets': 'base core',
+  'server/config/worker': 'base',
+  'member/settings': 'base net/tls',
+};
+
+/** The pure cores, and the packages that each may use. Of node:net they use only isIP. */
 const pure: Readonly<Record<string, readonly string[]>> = {
-  raft: [],
-  model: ['node:net'],
-  machine: ['node:net', 'sorted-btree'],
+  'core/raft': [],
+  'core/model': ['node:net'],
+  'core/machine': ['node:net', 'sorted-btree'],
 };
 
 /** What reads a clock, draws chance, waits or does I/O. */
@@ -160,9 +62,12 @@ const ownWords: Readonly<Record<string, string>> = {
 const files = sourceFiles('src');
 const byPath = new Map(files.map((file) => [file.path, file]));
 
-/** 'raft' of src/raft/log.ts, 'member.ts' of src/member.ts. */
-function folderOf(file: string): string {
+function layerOf(file: string): string {
   return file.split('/')[1] ?? '';
+}
+
+function isIn(folder: string, file: string): boolean {
+  return file.startsWith(`src/${folder}/`);
 }
 
 function importedFiles(file: SourceFile, alsoTypes: boolean): string[] {
@@ -214,7 +119,7 @@ function cycleIn(edges: ReadonlyMap<string, readonly string[]>): string | undefi
 
 describe('the reading of sources', () => {
   const sample = parseSource(
-    'src/raft/sample.ts',
+    'src/core/raft/sample.ts',
     [
       "import type { A } from './a.js';",
       "import { b,\n  type B } from '../base/b.js'; // import x from 'comment'",
@@ -255,44 +160,32 @@ describe('the reading of sources', () => {
     expect(cycleIn(edges)).toBe('b -> c -> b');
   });
 
-  it('covers the project', () => {
-    expect(files.length).toBeGreaterThan(50);
-    for (const folder of ['base', 'raft', 'machine']) {
-      expect(files.some((file) => folderOf(file.path) === folder)).toBe(true);
-    }
+  it('covers every folder that has a rule', () => {
+    const folders = Object.keys({ ...layers, ...narrower, ...pure });
+    expect(folders.filter((folder) => !files.some(({ path }) => isIn(folder, path)))).toEqual([]);
   });
 });
 
 describe('src', () => {
-  it('has only folders whose place is known', () => {
-    const unknown = files.map((file) => folderOf(file.path)).filter((folder) => !(folder in mayImport));
-    expect([...new Set(unknown)]).toEqual([]);
+  it('consists of the layers', () => {
+    expect(new Set(files.map(({ path }) => layerOf(path)))).toEqual(new Set(Object.keys(layers)));
   });
 
-  it('imports in one direction only', () => {
-    const wrong = files.flatMap((file) => {
-      const from = folderOf(file.path);
-      return file.imports.flatMap(({ specifier, typeOnly }) => {
-        const target = resolveImport(file.path, specifier);
-        if (target === undefined) return [];
-        const to = folderOf(target);
-        const typesOfTheOtherCore = typeOnly && from in pure && to in pure;
-        return to === from || typesOfTheOtherCore || mayImport[from]?.includes(to)
-          ? []
-          : [`${file.path}: ${specifier}`];
-      });
-    });
+  it.each(Object.entries({ ...layers, ...narrower }))('%s imports only [%s]', (folder, others) => {
+    const allowed = [folder, ...others.split(' ')];
+    const wrong = files
+      .filter(({ path }) => isIn(folder, path))
+      .flatMap((file) =>
+        importedFiles(file, true)
+          .filter((target) => !allowed.some((each) => isIn(each, target)))
+          .map((target) => `${file.path} -> ${target}`),
+      );
     expect(wrong).toEqual([]);
   });
 
-  it('has no circle between folders', () => {
-    const folders = new Map<string, string[]>();
-    for (const file of files) {
-      const own = folderOf(file.path);
-      const others = importedFiles(file, true).map(folderOf);
-      folders.set(own, [...(folders.get(own) ?? []), ...others.filter((other) => other !== own)]);
-    }
-    expect(cycleIn(folders)).toBeUndefined();
+  it('has a state machine that uses only the types of Raft', () => {
+    const loaded = files.filter(({ path }) => isIn('core/machine', path)).flatMap((file) => importedFiles(file, false));
+    expect(loaded.filter((path) => isIn('core/raft', path))).toEqual([]);
   });
 
   it('has protocols that know nothing of each other', () => {
@@ -342,7 +235,7 @@ describe('src', () => {
 
   // Some responses make Node's fetch throw an assertion that nothing can catch.
   it('uses fetch only in the browser', () => {
-    const wrong = files.filter(({ path, code }) => folderOf(path) !== 'console' && /\bfetch\b/.test(code));
+    const wrong = files.filter(({ path, code }) => !isIn('console', path) && /\bfetch\b/.test(code));
     expect(wrong.map((file) => file.path)).toEqual([]);
   });
 
@@ -355,13 +248,12 @@ describe('src', () => {
 });
 
 describe.each(Object.entries(pure))('src/%s is pure', (folder, packages) => {
-  const own = files.filter((file) => folderOf(file.path) === folder);
+  const own = files.filter(({ path }) => isIn(folder, path));
 
   it('loads nothing but what is pure, and its packages', () => {
     const loaded = new Set(own.flatMap((file) => [...loadedWith(file)]));
     // The subfolders of gen hold only enums and types. The modules beside them hold the codecs.
-    const isPure = (path: string) =>
-      [...Object.keys(pure), 'base'].includes(folderOf(path)) || /\/gen\/.+\//.test(path);
+    const isPure = (path: string) => isIn('core', path) || isIn('base', path) || /\/gen\/.+\//.test(path);
     const wrong = [...loaded].filter((path) => !isPure(path));
     expect(wrong).toEqual([]);
     const used = [...loaded].flatMap((path) => {

@@ -19,7 +19,7 @@ test.each(['level', 'classic-level'])('%s is installed once, in the version that
   expect(read<Manifest>('package.json').dependencies[name]).toBe(packages[`node_modules/${name}`]?.version);
 });
 
-// A minor release may change what we use: src/client/grpc is built on the `experimental` API of grpc-js, and src/proto extends protobufjs's reader.
+// A minor release may change what we use: src/client/grpc is built on the `experimental` API of grpc-js, and src/wire/proto extends protobufjs's reader.
 test.each(['@grpc/grpc-js', 'protobufjs'])('%s accepts patch releases only', (name) => {
   expect(read<Manifest>('package.json').dependencies[name]).toMatch(/^~\d+\.\d+\.\d+$/);
 });

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 
 /** In the order in which they run. `reads` and `makes` are files or folders; `state` is what a tool remembers of its last run. */
 const steps = {
-  types: { reads: ['proto'], makes: ['src/proto/gen'], run: generateTypes },
+  types: { reads: ['proto'], makes: ['src/wire/proto/gen'], run: generateTypes },
   modules: {
     reads: ['src', 'tsconfig.json', 'tsconfig.build.json'],
     makes: ['dist/client', 'dist/cli/start.js'],
@@ -31,7 +31,9 @@ const records = 'dist/.built';
 
 function generateTypes() {
   const generator = 'node_modules/@grpc/proto-loader/build/bin/proto-loader-gen-types.js';
-  const common = '--defaults --oneofs --includeComments --importFileExtension=.js -I proto -O src/proto/gen'.split(' ');
+  const common = '--defaults --oneofs --includeComments --importFileExtension=.js -I proto -O src/wire/proto/gen'.split(
+    ' ',
+  );
   const protos = (...folders) =>
     filesIn(folders)
       .filter((file) => file.endsWith('.proto'))

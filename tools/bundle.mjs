@@ -21,7 +21,7 @@ async function bundle() {
     absWorkingDir: root,
     entryPoints: {
       'bin/start': 'src/cli/start.ts',
-      'bin/reading-thread': 'src/storage/files/reading-thread.ts',
+      'bin/reading-thread': 'src/storage/leveldb-files/reading-thread.ts',
     },
     outdir: 'dist',
     chunkNames: 'bin/[name]-[hash]',
@@ -66,7 +66,7 @@ async function bundle() {
 function contentThread() {
   return build({
     absWorkingDir: root,
-    entryPoints: ['src/content/content-thread.ts'],
+    entryPoints: ['src/server/config/worker/content-thread.ts'],
     outdir: parts,
     bundle: true,
     format: 'esm',

@@ -1,5 +1,5 @@
 /**
- * Parses the .proto files for src/proto/schema.ts, so that no process has to at its start, and writes their bindings.
+ * Parses the .proto files for src/wire/proto/schema.ts, so that no process has to at its start, and writes their bindings.
  * Arguments: a name, `keep` or `camel` for the case of fields, the files.
  */
 import { writeFileSync } from 'node:fs';
@@ -29,7 +29,7 @@ function collect(object) {
 
 collect(root);
 writeFileSync(
-  `src/proto/gen/${name}-definitions.ts`,
+  `src/wire/proto/gen/${name}-definitions.ts`,
   `export const definitions = ${JSON.stringify(types, undefined, 1)};\n`,
 );
-for (const [module, source] of bindings(root, name)) writeFileSync(`src/proto/gen/${module}.ts`, source);
+for (const [module, source] of bindings(root, name)) writeFileSync(`src/wire/proto/gen/${module}.ts`, source);

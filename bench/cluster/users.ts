@@ -1,4 +1,4 @@
-import { authService, type ChangeAuthRequestIn } from '../../src/proto/gen/quorate.js';
+import { authService, type ChangeAuthRequestIn } from '../../src/wire/proto/gen/quorate.js';
 import { ask } from '../driver/ask.js';
 import { sessions } from '../driver/connection.js';
 

@@ -1,6 +1,6 @@
 /** What two checkouts are compared by: the loads of the bench in short slices. */
 import { connectWith } from '../../src/client/client.js';
-import { registryService } from '../../src/proto/gen/quorate.js';
+import { registryService } from '../../src/wire/proto/gen/quorate.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { benchUser } from '../cluster/users.js';
 import { call } from '../driver/ask.js';

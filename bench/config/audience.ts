@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { configService, WatchConfigResponse } from '../../src/proto/gen/quorate.js';
+import { configService, WatchConfigResponse } from '../../src/wire/proto/gen/quorate.js';
 import { call } from '../driver/ask.js';
 import { type Connection, openAll } from '../driver/connection.js';
 import { prefixed } from '../driver/frames.js';

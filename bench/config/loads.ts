@@ -1,5 +1,5 @@
 /** What is compared between two checkouts. */
-import { configService } from '../../src/proto/gen/quorate.js';
+import { configService } from '../../src/wire/proto/gen/quorate.js';
 import { call } from '../driver/ask.js';
 import { Connection } from '../driver/connection.js';
 import { Audience, namespace, value } from './audience.js';

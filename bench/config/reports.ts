@@ -1,6 +1,6 @@
 /** What the reports of many consumers do to the latency of other puts. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { configService } from '../../src/proto/gen/quorate.js';
+import { configService } from '../../src/wire/proto/gen/quorate.js';
 import { call } from '../driver/ask.js';
 import { Connection } from '../driver/connection.js';
 import { Samples } from '../loads/samples.js';

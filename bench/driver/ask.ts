@@ -1,5 +1,5 @@
 /** Single calls, where their cost does not matter: messages as objects. */
-import type { Method } from '../../src/proto/schema.js';
+import type { Method } from '../../src/wire/proto/schema.js';
 import { Connection } from './connection.js';
 import { prefixed } from './frames.js';
 

@@ -5,8 +5,8 @@
  */
 import { connect, type OnReadOpts, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { Flag, FrameType, frameHeadBytes, maxWindow, preface, Setting } from '../../src/grpc/frames.js';
-import { StreamTable } from '../../src/grpc/stream-table.js';
+import { Flag, FrameType, frameHeadBytes, maxWindow, preface, Setting } from '../../src/net/grpc/frames.js';
+import { StreamTable } from '../../src/net/grpc/stream-table.js';
 import { defaultWindow, frame, readSettings, settings, windowUpdate, writeHead } from './frames.js';
 import { type Header, HeaderReader, HeaderWriter } from './hpack.js';
 import { OpenStream } from './open-stream.js';

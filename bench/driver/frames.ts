@@ -1,6 +1,6 @@
 /** HTTP/2 frames as bytes (RFC 9113 §4, §6), as far as a gRPC client needs them. */
 
-import { FrameType, frameHeadBytes } from '../../src/grpc/frames.js';
+import { FrameType, frameHeadBytes } from '../../src/net/grpc/frames.js';
 
 /** What either side may send on a connection, and on each stream, before it is told otherwise. */
 export const defaultWindow = 65_535;

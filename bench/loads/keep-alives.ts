@@ -1,5 +1,5 @@
 /** Leases that are kept alive as fast as the members answer, each on a stream of its own. */
-import { leaseService } from '../../src/proto/gen/etcd.js';
+import { leaseService } from '../../src/wire/proto/gen/etcd.js';
 import { call } from '../driver/ask.js';
 import { type Connection, openAll } from '../driver/connection.js';
 import { Fields } from '../driver/fields.js';

@@ -1,10 +1,10 @@
 /** The calls that the bench makes, with the bytes to send and the check of the answer. Both stores get the same ones. */
 
-import { kvService, type PutRequestIn, type RangeRequestIn, type TxnRequestIn } from '../../src/proto/gen/etcd.js';
+import { kvService, type PutRequestIn, type RangeRequestIn, type TxnRequestIn } from '../../src/wire/proto/gen/etcd.js';
 import {
   _etcdserverpb_Compare_CompareResult as CompareResult,
   _etcdserverpb_Compare_CompareTarget as CompareTarget,
-} from '../../src/proto/gen/etcdserverpb/Compare.js';
+} from '../../src/wire/proto/gen/etcdserverpb/Compare.js';
 import { prefixed } from '../driver/frames.js';
 import { checkPut, checkRange, checkTxn, checkWrite, type Expected } from './answers.js';
 

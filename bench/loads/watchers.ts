@@ -1,5 +1,5 @@
 /** Watches that count what they are told: each change carries a number, and none may be left out, come twice or come late. */
-import { type WatchRequestIn, watchService } from '../../src/proto/gen/etcd.js';
+import { type WatchRequestIn, watchService } from '../../src/wire/proto/gen/etcd.js';
 import { until } from '../../test/support/until.js';
 import { type Connection, openAll } from '../driver/connection.js';
 import { Fields } from '../driver/fields.js';

@@ -1,6 +1,6 @@
 /** What calls cost: the processor time of all members. Unlike a rate it is not bounded by the load, which shares the processors with them. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { maintenanceService } from '../../src/proto/gen/etcd.js';
+import { maintenanceService } from '../../src/wire/proto/gen/etcd.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { Connection } from '../driver/connection.js';
 import { prefixed } from '../driver/frames.js';

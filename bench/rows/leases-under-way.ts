@@ -1,5 +1,5 @@
 /** Leases that are kept alive, as their owners do, while something else happens to the store. */
-import { leaseService } from '../../src/proto/gen/etcd.js';
+import { leaseService } from '../../src/wire/proto/gen/etcd.js';
 import { call } from '../driver/ask.js';
 import { type Connection, openAll } from '../driver/connection.js';
 import { prefixed } from '../driver/frames.js';

@@ -1,6 +1,6 @@
 /** Granting leases, and keeping them alive. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { leaseService } from '../../src/proto/gen/etcd.js';
+import { leaseService } from '../../src/wire/proto/gen/etcd.js';
 import { prefixed } from '../driver/frames.js';
 import { runClosedLoop } from '../loads/closed-loop.js';
 import { checkTtl, KeepAlives, ttlSeconds } from '../loads/keep-alives.js';

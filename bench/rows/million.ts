@@ -1,7 +1,7 @@
 /** A store of a million keys: what it weighs, and how long a member of it takes to come back. */
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { kvService, type TxnRequestIn } from '../../src/proto/gen/etcd.js';
+import { kvService, type TxnRequestIn } from '../../src/wire/proto/gen/etcd.js';
 import { until } from '../../test/support/until.js';
 import type { Cluster, MemberPlan } from '../cluster/cluster.js';
 import { ask } from '../driver/ask.js';

@@ -5,14 +5,14 @@
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { Op, writeAcl } from '../../src/jute/records.js';
-import type { JuteWriter } from '../../src/jute/writer.js';
-import { OPEN_ACL } from '../../src/model/znode-acl.js';
+import { OPEN_ACL } from '../../src/core/model/znode-acl.js';
+import { Op, writeAcl } from '../../src/protocols/zookeeper/jute/records.js';
+import type { JuteWriter } from '../../src/protocols/zookeeper/jute/writer.js';
+import { Mode } from '../../test/protocols/zookeeper/calls.js';
+import { Client } from '../../test/protocols/zookeeper/client.js';
+import { missingZooKeeper, RealZooKeeper } from '../../test/protocols/zookeeper/real-zookeeper.js';
 import { TestCluster } from '../../test/support/cluster.js';
 import { until } from '../../test/support/until.js';
-import { Mode } from '../../test/zookeeper/calls.js';
-import { Client } from '../../test/zookeeper/client.js';
-import { missingZooKeeper, RealZooKeeper } from '../../test/zookeeper/real-zookeeper.js';
 import { median } from '../loads/samples.js';
 import { summarize } from '../profile/cpu-profile.js';
 import { report } from '../profile/report.js';

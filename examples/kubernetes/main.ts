@@ -1,5 +1,5 @@
 /** `npm run example:kubernetes`: an API server on a cluster of three, until Ctrl-C. */
-import { leaderPid } from '../../test/etcd/store.js';
+import { leaderPid } from '../../test/protocols/etcd/store.js';
 import { onCluster } from '../on-cluster.js';
 import { ApiServer } from './api-server.js';
 

@@ -1,5 +1,5 @@
 /** `npm run example:patroni`: a primary and a replica of PostgreSQL on a cluster of three, until Ctrl-C. */
-import { leaderPid } from '../../test/etcd/store.js';
+import { leaderPid } from '../../test/protocols/etcd/store.js';
 import { onCluster } from '../on-cluster.js';
 import { Databases } from './databases.js';
 

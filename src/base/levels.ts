@@ -2,12 +2,12 @@
  * What each level of a cluster brings.
  *
  * Members of two versions run side by side during an upgrade, and all of them, learners too, must make the same state of the same log. So the state has a
- * *level*: one number that only rises, by an entry of the log, once every member knows the new one (src/replica/upgrade.ts). Until then all do as the
+ * *level*: one number that only rises, by an entry of the log, once every member knows the new one (src/replica/membership/upgrade.ts). Until then all do as the
  * oldest of them does, and going back to its version works.
  *
  * Ask `machine.level >= since.…` wherever this version differs from one that was released:
  * - what `apply` makes of an entry, also where the result of an old command is corrected;
- * - a limit that the machine goes by: that one stands in `boundsAt` (src/machine/bounds.ts);
+ * - a limit that the machine goes by: that one stands in `boundsAt` (src/core/machine/bounds.ts);
  * - before a new command is proposed, a new kind of record written, or a new message sent to another member.
  *
  * A difference gets a line in `since`, with the next level, so that clusters which run a commit between two releases upgrade safely, too. What was released never

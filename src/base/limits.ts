@@ -383,7 +383,7 @@ export const limits = {
   /** Longer names are cut. */
   auditNameLength: 2_048,
   auditRefusedNameLength: 256,
-  /** Different refusals that get a line of their own: at once, and then in each minute. See audit/refusals.ts. */
+  /** Different refusals that get a line of their own: at once, and then in each minute. See server/audit/refusals.ts. */
   auditRefusalBurst: 1_000,
   auditRefusalsPerMinute: 6,
   /** Addresses that further refusals of a minute are counted by. */

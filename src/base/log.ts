@@ -1,4 +1,4 @@
-/** Where the parts write what an operator should read. Made by src/log; parts get it handed in. */
+/** Where the parts write what an operator should read. Made by src/member; parts get it handed in. */
 export interface Log {
   debug(fields: Record<string, unknown>, message: string): void;
   info(fields: Record<string, unknown>, message: string): void;

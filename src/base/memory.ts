@@ -49,7 +49,7 @@ export function withHeap(options: readonly string[], heapBytes: number, environm
   return isSaid ? options : [...options, `--max-old-space-size=${heapBytes / MiB}`];
 }
 
-/** Bytes of data (machine/footprint.ts) that a member takes with such a heap: V8's limit. */
+/** Bytes of data (core/machine/footprint.ts) that a member takes with such a heap: V8's limit. */
 export function quotaOf(heapBytes: number): number {
   return Math.max(MiB, Math.floor(roomIn(heapBytes) * dataShare));
 }

@@ -8,7 +8,7 @@ import { load } from '../base/load.js';
 import type { Credentials } from '../client/credentials.js';
 import { parseEndpoint, wantTls } from '../client/endpoint-list.js';
 import { type TlsOptions, tlsFromEnvironment, tlsVariables } from '../client/tls.js';
-import { type Outline, outlineOf } from '../settings/outline.js';
+import { type Outline, outlineOf } from '../member/settings/outline.js';
 import { askPassword, credentialsOf } from './credentials.js';
 import { CommandError, CommandExit } from './exit-codes.js';
 import { duration, endpoints, filePath } from './parse.js';

@@ -8,7 +8,7 @@ import { present } from '../base/assert.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { portError } from '../base/port-error.js';
-import type { JoinFile } from '../settings/join-file.js';
+import type { JoinFile } from '../member/settings/join-file.js';
 import { refuseRunning } from './join.js';
 
 /** @throws FatalError when the cluster exists, or the peer address cannot be bound */

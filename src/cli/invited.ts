@@ -3,9 +3,9 @@
 import { type Address, formatAddress } from '../base/address.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Credentials } from '../client/credentials.js';
-import type { Joining, Welcome } from '../open-member.js';
-import { clusterIdOf, memberIdOf } from '../settings/identity.js';
-import { invitationIn, type JoinFile } from '../settings/join-file.js';
+import type { Joining, Welcome } from '../member/open-member.js';
+import { clusterIdOf, memberIdOf } from '../member/settings/identity.js';
+import { invitationIn, type JoinFile } from '../member/settings/join-file.js';
 
 export interface InvitedOptions {
   /** Directory that its own data directory is made in. */

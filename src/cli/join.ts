@@ -3,7 +3,7 @@
 import { present } from '../base/assert.js';
 import { ExitCode, FatalError, isDenial, QuorateError } from '../base/errors.js';
 import { type ClusterMember, type ConnectOptions, connect, type QuorateClient } from '../client/index.js';
-import type { Welcome } from '../open-member.js';
+import type { Welcome } from '../member/open-member.js';
 import { causeIn } from './session.js';
 
 export interface Newcomer {

@@ -5,7 +5,7 @@ import { type Address, parseAddress } from '../base/address.js';
 import { durationHelp, parseDuration } from '../base/duration.js';
 import { readPeoplePath } from '../base/people-path.js';
 import { parseEndpoint, wantTls } from '../client/endpoint-list.js';
-import { parseSize, sizeHelp } from '../settings/size.js';
+import { parseSize, sizeHelp } from '../member/settings/size.js';
 
 export interface DocumentName {
   readonly namespace: string;

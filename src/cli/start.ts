@@ -1,5 +1,5 @@
 /** The command's first lines. The build puts them and all that they load into `dist/bin` (tools/bundle.mjs). */
-import { firstEndSignal, listenForEnd } from '../base/end-signals.js';
+import { firstEndSignal, listenForEnd } from '../member/end-signals.js';
 
 const line = process.argv.slice(2);
 // Before everything else is loaded: process 1 of a container hears of no signal that nobody listens to.

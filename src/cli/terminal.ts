@@ -1,7 +1,7 @@
 /** What a command sees of the process around it; tests give their own. */
 import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { firstEndSignal } from '../base/end-signals.js';
+import { firstEndSignal } from '../member/end-signals.js';
 
 export interface Terminal {
   /** Writes to standard output. Commands get a terminal that escapes control characters in strings: see printable.ts. */

@@ -1,5 +1,5 @@
 /** Tells the member that serves a watch how far its consumer acts by it, so that a drain knows for whom to wait. */
-import { type AcknowledgeResponse, registryService } from '../proto/gen/quorate.js';
+import { type AcknowledgeResponse, registryService } from '../wire/proto/gen/quorate.js';
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 import { messageOf, reasonOf } from './errors.js';

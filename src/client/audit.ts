@@ -5,7 +5,7 @@ import {
   type ListAuditResponse,
   type VerifyAuditResponse,
   type AuditEntry as WireEntry,
-} from '../proto/gen/quorate.js';
+} from '../wire/proto/gen/quorate.js';
 import { wrong } from './checks.js';
 import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';

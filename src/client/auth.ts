@@ -11,7 +11,7 @@ import {
   type ListAuthResponse,
   type WhoAmIResponse,
   type WhoCanResponse,
-} from '../proto/gen/quorate.js';
+} from '../wire/proto/gen/quorate.js';
 import { list } from './checks.js';
 import type { Connection } from './connection.js';
 import { secretText } from './credentials.js';

@@ -3,8 +3,8 @@
 import { isDenial, QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { maxTimerMs, setLongTimeout, type Timer } from '../base/timers.js';
-import type { SentMetadata } from '../grpc/call-headers.js';
-import type { Method } from '../proto/schema.js';
+import type { SentMetadata } from '../net/grpc/call-headers.js';
+import type { Method } from '../wire/proto/schema.js';
 import type { Backoff } from './backoff.js';
 import type { Endpoint } from './endpoint.js';
 import { cancelled, deniedInDoubt, type Failure, failureOf, leavesDoubt, renamedInDoubt } from './errors.js';

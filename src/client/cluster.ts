@@ -11,7 +11,7 @@ import {
   type StatusResponse,
   type TransferLeadershipResponse,
   type UpgradeResponse,
-} from '../proto/gen/quorate.js';
+} from '../wire/proto/gen/quorate.js';
 import type { Connection } from './connection.js';
 import { cancelled, failureOf } from './errors.js';
 import type { CallOptions } from './options.js';

@@ -1,7 +1,7 @@
 /** The options of document writes, and the request fields that publications, releases and proposals share. */
 
 import { QuorateError } from '../base/errors.js';
-import type { ConfigChangeIn } from '../proto/gen/quorate.js';
+import type { ConfigChangeIn } from '../wire/proto/gen/quorate.js';
 import { content, list, wrong } from './checks.js';
 import type { Connection } from './connection.js';
 import { type DocumentName, type DocumentRef, parseDocumentName } from './document.js';

@@ -8,7 +8,7 @@ import {
   type Document,
   type WatchConfigRequestIn,
   type WatchConfigResponse,
-} from '../proto/gen/quorate.js';
+} from '../wire/proto/gen/quorate.js';
 import { list, wrong } from './checks.js';
 import type { Connection } from './connection.js';
 import { type ForAllOption, Holds } from './consumer.js';

@@ -15,8 +15,8 @@ import {
   type PublishResponse,
   type PutConfigResponse,
   type RollbackResponse,
-} from '../proto/gen/quorate.js';
-import type { RolloutOptions } from '../proto/plain-release.js';
+} from '../wire/proto/gen/quorate.js';
+import type { RolloutOptions } from '../wire/proto/plain-release.js';
 import { type BindOptions, ConfigBinding } from './binding/binding.js';
 import type { Place } from './binding/document-tree.js';
 import { SecretReferences } from './binding/secret-references.js';

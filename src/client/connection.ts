@@ -3,7 +3,12 @@
 import { randomBytes } from 'node:crypto';
 import { QuorateError } from '../base/errors.js';
 import { silentLog } from '../base/log.js';
-import { authService, clusterService, type ListMembersResponse, type LoginResponse } from '../proto/gen/quorate.js';
+import {
+  authService,
+  clusterService,
+  type ListMembersResponse,
+  type LoginResponse,
+} from '../wire/proto/gen/quorate.js';
 import { flag, milliseconds, wrong } from './checks.js';
 import { ClientCall, type Procedure } from './client-call.js';
 import { OwnConsumer } from './consumer.js';

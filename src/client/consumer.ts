@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
-import type { ConsumerIn, ConsumerInstance } from '../proto/gen/quorate.js';
+import type { ConsumerIn, ConsumerInstance } from '../wire/proto/gen/quorate.js';
 import { wrong } from './checks.js';
 import type { ConfigDocument } from './document.js';
 import { messageOf } from './errors.js';

@@ -2,7 +2,7 @@
 
 import { QuorateError } from '../base/errors.js';
 import { markedEncoding, readPeopleText } from '../base/people-text.js';
-import type { Document } from '../proto/gen/quorate.js';
+import type { Document } from '../wire/proto/gen/quorate.js';
 import { parseExactJson } from './exact-json.js';
 
 /** Names a document: `{ namespace, key }`, or the two joined by the first slash: `prod/db/url` is key `db/url` of namespace `prod`. */

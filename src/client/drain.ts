@@ -1,5 +1,5 @@
 /** How an instance is drained. */
-import { type DrainRequestIn, type DrainResponse, registryService } from '../proto/gen/quorate.js';
+import { type DrainRequestIn, type DrainResponse, registryService } from '../wire/proto/gen/quorate.js';
 import { milliseconds } from './checks.js';
 import type { Procedure } from './client-call.js';
 import type { Connection } from './connection.js';

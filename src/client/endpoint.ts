@@ -1,7 +1,7 @@
 /** One member's address and the channel to it, opened when it is first needed. */
 
-import type { SentMetadata } from '../grpc/call-headers.js';
-import type { Method } from '../proto/schema.js';
+import type { SentMetadata } from '../net/grpc/call-headers.js';
+import type { Method } from '../wire/proto/schema.js';
 import type { Transport } from './transport.js';
 
 export class Endpoint {

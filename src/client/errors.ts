@@ -1,8 +1,8 @@
 /** Turns what gRPC says about a failed call into a QuorateError and into what to do next. */
 
 import { Code, isDenial, QuorateError, type Reason, reasons } from '../base/errors.js';
-import type { CallEnd } from '../grpc/call-headers.js';
-import { ErrorInfo, RetryInfo, Status } from '../proto/gen/rpc.js';
+import type { CallEnd } from '../net/grpc/call-headers.js';
+import { ErrorInfo, RetryInfo, Status } from '../wire/proto/gen/rpc.js';
 
 export interface CallFailure extends Omit<CallEnd, 'metadata'> {
   readonly metadata: Pick<CallEnd['metadata'], 'get'>;

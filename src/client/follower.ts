@@ -5,8 +5,8 @@
 
 import { QuorateError } from '../base/errors.js';
 import { setLongTimeout, type Timer } from '../base/timers.js';
-import type { Progress, ResponseHeader } from '../proto/gen/quorate.js';
-import type { Method } from '../proto/schema.js';
+import type { Progress, ResponseHeader } from '../wire/proto/gen/quorate.js';
+import type { Method } from '../wire/proto/schema.js';
 import type { Backoff } from './backoff.js';
 import type { Closable, Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { type ChannelCredentials, type ChannelOptions, Client, credentials, Metadata } from '@grpc/grpc-js';
 import { limits } from '../base/limits.js';
-import type { SentMetadata } from '../grpc/call-headers.js';
+import type { SentMetadata } from '../net/grpc/call-headers.js';
 import { opaque } from './opaque.js';
 import type { Tuning } from './options.js';
 import { hostOf, pem, secureContext, type TlsOptions } from './tls.js';

@@ -1,5 +1,8 @@
 /** Health checks as callers write and see them. */
-import type { HealthCheck as HealthCheckMessage, HealthCheckIn as HealthCheckMessageIn } from '../proto/gen/quorate.js';
+import type {
+  HealthCheck as HealthCheckMessage,
+  HealthCheckIn as HealthCheckMessageIn,
+} from '../wire/proto/gen/quorate.js';
 import { wrong } from './checks.js';
 
 interface HealthCheckPace {

@@ -3,7 +3,7 @@
 import { isDenial, QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
-import type { SentMetadata } from '../grpc/call-headers.js';
+import type { SentMetadata } from '../net/grpc/call-headers.js';
 import { type Credentials, credentialVariables, Secret } from './credentials.js';
 import type { Endpoint } from './endpoint.js';
 import { type Failure, messageOf } from './errors.js';

@@ -11,7 +11,7 @@ export type {
   ReleaseStep,
   RolloutOptions,
   StepPreview,
-} from '../proto/plain-release.js';
+} from '../wire/proto/plain-release.js';
 export type {
   AuditClient,
   AuditEntry,

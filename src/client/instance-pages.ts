@@ -1,7 +1,7 @@
 /** The instances of a service, fetched page by page: many do not fit into one message. */
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
-import type { ListInstancesResponse } from '../proto/gen/quorate.js';
+import type { ListInstancesResponse } from '../wire/proto/gen/quorate.js';
 import { type Instance, instanceOf } from './instance.js';
 
 export interface InstancePage {

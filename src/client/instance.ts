@@ -1,10 +1,10 @@
 /** Service instances as callers see them. */
-import type { StatusMark__Output as StatusMarkMessage } from '../proto/gen/quorate/v1/StatusMark.js';
+import type { StatusMark__Output as StatusMarkMessage } from '../wire/proto/gen/quorate/v1/StatusMark.js';
 import type {
   Instance as InstanceMessage,
   InstanceIn as InstanceMessageIn,
   InstanceSelectorIn,
-} from '../proto/gen/quorate.js';
+} from '../wire/proto/gen/quorate.js';
 import { list, oneOf } from './checks.js';
 import { type HealthCheck, healthCheckMessage, healthChecksOf, type ResolvedHealthCheck } from './health-check.js';
 

@@ -1,7 +1,7 @@
 /** Renews all leases of a client over one stream, on whichever member answers. */
 
 import { setLongTimeout, type Timer } from '../base/timers.js';
-import { type KeepAliveRequestIn, type KeepAliveResponse, registryService } from '../proto/gen/quorate.js';
+import { type KeepAliveRequestIn, type KeepAliveResponse, registryService } from '../wire/proto/gen/quorate.js';
 import type { Backoff } from './backoff.js';
 import type { Closable, Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';

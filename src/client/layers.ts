@@ -6,8 +6,8 @@ import {
   configService,
   type GetSourceResponse,
   schemaService,
-} from '../proto/gen/quorate.js';
-import { parts } from '../proto/parts.js';
+} from '../wire/proto/gen/quorate.js';
+import { parts } from '../wire/proto/parts.js';
 import { list, oneOf } from './checks.js';
 import type { DocumentName, Layer } from './document.js';
 import type { ReadOptions } from './options.js';

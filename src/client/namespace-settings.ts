@@ -1,5 +1,5 @@
 import type { MergeRules } from '../base/merge-rules.js';
-import { configService, type NamespaceResponse } from '../proto/gen/quorate.js';
+import { configService, type NamespaceResponse } from '../wire/proto/gen/quorate.js';
 
 /** What holds for all documents of a namespace. */
 export interface NamespaceSettings {

@@ -3,12 +3,12 @@
  * other programs do not load them. Errors never quote from the document, because a binding reports them to the cluster.
  */
 import { declaredFormat } from '../base/content-type.js';
+import { readProperties } from '../base/formats/assignments.js';
+import { childrenOf, doubleOf, isNonFinite, isNull, isNumber, isScalar, type Node } from '../base/formats/node.js';
+import { readToml } from '../base/formats/toml.js';
+import { Malformed } from '../base/formats/tree.js';
+import { readYaml } from '../base/formats/yaml-reader.js';
 import { readPeopleText } from '../base/people-text.js';
-import { readProperties } from '../content/assignments.js';
-import { childrenOf, doubleOf, isNonFinite, isNull, isNumber, isScalar, type Node } from '../content/node.js';
-import { readToml } from '../content/toml.js';
-import { Malformed } from '../content/tree.js';
-import { readYaml } from '../content/yaml-reader.js';
 import { type ConfigDocument, checkHasValue } from './document.js';
 import { exactNumber, parseExactJson } from './exact-json.js';
 

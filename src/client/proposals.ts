@@ -5,9 +5,9 @@ import {
   type Proposal as ProposalMessage,
   type ProposalResponse,
   proposalService,
-} from '../proto/gen/quorate.js';
-import { type PlainProposal, plainProposal } from '../proto/plain-proposal.js';
-import type { RolloutOptions } from '../proto/plain-release.js';
+} from '../wire/proto/gen/quorate.js';
+import { type PlainProposal, plainProposal } from '../wire/proto/plain-proposal.js';
+import type { RolloutOptions } from '../wire/proto/plain-release.js';
 import { wrong } from './checks.js';
 import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 import type { Connection } from './connection.js';

@@ -1,4 +1,4 @@
-import { configService, type PurgeResponse } from '../proto/gen/quorate.js';
+import { configService, type PurgeResponse } from '../wire/proto/gen/quorate.js';
 import { flag, text, wholeNumber } from './checks.js';
 import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';

@@ -1,5 +1,5 @@
-import { Consistency } from '../proto/gen/quorate/v1/Consistency.js';
-import type { ReadOptions as ReadOptionsMessage } from '../proto/gen/quorate/v1/ReadOptions.js';
+import { Consistency } from '../wire/proto/gen/quorate/v1/Consistency.js';
+import type { ReadOptions as ReadOptionsMessage } from '../wire/proto/gen/quorate/v1/ReadOptions.js';
 import { oneOf } from './checks.js';
 import type { ReadOptions } from './options.js';
 

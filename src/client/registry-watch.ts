@@ -6,7 +6,7 @@ import {
   registryService,
   type WatchRegistryRequestIn,
   type WatchRegistryResponse,
-} from '../proto/gen/quorate.js';
+} from '../wire/proto/gen/quorate.js';
 import { Acknowledger } from './acknowledger.js';
 import { list } from './checks.js';
 import type { Connection } from './connection.js';

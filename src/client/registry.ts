@@ -8,7 +8,7 @@ import {
   type RegisterResponse,
   registryService,
   type SetStatusResponse,
-} from '../proto/gen/quorate.js';
+} from '../wire/proto/gen/quorate.js';
 import { oneOf } from './checks.js';
 import type { Connection } from './connection.js';
 import { type Drained, type DrainOptions, drainCall } from './drain.js';

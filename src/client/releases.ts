@@ -6,8 +6,8 @@ import {
   type ListReleasesResponse,
   type RolloutIn,
   releaseService,
-} from '../proto/gen/quorate.js';
-import type { releaseMoves } from '../proto/plain-release.js';
+} from '../wire/proto/gen/quorate.js';
+import type { releaseMoves } from '../wire/proto/plain-release.js';
 import {
   moveNumbers,
   plainPreview,
@@ -16,7 +16,7 @@ import {
   type ReleasePreview,
   type RolloutOptions,
   rolloutRequest,
-} from '../proto/plain-release.js';
+} from '../wire/proto/plain-release.js';
 import { list, wrong } from './checks.js';
 import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 import type { Connection } from './connection.js';

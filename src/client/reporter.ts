@@ -6,7 +6,7 @@ import {
   type ReportPace,
   type ReportRequestIn,
   type ReportResponse,
-} from '../proto/gen/quorate.js';
+} from '../wire/proto/gen/quorate.js';
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 import { messageOf, reasonOf } from './errors.js';

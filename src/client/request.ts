@@ -1,8 +1,8 @@
 /**
  * Checks requests by the types of their fields in the .proto files before they are encoded: the encoder would make 0 of '80a', and nothing of an object.
  */
-import { nativeSchema } from '../proto/native-schema.js';
-import type { Field, Message } from '../proto/schema.js';
+import { nativeSchema } from '../wire/proto/native-schema.js';
+import type { Field, Message } from '../wire/proto/schema.js';
 import { flag, milliseconds, text, wholeNumber, wrong } from './checks.js';
 
 /** Returns what is to be sent, which is the value itself where it has the right type. `path` and `name` say where it is. */

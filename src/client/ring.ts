@@ -2,7 +2,7 @@
 
 import type { Log } from '../base/log.js';
 import type { Random } from '../base/random.js';
-import type { ResponseHeader } from '../proto/gen/quorate.js';
+import type { ResponseHeader } from '../wire/proto/gen/quorate.js';
 import { Backoff } from './backoff.js';
 import { Endpoint } from './endpoint.js';
 import type { Tuning } from './options.js';

@@ -5,7 +5,7 @@ import {
   type ListSchemasResponse,
   type PutSchemaResponse,
   schemaService,
-} from '../proto/gen/quorate.js';
+} from '../wire/proto/gen/quorate.js';
 import type { Connection } from './connection.js';
 import { type DocumentName, parseDocumentName } from './document.js';
 import type { CallOptions, ReadOptions } from './options.js';

@@ -1,5 +1,5 @@
 /** The keys that seal secrets (docs/config-secrets.md). */
-import { type RotateDataKeyResponse, type SecretStatusResponse, secretService } from '../proto/gen/quorate.js';
+import { type RotateDataKeyResponse, type SecretStatusResponse, secretService } from '../wire/proto/gen/quorate.js';
 import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';
 

@@ -3,7 +3,7 @@ import type {
   GetServiceResponse,
   ServiceSettings as ServiceSettingsMessage,
   ServiceSettingsIn as ServiceSettingsMessageIn,
-} from '../proto/gen/quorate.js';
+} from '../wire/proto/gen/quorate.js';
 import { list } from './checks.js';
 import { type HealthCheck, healthCheckMessage, healthChecksOf, type ResolvedHealthCheck } from './health-check.js';
 import type { Health, InstanceStatus } from './instance.js';

@@ -1,7 +1,7 @@
 /** What a stream that is opened again and again has to do with logins. */
 
 import type { QuorateError } from '../base/errors.js';
-import type { SentMetadata } from '../grpc/call-headers.js';
+import type { SentMetadata } from '../net/grpc/call-headers.js';
 import type { Connection } from './connection.js';
 import type { Failure } from './errors.js';
 import { nameless } from './identity.js';

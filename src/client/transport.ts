@@ -2,8 +2,8 @@
  * What carries calls to one member. For programs that is grpc-js (grpc-js-transport.ts). The command brings a lighter one, since to load grpc-js and make one
  * call takes nearly twice as long again as to start Node.js. test/client/transport.test.ts holds both to this contract.
  */
-import type { SentMetadata } from '../grpc/call-headers.js';
-import type { Method } from '../proto/schema.js';
+import type { SentMetadata } from '../net/grpc/call-headers.js';
+import type { Method } from '../wire/proto/schema.js';
 import type { CallFailure } from './errors.js';
 import type { Tuning } from './options.js';
 import type { TlsOptions } from './tls.js';

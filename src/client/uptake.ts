@@ -1,5 +1,5 @@
 /** How far the consumers of documents are, and calls that wait for them. */
-import type { Uptake as UptakeMessage } from '../proto/gen/quorate.js';
+import type { Uptake as UptakeMessage } from '../wire/proto/gen/quorate.js';
 import { milliseconds } from './checks.js';
 import type { Procedure } from './client-call.js';
 import type { Connection } from './connection.js';

@@ -1,6 +1,6 @@
 /** The limits (src/base/limits.ts) that decide which paths a replica takes, not what its state is. Only tests set others, to make rare paths common. */
 import { limits } from '../base/limits.js';
-import type { ProposalBounds } from './proposals.js';
+import type { ProposalBounds } from './writes/proposals.js';
 
 export interface ReplicaBounds extends ProposalBounds {
   readonly appendBytes: number;

@@ -5,10 +5,10 @@
 import type { QuorateError } from '../base/errors.js';
 import type { MemberId, Revision } from '../base/ids.js';
 import { limits } from '../base/limits.js';
-import { SubscribersQuery as Query, SubscribersState as State } from '../proto/gen/internal.js';
-import type { SubscribersMessage, Transport } from '../transport/transport.js';
-import type { Subscribers, SubscribersQuery, SubscribersState } from '../watch/subscribers.js';
+import { SubscribersQuery as Query, SubscribersState as State } from '../wire/proto/gen/internal.js';
+import type { SubscribersMessage, Transport } from './transport/transport.js';
 import type { SubscribersKnown, Waiting } from './types.js';
+import type { Subscribers, SubscribersQuery, SubscribersState } from './watch/subscribers.js';
 
 /** An answer that takes longer is asked for again. */
 const patienceMs = 250;

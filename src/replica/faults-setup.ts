@@ -1,7 +1,7 @@
 /** Connects a member's error boundaries to its alarms. */
 import { Faults } from '../base/faults.js';
 import { afterUnref } from '../base/timers.js';
-import type { Alarms } from './alarms.js';
+import type { Alarms } from './monitor/alarms.js';
 import type { ReplicaOptions, Scheduler } from './options.js';
 
 interface FaultsSetup extends Pick<ReplicaOptions, 'identity' | 'log' | 'onFatal'> {

@@ -1,11 +1,11 @@
 /** The watch hub of a replica: what it needs to know of the machine and the store. */
 import type { Boundary } from '../base/faults.js';
 import type { Revision } from '../base/ids.js';
-import type { Machine } from '../machine/machine.js';
-import { StoredHistory } from '../watch/history.js';
-import { Hub } from '../watch/hub.js';
+import type { Machine } from '../core/machine/machine.js';
 import { replicaBounds } from './bounds.js';
 import type { ReplicaOptions } from './options.js';
+import { StoredHistory } from './watch/history.js';
+import { Hub } from './watch/hub.js';
 
 /** @param machine the present one: an image may bring another */
 export function createHub(

@@ -1,7 +1,7 @@
 /** Members ask each other what only one of them knows, such as its subscribers. What questions and answers mean is the protocols' matter. */
 import type { MemberId } from '../base/ids.js';
 import { since } from '../base/levels.js';
-import type { InquiryMessage, Transport } from '../transport/transport.js';
+import type { InquiryMessage, Transport } from './transport/transport.js';
 
 export interface InquiriesOptions {
   readonly memberId: MemberId;

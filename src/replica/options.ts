@@ -1,10 +1,10 @@
 /** What a replica is made of; the shell (member.ts, or a simulator) gives it. */
 import type { Log } from '../base/log.js';
 import type { Random } from '../base/random.js';
-import type { BoundsAt } from '../machine/bounds.js';
+import type { BoundsAt } from '../core/machine/bounds.js';
 import type { Identity, Store, StoredState } from '../storage/store.js';
-import type { Transport } from '../transport/transport.js';
 import type { ReplicaBounds } from './bounds.js';
+import type { Transport } from './transport/transport.js';
 import type { MemberInfo } from './types.js';
 
 /** Time and turns, given by the shell so that a simulator can be the shell. */
@@ -39,7 +39,7 @@ export interface ReplicaOptions {
   readonly retentionMs: number | undefined;
   /** Most of the log that is kept for members that lack it. */
   readonly keepLogBytes: number;
-  /** Bytes of data that this member can hold, as the machine reckons them (machine/footprint.ts). Undefined: however many. */
+  /** Bytes of data that this member can hold, as the machine reckons them (core/machine/footprint.ts). Undefined: however many. */
   readonly quotaBytes?: number | undefined;
   /** And those that it has memory for. */
   readonly mostBytes?: number | undefined;

@@ -4,8 +4,8 @@
  * somebody waits for, they gather.
  */
 import type { Index } from '../base/ids.js';
-import type { MachineMeta, Write } from '../machine/types.js';
-import type { Entry, HardState, Membership, RaftMessage, Ready } from '../raft/types.js';
+import type { MachineMeta, Write } from '../core/machine/types.js';
+import type { Entry, HardState, Membership, RaftMessage, Ready } from '../core/raft/types.js';
 import type { AppliedWrites, Store } from '../storage/store.js';
 
 /** Machine writes go with a batch that is written anyway when there are so many, or the first of them has waited so long. */

@@ -1,7 +1,8 @@
 /** The consensus core as the store and the settings have it. */
-import { membershipCodec } from '../proto/membership.js';
-import { Raft } from '../raft/raft.js';
-import type { HardState } from '../raft/types.js';
+
+import { Raft } from '../core/raft/raft.js';
+import type { HardState } from '../core/raft/types.js';
+import { membershipCodec } from '../wire/proto/membership.js';
 import { replicaBounds } from './bounds.js';
 import type { ReplicaOptions } from './options.js';
 

@@ -4,17 +4,17 @@
  */
 import type { Index, MemberId } from '../base/ids.js';
 import { MEMBER } from '../base/ids.js';
-import type { Machine } from '../machine/machine.js';
-import type { EntriesWanted, RaftMessage, Ready, SnapshotMeta } from '../raft/types.js';
-import type { IncomingSnapshot, PeerMessage, Standing } from '../transport/transport.js';
+import type { Machine } from '../core/machine/machine.js';
+import type { EntriesWanted, RaftMessage, Ready, SnapshotMeta } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
-import { Forwarding } from './forwarding.js';
-import { loadMachine } from './installer.js';
+import { SlowDisk } from './monitor/slow-disk.js';
+import { WallClocks } from './monitor/wall-clocks.js';
 import type { ReplicaOptions } from './options.js';
 import { createRaft } from './raft-setup.js';
 import { ServingReplica, stopping } from './serving.js';
-import { SlowDisk } from './slow-disk.js';
-import { WallClocks } from './wall-clocks.js';
+import { loadMachine } from './snapshots/installer.js';
+import type { IncomingSnapshot, PeerMessage, Standing } from './transport/transport.js';
+import { Forwarding } from './writes/forwarding.js';
 
 export class MemberReplica extends ServingReplica {
   private readonly forwarding: Forwarding;

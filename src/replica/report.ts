@@ -1,10 +1,10 @@
 /** What a replica says of itself to the protocols. */
-import type { Machine } from '../machine/machine.js';
-import type { RaftStatus } from '../raft/types.js';
-import type { Proposals } from './proposals.js';
+import type { Machine } from '../core/machine/machine.js';
+import type { RaftStatus } from '../core/raft/types.js';
+import type { Stages } from './monitor/stages.js';
 import type { Reads } from './reads.js';
-import type { Stages } from './stages.js';
 import type { ReplicaLoad, ReplicaStatus } from './types.js';
+import type { Proposals } from './writes/proposals.js';
 
 export function statusOf(raft: RaftStatus, machine: Machine, tickMs: number): ReplicaStatus {
   const { role, term, leader, lastIndex, commit, firstIndex, recovering, leaderSilenceTicks } = raft;

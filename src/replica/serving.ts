@@ -7,43 +7,36 @@ import { QuorateError } from '../base/errors.js';
 import type { Boundary, Faults } from '../base/faults.js';
 import { ANONYMOUS, type ClusterId, type MemberId, type Revision, type Term } from '../base/ids.js';
 import { since } from '../base/levels.js';
-import type { Command } from '../machine/commands/all.js';
-import type { Machine } from '../machine/machine.js';
-import type { Raft } from '../raft/raft.js';
-import type { HardState, RaftMessage, RaftStatus } from '../raft/types.js';
+import type { Command } from '../core/machine/commands/all.js';
+import type { Machine } from '../core/machine/machine.js';
+import type { Raft } from '../core/raft/raft.js';
+import type { HardState, RaftMessage, RaftStatus } from '../core/raft/types.js';
 import type { Image } from '../storage/store.js';
-import type { Standing } from '../transport/transport.js';
-import type { Hub } from '../watch/hub.js';
-import { Subscribers } from '../watch/subscribers.js';
-import { type Alarm, Alarms } from './alarms.js';
 import { Applier } from './applier.js';
 import { replicaBounds } from './bounds.js';
-import { encodeCommand } from './command-codec.js';
-import { CommandQueue, type Pending } from './command-queue.js';
-import { Contents } from './contents.js';
-import { corruptAlarms } from './corrupt-alarm.js';
+import { encodeCommand } from './codec/command-codec.js';
 import { Drains } from './drains.js';
 import { createFaults } from './faults-setup.js';
-import { FirstContact } from './first-contact.js';
 import { Inquiries } from './inquiries.js';
-import { Leadership } from './leadership.js';
+import { Contents } from './integrity/contents.js';
+import { corruptAlarms } from './integrity/corrupt-alarm.js';
 import { Loop } from './loop.js';
+import { FirstContact } from './membership/first-contact.js';
+import { Peers } from './membership/peers.js';
+import { behind, RecoveryWatch } from './membership/recovery-watch.js';
+import { Transfers } from './membership/transfers.js';
+import { type Alarm, Alarms } from './monitor/alarms.js';
+import { Quota, type Space } from './monitor/quota.js';
+import { Stages } from './monitor/stages.js';
 import type { ReplicaOptions } from './options.js';
-import { Peers } from './peers.js';
 import { Persister } from './persister.js';
-import { Proposals } from './proposals.js';
-import { Quota, type Space } from './quota.js';
-import { maxGrowthOf, QuotaGate, type Rejection } from './quota-gate.js';
 import { createRaft } from './raft-setup.js';
 import { type ReadCallback, Reads } from './reads.js';
-import { behind, RecoveryWatch } from './recovery-watch.js';
-import { refuseUnlessKnown } from './refusal.js';
 import { loadOf, statusOf } from './report.js';
 import { Retention } from './retention.js';
-import { SnapshotSender } from './snapshots.js';
-import { Stages } from './stages.js';
-import { Transfers } from './transfers.js';
-import { Trimmer } from './trimmer.js';
+import { SnapshotSender } from './snapshots/snapshots.js';
+import { Trimmer } from './snapshots/trimmer.js';
+import type { Standing } from './transport/transport.js';
 import type {
   MemberChange,
   MemberInfo,
@@ -54,6 +47,13 @@ import type {
   Waiting,
   ZnodeListener,
 } from './types.js';
+import type { Hub } from './watch/hub.js';
+import { Subscribers } from './watch/subscribers.js';
+import { CommandQueue, type Pending } from './writes/command-queue.js';
+import { Leadership } from './writes/leadership.js';
+import { Proposals } from './writes/proposals.js';
+import { maxGrowthOf, QuotaGate, type Rejection } from './writes/quota-gate.js';
+import { refuseUnlessKnown } from './writes/refusal.js';
 
 /** Election timeouts for which a member that has lost data looks for a majority that has not. */
 const patienceElections = 5;

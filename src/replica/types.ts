@@ -3,20 +3,20 @@
 import type { QuorateError } from '../base/errors.js';
 import type { Faults } from '../base/faults.js';
 import type { ClusterId, ClusterTime, Index, MemberId, Principal, Revision, Term } from '../base/ids.js';
-import type { Command } from '../machine/commands/all.js';
-import type { Machine } from '../machine/machine.js';
-import type { Outcome } from '../machine/types.js';
-import type { ZnodeEvent } from '../model/znode.js';
-import type { Role } from '../raft/types.js';
+import type { Command } from '../core/machine/commands/all.js';
+import type { Machine } from '../core/machine/machine.js';
+import type { Outcome } from '../core/machine/types.js';
+import type { ZnodeEvent } from '../core/model/znode.js';
+import type { Role } from '../core/raft/types.js';
 import type { Image } from '../storage/store.js';
-import type { Subscribers } from '../watch/subscribers.js';
-import type { WatchHub } from '../watch/types.js';
-import type { Alarm } from './alarms.js';
-import type { CommandQueue } from './command-queue.js';
-import type { ShedCalls } from './fair-queue.js';
 import type { Inquiries } from './inquiries.js';
-import type { Space } from './quota.js';
-import type { Stages } from './stages.js';
+import type { Alarm } from './monitor/alarms.js';
+import type { Space } from './monitor/quota.js';
+import type { Stages } from './monitor/stages.js';
+import type { Subscribers } from './watch/subscribers.js';
+import type { WatchHub } from './watch/types.js';
+import type { CommandQueue } from './writes/command-queue.js';
+import type { ShedCalls } from './writes/fair-queue.js';
 
 export interface MemberInfo {
   readonly id: MemberId;

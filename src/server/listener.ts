@@ -2,7 +2,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { isLoopback } from '../base/address.js';
 import { limits } from '../base/limits.js';
 import { portError } from '../base/port-error.js';
-import type { Connections, Slot } from '../connections/connections.js';
+import type { Connections, Slot } from '../net/connections/connections.js';
 
 /** Bytes of all connections since the start. */
 export type Traffic = Readonly<Record<'received' | 'sent', number>>;

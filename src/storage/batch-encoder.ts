@@ -2,9 +2,9 @@
 import { assert, unreachable } from '../base/assert.js';
 import { type Index, index } from '../base/ids.js';
 import { since } from '../base/levels.js';
-import type { Write } from '../machine/types.js';
-import { Level } from '../proto/gen/internal.js';
-import type { Entry, HardState } from '../raft/types.js';
+import type { Write } from '../core/machine/types.js';
+import type { Entry, HardState } from '../core/raft/types.js';
+import { Level } from '../wire/proto/gen/internal.js';
 import { ChainHash } from './chain.js';
 import { ChainRing } from './chain-ring.js';
 import type { DiskBatch } from './disk.js';

@@ -1,5 +1,5 @@
 /** What the store needs of an ordered byte store: LevelDB (leveldb.ts) or memory (test/support/memory-store.ts). Keys and values are copied when given. */
-import type { KeyVersion } from '../model/key-version.js';
+import type { KeyVersion } from '../core/model/key-version.js';
 import type { Loss } from './store.js';
 
 export interface Disk {

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { assert } from '../base/assert.js';
 import { limits } from '../base/limits.js';
-import { DecodeError } from '../proto/decode-error.js';
-import type { HardState, SnapshotMeta } from '../raft/types.js';
+import type { HardState, SnapshotMeta } from '../core/raft/types.js';
+import { DecodeError } from '../wire/proto/decode-error.js';
 import type { Disk, DiskBatch } from './disk.js';
 import { FRAME_BYTES } from './image-out.js';
 import { RecordBuffer } from './record-buffer.js';

@@ -3,12 +3,12 @@ import { createHash, type Hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.js';
 import { limits } from '../base/limits.js';
-import { SIGNING_KEY_RECORD } from '../machine/auth/table.js';
-import type { SnapshotMeta } from '../raft/types.js';
+import { SIGNING_KEY_RECORD } from '../core/machine/auth/table.js';
+import type { SnapshotMeta } from '../core/raft/types.js';
 import { ChainHash } from './chain.js';
 import { CHECKSUM_BYTES } from './checksum.js';
 import { type Disk, type DiskRecord, type DiskSnapshot, forEachPage } from './disk.js';
-import { isSameKey } from './files/run.js';
+import { isSameKey } from './leveldb-files/run.js';
 import { GENERATION_BYTES, generationKey, Kind, Prefix } from './schema.js';
 import type { Image } from './store.js';
 

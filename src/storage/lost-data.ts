@@ -4,7 +4,7 @@ import path from 'node:path';
 import { AUDIT_FOLDER } from '../base/audit-folder.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import { syncDirectory } from '../base/sync-directory.js';
-import { termAfterLoss } from '../raft/accepted-loss.js';
+import { termAfterLoss } from '../core/raft/accepted-loss.js';
 import type { DamagedDirectory } from './damage.js';
 import { foreign } from './damage.js';
 import { LevelStore } from './leveldb.js';

@@ -1,8 +1,8 @@
 /** How a member of the settings comes by its store, whatever has become of its data directory. */
 import type { Log } from '../base/log.js';
 import { DamagedDirectory } from './damage.js';
-import type { Verified } from './files/open-files.js';
 import { LevelStore } from './leveldb.js';
+import type { Verified } from './leveldb-files/open-files.js';
 import { lossOf, setAside, takeAuditBack } from './lost-data.js';
 import type { Identity, StoredState, StoreOptions } from './store.js';
 

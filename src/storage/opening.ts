@@ -1,8 +1,8 @@
 /** What open() does: whose directory is it, is everything there, what is left over from a crash. */
 import { type Index, index, type Term, term } from '../base/ids.js';
 import { limits } from '../base/limits.js';
-import * as wire from '../proto/gen/internal.js';
-import type { Entry, HardState, SnapshotMeta } from '../raft/types.js';
+import type { Entry, HardState, SnapshotMeta } from '../core/raft/types.js';
+import * as wire from '../wire/proto/gen/internal.js';
 import { foreign } from './damage.js';
 import { type Disk, type DiskBatch, forEachPage } from './disk.js';
 import { clearRange } from './leftovers.js';

@@ -1,4 +1,4 @@
-/** A data directory that is an old copy (transport/runs.ts). It is marked: at its next start the member that knew better may be away. */
+/** A data directory that is an old copy (replica/transport/runs.ts). It is marked: at its next start the member that knew better may be away. */
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { FatalError } from '../base/errors.js';

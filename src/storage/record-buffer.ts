@@ -1,6 +1,6 @@
 /** A reusable piece of memory in which one record after the other is laid out: key, value, checksum, side by side. */
 import { crc32 } from 'node:zlib';
-import { WireWriter } from '../proto/wire-writer.js';
+import { WireWriter } from '../wire/proto/wire-writer.js';
 
 /** A buffer that grew beyond this for one large record is given back afterwards. */
 const KEEP_BYTES = 2 * 1024 * 1024;

@@ -4,12 +4,12 @@
  */
 import { clusterTime, index, keyOf, type LeaseId, type MemberId, type Principal, revision, term } from '../base/ids.js';
 import { since } from '../base/levels.js';
-import type { Command } from '../machine/commands/all.js';
-import type { BulkState, LeaseState, MachineMeta, OriginState, RequestState } from '../machine/types.js';
-import { DecodeError } from '../proto/decode-error.js';
-import * as wire from '../proto/gen/internal.js';
-import { membershipOf, membershipRecord } from '../proto/membership.js';
-import { type Entry, entryKinds, type HardState, type Membership, type SnapshotMeta } from '../raft/types.js';
+import type { Command } from '../core/machine/commands/all.js';
+import type { BulkState, LeaseState, MachineMeta, OriginState, RequestState } from '../core/machine/types.js';
+import { type Entry, entryKinds, type HardState, type Membership, type SnapshotMeta } from '../core/raft/types.js';
+import { DecodeError } from '../wire/proto/decode-error.js';
+import * as wire from '../wire/proto/gen/internal.js';
+import { membershipOf, membershipRecord } from '../wire/proto/membership.js';
 import { CHECKSUM_BYTES, intactValue } from './checksum.js';
 import type { RecordBuffer } from './record-buffer.js';
 import { bulkFromRecord, bulkToRecord, outcomeFromRecord, outcomeToRecord } from './results.js';

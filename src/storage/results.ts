@@ -2,10 +2,10 @@
 import { AssertionFailure, assert, unreachable } from '../base/assert.js';
 import { type Reason, reasons } from '../base/errors.js';
 import { type Key, keyBytes, keyOf, type LeaseId, revision } from '../base/ids.js';
-import type { BulkResult, ErrorResult, OperationResult, Outcome, RangeResult, Result } from '../machine/types.js';
-import type { KeyVersion } from '../model/key-version.js';
-import { DecodeError } from '../proto/decode-error.js';
-import type * as wire from '../proto/gen/internal.js';
+import type { BulkResult, ErrorResult, OperationResult, Outcome, RangeResult, Result } from '../core/machine/types.js';
+import type { KeyVersion } from '../core/model/key-version.js';
+import { DecodeError } from '../wire/proto/decode-error.js';
+import type * as wire from '../wire/proto/gen/internal.js';
 
 export function outcomeToRecord(outcome: Outcome): wire.OutcomeIn {
   return { revision: outcome.revision, ...resultToRecord(outcome.result) };

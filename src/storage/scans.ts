@@ -1,8 +1,8 @@
 /** Reading many records: page by page, each verified, with the event loop turning in between. */
 import type { Index, Revision } from '../base/ids.js';
-import type { KeyVersion } from '../model/key-version.js';
-import { DecodeError } from '../proto/decode-error.js';
-import type { Entry } from '../raft/types.js';
+import type { KeyVersion } from '../core/model/key-version.js';
+import type { Entry } from '../core/raft/types.js';
+import { DecodeError } from '../wire/proto/decode-error.js';
 import { type Disk, type FoundPage, forEachPage, type Scan } from './disk.js';
 import type { RecordVerifier } from './record-verifier.js';
 import { decodeEntry, decodeImageRecord, decodeMachineState } from './records.js';

@@ -21,7 +21,7 @@
  * generation's machine is a log start, which shows that none is missing at the end.
  */
 import type { Index, Key, LeaseId, MemberId } from '../base/ids.js';
-import type { VersionRef } from '../machine/types.js';
+import type { VersionRef } from '../core/machine/types.js';
 import type { RecordBuffer } from './record-buffer.js';
 
 const code = (letter: string): number => letter.charCodeAt(0);

@@ -1,9 +1,9 @@
 /** The contract of a member's disk. `leveldb.ts` is the real one, `test/support/memory-store.ts` its twin for tests; one suite runs on both. */
 import type { FatalError } from '../base/errors.js';
 import type { ClusterId, Index, MemberId, Revision } from '../base/ids.js';
-import type { MachineMeta, VersionReader, VersionRef, Write } from '../machine/types.js';
-import type { KeyVersion } from '../model/key-version.js';
-import type { Entry, HardState, Membership, SnapshotMeta } from '../raft/types.js';
+import type { MachineMeta, VersionReader, VersionRef, Write } from '../core/machine/types.js';
+import type { KeyVersion } from '../core/model/key-version.js';
+import type { Entry, HardState, Membership, SnapshotMeta } from '../core/raft/types.js';
 
 /** Whose data directory this is; a directory of another cluster or member is refused with a FatalError. */
 export interface Identity {

@@ -1,8 +1,8 @@
 /** A version of a key as a record's value: the protobuf message KeyVersion, laid out and read by hand, as there are so many of them. */
 import { type Key, type LeaseId, NO_LEASE, type Revision, revision } from '../base/ids.js';
-import type { VersionRef } from '../machine/types.js';
-import type { KeyVersion } from '../model/key-version.js';
-import { DecodeError } from '../proto/decode-error.js';
+import type { VersionRef } from '../core/machine/types.js';
+import type { KeyVersion } from '../core/model/key-version.js';
+import { DecodeError } from '../wire/proto/decode-error.js';
 import type { RecordBuffer } from './record-buffer.js';
 
 export function writeVersion(out: RecordBuffer, version: KeyVersion): void {
@@ -15,7 +15,7 @@ export function writeVersion(out: RecordBuffer, version: KeyVersion): void {
 }
 
 /**
- * The offsets of a version's fields; one object is reused for all records. It does not use src/proto/reader.ts, so that
+ * The offsets of a version's fields; one object is reused for all records. It does not use src/wire/proto/reader.ts, so that
  * the threads that read the database at startup need not load protobufjs.
  */
 export class VersionFields {

@@ -1,8 +1,8 @@
 /** A znode's metadata as a stored record: the message ZnodeRecord. */
 
-import type { ZnodeRecord } from '../model/znode.js';
-import { OPEN_ACL, unpackedAcl } from '../model/znode-acl.js';
-import * as wire from '../proto/gen/internal.js';
+import type { ZnodeRecord } from '../core/model/znode.js';
+import { OPEN_ACL, unpackedAcl } from '../core/model/znode-acl.js';
+import * as wire from '../wire/proto/gen/internal.js';
 
 /** Omits zeros, which protobufjs would write, to keep the stored format. */
 export function encodeZnode(record: Readonly<ZnodeRecord>): Buffer {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Complaints } from '../../src/base/complaints.js';
-import { Warnings } from '../transport/fixture.js';
+import { Warnings } from '../replica/transport/fixture.js';
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['performance'] });

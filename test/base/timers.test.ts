@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { maxTimerMs, setLongTimeout } from '../../src/base/timers.js';
-import { systemClock } from '../../src/health/clock.js';
+import { systemClock } from '../../src/server/registry/checks/clock.js';
 
 const hours720 = 720 * 3_600_000;
 

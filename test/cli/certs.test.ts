@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { run } from '../../src/cli/program.js';
-import { readJoinFile } from '../../src/settings/join-file.js';
+import { readJoinFile } from '../../src/member/settings/join-file.js';
 import { FakeTerminal } from './fake-terminal.js';
 
 let directory: string;

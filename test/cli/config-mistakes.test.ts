@@ -1,7 +1,7 @@
 /** Commands that succeed, or nearly, and may not do what their author thinks. */
 import { expect, it } from 'vitest';
-import { ruledMember } from '../config/ruled-member.js';
-import { startMember } from '../secrets/fixture.js';
+import { ruledMember } from '../server/config/ruled-member.js';
+import { startMember } from '../server/secrets/fixture.js';
 
 const { quorate, client } = ruledMember();
 const person = { interactive: true };

@@ -6,7 +6,7 @@ import { Observer } from '../../src/cli/rolling/observer.js';
 import { inRestartOrder, RollingRestart } from '../../src/cli/rolling/restart.js';
 import { checkLines, lineFor, runLine } from '../../src/cli/rolling/restart-program.js';
 import type { ClusterMember, MemberStatus } from '../../src/client/index.js';
-import { StatusResponse } from '../../src/proto/gen/quorate.js';
+import { StatusResponse } from '../../src/wire/proto/gen/quorate.js';
 
 const memberOf = (id: number) => ({ id, name: `n${id}`, clientAddress: `h${id}:1`, peerAddress: '', learner: id > 3 });
 const members = [1, 2, 3, 4].map(memberOf);

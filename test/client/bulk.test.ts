@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { QuorateError } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';
 import type { BulkAcknowledged, BulkRefusal } from '../../src/client/index.js';
-import type { BulkWriteRequest } from '../../src/proto/gen/quorate.js';
+import type { BulkWriteRequest } from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { type FakeBulk, FakeCluster, type FakeMember } from './fake-server.js';
 

@@ -14,7 +14,7 @@ import {
   type PutConfigRequest,
   type RegisterRequest,
   registryService,
-} from '../../src/proto/gen/quorate.js';
+} from '../../src/wire/proto/gen/quorate.js';
 import { FakeCluster, type FakeMember } from './fake-server.js';
 
 const header = { revision: 1 };

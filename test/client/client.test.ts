@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { silentLog } from '../../src/base/log.js';
 import { connect } from '../../src/client/index.js';
-import { clusterService, configService, registryService } from '../../src/proto/gen/quorate.js';
+import { clusterService, configService, registryService } from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { FakeCluster } from './fake-server.js';
 

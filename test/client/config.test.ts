@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ConfigClient } from '../../src/client/config.js';
-import { configService, type ListConfigRequest, type PublishRequest } from '../../src/proto/gen/quorate.js';
+import { configService, type ListConfigRequest, type PublishRequest } from '../../src/wire/proto/gen/quorate.js';
 import { FakeCluster, type FakeMember } from './fake-server.js';
 
 const header = { revision: 12 };

@@ -6,7 +6,7 @@ import {
   registryService,
   type WatchRegistryRequest,
   type WatchRegistryResponseIn,
-} from '../../src/proto/gen/quorate.js';
+} from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { FakeCluster, type FakeStream } from './fake-server.js';
 

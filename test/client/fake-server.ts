@@ -18,9 +18,9 @@ import {
   type KeepAliveRequest,
   type KeepAliveResponseIn,
   registryService,
-} from '../../src/proto/gen/quorate.js';
-import { ErrorInfo, RetryInfo, Status } from '../../src/proto/gen/rpc.js';
-import type { Method } from '../../src/proto/schema.js';
+} from '../../src/wire/proto/gen/quorate.js';
+import { ErrorInfo, RetryInfo, Status } from '../../src/wire/proto/gen/rpc.js';
+import type { Method } from '../../src/wire/proto/schema.js';
 
 /** One unary call that a fake member got. */
 export interface FakeCall<Res extends object> {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { QuorateError } from '../../src/base/errors.js';
 import type { Instance } from '../../src/client/instance.js';
 import { allInstances, type InstancePage, instancePageOf } from '../../src/client/instance-pages.js';
-import { ListInstancesResponse } from '../../src/proto/gen/quorate.js';
+import { ListInstancesResponse } from '../../src/wire/proto/gen/quorate.js';
 
 const page = (ids: readonly string[], next?: string, paged = true): InstancePage =>
   instancePageOf(

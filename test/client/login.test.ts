@@ -6,13 +6,13 @@ import { inspect, promisify } from 'node:util';
 import { Client, credentials, Server, ServerCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
-import { Authenticator } from '../../src/auth/authenticator.js';
 import { QuorateError } from '../../src/base/errors.js';
 import { silentLog } from '../../src/base/log.js';
 import { connectWith } from '../../src/client/client.js';
 import { chooseCredentials } from '../../src/client/credentials.js';
 import { useClient } from '../../src/client/grpc/index.js';
 import type { ConnectOptions, QuorateClient } from '../../src/client/index.js';
+import { Authenticator } from '../../src/server/auth/authenticator.js';
 import { type Api, startApi } from '../server/api-client.js';
 import { Users } from '../support/users.js';
 

@@ -7,7 +7,7 @@ import {
   registryService,
   type WatchConfigResponseIn,
   type WatchRegistryResponseIn,
-} from '../../src/proto/gen/quorate.js';
+} from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { FakeCluster, type FakeStream } from './fake-server.js';
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Reason } from '../../src/base/errors.js';
 import type { Registration, RegistrationState } from '../../src/client/registration.js';
-import { type DeregisterRequest, type RegisterRequest, registryService } from '../../src/proto/gen/quorate.js';
+import { type DeregisterRequest, type RegisterRequest, registryService } from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { FakeCluster, type FakeKeepAlive } from './fake-server.js';
 

@@ -6,7 +6,7 @@ import {
   type PutServiceRequest,
   type PutServiceResponseIn,
   registryService,
-} from '../../src/proto/gen/quorate.js';
+} from '../../src/wire/proto/gen/quorate.js';
 import { FakeCluster } from './fake-server.js';
 
 let cluster: FakeCluster;

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { configService } from '../../src/proto/gen/quorate.js';
+import { configService } from '../../src/wire/proto/gen/quorate.js';
 import { Link } from '../chaos/link.js';
 import { FakeCluster } from './fake-server.js';
 

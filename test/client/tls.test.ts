@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type ConnectOptions, connect, type QuorateClient } from '../../src/client/index.js';
-import type { PortTls } from '../../src/tls/port-security.js';
+import type { PortTls } from '../../src/net/tls/port-security.js';
 import { type Api, startApi } from '../server/api-client.js';
 import { authority, clientTexts, credentialsOf, memberTexts, type TestAuthority } from '../support/certificates.js';
 

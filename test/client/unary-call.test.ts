@@ -7,7 +7,7 @@ import {
   configService,
   type PutConfigRequest,
   type PutConfigResponseIn,
-} from '../../src/proto/gen/quorate.js';
+} from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { type FakeCall, FakeCluster } from './fake-server.js';
 

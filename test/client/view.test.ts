@@ -3,7 +3,7 @@ import type { Log } from '../../src/base/log.js';
 import { silentLog } from '../../src/base/log.js';
 import type { Instance } from '../../src/client/instance.js';
 import type { ViewChange } from '../../src/client/view.js';
-import { configService, registryService, type WatchRegistryResponseIn } from '../../src/proto/gen/quorate.js';
+import { configService, registryService, type WatchRegistryResponseIn } from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { FakeCluster, type FakeStream } from './fake-server.js';
 

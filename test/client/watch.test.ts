@@ -1,7 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { QuorateError } from '../../src/base/errors.js';
 import type { ConfigEvent } from '../../src/client/events.js';
-import { configService, type WatchConfigRequest, type WatchConfigResponseIn } from '../../src/proto/gen/quorate.js';
+import {
+  configService,
+  type WatchConfigRequest,
+  type WatchConfigResponseIn,
+} from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { FakeCluster, type FakeStream } from './fake-server.js';
 

@@ -1,4 +1,4 @@
-import { CertificateFolder } from '../../src/certs/folder.js';
+import { CertificateFolder } from '../../src/cli/pki/folder.js';
 
 /** Creates a CA and a certificate for each member. */
 export async function certify(directory: string, cluster: string, members: readonly string[]): Promise<void> {

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { withNewKey } from '../../src/secrets/key-file.js';
+import { withNewKey } from '../../src/server/secrets/key-file.js';
 import type { TestCluster } from '../support/cluster.js';
 
 export async function giveMasterKey(cluster: TestCluster): Promise<void> {

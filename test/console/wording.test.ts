@@ -1,12 +1,12 @@
 /** What the console says of states that are hard to bring about in a browser. */
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import type { Cluster, Member } from '../../src/api/cluster.js';
 import { shellWord } from '../../src/base/shell-word.js';
 import { successorOf } from '../../src/console/members/successor.js';
 import { alarmsOf, catchUpText, clusterHeading, marginText, quorumText } from '../../src/console/members/verdict.js';
 import { marksOf } from '../../src/console/services/states.js';
 import { ago } from '../../src/console/text/times.js';
+import type { Cluster, Member } from '../../src/wire/http/cluster.js';
 
 function member(id: number, state: Member['state'] = 'upToDate'): Member {
   const addresses = { clientAddress: `127.0.0.1:710${id}`, peerAddress: `127.0.0.1:720${id}` };

@@ -1,7 +1,7 @@
 /** The commands of docs/config-review.md from top to bottom. */
 import { expect, it } from 'vitest';
 import { save } from '../cli/workplace.js';
-import { ruledMember } from '../config/ruled-member.js';
+import { ruledMember } from '../server/config/ruled-member.js';
 import { Page } from './page.js';
 
 const { quorate, client, users } = ruledMember();

@@ -1,7 +1,7 @@
 /** The commands on the pages about schemas and layers print what the pages show. */
 import { expect, it } from 'vitest';
 import { save } from '../cli/workplace.js';
-import { ruledMember } from '../config/ruled-member.js';
+import { ruledMember } from '../server/config/ruled-member.js';
 import { Page } from './page.js';
 
 const { quorate } = ruledMember();

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { guardedApi } from '../config/guarded-api.js';
+import { guardedApi } from '../server/config/guarded-api.js';
 import { until } from '../support/until.js';
 import { Page } from './page.js';
 import { callsIn } from './shell.js';

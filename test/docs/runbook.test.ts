@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { MemberId } from '../../src/base/ids.js';
 import { silentLog } from '../../src/base/log.js';
-import { Alarms, alarmKinds } from '../../src/replica/alarms.js';
+import { Alarms, alarmKinds } from '../../src/replica/monitor/alarms.js';
 import { sourceFiles } from '../support/source-files.js';
 
 const read = (file: string) => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8');

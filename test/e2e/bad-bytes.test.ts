@@ -8,14 +8,14 @@ import { Code } from '../../src/base/errors.js';
 import type { ClusterId, MemberId } from '../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { limits } from '../../src/base/limits.js';
-import { configService, registryService } from '../../src/proto/gen/quorate.js';
-import { clusterIdOf, memberIdOf } from '../../src/settings/identity.js';
-import { type Handshake, handshakeMetadata, type SentMetadata } from '../../src/transport/handshake.js';
+import { clusterIdOf, memberIdOf } from '../../src/member/settings/identity.js';
+import { type Handshake, handshakeMetadata, type SentMetadata } from '../../src/replica/transport/handshake.js';
+import { configService, registryService } from '../../src/wire/proto/gen/quorate.js';
+import { type Cleanups, rawStream, throwAt } from '../replica/transport/raw-peer.js';
 import { ApiClient, collect, type WireError } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { Bystanders, type Callers, callersOf, expectUndisturbed, termOf } from '../support/undisturbed.js';
 import { until } from '../support/until.js';
-import { type Cleanups, rawStream, throwAt } from '../transport/raw-peer.js';
 
 let cluster: TestCluster;
 let callers: Callers;

@@ -2,9 +2,9 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Code, type Reason, reasons } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';
-import { Consistency } from '../../src/proto/gen/quorate/v1/Consistency.js';
-import { clusterService, configService, registryService } from '../../src/proto/gen/quorate.js';
-import type { Method } from '../../src/proto/schema.js';
+import { Consistency } from '../../src/wire/proto/gen/quorate/v1/Consistency.js';
+import { clusterService, configService, registryService } from '../../src/wire/proto/gen/quorate.js';
+import type { Method } from '../../src/wire/proto/schema.js';
 import { ApiClient, collect } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { type Callers, callersOf, expectUndisturbed, termOf } from '../support/undisturbed.js';

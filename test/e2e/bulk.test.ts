@@ -1,7 +1,7 @@
 /** Bulk writes to real members that die: every operation is applied once, in order. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { kvService } from '../../src/proto/gen/etcd.js';
-import { Wire } from '../etcd/wire.js';
+import { kvService } from '../../src/wire/proto/gen/etcd.js';
+import { Wire } from '../protocols/etcd/wire.js';
 import { TestCluster } from '../support/cluster.js';
 import { expectEqualStates } from '../support/equal-states.js';
 

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { QuorateClient } from '../../src/client/index.js';
-import { configService, registryService } from '../../src/proto/gen/quorate.js';
+import { configService, registryService } from '../../src/wire/proto/gen/quorate.js';
 import { ApiClient, collect } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';

@@ -1,7 +1,7 @@
 /** Schemas and layers, changed on two members at once. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ConfigClient } from '../../src/client/index.js';
-import { said } from '../config/ruled-member.js';
+import { said } from '../server/config/ruled-member.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 

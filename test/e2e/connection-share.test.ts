@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
+import { Client } from '../protocols/zookeeper/client.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
-import { Client } from '../zookeeper/client.js';
 
 it('doctor names the limit when its address has used up its connections', async () => {
   const cluster = await TestCluster.prepare({ members: 1, settings: 'limits: { connectionsPerAddress: 2 }' });

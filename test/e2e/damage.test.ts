@@ -3,7 +3,7 @@ import { open, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Code, ExitCode } from '../../src/base/errors.js';
-import { configService } from '../../src/proto/gen/quorate.js';
+import { configService } from '../../src/wire/proto/gen/quorate.js';
 import { ApiClient } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { expectEqualStates } from '../support/equal-states.js';

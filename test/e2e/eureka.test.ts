@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { Eureka } from 'eureka-js-client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { silentLog } from '../../src/base/log.js';
-import { instance, Rest } from '../eureka/rest.js';
+import { instance, Rest } from '../protocols/eureka/rest.js';
 import { TestCluster } from '../support/cluster.js';
 
 let cluster: TestCluster;

@@ -2,40 +2,40 @@ import { Resolver } from 'node:dns/promises';
 import { describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
 import { taskNames } from '../../src/base/faults.js';
+import { Client } from '../protocols/zookeeper/client.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
 import { freePort } from '../support/ports.js';
 import { until } from '../support/until.js';
-import { Client } from '../zookeeper/client.js';
 
 /** For each task, a method that it depends on. */
 const background = {
-  dns: 'dns/follower#RegistryFollower.onInstance',
-  'health-checks': 'health/tcp-probe#TcpProbe.run',
-  'consul-checks': 'health/http-probe#HttpProbe.run',
+  dns: 'protocols/dns/follower#RegistryFollower.onInstance',
+  'health-checks': 'server/registry/checks/tcp-probe#TcpProbe.run',
+  'consul-checks': 'server/registry/checks/http-probe#HttpProbe.run',
   'eureka-registry': 'protocols/eureka/directory#Directory.onInstance',
   'eureka-peers': 'protocols/eureka/peers/peer-link#PeerLink.replicate',
   'service-catalog': 'protocols/quorate/http/catalog#Catalog.list',
   'zookeeper-sessions': 'protocols/zookeeper/zookeeper#ZooKeeper.check',
-  'canary-analysis': 'config/releases/guard#ReleaseGuard.look',
-  'scheduled-proposals': 'config/proposal-schedule#ProposalSchedule.needsClocks',
-  'history-retention': 'config/history-retention#HistoryRetention.purgeExpired',
-  'grpc-health': 'server/health-service#HealthService.check',
-  authorization: 'server/calls#Calls.expireTokens',
+  'canary-analysis': 'server/config/canary/guard#ReleaseGuard.look',
+  'scheduled-proposals': 'server/config/proposal-schedule#ProposalSchedule.needsClocks',
+  'history-retention': 'server/config/history-retention#HistoryRetention.purgeExpired',
+  'grpc-health': 'server/grpc/health-service#HealthService.check',
+  authorization: 'server/call/calls#Calls.expireTokens',
 };
 const atStart = {
-  'instance-mirror': 'instances/mirror#InstanceMirror.readPage',
-  'record-scan': 'server/record-scan#RecordScan.changedKeys',
-  audit: 'audit/heads#Heads.commit',
+  'instance-mirror': 'server/registry/mirror#InstanceMirror.readPage',
+  'record-scan': 'server/call/record-scan#RecordScan.changedKeys',
+  audit: 'server/audit/heads#Heads.commit',
 };
 const serving = {
   requests: 'server/http/http-side#HttpSide.sendNotFound',
-  watches: 'instances/mirror#InstanceMirror.onChanges',
+  watches: 'server/registry/mirror#InstanceMirror.onChanges',
   'event-feed': 'protocols/quorate/http/event-feed#EventFeed.tell',
 };
-const dnsQuery = 'dns/server#DnsServer.nameServers';
-const snapshots = 'snapshot/schedule#SnapshotSchedule.save';
-const applying = 'machine/machine#Machine.apply';
+const dnsQuery = 'protocols/dns/server#DnsServer.nameServers';
+const snapshots = 'member/backup/schedule#SnapshotSchedule.save';
+const applying = 'core/machine/machine#Machine.apply';
 const unguardedTimer = 'replica/ticker#Ticker.due';
 
 async function member(methods: string[], { settings = '', failing = [] as string[] } = {}) {

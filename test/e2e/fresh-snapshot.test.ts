@@ -1,7 +1,7 @@
 /** A backup that is taken right after a write holds it. */
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { writeSnapshot } from '../../src/snapshot/write.js';
+import { writeSnapshot } from '../../src/member/backup/write.js';
 import { TestCluster } from '../support/cluster.js';
 
 let cluster: TestCluster;

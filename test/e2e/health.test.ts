@@ -5,9 +5,9 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { fnv1a } from '../../src/base/hash.js';
 import type { Health, HealthCheck, Instance } from '../../src/client/index.js';
-import { ownerOf } from '../../src/health/ownership.js';
-import { instanceKey } from '../../src/model/registry-keys.js';
-import { memberIdOf } from '../../src/settings/identity.js';
+import { instanceKey } from '../../src/core/model/registry-keys.js';
+import { memberIdOf } from '../../src/member/settings/identity.js';
+import { ownerOf } from '../../src/server/registry/checks/ownership.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 

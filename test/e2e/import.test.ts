@@ -1,8 +1,8 @@
 /** A running etcd is copied: real processes on both sides. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { kvService, leaseService } from '../../src/proto/gen/etcd.js';
-import { EtcdCluster, missingEtcd } from '../etcd/etcd-cluster.js';
-import { Wire } from '../etcd/wire.js';
+import { kvService, leaseService } from '../../src/wire/proto/gen/etcd.js';
+import { EtcdCluster, missingEtcd } from '../protocols/etcd/etcd-cluster.js';
+import { Wire } from '../protocols/etcd/wire.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate, start } from '../support/command.js';
 import { until } from '../support/until.js';

@@ -1,13 +1,13 @@
 /** The default limits, on a member process with a heap of 256 MiB and 1,024 file descriptors. */
 import { connect } from 'node:http2';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { MessageReader } from '../../src/grpc/message-reader.js';
-import { JuteClient } from '../../src/jute/client.js';
-import { watchService } from '../../src/proto/gen/etcd.js';
-import { queryFor } from '../dns/knowledge.js';
-import { message } from '../grpc/raw-client.js';
-import { head, MiB, Peer } from '../limits/fixture.js';
+import { JuteClient } from '../../src/cli/import/zookeeper/jute-client.js';
+import { MessageReader } from '../../src/net/grpc/message-reader.js';
+import { watchService } from '../../src/wire/proto/gen/etcd.js';
+import { message } from '../net/grpc/raw-client.js';
+import { queryFor } from '../protocols/dns/knowledge.js';
 import { get, post } from '../server/http/http-client.js';
+import { head, MiB, Peer } from '../server/limits/fixture.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 

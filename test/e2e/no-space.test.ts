@@ -1,6 +1,6 @@
 /** Members with little room for data, and a newcomer with less: as programs see it. */
 import { afterEach, expect, it } from 'vitest';
-import { kvService, maintenanceService } from '../../src/proto/gen/etcd.js';
+import { kvService, maintenanceService } from '../../src/wire/proto/gen/etcd.js';
 import { ApiClient } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { freePorts } from '../support/ports.js';

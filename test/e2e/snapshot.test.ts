@@ -5,7 +5,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
-import { missingEtcd } from '../etcd/etcd-cluster.js';
+import { missingEtcd } from '../protocols/etcd/etcd-cluster.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
 import { lastWords, runToEnd } from '../support/member-run.js';

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { CertificateFolder } from '../../src/certs/folder.js';
+import { CertificateFolder } from '../../src/cli/pki/folder.js';
 import { connect, type QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';

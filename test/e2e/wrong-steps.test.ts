@@ -4,7 +4,7 @@ import path from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { SteadyLoad } from '../../bench/rolling/load.js';
 import { ExitCode } from '../../src/base/errors.js';
-import { CertificateFolder } from '../../src/certs/folder.js';
+import { CertificateFolder } from '../../src/cli/pki/folder.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate, start } from '../support/command.js';
 import { expectEqualStates } from '../support/equal-states.js';

@@ -1,7 +1,7 @@
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { Mode } from '../protocols/zookeeper/calls.js';
+import { Client } from '../protocols/zookeeper/client.js';
 import { TestCluster } from '../support/cluster.js';
-import { Mode } from '../zookeeper/calls.js';
-import { Client } from '../zookeeper/client.js';
 
 test('a killed leader ends no session, moves no lock, and loses or reorders no write', async () => {
   // On a busy machine the election may take so long that the follower sends its client away.

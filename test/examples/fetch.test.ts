@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { fetchFrom } from '../../examples/fetch.js';
 import { ServicePicker } from '../../src/client/balancing/service-picker.js';
-import { registryService, type WatchRegistryResponseIn } from '../../src/proto/gen/quorate.js';
+import { registryService, type WatchRegistryResponseIn } from '../../src/wire/proto/gen/quorate.js';
 import { FakeCluster, type FakeStream } from '../client/fake-server.js';
 
 const up = { namespace: 'prod', service: 'web', weight: 100, status: 1 } as const;

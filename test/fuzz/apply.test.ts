@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
-import { decodeCommand, encodeCommand } from '../../src/replica/command-codec.js';
+import { decodeCommand, encodeCommand } from '../../src/replica/codec/command-codec.js';
 import { startApi } from '../server/api-client.js';
 import { freePort } from '../support/ports.js';
 import { operations, prepare, randomCaseOf, runCase, type Scene, sharedNumbers } from './cases.js';

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { withNewKey } from '../../src/secrets/key-file.js';
+import { withNewKey } from '../../src/server/secrets/key-file.js';
 
 /** Writes a master key named `fuzz` where members look by default, so that secrets can be stored. Returns the file's path. */
 export async function writeKeyFile(directory: string): Promise<string> {

@@ -2,12 +2,12 @@ import { Metadata } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
 import { Code } from '../../src/base/errors.js';
 import { exportHeader } from '../../src/base/optional-protocols.js';
-import { kvService, lockService, watchService } from '../../src/proto/gen/etcd.js';
-import { withoutDisabledProtocols } from '../../src/settings/disabled-protocols.js';
-import { parseSettings } from '../../src/settings/settings.js';
+import { withoutDisabledProtocols } from '../../src/member/settings/disabled-protocols.js';
+import { parseSettings } from '../../src/member/settings/settings.js';
+import { kvService, lockService, watchService } from '../../src/wire/proto/gen/etcd.js';
 import { collect } from '../server/api-client.js';
 import { get, post } from '../server/http/http-client.js';
-import { say } from '../zookeeper/client.js';
+import { say } from './zookeeper/client.js';
 import { startMember } from './zookeeper/fixture.js';
 
 const key = Buffer.from('a');

@@ -3,9 +3,9 @@ import { QuorateError } from '../../src/base/errors.js';
 import { type MemberId, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
 import { Drains, type DrainsHost } from '../../src/replica/drains.js';
+import type { SubscribersMessage } from '../../src/replica/transport/transport.js';
 import type { SubscribersKnown } from '../../src/replica/types.js';
-import type { SubscribersMessage } from '../../src/transport/transport.js';
-import { Subscribers } from '../../src/watch/subscribers.js';
+import { Subscribers } from '../../src/replica/watch/subscribers.js';
 
 const ids = [1, 2, 3] as MemberId[];
 const web = { namespace: 'ns', services: ['web'] };

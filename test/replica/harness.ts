@@ -4,9 +4,9 @@ import type { ClusterId, Key, LeaseId, MemberId, Revision } from '../../src/base
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
 import { seededRandom } from '../../src/base/random.js';
-import type { Command } from '../../src/machine/commands/all.js';
-import type { Outcome, PutCommand, RangeQuery } from '../../src/machine/types.js';
-import type { KeyVersion } from '../../src/model/key-version.js';
+import type { Command } from '../../src/core/machine/commands/all.js';
+import type { Outcome, PutCommand, RangeQuery } from '../../src/core/machine/types.js';
+import type { KeyVersion } from '../../src/core/model/key-version.js';
 import { type ReplicaBounds, replicaBounds } from '../../src/replica/bounds.js';
 import { MemberReplica } from '../../src/replica/replica.js';
 import type { Waiting } from '../../src/replica/types.js';

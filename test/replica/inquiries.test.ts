@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { MemberId } from '../../src/base/ids.js';
 import { since } from '../../src/base/levels.js';
 import { Inquiries } from '../../src/replica/inquiries.js';
-import type { InquiryMessage, PeerMessage } from '../../src/transport/transport.js';
+import type { InquiryMessage, PeerMessage } from '../../src/replica/transport/transport.js';
 
 const [self, peer] = [1 as MemberId, 2 as MemberId];
 

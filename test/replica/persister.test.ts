@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { clusterTime, index, revision, term } from '../../src/base/ids.js';
-import type { MachineMeta, Write } from '../../src/machine/types.js';
-import type { Entry, HardState, Membership, Ready } from '../../src/raft/types.js';
+import type { MachineMeta, Write } from '../../src/core/machine/types.js';
+import type { Entry, HardState, Membership, Ready } from '../../src/core/raft/types.js';
 import { Persister } from '../../src/replica/persister.js';
 import type { StoreBatch } from '../../src/storage/store.js';
 

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { present } from '../../src/base/assert.js';
 import type { MemberId } from '../../src/base/ids.js';
-import type { PeerMessage } from '../../src/transport/transport.js';
+import type { PeerMessage } from '../../src/replica/transport/transport.js';
 import { electionMs, electionTicks, type Options, put, TestCluster, type TestMember } from './harness.js';
 
 let cluster: TestCluster;

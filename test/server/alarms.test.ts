@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Code } from '../../src/base/errors.js';
 import type { MemberId } from '../../src/base/ids.js';
-import { kvService, maintenanceService } from '../../src/proto/gen/etcd.js';
-import { clusterService, configService } from '../../src/proto/gen/quorate.js';
+import { kvService, maintenanceService } from '../../src/wire/proto/gen/etcd.js';
+import { clusterService, configService } from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
 import { type Api, collect, startApi } from './api-client.js';
 import { get, post } from './http/http-client.js';

@@ -8,14 +8,14 @@ import {
   Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
-import { PasswordHasher } from '../../src/auth/password-hasher.js';
 import { startInOrder, stopInReverse } from '../../src/base/components.js';
 import { type Log, silentLog } from '../../src/base/log.js';
-import { Connections } from '../../src/connections/connections.js';
-import { InstanceMirror } from '../../src/instances/mirror.js';
-import { ErrorInfo, Status } from '../../src/proto/gen/rpc.js';
-import type { Method } from '../../src/proto/schema.js';
-import { type ApiOptions, assembleApi } from '../../src/protocols/api.js';
+import { type ApiOptions, assembleApi } from '../../src/member/api.js';
+import { Connections } from '../../src/net/connections/connections.js';
+import { PasswordHasher } from '../../src/server/auth/password-hasher.js';
+import { InstanceMirror } from '../../src/server/registry/mirror.js';
+import { ErrorInfo, Status } from '../../src/wire/proto/gen/rpc.js';
+import type { Method } from '../../src/wire/proto/schema.js';
 import { FakeReplica } from '../support/fake-replica.js';
 
 /** What a failed call says on the wire. */

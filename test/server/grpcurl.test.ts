@@ -1,7 +1,7 @@
 /** grpcurl, which knows nothing of the API but what reflection tells it. */
 import { loadSync } from '@grpc/proto-loader';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { pathOf, publicFiles } from '../../src/server/reflection.js';
+import { pathOf, publicFiles } from '../../src/server/grpc/reflection.js';
 import { missingTool, runTool } from '../support/tool.js';
 import { type Api, startApi } from './api-client.js';
 

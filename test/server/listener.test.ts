@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { limits } from '../../src/base/limits.js';
-import { Connections } from '../../src/connections/connections.js';
+import { Connections } from '../../src/net/connections/connections.js';
 import { Listener } from '../../src/server/listener.js';
 
 const systemAllows = process.platform === 'linux' ? Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8')) : 0;

@@ -2,10 +2,16 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code } from '../../src/base/errors.js';
 import { since } from '../../src/base/levels.js';
-import { electionService, kvService, leaseService, lockService, maintenanceService } from '../../src/proto/gen/etcd.js';
-import { _etcdserverpb_AlarmRequest_AlarmAction as AlarmAction } from '../../src/proto/gen/etcdserverpb/AlarmRequest.js';
-import { BulkAction } from '../../src/proto/gen/quorate/v1/BulkAction.js';
-import { bulkService, clusterService, configService, registryService } from '../../src/proto/gen/quorate.js';
+import {
+  electionService,
+  kvService,
+  leaseService,
+  lockService,
+  maintenanceService,
+} from '../../src/wire/proto/gen/etcd.js';
+import { _etcdserverpb_AlarmRequest_AlarmAction as AlarmAction } from '../../src/wire/proto/gen/etcdserverpb/AlarmRequest.js';
+import { BulkAction } from '../../src/wire/proto/gen/quorate/v1/BulkAction.js';
+import { bulkService, clusterService, configService, registryService } from '../../src/wire/proto/gen/quorate.js';
 import { type Api, collect, startApi } from './api-client.js';
 import { get, post } from './http/http-client.js';
 

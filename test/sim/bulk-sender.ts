@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import type { BulkCommand, BulkOperation } from '../../src/machine/commands/bulk.js';
-import type { BulkResult } from '../../src/machine/types.js';
+import type { BulkCommand, BulkOperation } from '../../src/core/machine/commands/bulk.js';
+import type { BulkResult } from '../../src/core/machine/types.js';
 import type { Answer } from './calls.js';
 import type { SimMember } from './members.js';
 import type { Surroundings } from './traffic.js';

@@ -1,13 +1,13 @@
 /** Calls to members, each answered once and in time, and what is known of them: what was called, when, and what came of it. */
 import { FatalError, type QuorateError } from '../../src/base/errors.js';
 import type { Principal, Revision } from '../../src/base/ids.js';
-import type { Command } from '../../src/machine/commands/all.js';
-import type { BulkCommand } from '../../src/machine/commands/bulk.js';
-import type { Machine } from '../../src/machine/machine.js';
-import type { Outcome } from '../../src/machine/types.js';
-import { CommandQueue } from '../../src/replica/command-queue.js';
+import type { Command } from '../../src/core/machine/commands/all.js';
+import type { BulkCommand } from '../../src/core/machine/commands/bulk.js';
+import type { Machine } from '../../src/core/machine/machine.js';
+import type { Outcome } from '../../src/core/machine/types.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
 import type { OutcomeCallback } from '../../src/replica/types.js';
+import { CommandQueue } from '../../src/replica/writes/command-queue.js';
 import type { ExactlyOnce } from './checkers/exactly-once.js';
 import type { Linearizable } from './checkers/linearizable.js';
 import type { SimMember } from './members.js';

@@ -1,13 +1,13 @@
 /** Hosts that register services and checks through the Consul adapter's write path, with few IDs so that they collide. */
 import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
-import type { CheckRecord, CheckStatus } from '../../src/model/agent-record.js';
+import type { CheckRecord, CheckStatus } from '../../src/core/model/agent-record.js';
 import { addChecks, removeCheck, replaceCheck, reported } from '../../src/protocols/consul/check-writes.js';
 import { instanceId } from '../../src/protocols/consul/names.js';
 import { ownerIn, placeOn, registrationOf } from '../../src/protocols/consul/registrations.js';
 import { deregisterNode, deregisterService, registerService } from '../../src/protocols/consul/service-writes.js';
 import { createSession } from '../../src/protocols/consul/sessions.js';
-import type { RecordTxn } from '../../src/server/record-txn.js';
+import type { RecordTxn } from '../../src/server/call/record-txn.js';
 import type { SimMember } from './members.js';
 import { RecordTxns } from './record-txns.js';
 import type { Surroundings } from './traffic.js';

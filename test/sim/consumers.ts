@@ -6,10 +6,10 @@
 import { FatalError, type QuorateError } from '../../src/base/errors.js';
 import type { Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import { Health } from '../../src/proto/gen/quorate/v1/Health.js';
-import { InstanceStatus } from '../../src/proto/gen/quorate/v1/InstanceStatus.js';
-import { WatchRegistryResponse } from '../../src/proto/gen/quorate.js';
-import type { MessageStream, Running } from '../../src/server/message-stream.js';
+import type { MessageStream, Running } from '../../src/server/call/message-stream.js';
+import { Health } from '../../src/wire/proto/gen/quorate/v1/Health.js';
+import { InstanceStatus } from '../../src/wire/proto/gen/quorate/v1/InstanceStatus.js';
+import { WatchRegistryResponse } from '../../src/wire/proto/gen/quorate.js';
 import { type Holding, type Selected, SelectionChecker } from './checkers/selections.js';
 import { openWatch } from './door.js';
 import type { History } from './history.js';

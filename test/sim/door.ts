@@ -1,18 +1,18 @@
 /** The product's own watches of instances and documents, on a member whose time is simulated. */
 
 import { limits } from '../../src/base/limits.js';
-import {
-  WatchConfigRequest,
-  type WatchConfigRequestIn,
-  WatchRegistryRequest,
-  type WatchRegistryRequestIn,
-} from '../../src/proto/gen/quorate.js';
 import { watchConfig } from '../../src/protocols/quorate/config/watch.js';
 import { progressClock } from '../../src/protocols/quorate/watch-progress.js';
 import { watchRegistry } from '../../src/protocols/quorate/watch-registry.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
 import type { Replica } from '../../src/replica/types.js';
-import type { MessageStream, Running } from '../../src/server/message-stream.js';
+import type { MessageStream, Running } from '../../src/server/call/message-stream.js';
+import {
+  WatchConfigRequest,
+  type WatchConfigRequestIn,
+  WatchRegistryRequest,
+  type WatchRegistryRequestIn,
+} from '../../src/wire/proto/gen/quorate.js';
 import { streamingCall } from '../support/streaming-call.js';
 import type { SimMember } from './members.js';
 import type { World } from './world.js';

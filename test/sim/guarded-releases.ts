@@ -1,10 +1,10 @@
 /** One guarded release after the other, under the product's own guard. Its consumers are made up, and leaders die between two bad judgements. */
 import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
-import type { Census, Follower } from '../../src/config/releases/census.js';
-import { ReleaseGuard } from '../../src/config/releases/guard.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
-import { begin, step } from '../machine/release-words.js';
+import type { Census, Follower } from '../../src/server/config/canary/census.js';
+import { ReleaseGuard } from '../../src/server/config/canary/guard.js';
+import { begin, step } from '../core/machine/release-words.js';
 import { guardedNamespace as namespace, stepMs } from './checkers/judgements.js';
 import type { SimMember } from './members.js';
 import type { Surroundings } from './traffic.js';

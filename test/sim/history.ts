@@ -1,10 +1,10 @@
 /** What was applied, as the first member to apply it did: the one history that everything else is compared with. */
 import type { Index, Key, MemberId, Revision, Term } from '../../src/base/ids.js';
-import type { Batch } from '../../src/machine/batch.js';
-import type { Applied, Change } from '../../src/machine/types.js';
-import { parseHistoryKey } from '../../src/model/config-keys.js';
-import type { KeyVersion } from '../../src/model/key-version.js';
-import type { KeyRange } from '../../src/watch/types.js';
+import type { Batch } from '../../src/core/machine/batch.js';
+import type { Applied, Change } from '../../src/core/machine/types.js';
+import { parseHistoryKey } from '../../src/core/model/config-keys.js';
+import type { KeyVersion } from '../../src/core/model/key-version.js';
+import type { KeyRange } from '../../src/replica/watch/types.js';
 import { hashOf } from './hash.js';
 
 export interface AppliedEntry {

@@ -3,7 +3,7 @@
  * entries arrive and whose rounds are not answered. Raft relies on no message because another has come.
  */
 import type { Random } from '../../src/base/random.js';
-import type { PeerMessage } from '../../src/transport/transport.js';
+import type { PeerMessage } from '../../src/replica/transport/transport.js';
 import type { Calls } from './calls.js';
 import { type Faults, termLed } from './faults.js';
 import type { SimMember } from './members.js';

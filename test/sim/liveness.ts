@@ -2,9 +2,9 @@
 import { type Key, NO_LEASE } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
 import type { Random } from '../../src/base/random.js';
-import type { Command } from '../../src/machine/commands/all.js';
-import { allMembers } from '../../src/raft/membership.js';
-import type { MemberRecord, Membership } from '../../src/raft/types.js';
+import type { Command } from '../../src/core/machine/commands/all.js';
+import { allMembers } from '../../src/core/raft/membership.js';
+import type { MemberRecord, Membership } from '../../src/core/raft/types.js';
 import { termLed } from './faults.js';
 import type { SimMember } from './members.js';
 import type { Operators } from './operators.js';

@@ -1,6 +1,6 @@
 /** Files that are lost: the newest synced writes of a member are gone when it starts again, or all of them, and its disk tells so. */
 import type { Random } from '../../src/base/random.js';
-import { majority } from '../../src/raft/quorum.js';
+import { majority } from '../../src/core/raft/quorum.js';
 import type { Faults } from './faults.js';
 import type { Fleet } from './fleet.js';
 import type { SimMember } from './members.js';

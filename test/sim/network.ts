@@ -1,7 +1,7 @@
 /** The network between the members: delays, loses, reorders and repeats messages, is cut in one or both directions, breaks connections. */
 import type { MemberId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import type { PeerMessage, Transport } from '../../src/transport/transport.js';
+import type { PeerMessage, Transport } from '../../src/replica/transport/transport.js';
 import { type Delivery, MemoryNetwork, type MemoryTransport } from '../support/memory-transport.js';
 import type { Swarm } from './swarm.js';
 import type { Scope, World } from './world.js';

@@ -1,8 +1,8 @@
 /** Sends a client's txns over a protocol's records, as `transact` does in a member. */
 import type { Key, LeaseId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import { type RecordTxn, type Send, transactBy } from '../../src/server/record-txn.js';
-import { type LeaseCommands, sendWithLeases } from '../../src/server/registry-fallback.js';
+import { type RecordTxn, type Send, transactBy } from '../../src/server/call/record-txn.js';
+import { type LeaseCommands, sendWithLeases } from '../../src/server/registry/txn-fallback.js';
 import type { SimMember } from './members.js';
 import type { Surroundings } from './traffic.js';
 

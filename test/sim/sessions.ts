@@ -1,7 +1,7 @@
 /** Service instances: register, keep alive through any member, deregister or fall silent. */
 import { type Key, type LeaseId, NO_LEASE, type Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import { instanceKey } from '../../src/model/registry-keys.js';
+import { instanceKey } from '../../src/core/model/registry-keys.js';
 import type { Guards } from './checkers/guards.js';
 import { checkedReason } from './checkers/healths.js';
 import type { Leases } from './checkers/leases.js';

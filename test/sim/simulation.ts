@@ -2,8 +2,8 @@
 
 import { present } from '../../src/base/assert.js';
 import { ANONYMOUS, MEMBER, type MemberId } from '../../src/base/ids.js';
-import type { Machine } from '../../src/machine/machine.js';
-import type { Raft } from '../../src/raft/raft.js';
+import type { Machine } from '../../src/core/machine/machine.js';
+import type { Raft } from '../../src/core/raft/raft.js';
 import { Aimed } from './aimed.js';
 import { BulkSender, drawSenders } from './bulk-sender.js';
 import { Calls } from './calls.js';

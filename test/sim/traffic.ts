@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import { type Key, NO_LEASE, type Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import type { Command } from '../../src/machine/commands/all.js';
-import type { PutCommand, Operation as TxnOperation } from '../../src/machine/types.js';
-import type { ConfigChange } from '../../src/model/publication.js';
+import type { Command } from '../../src/core/machine/commands/all.js';
+import type { PutCommand, Operation as TxnOperation } from '../../src/core/machine/types.js';
+import type { ConfigChange } from '../../src/core/model/publication.js';
 import type { Answer, Calls, Operation } from './calls.js';
 import type { ExactlyOnce } from './checkers/exactly-once.js';
 import { everything, type Linearizable } from './checkers/linearizable.js';

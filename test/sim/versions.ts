@@ -4,7 +4,7 @@
  */
 import { limits } from '../../src/base/limits.js';
 import type { Random } from '../../src/base/random.js';
-import type { Bounds, BoundsAt } from '../../src/machine/bounds.js';
+import type { Bounds, BoundsAt } from '../../src/core/machine/bounds.js';
 import type { Fleet } from './fleet.js';
 import type { SimMember } from './members.js';
 import type { World } from './world.js';

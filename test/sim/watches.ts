@@ -4,7 +4,7 @@
  */
 import type { Key, Revision } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import type { KeyRange, Watcher } from '../../src/watch/types.js';
+import type { KeyRange, Watcher } from '../../src/replica/watch/types.js';
 import { WatchChecker } from './checkers/watches.js';
 import type { History } from './history.js';
 import type { SimMember } from './members.js';

@@ -5,9 +5,9 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { ExitCode, FatalError } from '../../src/base/errors.js';
 import { type ClusterId, revision } from '../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
-import { Identity } from '../../src/proto/gen/internal.js';
 import { RecordBuffer } from '../../src/storage/record-buffer.js';
 import { begin, describe as describeKey, keys } from '../../src/storage/schema.js';
+import { Identity } from '../../src/wire/proto/gen/internal.js';
 import { contents, Directories, fill, flipByte, largestFile, levelStore, withRaw } from './directories.js';
 import { applied, entries, identity, member, write } from './samples.js';
 

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Level } from 'level';
 import { clusterTime, index, revision } from '../../src/base/ids.js';
-import type { Files, Verified } from '../../src/storage/files/open-files.js';
 import { LevelStore } from '../../src/storage/leveldb.js';
+import type { Files, Verified } from '../../src/storage/leveldb-files/open-files.js';
 import type { Store } from '../../src/storage/store.js';
 import { applied, drop, entries, entry, hardState, identity, lease, member, onePut, put, write } from './samples.js';
 

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import type { FatalError } from '../../src/base/errors.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
-import { Level } from '../../src/proto/gen/internal.js';
 import { ImageError } from '../../src/storage/store.js';
+import { Level } from '../../src/wire/proto/gen/internal.js';
 import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
 import { applied, entry, hardState, identity, put, start, write } from './samples.js';
 

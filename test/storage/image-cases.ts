@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { clusterTime, type Index, index, keyOfText, type LeaseId, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
-import type { Outcome, Write } from '../../src/machine/types.js';
+import type { Outcome, Write } from '../../src/core/machine/types.js';
 import { ImageError, type ImageRecord, type Store, type StoredState } from '../../src/storage/store.js';
 import {
   applied,

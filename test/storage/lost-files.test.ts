@@ -3,7 +3,7 @@ import { copyFile, cp, mkdir, open, readdir, readFile, rename, rm, stat, truncat
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { DamagedDirectory } from '../../src/storage/damage.js';
-import { readManifest } from '../../src/storage/files/manifest.js';
+import { readManifest } from '../../src/storage/leveldb-files/manifest.js';
 import type { StoredState } from '../../src/storage/store.js';
 import { noted } from '../support/noted.js';
 import { Directories, fill, largestFile, levelStore } from './directories.js';

@@ -5,12 +5,12 @@ import { describe, expect, test } from 'vitest';
 import type { Principal } from '../../src/base/ids.js';
 import { clusterTime, type Key, keyBytes, keyOf, revision } from '../../src/base/ids.js';
 import { seededRandom } from '../../src/base/random.js';
-import * as wire from '../../src/proto/gen/internal.js';
-import { crc32c } from '../../src/storage/files/crc32c.js';
+import { crc32c } from '../../src/storage/leveldb-files/crc32c.js';
 import { RecordBuffer } from '../../src/storage/record-buffer.js';
 import { checkedValue, decodeEntry, writeEntry, writeLease, writeOrigin } from '../../src/storage/records.js';
 import { begin, logKey, versionKey } from '../../src/storage/schema.js';
 import { decodeVersion, writeVersion } from '../../src/storage/version-record.js';
+import * as wire from '../../src/wire/proto/gen/internal.js';
 import { entry, lease, version } from './samples.js';
 
 const random = seededRandom(11);

@@ -10,9 +10,9 @@ import {
   revision,
   term,
 } from '../../src/base/ids.js';
-import type { MachineMeta, Write } from '../../src/machine/types.js';
-import type { KeyVersion } from '../../src/model/key-version.js';
-import type { Entry, HardState, Membership, SnapshotMeta } from '../../src/raft/types.js';
+import type { MachineMeta, Write } from '../../src/core/machine/types.js';
+import type { KeyVersion } from '../../src/core/model/key-version.js';
+import type { Entry, HardState, Membership, SnapshotMeta } from '../../src/core/raft/types.js';
 import type { AppliedWrites, Identity, Store, StoreBatch } from '../../src/storage/store.js';
 
 export const member = (id: number): MemberId => id as MemberId;

@@ -2,9 +2,9 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { index, type Revision, revision } from '../../src/base/ids.js';
 import { limits } from '../../src/base/limits.js';
-import { Level } from '../../src/proto/gen/internal.js';
-import { entryKinds } from '../../src/raft/types.js';
+import { entryKinds } from '../../src/core/raft/types.js';
 import type { ImageRecord, Store, StoredState } from '../../src/storage/store.js';
+import { Level } from '../../src/wire/proto/gen/internal.js';
 import { imageCases } from './image-cases.js';
 import { applied, drop, entries, entry, hardState, identity, onePut, put, start, version, write } from './samples.js';
 

@@ -1,8 +1,8 @@
 /** Certificates for tests, made as `quorate certs` makes them. */
 
 import { silentLog } from '../../src/base/log.js';
-import { certifyClient, certifyMember, type KeyPair, makeAuthority } from '../../src/certs/authority.js';
-import { Credentials, type CredentialTexts } from '../../src/tls/credentials.js';
+import { certifyClient, certifyMember, type KeyPair, makeAuthority } from '../../src/cli/pki/authority.js';
+import { Credentials, type CredentialTexts } from '../../src/net/tls/credentials.js';
 
 export interface TestAuthority extends KeyPair {
   readonly cluster: string;

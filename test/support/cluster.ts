@@ -7,7 +7,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { limits } from '../../src/base/limits.js';
 import { replaceFile } from '../../src/base/replace-file.js';
-import { CertificateFolder } from '../../src/certs/folder.js';
+import { CertificateFolder } from '../../src/cli/pki/folder.js';
 import { connectWith } from '../../src/client/client.js';
 import { connect, type QuorateClient, type TlsOptions } from '../../src/client/index.js';
 import { freePorts } from './ports.js';

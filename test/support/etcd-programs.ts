@@ -1,4 +1,4 @@
-/** The etcd that Quorate is compared with: the version that test/etcd/judge/go.mod pins. */
+/** The etcd that Quorate is compared with: the version that test/protocols/etcd/judge/go.mod pins. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { homedir } from 'node:os';
 import path from 'node:path';
@@ -22,7 +22,7 @@ function build(name: string): string {
     throw new Error(`${name} is built with Go, which is not installed; or let ETCD name the program`);
   const program = path.join(process.env.XDG_CACHE_HOME ?? path.join(homedir(), '.cache'), 'quorate-etcd', name);
   execFileSync('go', ['build', '-buildvcs=false', '-o', program, `./${name}`], {
-    cwd: new URL('../etcd/judge', import.meta.url),
+    cwd: new URL('../protocols/etcd/judge', import.meta.url),
     stdio: 'inherit',
   });
   return program;

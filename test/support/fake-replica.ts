@@ -19,21 +19,18 @@ import {
   term,
 } from '../../src/base/ids.js';
 import { silentLog } from '../../src/base/log.js';
-import type { Request, Run } from '../../src/machine/batch.js';
-import type { Command } from '../../src/machine/commands/all.js';
-import { Machine } from '../../src/machine/machine.js';
-import type { Outcome, VersionRef, Write } from '../../src/machine/types.js';
-import type { KeyVersion } from '../../src/model/key-version.js';
-import type { Alarm, AlarmKind } from '../../src/replica/alarms.js';
-import { decodeCommand } from '../../src/replica/command-codec.js';
-import type { CommandQueue } from '../../src/replica/command-queue.js';
+import type { Request, Run } from '../../src/core/machine/batch.js';
+import type { Command } from '../../src/core/machine/commands/all.js';
+import { Machine } from '../../src/core/machine/machine.js';
+import type { Outcome, VersionRef, Write } from '../../src/core/machine/types.js';
+import type { KeyVersion } from '../../src/core/model/key-version.js';
+import { decodeCommand } from '../../src/replica/codec/command-codec.js';
 import { Drains } from '../../src/replica/drains.js';
 import { createFaults } from '../../src/replica/faults-setup.js';
 import { Inquiries } from '../../src/replica/inquiries.js';
-import { Quota, type Space } from '../../src/replica/quota.js';
-import { QuotaGate } from '../../src/replica/quota-gate.js';
-import { refuseUnlessKnown } from '../../src/replica/refusal.js';
-import { Stages } from '../../src/replica/stages.js';
+import type { Alarm, AlarmKind } from '../../src/replica/monitor/alarms.js';
+import { Quota, type Space } from '../../src/replica/monitor/quota.js';
+import { Stages } from '../../src/replica/monitor/stages.js';
 import type {
   MemberChange,
   MemberInfo,
@@ -44,10 +41,13 @@ import type {
   Waiting,
   ZnodeListener,
 } from '../../src/replica/types.js';
+import { StoredHistory } from '../../src/replica/watch/history.js';
+import { Hub } from '../../src/replica/watch/hub.js';
+import { Subscribers } from '../../src/replica/watch/subscribers.js';
+import type { CommandQueue } from '../../src/replica/writes/command-queue.js';
+import { QuotaGate } from '../../src/replica/writes/quota-gate.js';
+import { refuseUnlessKnown } from '../../src/replica/writes/refusal.js';
 import type { Image } from '../../src/storage/store.js';
-import { StoredHistory } from '../../src/watch/history.js';
-import { Hub } from '../../src/watch/hub.js';
-import { Subscribers } from '../../src/watch/subscribers.js';
 
 const incarnation = 1;
 

@@ -4,7 +4,7 @@
  * Prints how many answers of each gRPC code there were, as JSON. It has no other code in common with a member than the codec.
  */
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
-import { kvService } from '../../dist/proto/gen/etcd.js';
+import { kvService } from '../../dist/wire/proto/gen/etcd.js';
 
 const [address, callers, milliseconds] = [process.argv[2], Number(process.argv[3]), Number(process.argv[4])];
 const client = new Client(address, credentials.createInsecure());

@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { limits } from '../../src/base/limits.js';
-import type { ConnectionOptions } from '../../src/grpc/connection.js';
-import { GrpcServer } from '../../src/grpc/server.js';
+import type { ConnectionOptions } from '../../src/net/grpc/connection.js';
+import { GrpcServer } from '../../src/net/grpc/server.js';
 
 /** A gRPC server on a free port of its own. */
 export class TestGrpcServer {

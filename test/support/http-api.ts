@@ -2,9 +2,9 @@
 import { get, type IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished } from 'vitest';
-import { Failure } from '../../src/api/common.js';
-import { type Events, events } from '../../src/api/events.js';
-import { type Input, type Output, type Route, type RouteName, routes } from '../../src/api/routes.js';
+import { Failure } from '../../src/wire/http/common.js';
+import { type Events, events } from '../../src/wire/http/events.js';
+import { type Input, type Output, type Route, type RouteName, routes } from '../../src/wire/http/routes.js';
 import { requestOf } from './http-request.js';
 import { until } from './until.js';
 

@@ -1,4 +1,4 @@
-import { type Input, partsOf, type RouteName } from '../../src/api/routes.js';
+import { type Input, partsOf, type RouteName } from '../../src/wire/http/routes.js';
 
 /** The method, URL and body of a request to `/api/v1`. */
 export function requestOf<Name extends RouteName>(name: Name, input: Input<Name>) {

@@ -3,15 +3,15 @@ import { setMaxListeners } from 'node:events';
 import { assert } from '../../src/base/assert.js';
 import type { MemberId, Term } from '../../src/base/ids.js';
 import { since } from '../../src/base/levels.js';
-import { Level } from '../../src/proto/gen/internal.js';
-import type { SnapshotMeta } from '../../src/raft/types.js';
+import type { SnapshotMeta } from '../../src/core/raft/types.js';
 import type {
   PeerAddress,
   PeerMessage,
   Standing,
   Transport,
   TransportHandlers,
-} from '../../src/transport/transport.js';
+} from '../../src/replica/transport/transport.js';
+import { Level } from '../../src/wire/proto/gen/internal.js';
 
 /** Something on its way. The scheduler calls `run` when it arrives: later, in another order, or never if it is lost. */
 export interface Delivery {

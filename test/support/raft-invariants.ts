@@ -4,9 +4,9 @@
  */
 import { assert } from '../../src/base/assert.js';
 import type { Index, MemberId, Term } from '../../src/base/ids.js';
-import { allMembers } from '../../src/raft/membership.js';
-import type { Raft } from '../../src/raft/raft.js';
-import type { Membership, Role } from '../../src/raft/types.js';
+import { allMembers } from '../../src/core/raft/membership.js';
+import type { Raft } from '../../src/core/raft/raft.js';
+import type { Membership, Role } from '../../src/core/raft/types.js';
 
 /** What checkStep compares. */
 export interface Observation {

@@ -1,8 +1,8 @@
 /** Instances in the state of a fake member, without a calls. */
 
 import { NO_LEASE } from '../../src/base/ids.js';
-import { instanceJson } from '../../src/model/instance.js';
-import { Instance, type InstanceIn } from '../../src/proto/gen/quorate.js';
+import { instanceJson } from '../../src/core/model/instance.js';
+import { Instance, type InstanceIn } from '../../src/wire/proto/gen/quorate.js';
 import type { FakeReplica } from './fake-replica.js';
 
 const named = { namespace: 'prod', service: 'compute', id: 'i1', address: '10.0.0.1', port: 5_000 };

@@ -10,7 +10,7 @@ export interface Import {
 }
 
 export interface SourceFile {
-  /** From the root of the repository, with forward slashes: 'src/raft/log.ts'. */
+  /** From the root of the repository, with forward slashes: 'src/core/raft/log.ts'. */
   readonly path: string;
   readonly text: string;
   /** The text without comments and with empty strings. */
@@ -25,7 +25,7 @@ export function sourceFiles(folder: string): SourceFile[] {
   return readdirSync(path.join(root, folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && /\.tsx?$/.test(entry.name))
     .map((entry) => path.relative(root, path.join(entry.parentPath, entry.name)).replaceAll(path.sep, '/'))
-    .filter((file) => !file.startsWith('src/proto/gen/'))
+    .filter((file) => !file.startsWith('src/wire/proto/gen/'))
     .sort()
     .map((file) => parseSource(file, readFileSync(path.join(root, file), 'utf8')));
 }
@@ -36,7 +36,7 @@ export function parseSource(file: string, text: string): SourceFile {
   return { path: file, text, code: withoutStrings(uncommented), imports: importsOf(uncommented) };
 }
 
-/** Where a relative import leads: 'src/raft/log.ts'; undefined for a package. */
+/** Where a relative import leads: 'src/core/raft/log.ts'; undefined for a package. */
 export function resolveImport(file: string, specifier: string): string | undefined {
   if (!specifier.startsWith('.')) return undefined;
   const target = path.posix.join(path.posix.dirname(file), specifier).replace(/\.js$/, '.ts');

@@ -2,9 +2,9 @@
 import { Socket } from 'node:net';
 import { silentLog } from '../../src/base/log.js';
 import type { Replica } from '../../src/replica/types.js';
-import { Calls } from '../../src/server/calls.js';
-import type { Input, MessageStream } from '../../src/server/message-stream.js';
-import { StreamingCall } from '../../src/server/streaming-call.js';
+import { Calls } from '../../src/server/call/calls.js';
+import type { Input, MessageStream } from '../../src/server/call/message-stream.js';
+import { StreamingCall } from '../../src/server/call/streaming-call.js';
 
 const noInput: Input = { pause() {}, resume() {} };
 

@@ -1,11 +1,11 @@
 /** Users and rights for a FakeReplica, without a call or a hash. */
 
-import { signSession } from '../../src/auth/sessions.js';
 import { present } from '../../src/base/assert.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { newTokenSecret, tokenHash } from '../../src/base/token-secret.js';
-import type { AuthChange } from '../../src/machine/commands/change-auth.js';
-import { parseGrant } from '../../src/model/grant-text.js';
+import type { AuthChange } from '../../src/core/machine/commands/change-auth.js';
+import { parseGrant } from '../../src/core/model/grant-text.js';
+import { signSession } from '../../src/server/auth/sessions.js';
 import type { FakeReplica } from './fake-replica.js';
 
 const signingKey = 'of the tests';

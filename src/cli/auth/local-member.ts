@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { QuorateError } from '../../base/errors.js';
-import { readMessage, withSocketPath } from '../../base/reset-socket.js';
 import { isReason } from '../../client/errors.js';
+import { readMessage, withSocketPath } from '../../member/reset-socket.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 
 /** The member gives up sooner by itself. */

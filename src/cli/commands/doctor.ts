@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import { loadSettings, parseSettings, type Settings } from '../../settings/settings.js';
-import { certificatesIn, endOf } from '../../tls/credentials.js';
+import { loadSettings, parseSettings, type Settings } from '../../member/settings/settings.js';
+import { certificatesIn, endOf } from '../../net/tls/credentials.js';
 import { answer, type CallSettings, callCommand, callSettings } from '../call.js';
 import { paintRows } from '../colours.js';
 import { examineCluster, isOutOfConnections } from '../doctor/cluster.js';

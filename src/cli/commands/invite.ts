@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { formatAddress } from '../../base/address.js';
 import { replaceFile } from '../../base/replace-file.js';
-import { joinFileText } from '../../settings/join-file.js';
+import { joinFileText } from '../../member/settings/join-file.js';
 import { answer, formatOf, localCommand } from '../call.js';
 import { endpoints, filePath, port } from '../parse.js';
 import type { Terminal } from '../terminal.js';
@@ -45,7 +45,7 @@ Examples:
     )
     .action(async (name: string, address: string, options: Options, command: Command) => {
       const { folder, authority } = await openAuthority(options);
-      const { certifyMember } = await import('../../certs/authority.js');
+      const { certifyMember } = await import('../pki/authority.js');
       const client = formatAddress({ host: address, port: options.clientPort });
       const others = folder.invited.filter((member) => member.name !== name).map((member) => member.client);
       const members = options.found ? [] : (options.members ?? others);

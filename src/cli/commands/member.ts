@@ -3,8 +3,8 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { formatAddress } from '../../base/address.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Credentials, TlsOptions } from '../../client/index.js';
-import { loadSettings } from '../../settings/settings.js';
-import type { MemberStart } from '../../start-member.js';
+import { loadSettings } from '../../member/settings/settings.js';
+import type { MemberStart } from '../../member/start-member.js';
 import { givenCredentials } from '../call.js';
 import { address, endpoints, filePath, size } from '../parse.js';
 
@@ -69,7 +69,7 @@ Examples:
         command.error("error: required option '--name <name>' not specified");
       stopWithParent();
       // Loaded here so that no other command pays for it.
-      const { runMember } = await import('../../start-member.js');
+      const { runMember } = await import('../../member/start-member.js');
       const { quota: quotaBytes } = options;
       const exitCode = await runMember({
         ...(await startOf(options, name ?? '', join, joinFile, givenCredentials(command))),

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { Command } from 'commander';
 import { shellWord } from '../../base/shell-word.js';
-import { loadSettings, type Settings } from '../../settings/settings.js';
+import { loadSettings, type Settings } from '../../member/settings/settings.js';
 import { defaultSettingsFile } from '../call.js';
 import { consoleAddress } from '../console-address.js';
 import { CommandError, CommandExit } from '../exit-codes.js';

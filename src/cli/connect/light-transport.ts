@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.js';
 import type { Tuning } from '../../client/options.js';
 import { hostOf, secureContext, type TlsOptions } from '../../client/tls.js';
 import type { OpenTransport } from '../../client/transport.js';
-import { Channel } from '../../grpc/channel.js';
+import { Channel } from '../../net/grpc/channel.js';
 import { MessageStream } from './message-stream.js';
 
 const connectMs = 20_000;

@@ -1,11 +1,11 @@
 /** A call whose messages are encoded and decoded. */
 import { EventEmitter, on } from 'node:events';
 import { messageOf } from '../../client/errors.js';
-import { type CallEnd, ownEnd } from '../../grpc/call-headers.js';
-import type { Channel } from '../../grpc/channel.js';
-import type { CallRequest, OutgoingCall } from '../../grpc/outgoing-call.js';
-import { INTERNAL, OK } from '../../grpc/status.js';
-import type { Method } from '../../proto/schema.js';
+import { type CallEnd, ownEnd } from '../../net/grpc/call-headers.js';
+import type { Channel } from '../../net/grpc/channel.js';
+import type { CallRequest, OutgoingCall } from '../../net/grpc/outgoing-call.js';
+import { INTERNAL, OK } from '../../net/grpc/status.js';
+import type { Method } from '../../wire/proto/schema.js';
 
 /** After its data it emits either `end` or `error`; the latter also when it is cancelled. */
 export class MessageStream<Req extends object, Res extends object> extends EventEmitter<{

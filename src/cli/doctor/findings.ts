@@ -1,7 +1,7 @@
 /** What is good enough, and what to do if it is not: the same for a member that runs and a machine that is to run one. */
 import { isLoopback, parseAddress } from '../../base/address.js';
 import { moreFiles } from '../../base/open-files.js';
-import { dayOf, warnBeforeMs } from '../../tls/credentials.js';
+import { dayOf, warnBeforeMs } from '../../net/tls/credentials.js';
 import { size } from '../table.js';
 
 export interface Finding {

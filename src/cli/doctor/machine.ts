@@ -9,8 +9,8 @@ import { memoryThere } from '../../base/memory.js';
 import { openFilesLimit } from '../../base/open-files.js';
 import { leastNodeVersion } from '../../base/package.js';
 import { messageOf } from '../../client/errors.js';
-import type { MemberSettings, Settings } from '../../settings/settings.js';
-import { Credentials } from '../../tls/credentials.js';
+import type { MemberSettings, Settings } from '../../member/settings/settings.js';
+import { Credentials } from '../../net/tls/credentials.js';
 import { counted, size } from '../table.js';
 import { listenFailure } from '../up/taken-address.js';
 import {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { limits } from '../../base/limits.js';
 import { replaceFile } from '../../base/replace-file.js';
 import { messageOf } from '../../client/errors.js';
-import { checkConfigKey, checkNamespace } from '../../model/validate.js';
+import { checkConfigKey, checkNamespace } from '../../core/model/validate.js';
 import { documentPrefix } from '../parse.js';
 import { FileNames, fitsInPath, isClutter, nameOfFile } from './file-names.js';
 

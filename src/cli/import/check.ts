@@ -1,6 +1,6 @@
 /** Compares the etcd's current state with the cluster's, in both directions. */
 import { createHash } from 'node:crypto';
-import type { KeyValue } from '../../proto/gen/etcd.js';
+import type { KeyValue } from '../../wire/proto/gen/etcd.js';
 import { type CopyParties, sourceNow } from './copy.js';
 import { shown } from './key-range.js';
 import { unknownOrigin } from './ledger.js';

@@ -3,7 +3,7 @@
  * history, so it also works after a compaction, a restore or an interrupted run.
  */
 import type { QuorateClient } from '../../client/index.js';
-import type { KeyValue } from '../../proto/gen/etcd.js';
+import type { KeyValue } from '../../wire/proto/gen/etcd.js';
 import { CommandError } from '../exit-codes.js';
 import { BulkWrites } from './bulk-writes.js';
 import { type EtcdServer, Refused } from './etcd-server.js';

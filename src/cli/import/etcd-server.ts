@@ -2,10 +2,10 @@
 import { present } from '../../base/assert.js';
 import { Code } from '../../base/errors.js';
 import { Secret } from '../../client/credentials.js';
-import type { CallEnd, SentMetadata } from '../../grpc/call-headers.js';
-import type { Channel } from '../../grpc/channel.js';
-import { authService } from '../../proto/gen/etcd.js';
-import type { Method } from '../../proto/schema.js';
+import type { CallEnd, SentMetadata } from '../../net/grpc/call-headers.js';
+import type { Channel } from '../../net/grpc/channel.js';
+import { authService } from '../../wire/proto/gen/etcd.js';
+import type { Method } from '../../wire/proto/schema.js';
 import type { Servers } from '../call.js';
 import { openChannel } from '../connect/light-transport.js';
 import { MessageStream } from '../connect/message-stream.js';

@@ -1,5 +1,5 @@
 /** Keeps up with the etcd by a watch. */
-import { type WatchResponse, watchService } from '../../proto/gen/etcd.js';
+import { type WatchResponse, watchService } from '../../wire/proto/gen/etcd.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import type { Copied, CopyParties } from './copy.js';
 import { pause, Refused, refusal } from './etcd-server.js';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { parseEndpoint, wantTls } from '../../client/endpoint-list.js';
 import { connect } from '../../client/index.js';
 import { readPem } from '../../client/tls.js';
-import { leaseService } from '../../proto/gen/etcd.js';
+import { leaseService } from '../../wire/proto/gen/etcd.js';
 import type { CallSettings, Format, Servers } from '../call.js';
 import { CommandError, CommandExit, exitCodeOf } from '../exit-codes.js';
 import { escapeControls } from '../table.js';

@@ -1,6 +1,6 @@
 /** Leases of the etcd as leases of the cluster: under the same id if that is free. */
 import { Code } from '../../base/errors.js';
-import { leaseService } from '../../proto/gen/etcd.js';
+import { leaseService } from '../../wire/proto/gen/etcd.js';
 import { CommandExit, exitCodeOf } from '../exit-codes.js';
 import { type EtcdServer, pause, Refused, refusal } from './etcd-server.js';
 import type { ImportState } from './import-state.js';

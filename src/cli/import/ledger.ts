@@ -9,7 +9,7 @@ import { hash } from 'node:crypto';
 import { open, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { replaceFile } from '../../base/replace-file.js';
-import type { KeyValue } from '../../proto/gen/etcd.js';
+import type { KeyValue } from '../../wire/proto/gen/etcd.js';
 import { CommandError } from '../exit-codes.js';
 import type { Parties } from './import-state.js';
 

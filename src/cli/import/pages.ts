@@ -1,7 +1,7 @@
 /** The keys of a range at one revision, page by page. */
 import { type Key, keyBytes, keyOf } from '../../base/ids.js';
 import { prefixEnd, RESERVED_BOUND, upperBound } from '../../base/ranges.js';
-import { type KeyValue, kvService } from '../../proto/gen/etcd.js';
+import { type KeyValue, kvService } from '../../wire/proto/gen/etcd.js';
 import type { EtcdServer } from './etcd-server.js';
 import { isReserved, type KeyRange, rangeAfter } from './key-range.js';
 

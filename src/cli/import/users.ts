@@ -1,11 +1,11 @@
 /** Brings an etcd's users and roles. It only adds: what the cluster has under the same name stays as it is. */
 import { QuorateError } from '../../base/errors.js';
 import type { QuorateClient } from '../../client/index.js';
-import { grantOf } from '../../model/etcd-permission.js';
-import { grantText } from '../../model/grant-text.js';
-import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE } from '../../model/users.js';
-import { shown } from '../../model/validate.js';
-import { authService } from '../../proto/gen/etcd.js';
+import { grantOf } from '../../core/model/etcd-permission.js';
+import { grantText } from '../../core/model/grant-text.js';
+import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE } from '../../core/model/users.js';
+import { shown } from '../../core/model/validate.js';
+import { authService } from '../../wire/proto/gen/etcd.js';
 import { CommandError, CommandExit, exitCodeOf } from '../exit-codes.js';
 import type { EtcdServer } from './etcd-server.js';
 

@@ -1,6 +1,6 @@
 /** Writes to the cluster in transactions, which unlike bulk writes can make a delete conditional. */
 import { Code } from '../../base/errors.js';
-import { type KeyValue, kvService, type RequestOpIn, type TxnResponse } from '../../proto/gen/etcd.js';
+import { type KeyValue, kvService, type RequestOpIn, type TxnResponse } from '../../wire/proto/gen/etcd.js';
 import { CommandError } from '../exit-codes.js';
 import type { Copied, CopyParties } from './copy.js';
 import { Refused } from './etcd-server.js';

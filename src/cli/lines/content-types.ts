@@ -1,7 +1,7 @@
 /** The content types of documents that were read as raw keys: their histories have them. */
 import { Code } from '../../base/errors.js';
 import { type ConfigClient, QuorateError } from '../../client/index.js';
-import { type KeyValue, kvService } from '../../proto/gen/etcd.js';
+import { type KeyValue, kvService } from '../../wire/proto/gen/etcd.js';
 import { CommandExit, exitCodeOf } from '../exit-codes.js';
 import { type EtcdServer, Refused } from '../import/etcd-server.js';
 import { rangeOf } from '../import/key-range.js';

@@ -3,8 +3,8 @@
 import { keyOf } from '../../base/ids.js';
 import { reasonOf } from '../../client/errors.js';
 import type { ConfigClient } from '../../client/index.js';
-import { looksSealed } from '../../model/secret.js';
-import { isZnode } from '../../model/znode-path.js';
+import { looksSealed } from '../../core/model/secret.js';
+import { isZnode } from '../../core/model/znode-path.js';
 import type { EtcdServer } from '../import/etcd-server.js';
 import { rangeOf, shown } from '../import/key-range.js';
 import type { Listing } from '../import/listing.js';

@@ -1,16 +1,16 @@
 /** Lists what the cluster holds and an export does not carry. */
 import { reasonOf } from '../../client/errors.js';
 import type { QuorateClient } from '../../client/index.js';
-import { nodeRoot } from '../../model/agent-record.js';
-import { HISTORY_ROOT } from '../../model/config-keys.js';
-import { SCHEMA_ROOT } from '../../model/config-schema.js';
-import { consulRoot, sessionRoot } from '../../model/consul-keys.js';
-import { LAYERS_ROOT } from '../../model/layers.js';
-import { NAMESPACE_ROOT } from '../../model/namespace-settings.js';
-import { PROPOSAL_ROOT } from '../../model/proposal.js';
-import { MARK_ROOT, REGISTRY_ROOT, SERVICE_ROOT } from '../../model/registry-keys.js';
-import { RELEASE_ROOT } from '../../model/release.js';
-import { ROOT_ROLE } from '../../model/users.js';
+import { nodeRoot } from '../../core/model/agent-record.js';
+import { HISTORY_ROOT } from '../../core/model/config-keys.js';
+import { SCHEMA_ROOT } from '../../core/model/config-schema.js';
+import { consulRoot, sessionRoot } from '../../core/model/consul-keys.js';
+import { LAYERS_ROOT } from '../../core/model/layers.js';
+import { NAMESPACE_ROOT } from '../../core/model/namespace-settings.js';
+import { PROPOSAL_ROOT } from '../../core/model/proposal.js';
+import { MARK_ROOT, REGISTRY_ROOT, SERVICE_ROOT } from '../../core/model/registry-keys.js';
+import { RELEASE_ROOT } from '../../core/model/release.js';
+import { ROOT_ROLE } from '../../core/model/users.js';
 import { CommandExit, exitCodeOf } from '../exit-codes.js';
 import { type EtcdServer, Refused } from '../import/etcd-server.js';
 import { type KeyRange, rangeAfter, rangeOf } from '../import/key-range.js';

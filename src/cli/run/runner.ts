@@ -5,7 +5,7 @@ import { QuorateError } from '../../base/errors.js';
 import { timeoutSignal } from '../../base/timers.js';
 import type { InstanceData, QuorateClient } from '../../client/index.js';
 import type { Registration, RegistrationState } from '../../client/registration.js';
-import type { Check } from '../../health/check.js';
+import type { Check } from '../../server/registry/checks/check.js';
 import { drainedText, leftText } from '../drained.js';
 import { CommandError } from '../exit-codes.js';
 import type { Program } from './program.js';

@@ -1,5 +1,5 @@
 /** Signals that this process gets while it runs a program. */
-import { takeEndSignals } from '../../base/end-signals.js';
+import { takeEndSignals } from '../../member/end-signals.js';
 
 /** Are the program's own affair, as SIGHUP is while the terminal is there. */
 const others = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;

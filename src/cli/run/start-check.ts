@@ -2,8 +2,8 @@
 import { setLongTimeout } from '../../base/timers.js';
 import type { HealthCheck } from '../../client/health-check.js';
 import type { InstanceData } from '../../client/instance.js';
-import { type Check, describeCheck, httpOptionsOf } from '../../health/check.js';
-import { openProbe } from '../../health/probes.js';
+import { type Check, describeCheck, httpOptionsOf } from '../../server/registry/checks/check.js';
+import { openProbe } from '../../server/registry/checks/probes.js';
 
 const pauseMs = 200;
 const timeoutMs = 2_000;

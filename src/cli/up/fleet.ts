@@ -3,8 +3,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { ExitCode } from '../../base/errors.js';
 import { heapOfEach } from '../../base/memory.js';
-import type { ReadyAnswer } from '../../base/parent-channel.js';
-import type { Settings } from '../../settings/settings.js';
+import type { ReadyAnswer } from '../../member/parent-channel.js';
+import type { Settings } from '../../member/settings/settings.js';
 import type { Terminal } from '../terminal.js';
 import { errorSentence, readable } from './log-line.js';
 import { type Exit, MemberProcess } from './member-process.js';

@@ -1,5 +1,5 @@
 /** Log lines of members, as `up` gets them through a pipe. */
-import { prettyFormatter } from '../../log/pretty.js';
+import { prettyFormatter } from '../../member/pretty-log.js';
 import { ownSequences } from '../printable.js';
 
 /** Makes a translator of JSON lines into what a member shows on a terminal; other lines stay as they are. */

@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { memberGcFlags, withHeap } from '../../base/memory.js';
 import { packageFile } from '../../base/package.js';
-import { type ReadyAnswer, readyQuestion } from '../../base/parent-channel.js';
+import { type ReadyAnswer, readyQuestion } from '../../member/parent-channel.js';
 import { errorSentence } from './log-line.js';
 import { Lines } from './prefix.js';
 

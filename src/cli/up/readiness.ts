@@ -1,6 +1,6 @@
 /** Finds out when a cluster answers. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ReadyAnswer } from '../../base/parent-channel.js';
+import type { ReadyAnswer } from '../../member/parent-channel.js';
 import type { Fleet } from './fleet.js';
 
 export interface Ready {

@@ -2,7 +2,7 @@
 import { createServer } from 'node:net';
 import { parseAddress } from '../../base/address.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
-import type { MemberSettings } from '../../settings/settings.js';
+import type { MemberSettings } from '../../member/settings/settings.js';
 
 /**
  * One sentence instead of one from each member. It also keeps `up` from taking another cluster at these addresses for its own: that one

@@ -1,5 +1,5 @@
 import { limits } from '../../base/limits.js';
-import type { HeldBack } from '../../proto/gen/quorate.js';
+import type { HeldBack } from '../../wire/proto/gen/quorate.js';
 import type { ConfigIssue, Place } from './document-tree.js';
 import type { Publications } from './publications.js';
 

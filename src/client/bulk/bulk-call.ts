@@ -2,9 +2,14 @@
 
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { setLongTimeout, type Timer } from '../../base/timers.js';
-import { bulkActions } from '../../proto/bulk-fields.js';
-import { type BulkRefusal, BulkWriteRequest, type BulkWriteResponse, bulkService } from '../../proto/gen/quorate.js';
-import type { Message } from '../../proto/schema.js';
+import { bulkActions } from '../../wire/proto/bulk-fields.js';
+import {
+  type BulkRefusal,
+  BulkWriteRequest,
+  type BulkWriteResponse,
+  bulkService,
+} from '../../wire/proto/gen/quorate.js';
+import type { Message } from '../../wire/proto/schema.js';
 import type { Backoff } from '../backoff.js';
 import type { Connection } from '../connection.js';
 import type { Endpoint } from '../endpoint.js';

@@ -1,8 +1,8 @@
 /** `quorate.bulk()`: many small writes, packed into few messages, each applied exactly once whatever becomes of members and connections. */
 import { QuorateError, type Reason, reasons } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { bulkActions } from '../../proto/bulk-fields.js';
-import type { BulkRefusal as RefusalMessage } from '../../proto/gen/quorate.js';
+import { bulkActions } from '../../wire/proto/bulk-fields.js';
+import type { BulkRefusal as RefusalMessage } from '../../wire/proto/gen/quorate.js';
 import { type Content, content, milliseconds, numberFrom, text, textOrBytes } from '../checks.js';
 import type { DocumentValue } from '../config-changes.js';
 import type { Closable, Connection } from '../connection.js';

@@ -1,8 +1,8 @@
 /** Lays operations of bulk writes out as they go over the wire (`quorate.v1.BulkOperation`), one after the other into one piece of memory. */
 import { limits } from '../../base/limits.js';
-import { bulkActions, operationsTag } from '../../proto/bulk-fields.js';
-import { sectionSize, varintLength } from '../../proto/varint.js';
-import { WireWriter } from '../../proto/wire-writer.js';
+import { bulkActions, operationsTag } from '../../wire/proto/bulk-fields.js';
+import { sectionSize, varintLength } from '../../wire/proto/varint.js';
+import { WireWriter } from '../../wire/proto/wire-writer.js';
 
 /** A packet that has reached this is full. */
 const fullBytes = 128 * 1024;

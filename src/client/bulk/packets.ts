@@ -1,5 +1,5 @@
 /** What a bulk writer has sent and not heard of, and what waits to be sent. */
-import { BulkFields } from '../../proto/bulk-fields.js';
+import { BulkFields } from '../../wire/proto/bulk-fields.js';
 
 /** Consecutive operations that travel in one message, always in the same one: by that members know it again. */
 export interface Packet {

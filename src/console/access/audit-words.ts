@@ -1,4 +1,4 @@
-import type { AuditEntry } from '../../api/access.js';
+import type { AuditEntry } from '../../wire/http/access.js';
 import { number } from '../text/words.js';
 
 const told: Readonly<Partial<Record<string, (entry: AuditEntry) => string>>> = {

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks';
-import type { AuditEntry } from '../../api/access.js';
+import type { AuditEntry } from '../../wire/http/access.js';
 import { api } from '../data/api.js';
 import { usePages } from '../data/pages.js';
 import { useDebounced } from '../data/use-debounced.js';

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Role, User } from '../../api/access.js';
+import type { Role, User } from '../../wire/http/access.js';
 import { api } from '../data/api.js';
 import { useWrite } from '../data/use-write.js';
 import { list } from '../text/words.js';

@@ -1,4 +1,4 @@
-import type { Role, User } from '../../api/access.js';
+import type { Role, User } from '../../wire/http/access.js';
 import { api } from '../data/api.js';
 import { readPages } from '../data/pages.js';
 import { useLive } from '../data/use-live.js';

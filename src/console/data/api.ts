@@ -1,7 +1,8 @@
 /** Calls of /api/v1, typed by the table that the member's routes are made from. */
-import type { Failure } from '../../api/common.js';
-import type { Input, Output, RouteName } from '../../api/routes.js';
+
 import type { Reason } from '../../base/errors.js';
+import type { Failure } from '../../wire/http/common.js';
+import type { Input, Output, RouteName } from '../../wire/http/routes.js';
 
 /** Longer than a member waits for a majority. */
 const timeoutMs = 15_000;

@@ -1,4 +1,4 @@
-import type { Cluster } from '../../api/cluster.js';
+import type { Cluster } from '../../wire/http/cluster.js';
 import { compare } from '../text/words.js';
 import { api } from './api.js';
 import { held, now, onEvent, writes } from './live.js';

@@ -1,7 +1,7 @@
 /** All services, summed up: read once, then kept up by the stream. Every view has them, for the marks in the bar. */
-import type { Events } from '../../api/events.js';
-import type { Output } from '../../api/routes.js';
-import type { ServiceName, ServiceSummary } from '../../api/services.js';
+import type { Events } from '../../wire/http/events.js';
+import type { Output } from '../../wire/http/routes.js';
+import type { ServiceName, ServiceSummary } from '../../wire/http/services.js';
 import { api } from './api.js';
 import { Store } from './store.js';
 import type { StreamEvent } from './stream-messages.js';

@@ -1,7 +1,7 @@
 /** Who looks, and what they may do. The member decides; the page only leaves out what would be refused. */
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
-import type { Session } from '../../api/access.js';
+import type { Session } from '../../wire/http/access.js';
 import { api } from './api.js';
 import { followCluster } from './cluster.js';
 import { followStream, reopenStream, retryAt } from './live.js';

@@ -1,4 +1,4 @@
-import type { Events } from '../../api/events.js';
+import type { Events } from '../../wire/http/events.js';
 import { type FromTab, renewMs, type StreamEvent, silenceMs, type ToTab } from './stream-messages.js';
 
 const eventNames: readonly (keyof Events)[] = ['reset', 'changes', 'heartbeat', 'cluster', 'subscribers', 'end'];

@@ -1,5 +1,5 @@
 /** What tabs and the stream that they share say to each other. */
-import type { Events } from '../../api/events.js';
+import type { Events } from '../../wire/http/events.js';
 
 export type StreamEvent = { [Name in keyof Events]: { name: Name; data: Events[Name] } }[keyof Events];
 

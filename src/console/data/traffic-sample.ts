@@ -1,4 +1,4 @@
-import type { Cluster, MemberReport } from '../../api/cluster.js';
+import type { Cluster, MemberReport } from '../../wire/http/cluster.js';
 
 const counters = {
   writes: (report: MemberReport) => report.writes.total,

@@ -1,7 +1,7 @@
 /** Releases and proposals that have not ended. */
 
-import type { Proposal } from '../../api/proposals.js';
-import type { OpenRelease } from '../../api/releases.js';
+import type { Proposal } from '../../wire/http/proposals.js';
+import type { OpenRelease } from '../../wire/http/releases.js';
 import { fullName } from '../documents/names.js';
 import { api } from './api.js';
 import { Store } from './store.js';

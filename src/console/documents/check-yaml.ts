@@ -1,5 +1,5 @@
 import { type Document, isScalar, visit, type YAMLMap } from 'yaml';
-import { parseYamlDocuments } from '../../base/yaml-documents.js';
+import { parseYamlDocuments } from '../../base/formats/yaml-documents.js';
 import type { Mistake } from './syntax.js';
 
 export function checkYaml(text: string): Mistake | undefined {

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import type { DocumentChange } from '../../api/documents.js';
+import type { DocumentChange } from '../../wire/http/documents.js';
 import { api } from '../data/api.js';
 import { ReleasePreview } from '../releases/preview.js';
 import { useSettings } from '../rules/use-rules.js';

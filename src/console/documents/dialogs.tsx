@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Subscribers } from '../../api/subscribers.js';
+import type { Subscribers } from '../../wire/http/subscribers.js';
 import { api } from '../data/api.js';
 import { navigate } from '../frame/router.js';
 import { list } from '../text/words.js';

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks';
-import type { DocumentSummary } from '../../api/documents.js';
+import type { DocumentSummary } from '../../wire/http/documents.js';
 import { api } from '../data/api.js';
 import { readPages } from '../data/pages.js';
 import type { StreamEvent } from '../data/stream-messages.js';

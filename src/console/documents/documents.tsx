@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import type { DocumentSummary } from '../../api/documents.js';
+import type { DocumentSummary } from '../../wire/http/documents.js';
 import { useSession } from '../data/session.js';
 import type { Live } from '../data/use-live.js';
 import { href, navigate } from '../frame/router.js';

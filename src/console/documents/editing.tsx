@@ -1,6 +1,6 @@
 import { useLayoutEffect, useMemo } from 'preact/hooks';
-import type { Subscribers } from '../../api/subscribers.js';
 import { contentTypeFor } from '../../base/content-type.js';
+import type { Subscribers } from '../../wire/http/subscribers.js';
 import { useWrite } from '../data/use-write.js';
 import { hrefWith, navigate, place, setQuery } from '../frame/router.js';
 import { useParameter } from '../ui/filters.js';

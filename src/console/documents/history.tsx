@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { DocumentSummary } from '../../api/documents.js';
-import type { Subscribers } from '../../api/subscribers.js';
 import { limits } from '../../base/limits.js';
+import type { DocumentSummary } from '../../wire/http/documents.js';
+import type { Subscribers } from '../../wire/http/subscribers.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { underWay } from '../data/under-way.js';

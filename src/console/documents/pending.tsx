@@ -1,6 +1,6 @@
 /** What is, or was, about to become of a document. */
 
-import type { DocumentSummary } from '../../api/documents.js';
+import type { DocumentSummary } from '../../wire/http/documents.js';
 import { now } from '../data/live.js';
 import { useStore } from '../data/store.js';
 import { underWay } from '../data/under-way.js';

@@ -1,6 +1,7 @@
 /** To whom and when a change goes, as it is typed. The member checks the bounds. */
-import type { Input } from '../../api/routes.js';
+
 import { parseDuration } from '../../base/duration.js';
+import type { Input } from '../../wire/http/routes.js';
 
 export const atOnce = {
   inSteps: false,

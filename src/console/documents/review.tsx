@@ -1,5 +1,5 @@
 import { useEffect, useRef } from 'preact/hooks';
-import type { Subscribers } from '../../api/subscribers.js';
+import type { Subscribers } from '../../wire/http/subscribers.js';
 import type { Write } from '../data/use-write.js';
 import { hrefWith } from '../frame/router.js';
 import { count } from '../text/words.js';

@@ -1,4 +1,4 @@
-import type { Subscriber, Subscribers } from '../../api/subscribers.js';
+import type { Subscriber, Subscribers } from '../../wire/http/subscribers.js';
 import { api } from '../data/api.js';
 import type { StreamEvent } from '../data/stream-messages.js';
 import { type Live, useLive } from '../data/use-live.js';

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import type { DocumentSummary } from '../../api/documents.js';
+import type { DocumentSummary } from '../../wire/http/documents.js';
 import { now } from '../data/live.js';
 import { useStore } from '../data/store.js';
 import { number } from '../text/words.js';

@@ -1,4 +1,4 @@
-import type { Merged } from '../../api/common.js';
+import type { Merged } from '../../wire/http/common.js';
 import { api } from '../data/api.js';
 import { changesNamespace } from '../data/under-way.js';
 import { useLive } from '../data/use-live.js';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
-import type { Proposal } from '../../api/proposals.js';
-import type { OpenRelease } from '../../api/releases.js';
+import type { Proposal } from '../../wire/http/proposals.js';
+import type { OpenRelease } from '../../wire/http/releases.js';
 import { useStore } from '../data/store.js';
 import { underWay } from '../data/under-way.js';
 import { ProposalState } from '../proposals/proposal-state.js';

@@ -1,4 +1,4 @@
-import type { Document, DocumentSummary } from '../../api/documents.js';
+import type { Document, DocumentSummary } from '../../wire/http/documents.js';
 import { ApiError, api } from '../data/api.js';
 import type { StreamEvent } from '../data/stream-messages.js';
 import { changesNamespace } from '../data/under-way.js';

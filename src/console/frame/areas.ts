@@ -1,4 +1,4 @@
-import type { Session } from '../../api/access.js';
+import type { Session } from '../../wire/http/access.js';
 
 type May = Session['may'];
 

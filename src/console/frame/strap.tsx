@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Cluster } from '../../api/cluster.js';
+import type { Cluster } from '../../wire/http/cluster.js';
 import { cluster } from '../data/cluster.js';
 import { lostSince, reopenStream, retryAt } from '../data/live.js';
 import { useSession } from '../data/session.js';

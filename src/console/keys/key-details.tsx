@@ -1,6 +1,6 @@
-import type { AuditEntry } from '../../api/access.js';
-import type { Bytes } from '../../api/common.js';
-import type { KeyDetails as Details, KeyValue } from '../../api/keys.js';
+import type { AuditEntry } from '../../wire/http/access.js';
+import type { Bytes } from '../../wire/http/common.js';
+import type { KeyDetails as Details, KeyValue } from '../../wire/http/keys.js';
 import { api } from '../data/api.js';
 import type { StreamEvent } from '../data/stream-messages.js';
 import { type Live, useLive } from '../data/use-live.js';

@@ -1,4 +1,4 @@
-import type { Bytes } from '../../api/common.js';
+import type { Bytes } from '../../wire/http/common.js';
 import type { Query } from '../frame/router.js';
 
 /** Names a key in the URL. */

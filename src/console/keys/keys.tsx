@@ -1,5 +1,5 @@
 import { useMemo, useRef } from 'preact/hooks';
-import type { KeyValue } from '../../api/keys.js';
+import type { KeyValue } from '../../wire/http/keys.js';
 import { api } from '../data/api.js';
 import { cluster } from '../data/cluster.js';
 import { usePages } from '../data/pages.js';

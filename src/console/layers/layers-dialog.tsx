@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import type { Subscribers } from '../../api/subscribers.js';
 import { contentTypeFor } from '../../base/content-type.js';
 import type { MergeRules } from '../../base/merge-rules.js';
+import type { Subscribers } from '../../wire/http/subscribers.js';
 import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
 import { noContent } from '../documents/content.js';

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import type { Source } from '../../api/config-rules.js';
-import type { DocumentSummary } from '../../api/documents.js';
-import type { Subscribers } from '../../api/subscribers.js';
+import type { Source } from '../../wire/http/config-rules.js';
+import type { DocumentSummary } from '../../wire/http/documents.js';
+import type { Subscribers } from '../../wire/http/subscribers.js';
 import { api } from '../data/api.js';
 import { type Live, useLive } from '../data/use-live.js';
 import { ContentBox } from '../documents/content-box.js';

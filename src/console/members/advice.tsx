@@ -1,6 +1,6 @@
 /** What to do about a member: the steps, cheapest first. */
 import { useState } from 'preact/hooks';
-import type { Cluster, Member } from '../../api/cluster.js';
+import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { traffic } from '../data/cluster.js';
 import { useStore } from '../data/store.js';
 import { Command, quorate } from '../ui/command.js';

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Cluster } from '../../api/cluster.js';
+import type { Cluster } from '../../wire/http/cluster.js';
 import { api } from '../data/api.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { isUnwell, memberHeading } from './verdict.js';

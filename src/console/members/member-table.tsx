@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import type { Cluster, Member, MemberReport } from '../../api/cluster.js';
+import type { Cluster, Member, MemberReport } from '../../wire/http/cluster.js';
 import { href } from '../frame/router.js';
 import { duration } from '../text/times.js';
 import { number, size } from '../text/words.js';

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Cluster, Member } from '../../api/cluster.js';
+import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { cluster as clusterStore } from '../data/cluster.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';

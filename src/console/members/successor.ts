@@ -1,4 +1,4 @@
-import type { Member } from '../../api/cluster.js';
+import type { Member } from '../../wire/http/cluster.js';
 
 export function hostOf(address: string): string {
   return address.slice(0, address.lastIndexOf(':'));

@@ -1,5 +1,5 @@
 /** The state of the cluster, in words. */
-import type { Cluster, Member } from '../../api/cluster.js';
+import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { duration } from '../text/times.js';
 import { count, list, number } from '../text/words.js';
 

@@ -1,4 +1,4 @@
-import type { Change } from '../../api/overview.js';
+import type { Change } from '../../wire/http/overview.js';
 import { api } from '../data/api.js';
 import { useSession } from '../data/session.js';
 import { type Live, useLive } from '../data/use-live.js';

@@ -1,6 +1,6 @@
 /** What needs somebody, worst first: for the overview, the marks in the bar and screen readers. */
 import type { ComponentChildren } from 'preact';
-import type { Cluster, Member } from '../../api/cluster.js';
+import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { cluster, traffic } from '../data/cluster.js';
 import { nameOf, type Service, services } from '../data/services.js';
 import { Store } from '../data/store.js';

@@ -1,5 +1,5 @@
 import { useRef } from 'preact/hooks';
-import type { Cluster } from '../../api/cluster.js';
+import type { Cluster } from '../../wire/http/cluster.js';
 import { cluster as clusterStore } from '../data/cluster.js';
 import { nameOf, type Service, services } from '../data/services.js';
 import { useStore } from '../data/store.js';

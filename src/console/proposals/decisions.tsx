@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Proposal } from '../../api/proposals.js';
+import type { Proposal } from '../../wire/http/proposals.js';
 import { api } from '../data/api.js';
 import { now } from '../data/live.js';
 import { covers, useSession } from '../data/session.js';

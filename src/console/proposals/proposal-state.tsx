@@ -1,4 +1,4 @@
-import type { Proposal } from '../../api/proposals.js';
+import type { Proposal } from '../../wire/http/proposals.js';
 import { now } from '../data/live.js';
 import { useStore } from '../data/store.js';
 import { ahead, clock } from '../text/times.js';

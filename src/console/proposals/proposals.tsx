@@ -1,4 +1,4 @@
-import type { Proposal } from '../../api/proposals.js';
+import type { Proposal } from '../../wire/http/proposals.js';
 import { api } from '../data/api.js';
 import { usePages } from '../data/pages.js';
 import { changesNamespace, overtakes } from '../data/under-way.js';

@@ -1,4 +1,4 @@
-import type { Release } from '../../api/releases.js';
+import type { Release } from '../../wire/http/releases.js';
 import { ahead } from '../text/times.js';
 import { count, number, sentence } from '../text/words.js';
 import { Section } from '../ui/layout.js';

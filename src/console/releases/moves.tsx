@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Release } from '../../api/releases.js';
+import type { Release } from '../../wire/http/releases.js';
 import { api } from '../data/api.js';
 import { covers, useSession } from '../data/session.js';
 import { Comment } from '../documents/comment.js';

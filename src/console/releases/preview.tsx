@@ -1,5 +1,5 @@
-import type { ReleasePreview as Preview } from '../../api/releases.js';
-import type { Input } from '../../api/routes.js';
+import type { ReleasePreview as Preview } from '../../wire/http/releases.js';
+import type { Input } from '../../wire/http/routes.js';
 import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
 import { count, list, number } from '../text/words.js';

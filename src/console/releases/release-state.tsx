@@ -1,4 +1,4 @@
-import type { Release } from '../../api/releases.js';
+import type { Release } from '../../wire/http/releases.js';
 import { State } from '../ui/state.js';
 
 export function ReleaseState({ of: { state, step, byGuard } }: { of: Pick<Release, 'state' | 'step' | 'byGuard'> }) {

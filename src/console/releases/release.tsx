@@ -1,4 +1,4 @@
-import type { Release } from '../../api/releases.js';
+import type { Release } from '../../wire/http/releases.js';
 import { ChangeList } from '../documents/change-list.js';
 import { namespaceCrumbs } from '../documents/namespace-tabs.js';
 import { VersionShares } from '../documents/subscribers.js';

@@ -1,5 +1,5 @@
-import type { Release, ReleaseStep } from '../../api/releases.js';
 import { formatDuration } from '../../base/duration.js';
+import type { Release, ReleaseStep } from '../../wire/http/releases.js';
 import { count } from '../text/words.js';
 import { Step } from '../ui/layout.js';
 import { State } from '../ui/state.js';

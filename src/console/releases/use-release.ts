@@ -1,4 +1,4 @@
-import type { Release } from '../../api/releases.js';
+import type { Release } from '../../wire/http/releases.js';
 import { api } from '../data/api.js';
 import { changesNamespace } from '../data/under-way.js';
 import { type Live, useLive } from '../data/use-live.js';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
-import type { NamespaceSettings } from '../../api/config-rules.js';
 import { limits } from '../../base/limits.js';
+import type { NamespaceSettings } from '../../wire/http/config-rules.js';
 import { api } from '../data/api.js';
 import { useSession } from '../data/session.js';
 import { NamespaceHead } from '../documents/namespace-tabs.js';

@@ -1,5 +1,5 @@
 import { useId, useMemo, useState } from 'preact/hooks';
-import type { SchemaSummary } from '../../api/config-rules.js';
+import type { SchemaSummary } from '../../wire/http/config-rules.js';
 import { ApiError, api } from '../data/api.js';
 import { covers, useSession } from '../data/session.js';
 import { changesNamespace } from '../data/under-way.js';

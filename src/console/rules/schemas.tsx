@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { SchemaSummary } from '../../api/config-rules.js';
+import type { SchemaSummary } from '../../wire/http/config-rules.js';
 import { covers, useSession } from '../data/session.js';
 import { nameProblem, parseName, schemaHref } from '../documents/names.js';
 import { NamespaceHead } from '../documents/namespace-tabs.js';

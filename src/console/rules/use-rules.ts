@@ -1,4 +1,4 @@
-import type { NamespaceSettings, SchemaSummary } from '../../api/config-rules.js';
+import type { NamespaceSettings, SchemaSummary } from '../../wire/http/config-rules.js';
 import { api } from '../data/api.js';
 import { changesNamespace } from '../data/under-way.js';
 import { type Live, useLive } from '../data/use-live.js';

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import type { Hit } from '../../api/overview.js';
+import type { Hit } from '../../wire/http/overview.js';
 import { nameOf, services } from '../data/services.js';
 import { useStore } from '../data/store.js';
 import { documentHref } from '../documents/names.js';

@@ -1,4 +1,4 @@
-import type { DocumentSummary } from '../../api/documents.js';
+import type { DocumentSummary } from '../../wire/http/documents.js';
 import { api } from '../data/api.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 

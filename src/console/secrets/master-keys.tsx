@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { SecretsStatus } from '../../api/secrets.js';
+import type { SecretsStatus } from '../../wire/http/secrets.js';
 import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
 import { useSlowPoll } from '../data/use-slow-poll.js';

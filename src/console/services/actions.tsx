@@ -1,6 +1,6 @@
 /** What an operator does to instances. Each says first what it will do, and to whom. */
 import { useState } from 'preact/hooks';
-import type { Instance, ServiceName } from '../../api/services.js';
+import type { Instance, ServiceName } from '../../wire/http/services.js';
 import { ApiError, api } from '../data/api.js';
 import { nameOf, type Service } from '../data/services.js';
 import { useWrite } from '../data/use-write.js';

@@ -1,6 +1,6 @@
 /** The conditions for calls: the broken one first, with what to do. */
 import type { ComponentChildren } from 'preact';
-import type { InstanceDetails } from '../../api/services.js';
+import type { InstanceDetails } from '../../wire/http/services.js';
 import { href } from '../frame/router.js';
 import { duration } from '../text/times.js';
 import { count, quoted, sentence } from '../text/words.js';

@@ -1,4 +1,4 @@
-import type { Drain, ServiceName } from '../../api/services.js';
+import type { Drain, ServiceName } from '../../wire/http/services.js';
 import { ApiError, api } from '../data/api.js';
 import { changesService, nameOf } from '../data/services.js';
 import { type Live, useLive } from '../data/use-live.js';

@@ -1,4 +1,4 @@
-import type { ServiceName } from '../../api/services.js';
+import type { ServiceName } from '../../wire/http/services.js';
 import { api } from '../data/api.js';
 import { nameOf, services } from '../data/services.js';
 import { useStore } from '../data/store.js';

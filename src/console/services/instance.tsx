@@ -1,5 +1,5 @@
-import type { Drain, Instance, InstanceDetails, ServiceName } from '../../api/services.js';
-import type { Subscribers } from '../../api/subscribers.js';
+import type { Drain, Instance, InstanceDetails, ServiceName } from '../../wire/http/services.js';
+import type { Subscribers } from '../../wire/http/subscribers.js';
 import { api } from '../data/api.js';
 import { now } from '../data/live.js';
 import { changesService, nameOf } from '../data/services.js';

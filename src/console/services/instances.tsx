@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import type { Instance, ServiceName } from '../../api/services.js';
+import type { Instance, ServiceName } from '../../wire/http/services.js';
 import { nameOf, type Service } from '../data/services.js';
 import { covers, useSession } from '../data/session.js';
 import { href, setQuery } from '../frame/router.js';

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks';
-import type { ServiceName } from '../../api/services.js';
+import type { ServiceName } from '../../wire/http/services.js';
 import { api } from '../data/api.js';
 import { changesService, nameOf } from '../data/services.js';
 import { useLive } from '../data/use-live.js';

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Check, Settings } from '../../api/services.js';
+import type { Check, Settings } from '../../wire/http/services.js';
 import { Button } from '../ui/button.js';
 
 interface Field<T> {

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { ServiceName, Settings } from '../../api/services.js';
+import type { ServiceName, Settings } from '../../wire/http/services.js';
 import { api } from '../data/api.js';
 import { changesService, nameOf } from '../data/services.js';
 import { covers, useSession } from '../data/session.js';

@@ -1,5 +1,5 @@
 /** The states of instances and services, in words. */
-import type { Instance, InstanceEvent, InstanceState, ServiceSummary } from '../../api/services.js';
+import type { Instance, InstanceEvent, InstanceState, ServiceSummary } from '../../wire/http/services.js';
 import { count, list, number, quoted, sentence } from '../text/words.js';
 
 /** `one` and `many` follow a number; `why` follows "gets no calls:". */

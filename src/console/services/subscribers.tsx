@@ -1,5 +1,5 @@
-import type { ServiceName } from '../../api/services.js';
-import type { Subscriber, Subscribers } from '../../api/subscribers.js';
+import type { ServiceName } from '../../wire/http/services.js';
+import type { Subscriber, Subscribers } from '../../wire/http/subscribers.js';
 import { api } from '../data/api.js';
 import { changesService, nameOf } from '../data/services.js';
 import { type Live, useLive } from '../data/use-live.js';

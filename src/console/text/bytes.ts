@@ -1,4 +1,4 @@
-import type { Bytes } from '../../api/common.js';
+import type { Bytes } from '../../wire/http/common.js';
 
 export function bytesOf(given: Bytes): Uint8Array<ArrayBuffer> {
   if ('text' in given) return new TextEncoder().encode(given.text);

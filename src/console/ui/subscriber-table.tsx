@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import type { Subscriber, Subscribers } from '../../api/subscribers.js';
+import type { Subscriber, Subscribers } from '../../wire/http/subscribers.js';
 import type { Live } from '../data/use-live.js';
 import { list, number } from '../text/words.js';
 import { Notice, ReadFailure } from './notice.js';

@@ -1,10 +1,10 @@
 /** Endpoints that describe the agent and the cluster. */
 
 import { parseAddress } from '../../base/address.js';
-import { current } from '../../instances/range-query.js';
-import { nodeKey } from '../../model/agent-record.js';
-import { need } from '../../model/grant.js';
-import { ReadFilter } from '../../model/read-filter.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { nodeKey } from '../../core/model/agent-record.js';
+import { need } from '../../core/model/grant.js';
+import { ReadFilter } from '../../core/model/read-filter.js';
 import type { MemberInfo } from '../../replica/types.js';
 import { goDuration } from './duration.js';
 import { filteredHeader } from './filtered.js';

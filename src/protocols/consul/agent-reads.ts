@@ -3,12 +3,12 @@
 import { createHash } from 'node:crypto';
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
-import { current } from '../../instances/range-query.js';
-import { isObject } from '../../machine/json-object.js';
-import { nodeKey } from '../../model/agent-record.js';
-import { instanceNeed } from '../../model/instance-need.js';
-import { ReadFilter } from '../../model/read-filter.js';
-import { REGISTRY_ROOT } from '../../model/registry-keys.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { isObject } from '../../core/machine/registry/json-object.js';
+import { nodeKey } from '../../core/model/agent-record.js';
+import { instanceNeed } from '../../core/model/instance-need.js';
+import { ReadFilter } from '../../core/model/read-filter.js';
+import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 import { answerWhenHashChanged, type Look } from './blocking.js';
 import { filterIn } from './filter.js';
 import { filteredHeader } from './filtered.js';

@@ -1,8 +1,8 @@
 /** Agent endpoints that register, update and remove the calling host's services and checks. */
 
-import { instanceNeed } from '../../model/instance-need.js';
-import { parseInstanceKey } from '../../model/registry-keys.js';
-import { type RecordTxn, transact } from '../../server/record-txn.js';
+import { instanceNeed } from '../../core/model/instance-need.js';
+import { parseInstanceKey } from '../../core/model/registry-keys.js';
+import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { addChecks, removeCheck, setChecks, withLastResults } from './check-writes.js';
 import { ownCheckToChange, type ReportedChecks } from './checks.js';
 import { checkBody, checkRecord, checksOfService, serviceBody, serviceDefinition, statusOf } from './definitions.js';

@@ -4,12 +4,12 @@
  */
 
 import type { Revision } from '../../base/ids.js';
-import type { Machine } from '../../machine/machine.js';
-import { Rights } from '../../model/rights.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { Rights } from '../../core/model/rights.js';
 import type { Waiting } from '../../replica/types.js';
-import { asItIs } from '../../server/call.js';
+import type { KeyRange } from '../../replica/watch/types.js';
+import { asItIs } from '../../server/call/call.js';
 import type { HttpAnswer, HttpCall } from '../../server/http/http-call.js';
-import type { KeyRange } from '../../watch/types.js';
 import { parseGoDuration } from './duration.js';
 import type { AnswerForm, EncodedAnswer, Fingerprint } from './encoded-answer.js';
 import { refusal } from './refusal.js';

@@ -2,9 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type * as z from 'zod';
-import type { CheckRecord, NodeRecord } from '../../model/agent-record.js';
-import { instanceNeed } from '../../model/instance-need.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+import type { CheckRecord, NodeRecord } from '../../core/model/agent-record.js';
+import { instanceNeed } from '../../core/model/instance-need.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
 import { addChecks, removeCheck, setChecks } from './check-writes.js';
 import { checkFields, lastOfEachId, serviceDefinition, serviceFields, statusOf } from './definitions.js';
 import { takeOverService } from './import-takeover.js';

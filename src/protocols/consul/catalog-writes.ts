@@ -1,5 +1,5 @@
 /** `catalog/register` and `catalog/deregister`, which write the records of any node. */
-import { transact } from '../../server/record-txn.js';
+import { transact } from '../../server/call/record-txn.js';
 import {
   type CatalogCheck,
   CatalogWriter,

@@ -1,13 +1,13 @@
 /** Translates a Consul check definition into a check of the health-check engine. */
 import { type Address, parseAddress } from '../../base/address.js';
-import type { AliasCheck, AnyCheck, Timing } from '../../health/check.js';
-import { requestOfUrl, withDefaults } from '../../health/http-request.js';
-import type { CheckPlan } from '../../health/stored-check.js';
-import { canonicalHost } from '../../health/this-host.js';
-import { current } from '../../instances/range-query.js';
-import type { Machine } from '../../machine/machine.js';
-import { type CheckDefinition, type CheckRecord, nodeKey } from '../../model/agent-record.js';
-import { withoutLogins } from '../../model/check-secrets.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { type CheckDefinition, type CheckRecord, nodeKey } from '../../core/model/agent-record.js';
+import { withoutLogins } from '../../core/model/check-secrets.js';
+import type { AliasCheck, AnyCheck, Timing } from '../../server/registry/checks/check.js';
+import { requestOfUrl, withDefaults } from '../../server/registry/checks/http-request.js';
+import type { CheckPlan } from '../../server/registry/checks/stored-check.js';
+import { canonicalHost } from '../../server/registry/checks/this-host.js';
 import { indexedInstance } from './index-records.js';
 import { serviceKey } from './names.js';
 import { nodeOfVersion, serviceOf } from './views.js';

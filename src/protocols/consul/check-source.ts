@@ -1,16 +1,16 @@
 /** Follows the checks in Consul's service and node records, and hands them to the health-check engine. */
 import type { Key, MemberId } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
-import type { HealthChecks } from '../../health/health-checks.js';
-import type { Pool } from '../../health/shares.js';
-import type { CheckStore, StoredCheck } from '../../health/stored-check.js';
-import type { InstanceMirror, InstanceSubscriber } from '../../instances/mirror.js';
-import { current } from '../../instances/range-query.js';
-import { agentOfVersion, type CheckRecord, nodeKey, nodeRecordOf } from '../../model/agent-record.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { CommandQueue } from '../../replica/command-queue.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { agentOfVersion, type CheckRecord, nodeKey, nodeRecordOf } from '../../core/model/agent-record.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
 import type { Replica } from '../../replica/types.js';
-import type { Watcher, WatchSink } from '../../watch/types.js';
+import type { Watcher, WatchSink } from '../../replica/watch/types.js';
+import { CommandQueue } from '../../replica/writes/command-queue.js';
+import type { HealthChecks } from '../../server/registry/checks/health-checks.js';
+import type { Pool } from '../../server/registry/checks/shares.js';
+import type { CheckStore, StoredCheck } from '../../server/registry/checks/stored-check.js';
+import type { InstanceMirror, InstanceSubscriber } from '../../server/registry/mirror.js';
 import { planOf } from './check-plan.js';
 import { CheckWriter } from './check-writer.js';
 import { allNodes, nodeAndId, ttlKey, ttlSpan } from './names.js';

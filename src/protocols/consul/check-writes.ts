@@ -3,8 +3,8 @@
  * them in step: the index, the TTL leases, the previous owner of an ID, and sessions.
  */
 import type { Key } from '../../base/ids.js';
-import type { CheckRecord, CheckStatus } from '../../model/agent-record.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+import type { CheckRecord, CheckStatus } from '../../core/model/agent-record.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
 import { deleteIndex, deleteTtl, pointsTo, pointTo, recordsIn } from './index-records.js';
 import { checkKey, checksOf, ttlKey } from './names.js';
 import { checkGrowth, truncateOutput } from './record-limits.js';

@@ -1,12 +1,12 @@
 /** The results that services report for their TTL checks. */
 
 import type { Key, LeaseId } from '../../base/ids.js';
-import { outputEveryMs } from '../../health/stored-check.js';
-import { current } from '../../instances/range-query.js';
-import type { Machine as State } from '../../machine/machine.js';
-import { instanceNeed } from '../../model/instance-need.js';
-import type { KeepAliveBatcher } from '../../server/keep-alive.js';
-import { type RecordTxn, transact } from '../../server/record-txn.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import type { Machine as State } from '../../core/machine/machine.js';
+import { instanceNeed } from '../../core/model/instance-need.js';
+import { type RecordTxn, transact } from '../../server/call/record-txn.js';
+import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
+import { outputEveryMs } from '../../server/registry/checks/stored-check.js';
 import { type Report, replaceCheck, reported, restartTtl } from './check-writes.js';
 import { isCopiedOwner } from './import-marks.js';
 import { indexedInstance } from './index-records.js';

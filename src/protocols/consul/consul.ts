@@ -1,9 +1,9 @@
 /** Consul's HTTP API under /v1/ (docs/consul-compatibility.md), on the registry and the key space that all protocols share. */
 import type { Log } from '../../base/log.js';
 
-import type { Calls } from '../../server/calls.js';
+import type { Calls } from '../../server/call/calls.js';
+import { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 import type { HttpSide } from '../../server/http/http-side.js';
-import { KeepAliveBatcher } from '../../server/keep-alive.js';
 import { aboutEndpoints } from './about.js';
 import { agentEndpoints } from './agent.js';
 import { agentReadEndpoints } from './agent-reads.js';

@@ -1,7 +1,7 @@
 /** Services and checks as clients define them, checked by Consul's rules. */
 import type * as z from 'zod';
-import type { AgentRecord, CheckDefinition, CheckRecord, CheckStatus } from '../../model/agent-record.js';
-import { defaultTimeoutMs, minIntervalMs } from '../../model/agent-record-reader.js';
+import type { AgentRecord, CheckDefinition, CheckRecord, CheckStatus } from '../../core/model/agent-record.js';
+import { defaultTimeoutMs, minIntervalMs } from '../../core/model/agent-record-reader.js';
 import { goDuration } from './duration.js';
 import { duration, flag, integer, listOf, mapOf, struct, text, textMap, texts } from './json-body.js';
 import { checkCheckCount } from './record-limits.js';

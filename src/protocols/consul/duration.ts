@@ -1,5 +1,5 @@
 /** Durations as Go writes and reads them (https://pkg.go.dev/time#ParseDuration), in milliseconds. */
-import { maxDurationMs } from '../../model/agent-record-reader.js';
+import { maxDurationMs } from '../../core/model/agent-record-reader.js';
 
 const units: Readonly<Record<string, number>> = {
   ns: 1e-6,

@@ -1,7 +1,7 @@
 /** A stored user event, and its filters. */
 import type { RE2JS } from 're2js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { StoredFields } from '../../model/stored-fields.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { StoredFields } from '../../core/model/stored-fields.js';
 import { eventRoot } from './names.js';
 import { compilePattern, expandedLength } from './pattern.js';
 import { refusal } from './refusal.js';

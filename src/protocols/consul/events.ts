@@ -3,9 +3,9 @@
 import { createHash, randomUUID } from 'node:crypto';
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
-import { instanceNeed } from '../../model/instance-need.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { transact } from '../../server/record-txn.js';
+import { instanceNeed } from '../../core/model/instance-need.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { transact } from '../../server/call/record-txn.js';
 import { ownServices } from './agent-reads.js';
 import { answerWhenChanged } from './blocking.js';
 import { compileFilters, type EventPatterns, eventNumber, parseEvent } from './event-record.js';

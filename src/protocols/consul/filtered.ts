@@ -1,8 +1,8 @@
 /** Lists without what the caller may not read. */
 
-import type { Machine } from '../../machine/machine.js';
-import type { Need } from '../../model/grant.js';
-import { ReadFilter } from '../../model/read-filter.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { Need } from '../../core/model/grant.js';
+import { ReadFilter } from '../../core/model/read-filter.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { Found, Look } from './blocking.js';
 import type { ConsulRequest } from './request.js';

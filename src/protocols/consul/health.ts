@@ -1,6 +1,6 @@
-import { current } from '../../instances/range-query.js';
-import { type AgentRecord, nodeKey } from '../../model/agent-record.js';
-import { instanceNeed } from '../../model/instance-need.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { type AgentRecord, nodeKey } from '../../core/model/agent-record.js';
+import { instanceNeed } from '../../core/model/instance-need.js';
 import { ownServices } from './agent-reads.js';
 import { chosen, nodeFilterIn } from './catalog.js';
 import { filterIn } from './filter.js';

@@ -2,7 +2,7 @@
 
 import { Complaints } from '../../base/complaints.js';
 import type { Log } from '../../base/log.js';
-import { isObject } from '../../machine/json-object.js';
+import { isObject } from '../../core/machine/registry/json-object.js';
 import { folded } from './json-body.js';
 import type { ConsulRequest } from './request.js';
 import { unusedCheckFields } from './unused-check-fields.js';

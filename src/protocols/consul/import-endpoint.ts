@@ -4,10 +4,10 @@
  */
 import type * as z from 'zod';
 import type { Key } from '../../base/ids.js';
-import { scan } from '../../instances/scan.js';
-import { type CheckRecord, textOfKeyPart } from '../../model/agent-record.js';
-import { hostsOf } from '../../model/same-instance.js';
-import { type RecordTxn, transact } from '../../server/record-txn.js';
+import { type CheckRecord, textOfKeyPart } from '../../core/model/agent-record.js';
+import { hostsOf } from '../../core/model/same-instance.js';
+import { type RecordTxn, transact } from '../../server/call/record-txn.js';
+import { scan } from '../../server/paging/scan.js';
 import { type CatalogService, CatalogWriter, catalogCheck, catalogService } from './catalog-records.js';
 import {
   markNode,

@@ -4,13 +4,13 @@
  */
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
-import { current } from '../../instances/range-query.js';
-import type { Machine } from '../../machine/machine.js';
-import { keyPart } from '../../model/agent-record.js';
-import { consulRoot } from '../../model/consul-keys.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { StoredFields } from '../../model/stored-fields.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { keyPart } from '../../core/model/agent-record.js';
+import { consulRoot } from '../../core/model/consul-keys.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { StoredFields } from '../../core/model/stored-fields.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
 import { recordsIn } from './index-records.js';
 import { nodeAndId } from './names.js';
 import type { Owner } from './registrations.js';

@@ -1,8 +1,8 @@
 /** Replaces the copies of an import when their host or program registers in the cluster itself. */
-import { current } from '../../instances/range-query.js';
-import { parseInstanceKey } from '../../model/registry-keys.js';
-import { findSameInstance, hostsOf, type Placement } from '../../model/same-instance.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { parseInstanceKey } from '../../core/model/registry-keys.js';
+import { findSameInstance, hostsOf, type Placement } from '../../core/model/same-instance.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
 import { setChecks } from './check-writes.js';
 import type { ServiceDefinition } from './definitions.js';
 import { copiesOn, isCopiedNode, isCopiedService, markNode, markServiceMoved } from './import-marks.js';

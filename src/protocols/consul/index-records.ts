@@ -4,12 +4,12 @@
  */
 import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
-import { current, rangeQuery } from '../../instances/range-query.js';
-import type { Machine } from '../../machine/machine.js';
-import { type AgentRecord, agentOfVersion, mayHaveAgent } from '../../model/agent-record.js';
-import { checkRoot, ttlRoot } from '../../model/consul-keys.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { type AgentRecord, agentOfVersion, mayHaveAgent } from '../../core/model/agent-record.js';
+import { checkRoot, ttlRoot } from '../../core/model/consul-keys.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
 import { allChecks, allServices } from './names.js';
 
 interface Range {

@@ -1,13 +1,13 @@
 /** Finds and deletes invalid Consul records, which release 0.2.0 could store. */
 import type { Key } from '../../base/ids.js';
-import { agentOfVersion, nodeRecordOf, nodeRoot } from '../../model/agent-record.js';
-import { readAgentInstance } from '../../model/agent-record-reader.js';
-import { checkRoot, consulRoot, sessionRoot } from '../../model/consul-keys.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { parseInstanceKey, REGISTRY_ROOT } from '../../model/registry-keys.js';
-import { StoredFields } from '../../model/stored-fields.js';
-import type { RecordRules } from '../../server/record-scan.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+import { agentOfVersion, nodeRecordOf, nodeRoot } from '../../core/model/agent-record.js';
+import { readAgentInstance } from '../../core/model/agent-record-reader.js';
+import { checkRoot, consulRoot, sessionRoot } from '../../core/model/consul-keys.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { parseInstanceKey, REGISTRY_ROOT } from '../../core/model/registry-keys.js';
+import { StoredFields } from '../../core/model/stored-fields.js';
+import type { RecordRules } from '../../server/call/record-scan.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
 import { parseEvent } from './event-record.js';
 import { deleteIndex, indexTarget } from './index-records.js';
 import { parseItemRecord } from './items.js';

@@ -6,13 +6,13 @@
 import { asBuffer } from '../../base/bytes.js';
 import { type Key, keyBytes, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
-import { current, rangeQuery } from '../../instances/range-query.js';
-import type { Machine } from '../../machine/machine.js';
-import { delayRoot, lockRoot } from '../../model/consul-keys.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { StoredFields } from '../../model/stored-fields.js';
-import type { RecordTxn } from '../../server/record-txn.js';
-import type { KeyRange } from '../../watch/types.js';
+import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { delayRoot, lockRoot } from '../../core/model/consul-keys.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { StoredFields } from '../../core/model/stored-fields.js';
+import type { KeyRange } from '../../replica/watch/types.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
 import { beside, itemRoot, keyNamed, keysBelow, lastLockKey } from './names.js';
 import type { SessionRecord } from './sessions.js';
 

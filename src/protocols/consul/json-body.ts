@@ -5,8 +5,8 @@
  */
 import * as z from 'zod';
 import { wellFormed } from '../../base/well-formed.js';
-import { isObject, type JsonObject } from '../../machine/json-object.js';
-import { maxDurationMs } from '../../model/agent-record-reader.js';
+import { isObject, type JsonObject } from '../../core/machine/registry/json-object.js';
+import { maxDurationMs } from '../../core/model/agent-record-reader.js';
 import { parseGoDuration } from './duration.js';
 import { refusal } from './refusal.js';
 

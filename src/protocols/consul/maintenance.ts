@@ -1,9 +1,9 @@
 /** Maintenance mode of a service is an operator's status override (a mark), which by itself outlives the instance. */
 import type { Key } from '../../base/ids.js';
-import { current } from '../../instances/range-query.js';
-import { parseMark } from '../../machine/instance-status-json.js';
-import { markKey } from '../../model/registry-keys.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { parseMark } from '../../core/machine/registry/instance-status-json.js';
+import { markKey } from '../../core/model/registry-keys.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
 
 /** The operator of the marks that `agent/service/maintenance` sets. */
 export const maintenanceOperator = 'consul';

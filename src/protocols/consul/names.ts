@@ -4,10 +4,10 @@ import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type Key, keyOfText } from '../../base/ids.js';
 import { prefixRange, TO_THE_END } from '../../base/ranges.js';
-import { takenName } from '../../instances/taken-name.js';
-import { nodeRoot, keyPart as part, textOfKeyPart } from '../../model/agent-record.js';
-import { checkRoot, claimRoot, consulRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
-import type { KeyRange } from '../../watch/types.js';
+import { nodeRoot, keyPart as part, textOfKeyPart } from '../../core/model/agent-record.js';
+import { checkRoot, claimRoot, consulRoot, sessionRoot, ttlRoot } from '../../core/model/consul-keys.js';
+import type { KeyRange } from '../../replica/watch/types.js';
+import { takenName } from '../../server/registry/taken-name.js';
 import { refusal } from './refusal.js';
 
 /** Flags and lock index of a key, where one is not 0. */

@@ -1,8 +1,8 @@
 /** Read-only views of the cluster for `consul operator`, made from the same survey as the console's. */
 
-import type { Cluster, Member } from '../../api/cluster.js';
 import { limits } from '../../base/limits.js';
-import { need } from '../../model/grant.js';
+import { need } from '../../core/model/grant.js';
+import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { consulVersion, raftProtocol, serverId } from './about.js';
 import { goDuration } from './duration.js';
 import type { ConsulRequest } from './request.js';

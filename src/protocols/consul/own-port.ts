@@ -6,13 +6,13 @@
 import type { Socket } from 'node:net';
 import { FatalError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
-import { AddressCounts } from '../../connections/address-counts.js';
-import type { Connections } from '../../connections/connections.js';
-import type { Calls } from '../../server/calls.js';
+import { AddressCounts } from '../../net/connections/address-counts.js';
+import type { Connections } from '../../net/connections/connections.js';
+import type { PortSecurity } from '../../net/tls/port-security.js';
+import type { Calls } from '../../server/call/calls.js';
 import { HttpSide } from '../../server/http/http-side.js';
 import { PageGuard } from '../../server/http/page-guard.js';
 import { Listener } from '../../server/listener.js';
-import type { PortSecurity } from '../../tls/port-security.js';
 
 /** How often a member looks whether the port is free. */
 const lookMs = 250;

@@ -1,5 +1,5 @@
 /** Limits on the size of one service, node, session or event. Records stored before the limits existed may exceed them, but may not grow. */
-import type { CheckRecord } from '../../model/agent-record.js';
+import type { CheckRecord } from '../../core/model/agent-record.js';
 import { refusal } from './refusal.js';
 
 /** Deregistering deletes two keys per check in one transaction, which holds at most `limits.recordsPerTxn` operations. */

@@ -1,6 +1,6 @@
 import { isDenial, QuorateError } from '../../base/errors.js';
+import type { Failure } from '../../server/call/status.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
-import type { Failure } from '../../server/status.js';
 
 /** What Consul would answer: a status and a sentence that clients know. */
 export function refusal(status: number, text: string, metadata: Readonly<Record<string, string>> = {}): QuorateError {

@@ -4,21 +4,21 @@
  */
 
 import type { Key } from '../../base/ids.js';
-import { current } from '../../instances/range-query.js';
-import { type JsonObject, parseObject } from '../../machine/json-object.js';
-import type { Machine } from '../../machine/machine.js';
-import { faultOfChecks } from '../../machine/reported-health.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { type JsonObject, parseObject } from '../../core/machine/registry/json-object.js';
+import { faultOfChecks } from '../../core/machine/registry/reported-health.js';
 import {
   type AgentRecord,
   type CheckRecord,
   type NodeRecord,
   nodeKey,
   nodeRecordOf,
-} from '../../model/agent-record.js';
-import { readAgentInstance } from '../../model/agent-record-reader.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { StoredFields } from '../../model/stored-fields.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+} from '../../core/model/agent-record.js';
+import { readAgentInstance } from '../../core/model/agent-record-reader.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { StoredFields } from '../../core/model/stored-fields.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
 import { indexedAgents, indexTarget } from './index-records.js';
 import { checkKey, serviceKey, servicesOf } from './names.js';
 import type { Sized } from './record-limits.js';

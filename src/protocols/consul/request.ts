@@ -3,8 +3,8 @@
 import { isIP } from 'node:net';
 import type * as z from 'zod';
 import { isLoopback, parseAddress } from '../../base/address.js';
-import { takenName } from '../../instances/taken-name.js';
 import type { HttpAnswer, HttpCall } from '../../server/http/http-call.js';
+import { takenName } from '../../server/registry/taken-name.js';
 import { decodeBody } from './json-body.js';
 import { indented } from './json-text.js';
 import { nodeOfAddress } from './names.js';

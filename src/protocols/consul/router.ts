@@ -2,7 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { limits } from '../../base/limits.js';
-import type { Calls } from '../../server/calls.js';
+import type { Calls } from '../../server/call/calls.js';
 import { type HttpAnswer, HttpCall, type HttpDialect } from '../../server/http/http-call.js';
 import type { HttpMethod, HttpSide } from '../../server/http/http-side.js';
 import { targetOf } from '../../server/http/target.js';

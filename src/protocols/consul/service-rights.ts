@@ -1,10 +1,10 @@
 /** What services, checks and nodes need. Ids belong to a node and grants name services, so it depends on whose an id is now. */
 import type { Key } from '../../base/ids.js';
-import { takenName } from '../../instances/taken-name.js';
-import type { CheckRecord } from '../../model/agent-record.js';
-import { type Need, need, type VerbOf } from '../../model/grant.js';
-import { instanceNeed } from '../../model/instance-need.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+import type { CheckRecord } from '../../core/model/agent-record.js';
+import { type Need, need, type VerbOf } from '../../core/model/grant.js';
+import { instanceNeed } from '../../core/model/instance-need.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
+import { takenName } from '../../server/registry/taken-name.js';
 import type { ServiceDefinition } from './definitions.js';
 import { indexTarget } from './index-records.js';
 import { checkKey } from './names.js';

@@ -1,12 +1,12 @@
 /** Registers and deregisters Consul's services as instances of the registry, together with their index records. */
 import { type Key, NO_LEASE } from '../../base/ids.js';
-import { takenName } from '../../instances/taken-name.js';
-import { faultOfChecks } from '../../machine/reported-health.js';
-import { type CheckRecord, type NodeRecord, nodeKey } from '../../model/agent-record.js';
-import { instanceJson } from '../../model/instance.js';
-import { instanceKey } from '../../model/registry-keys.js';
-import { InstanceStatus } from '../../proto/gen/quorate/v1/InstanceStatus.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+import { faultOfChecks } from '../../core/machine/registry/reported-health.js';
+import { type CheckRecord, type NodeRecord, nodeKey } from '../../core/model/agent-record.js';
+import { instanceJson } from '../../core/model/instance.js';
+import { instanceKey } from '../../core/model/registry-keys.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
+import { takenName } from '../../server/registry/taken-name.js';
+import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import { setChecks, settleChecks } from './check-writes.js';
 import type { ServiceDefinition } from './definitions.js';
 import {

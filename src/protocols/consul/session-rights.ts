@@ -1,7 +1,7 @@
 /** Whose a session is. Its id is no secret: whoever reads a locked key sees it. */
 import type { Key, Principal } from '../../base/ids.js';
-import { lockRoot } from '../../model/consul-keys.js';
-import { type Need, need } from '../../model/grant.js';
+import { lockRoot } from '../../core/model/consul-keys.js';
+import { type Need, need } from '../../core/model/grant.js';
 import type { HttpCall } from '../../server/http/http-call.js';
 import { heldBy, type SessionRecord } from './sessions.js';
 

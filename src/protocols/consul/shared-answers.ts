@@ -1,7 +1,7 @@
 import type { Revision } from '../../base/ids.js';
-import type { Machine } from '../../machine/machine.js';
-import type { Rights } from '../../model/rights.js';
-import type { Member } from '../../server/access.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { Rights } from '../../core/model/rights.js';
+import type { Member } from '../../server/call/access.js';
 import type { HttpCall } from '../../server/http/http-call.js';
 import type { Look } from './blocking.js';
 import { EncodedAnswer } from './encoded-answer.js';

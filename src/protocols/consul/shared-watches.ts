@@ -1,6 +1,6 @@
 import type { Revision } from '../../base/ids.js';
+import type { KeyRange, Watcher } from '../../replica/watch/types.js';
 import type { HttpCall } from '../../server/http/http-call.js';
-import type { KeyRange, Watcher } from '../../watch/types.js';
 
 export interface Sleeper {
   readonly call: Pick<HttpCall, 'watch'>;

@@ -2,10 +2,10 @@
 import type * as z from 'zod';
 import { QuorateError } from '../../base/errors.js';
 import type { Key } from '../../base/ids.js';
-import { nodeKey } from '../../model/agent-record.js';
-import { instanceNeed } from '../../model/instance-need.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import type { RecordTxn } from '../../server/record-txn.js';
+import { nodeKey } from '../../core/model/agent-record.js';
+import { instanceNeed } from '../../core/model/instance-need.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { RecordTxn } from '../../server/call/record-txn.js';
 import {
   CatalogWriter,
   catalogCheckFields,

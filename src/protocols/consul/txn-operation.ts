@@ -1,6 +1,6 @@
 /** What the operations of `/v1/txn` have in common. */
 import * as z from 'zod';
-import type { ReadFilter } from '../../model/read-filter.js';
+import type { ReadFilter } from '../../core/model/read-filter.js';
 
 /** Not z.int: an index is a uint64, and may exceed the safe integers. */
 export const indexField = z

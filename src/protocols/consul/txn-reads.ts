@@ -1,7 +1,7 @@
 /** KV reads in a transaction are filtered, not forbidden: those that the caller may not make have no result. */
 
-import { type Need, need } from '../../model/grant.js';
-import { ReadFilter } from '../../model/read-filter.js';
+import { type Need, need } from '../../core/model/grant.js';
+import { ReadFilter } from '../../core/model/read-filter.js';
 import { filteredHeader } from './filtered.js';
 import { toListBelow } from './kv.js';
 import { keyNamed } from './names.js';

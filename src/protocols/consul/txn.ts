@@ -1,9 +1,9 @@
 /** Several operations at once, all or none (https://developer.hashicorp.com/consul/api-docs/txn). */
 
 import * as z from 'zod';
-import { type Need, need } from '../../model/grant.js';
-import { ReadFilter } from '../../model/read-filter.js';
-import { type RecordTxn, transact } from '../../server/record-txn.js';
+import { type Need, need } from '../../core/model/grant.js';
+import { ReadFilter } from '../../core/model/read-filter.js';
+import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import { filteredHeader } from './filtered.js';
 import { type Item, Items, itemJson } from './items.js';
 import { decodeBody, listOf, struct, text } from './json-body.js';

@@ -1,7 +1,7 @@
 /** What clients see of instances, whoever has registered them: a service of a node, with checks. */
 import type { Key } from '../../base/ids.js';
-import { current } from '../../instances/range-query.js';
-import type { Machine } from '../../machine/machine.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import type { Machine } from '../../core/machine/machine.js';
 import {
   type AgentRecord,
   agentOfVersion,
@@ -9,12 +9,12 @@ import {
   type NodeRecord,
   nodeKey,
   nodeRecordOf,
-} from '../../model/agent-record.js';
-import { problemOutput } from '../../model/agent-record-reader.js';
-import { instanceFromVersion, isUsable } from '../../model/instance.js';
-import { healthName, statusName } from '../../model/instance-status.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import type { Instance } from '../../proto/gen/quorate.js';
+} from '../../core/model/agent-record.js';
+import { problemOutput } from '../../core/model/agent-record-reader.js';
+import { instanceFromVersion, isUsable } from '../../core/model/instance.js';
+import { healthName, statusName } from '../../core/model/instance-status.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { intervalOf, timeoutOf, typeOf } from './definitions.js';
 import { idOfNode, nodeOfAddress } from './names.js';
 import type { Json } from './request.js';

@@ -1,16 +1,20 @@
 /** `etcdserverpb.Auth`: changes of users and roles, checked in etcd's order. */
 
-import { newSigningKey } from '../../auth/sessions.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import type { AuthTable } from '../../machine/auth/table.js';
-import type { AuthChange } from '../../machine/commands/change-auth.js';
-import type { Machine } from '../../machine/machine.js';
-import { grantOf } from '../../model/etcd-permission.js';
-import { type NamedGrant, need } from '../../model/grant.js';
-import { grantText } from '../../model/grant-text.js';
-import { ANONYMOUS_ROLE, ROOT_ROLE, ROOT_USER, type Role, type User } from '../../model/users.js';
-import { checkAuthName } from '../../model/validate.js';
+import type { AuthTable } from '../../core/machine/auth/table.js';
+import type { AuthChange } from '../../core/machine/commands/change-auth.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { grantOf } from '../../core/model/etcd-permission.js';
+import { type NamedGrant, need } from '../../core/model/grant.js';
+import { grantText } from '../../core/model/grant-text.js';
+import { ANONYMOUS_ROLE, ROOT_ROLE, ROOT_USER, type Role, type User } from '../../core/model/users.js';
+import { checkAuthName } from '../../core/model/validate.js';
+import { newSigningKey } from '../../server/auth/sessions.js';
+import { asItIs } from '../../server/call/call.js';
+import { changeAuth, withPasswordHash } from '../../server/call/change-auth.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
 import {
   type AuthEnableResponseIn,
   type AuthRoleAddRequest,
@@ -23,11 +27,7 @@ import {
   type AuthUserGrantRoleRequest,
   type AuthUserRevokeRoleRequest,
   authService,
-} from '../../proto/gen/etcd.js';
-import { asItIs } from '../../server/call.js';
-import { changeAuth, withPasswordHash } from '../../server/change-auth.js';
-import type { Handlers } from '../../server/handlers.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/etcd.js';
 import { etcdError } from './errors.js';
 import { etcdHeader } from './header.js';
 

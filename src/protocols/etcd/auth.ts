@@ -1,12 +1,12 @@
 /** `etcdserverpb.Auth`: logging in and reading. Users and roles are the same as over every other protocol. */
 import { ANONYMOUS } from '../../base/ids.js';
-import type { AuthTable } from '../../machine/auth/table.js';
-import { permissionsOf, rootPermission } from '../../model/etcd-permission.js';
-import { need } from '../../model/grant.js';
-import { ROOT_ROLE, type User } from '../../model/users.js';
-import { type AuthenticateRequest, type AuthenticateResponseIn, authService } from '../../proto/gen/etcd.js';
-import type { Handlers } from '../../server/handlers.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+import type { AuthTable } from '../../core/machine/auth/table.js';
+import { permissionsOf, rootPermission } from '../../core/model/etcd-permission.js';
+import { need } from '../../core/model/grant.js';
+import { ROOT_ROLE, type User } from '../../core/model/users.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
+import { type AuthenticateRequest, type AuthenticateResponseIn, authService } from '../../wire/proto/gen/etcd.js';
 import { readUsers, roleNamed, serveAuthChanges, userNamed } from './auth-changes.js';
 import { etcdError } from './errors.js';
 import { etcdHeader } from './header.js';

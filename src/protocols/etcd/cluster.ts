@@ -2,7 +2,11 @@
 import { formatAddress, isUnspecified, parseAddress } from '../../base/address.js';
 import { Code, QuorateError } from '../../base/errors.js';
 import { type MemberId, type Revision, revision } from '../../base/ids.js';
-import { need } from '../../model/grant.js';
+import { need } from '../../core/model/grant.js';
+import type { MemberChange, MemberInfo } from '../../replica/types.js';
+import type { Member } from '../../server/call/access.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import { type Handlers, needing } from '../../server/grpc/handlers.js';
 import {
   clusterService,
   type MemberAddRequest,
@@ -17,11 +21,7 @@ import {
   type MemberUpdateRequest,
   type MemberUpdateResponseIn,
   type ResponseHeaderIn,
-} from '../../proto/gen/etcd.js';
-import type { MemberChange, MemberInfo } from '../../replica/types.js';
-import type { Member } from '../../server/access.js';
-import { type Handlers, needing } from '../../server/handlers.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/etcd.js';
 import { etcdError, otherEtcdError } from './errors.js';
 import { etcdHeader } from './header.js';
 

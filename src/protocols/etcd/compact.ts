@@ -1,9 +1,9 @@
 /** etcd's Compact. */
 import { QuorateError } from '../../base/errors.js';
-import { need } from '../../model/grant.js';
-import type { CompactionRequest, CompactionResponseIn } from '../../proto/gen/etcd.js';
-import { asItIs } from '../../server/call.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+import { need } from '../../core/model/grant.js';
+import { asItIs } from '../../server/call/call.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { CompactionRequest, CompactionResponseIn } from '../../wire/proto/gen/etcd.js';
 import { etcdError } from './errors.js';
 import { etcdHeader } from './header.js';
 import { numberOf, revisionOfInt64 } from './int64.js';

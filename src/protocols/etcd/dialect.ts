@@ -1,6 +1,6 @@
 import { limits } from '../../base/limits.js';
-import { leaseService } from '../../proto/gen/etcd.js';
-import type { Dialect } from '../../server/dialect.js';
+import type { Dialect } from '../../server/call/dialect.js';
+import { leaseService } from '../../wire/proto/gen/etcd.js';
 import { etcdError, etcdStatusOf } from './errors.js';
 
 /** etcd passes these on to its leader, outside the log: when it has waited for one in vain, it says so. */

@@ -1,14 +1,14 @@
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
-import type { Change } from '../../machine/types.js';
-import { keepable } from '../../machine/values.js';
-import { need } from '../../model/grant.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { LeaderResponse } from '../../proto/gen/etcd.js';
-import type { Running } from '../../server/message-stream.js';
-import type { StreamingCall } from '../../server/streaming-call.js';
-import type { Watcher, WatchSink } from '../../watch/types.js';
+import { keepable } from '../../core/machine/kv/values.js';
+import type { Change } from '../../core/machine/types.js';
+import { need } from '../../core/model/grant.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { Watcher, WatchSink } from '../../replica/watch/types.js';
+import type { Running } from '../../server/call/message-stream.js';
+import type { StreamingCall } from '../../server/call/streaming-call.js';
+import { LeaderResponse } from '../../wire/proto/gen/etcd.js';
 import { keyValueOf } from './key-value.js';
 import { clientError, firstOf, Steps } from './lock-steps.js';
 

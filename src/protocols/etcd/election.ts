@@ -1,6 +1,9 @@
 import { Code } from '../../base/errors.js';
 import { keyBytes, keyOf, revision as revisionOf } from '../../base/ids.js';
-import { type Need, need } from '../../model/grant.js';
+import { type Need, need } from '../../core/model/grant.js';
+import { behind } from '../../replica/membership/recovery-watch.js';
+import type { Member } from '../../server/call/access.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
 import {
   type CampaignRequest,
   type CampaignResponseIn,
@@ -12,10 +15,7 @@ import {
   type ProclaimResponseIn,
   type ResignRequest,
   type ResignResponseIn,
-} from '../../proto/gen/etcd.js';
-import { behind } from '../../replica/recovery-watch.js';
-import type { Member } from '../../server/access.js';
-import type { Handlers } from '../../server/handlers.js';
+} from '../../wire/proto/gen/etcd.js';
 import { Observer } from './election-observer.js';
 import { otherEtcdError } from './errors.js';
 import { int64OfLease, numberOf } from './int64.js';

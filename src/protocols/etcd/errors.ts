@@ -1,7 +1,7 @@
 /** Errors of etcd's API: etcd's codes and etcd's texts, to the letter, because its clients match on them. */
 import { QuorateError, type Reason, reasons } from '../../base/errors.js';
-import type { CallStatus } from '../../grpc/status.js';
-import type { Failure } from '../../server/status.js';
+import type { CallStatus } from '../../net/grpc/status.js';
+import type { Failure } from '../../server/call/status.js';
 
 /** Only etcd's API answers with it. */
 const DATA_LOSS = 15;

@@ -1,7 +1,7 @@
 /** etcd's API (docs/etcd-compatibility.md), over gRPC and as its JSON gateway. */
-import type { GrpcServer } from '../../grpc/server.js';
-import type { Calls } from '../../server/calls.js';
-import { type Handlers, HandlerTable } from '../../server/handlers.js';
+import type { GrpcServer } from '../../net/grpc/server.js';
+import type { Calls } from '../../server/call/calls.js';
+import { type Handlers, HandlerTable } from '../../server/grpc/handlers.js';
 import type { HttpSide } from '../../server/http/http-side.js';
 import { serveAuth } from './auth.js';
 import { serveEtcdCluster } from './cluster.js';

@@ -1,9 +1,9 @@
 /** `HashKV`: a checksum over the content of the key space at a revision. */
 import { type Key, keyBytes, type Revision, revision as revisionOf } from '../../base/ids.js';
-import type { Machine } from '../../machine/machine.js';
-import type { RangeQuery } from '../../machine/types.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { crc32c } from '../../storage/files/crc32c.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { RangeQuery } from '../../core/machine/types.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { crc32c } from '../../storage/leveldb-files/crc32c.js';
 
 const pageItems = 256;
 const pageBytes = 256 * 1024;

@@ -1,6 +1,6 @@
 import type { Revision } from '../../base/ids.js';
-import type { ResponseHeaderIn } from '../../proto/gen/etcd.js';
-import type { Member } from '../../server/access.js';
+import type { Member } from '../../server/call/access.js';
+import type { ResponseHeaderIn } from '../../wire/proto/gen/etcd.js';
 
 /** Who answered, and the revision of the key space when it did. */
 export function etcdHeader(replica: Member, revision: Revision): ResponseHeaderIn {

@@ -5,13 +5,13 @@
 
 import { type LeaseId, NO_LEASE, type Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { RangeResult } from '../../machine/types.js';
-import { publicValue } from '../../model/check-secrets.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { fieldSize, sectionSize, varintLength } from '../../proto/varint.js';
-import { VARINT, WireWriter } from '../../proto/wire-writer.js';
-import type { Member } from '../../server/access.js';
-import { checkAnswerSize } from '../../server/answer-size.js';
+import type { RangeResult } from '../../core/machine/types.js';
+import { publicValue } from '../../core/model/check-secrets.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { Member } from '../../server/call/access.js';
+import { checkAnswerSize } from '../../server/call/answer-size.js';
+import { fieldSize, sectionSize, varintLength } from '../../wire/proto/varint.js';
+import { VARINT, WireWriter } from '../../wire/proto/wire-writer.js';
 
 /** Fields of the answers and of what is in them. */
 export const HEADER = 1;

@@ -1,7 +1,7 @@
 import { keyBytes, NO_LEASE } from '../../base/ids.js';
-import { publicValue } from '../../model/check-secrets.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import type { KeyValueIn } from '../../proto/gen/etcd.js';
+import { publicValue } from '../../core/model/check-secrets.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { KeyValueIn } from '../../wire/proto/gen/etcd.js';
 import { int64OfLease } from './int64.js';
 
 /** A version as etcd shows it. Empty values and absent leases are left out, as are all zeros on the wire; so is all but key and revision of a deletion. */

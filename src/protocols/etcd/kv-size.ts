@@ -1,7 +1,7 @@
 /** etcd's bound on what a write may replicate. */
 import { limits } from '../../base/limits.js';
-import { DeleteRangeRequest, PutRequest, type RequestOp, TxnRequest } from '../../proto/gen/etcd.js';
-import type { Message } from '../../proto/schema.js';
+import { DeleteRangeRequest, PutRequest, type RequestOp, TxnRequest } from '../../wire/proto/gen/etcd.js';
+import type { Message } from '../../wire/proto/schema.js';
 import { etcdError } from './errors.js';
 
 /** What etcd adds to a request before it measures it. */

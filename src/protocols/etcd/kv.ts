@@ -1,12 +1,15 @@
 /** `etcdserverpb.KV`. */
 
 import { revision as revisionOf } from '../../base/ids.js';
-import { confined, confinedTxn } from '../../machine/auth/key-rights.js';
-import { isReadOnly } from '../../machine/commands/txn.js';
-import type { TxnCommand } from '../../machine/types.js';
-import { type Need, need } from '../../model/grant.js';
-import { instanceNeed } from '../../model/instance-need.js';
-import { REGISTRY_ROOT } from '../../model/registry-keys.js';
+import { confined, confinedTxn } from '../../core/machine/auth/key-rights.js';
+import { isReadOnly } from '../../core/machine/commands/txn.js';
+import type { TxnCommand } from '../../core/machine/types.js';
+import { type Need, need } from '../../core/model/grant.js';
+import { instanceNeed } from '../../core/model/instance-need.js';
+import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
+import { asItIs } from '../../server/call/call.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
 import {
   type DeleteRangeRequest,
   type DeleteRangeResponseIn,
@@ -17,10 +20,7 @@ import {
   type RangeResponseIn,
   type TxnRequest,
   type TxnResponseIn,
-} from '../../proto/gen/etcd.js';
-import { asItIs } from '../../server/call.js';
-import type { Handlers } from '../../server/handlers.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/etcd.js';
 import { onCompact } from './compact.js';
 import { etcdHeader } from './header.js';
 import { getAnswer, putAnswer, RangeAnswer } from './hot-answers.js';

@@ -1,6 +1,6 @@
-import type { Method } from '../../proto/schema.js';
-import type { Handlers } from '../../server/handlers.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
+import type { Method } from '../../wire/proto/schema.js';
 import { checkLeader } from './watch-leader.js';
 
 /** Refuses unary calls that ask for a member with a leader when there is none. Streams see to that themselves, for as long as they last. */

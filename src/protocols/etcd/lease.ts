@@ -2,8 +2,14 @@
 
 import { type Key, keyBytes, type LeaseId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { isReserved } from '../../machine/reserved.js';
-import { need } from '../../model/grant.js';
+import { isReserved } from '../../core/machine/kv/reserved.js';
+import { need } from '../../core/model/grant.js';
+import type { Replica } from '../../replica/types.js';
+import type { Access } from '../../server/call/access.js';
+import { memberChecksLeaseOwners } from '../../server/call/foreign-leases.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
+import { KeepAliveBatcher, KeepAliveConversation, type KeepAliveMessages } from '../../server/grpc/keep-alive.js';
 import {
   type LeaseGrantRequest,
   type LeaseGrantResponseIn,
@@ -16,13 +22,7 @@ import {
   type LeaseTimeToLiveRequest,
   type LeaseTimeToLiveResponseIn,
   leaseService,
-} from '../../proto/gen/etcd.js';
-import type { Replica } from '../../replica/types.js';
-import type { Access } from '../../server/access.js';
-import { memberChecksLeaseOwners } from '../../server/foreign-leases.js';
-import type { Handlers } from '../../server/handlers.js';
-import { KeepAliveBatcher, KeepAliveConversation, type KeepAliveMessages } from '../../server/keep-alive.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/etcd.js';
 import { etcdError } from './errors.js';
 import { etcdHeader } from './header.js';
 import { int64OfLease, leaseIdOf, numberOf } from './int64.js';

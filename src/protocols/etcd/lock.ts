@@ -1,14 +1,14 @@
 import { Code } from '../../base/errors.js';
 import { keyBytes, keyOf, revision as revisionOf } from '../../base/ids.js';
-import { need } from '../../model/grant.js';
+import { need } from '../../core/model/grant.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
 import {
   type LockRequest,
   type LockResponseIn,
   lockService,
   type UnlockRequest,
   type UnlockResponseIn,
-} from '../../proto/gen/etcd.js';
-import type { Handlers } from '../../server/handlers.js';
+} from '../../wire/proto/gen/etcd.js';
 import { otherEtcdError } from './errors.js';
 import { int64OfLease } from './int64.js';
 import {

@@ -1,10 +1,11 @@
 /** Snapshots as etcd's clients save them: storage/snapshot-layout.ts has the layout, which passes their check. */
-import { SnapshotResponse } from '../../proto/gen/etcd.js';
-import { ImageSender } from '../../server/image-sender.js';
-import type { Running } from '../../server/message-stream.js';
-import type { StreamingCall } from '../../server/streaming-call.js';
+
+import type { Running } from '../../server/call/message-stream.js';
+import type { StreamingCall } from '../../server/call/streaming-call.js';
+import { ImageSender } from '../../server/grpc/image-sender.js';
 import { footerOf, HASH_BYTES } from '../../storage/snapshot-layout.js';
 import type { Image } from '../../storage/store.js';
+import { SnapshotResponse } from '../../wire/proto/gen/etcd.js';
 import { etcdClusterVersion as version } from './version.js';
 
 /** Streams the member's image, chunk by chunk as the caller reads them. */

@@ -1,7 +1,12 @@
 /** `etcdserverpb.Maintenance`. */
 import { Code, QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
-import { need } from '../../model/grant.js';
+import { need } from '../../core/model/grant.js';
+import type { AlarmKind } from '../../replica/monitor/alarms.js';
+import type { Member } from '../../server/call/access.js';
+import { asItIs } from '../../server/call/call.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
 import {
   type AlarmRequest,
   type AlarmResponseIn,
@@ -15,14 +20,9 @@ import {
   maintenanceService,
   type StatusRequest,
   type StatusResponseIn,
-} from '../../proto/gen/etcd.js';
-import { _etcdserverpb_AlarmRequest_AlarmAction as AlarmAction } from '../../proto/gen/etcdserverpb/AlarmRequest.js';
-import { AlarmType } from '../../proto/gen/etcdserverpb/AlarmType.js';
-import type { AlarmKind } from '../../replica/alarms.js';
-import type { Member } from '../../server/access.js';
-import { asItIs } from '../../server/call.js';
-import type { Handlers } from '../../server/handlers.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/etcd.js';
+import { _etcdserverpb_AlarmRequest_AlarmAction as AlarmAction } from '../../wire/proto/gen/etcdserverpb/AlarmRequest.js';
+import { AlarmType } from '../../wire/proto/gen/etcdserverpb/AlarmType.js';
 import { etcdError, otherEtcdError } from './errors.js';
 import { KeySpaceHash } from './hash.js';
 import { etcdHeader } from './header.js';

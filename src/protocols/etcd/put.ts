@@ -1,13 +1,13 @@
 /** etcd's Put and DeleteRange: what they ask for, and their answers. */
 
-import type { DeleteRangeCommand, DeleteRangeResult, PutCommand, PutResult } from '../../machine/types.js';
+import type { DeleteRangeCommand, DeleteRangeResult, PutCommand, PutResult } from '../../core/machine/types.js';
 import type {
   DeleteRangeRequest,
   DeleteRangeResponseIn,
   PutRequest,
   PutResponseIn,
   ResponseHeaderIn,
-} from '../../proto/gen/etcd.js';
+} from '../../wire/proto/gen/etcd.js';
 import { etcdError } from './errors.js';
 import { leaseIdOf } from './int64.js';
 import { keyValueOf } from './key-value.js';

@@ -3,13 +3,13 @@ import { present } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { Machine } from '../../machine/machine.js';
-import { arrange, beforeArranging, isPlain, sizeOf } from '../../machine/range.js';
-import type { RangeQuery, RangeResult } from '../../machine/types.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { checkAnswerSize } from '../../server/answer-size.js';
-import type { Step } from '../../server/long-work.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+import { arrange, beforeArranging, isPlain, sizeOf } from '../../core/machine/kv/range.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { RangeQuery, RangeResult } from '../../core/machine/types.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { checkAnswerSize } from '../../server/call/answer-size.js';
+import type { Step } from '../../server/call/long-work.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
 
 /** How often a read of the current revision begins again because that was compacted meanwhile. Then it is done in one piece. */
 const attempts = 3;

@@ -1,16 +1,16 @@
 /** `KV.RangeStream`: a range of one revision, read page by page as fast as the caller takes it. */
 import { Code } from '../../base/errors.js';
 import { revision as revisionOf } from '../../base/ids.js';
-import { confined } from '../../machine/auth/key-rights.js';
-import { isPlain } from '../../machine/range.js';
-import type { RangeQuery } from '../../machine/types.js';
-import { need } from '../../model/grant.js';
-import { type RangeRequest, RangeResponse } from '../../proto/gen/etcd.js';
-import { sectionSize } from '../../proto/varint.js';
-import { WireWriter } from '../../proto/wire-writer.js';
+import { confined } from '../../core/machine/auth/key-rights.js';
+import { isPlain } from '../../core/machine/kv/range.js';
+import type { RangeQuery } from '../../core/machine/types.js';
+import { need } from '../../core/model/grant.js';
 import type { Waiting } from '../../replica/types.js';
-import type { Running } from '../../server/message-stream.js';
-import type { StreamingCall } from '../../server/streaming-call.js';
+import type { Running } from '../../server/call/message-stream.js';
+import type { StreamingCall } from '../../server/call/streaming-call.js';
+import { type RangeRequest, RangeResponse } from '../../wire/proto/gen/etcd.js';
+import { sectionSize } from '../../wire/proto/varint.js';
+import { WireWriter } from '../../wire/proto/wire-writer.js';
 import { etcdError, otherEtcdError } from './errors.js';
 import { etcdHeader } from './header.js';
 import { itemsAnswer } from './hot-answers.js';

@@ -1,8 +1,8 @@
 /** etcd's Range: what it asks for. */
 import type { Key } from '../../base/ids.js';
 import { keyOf } from '../../base/ids.js';
-import type { RangeQuery } from '../../machine/types.js';
-import type { RangeRequest } from '../../proto/gen/etcd.js';
+import type { RangeQuery } from '../../core/machine/types.js';
+import type { RangeRequest } from '../../wire/proto/gen/etcd.js';
 import { etcdError } from './errors.js';
 import { numberOf, revisionOfInt64 } from './int64.js';
 

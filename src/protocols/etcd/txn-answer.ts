@@ -2,12 +2,12 @@
 import { unreachable } from '../../base/assert.js';
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { OperationResult, TxnResult } from '../../machine/types.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { fieldSize, sectionSize } from '../../proto/varint.js';
-import { WireWriter } from '../../proto/wire-writer.js';
-import type { Member } from '../../server/access.js';
-import { checkAnswerSize } from '../../server/answer-size.js';
+import type { OperationResult, TxnResult } from '../../core/machine/types.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { Member } from '../../server/call/access.js';
+import { checkAnswerSize } from '../../server/call/answer-size.js';
+import { fieldSize, sectionSize } from '../../wire/proto/varint.js';
+import { WireWriter } from '../../wire/proto/wire-writer.js';
 import { HEADER, headerOf, keyValueLength, ofHeader, ofRange, writeHeader, writeItem } from './hot-answers.js';
 
 const ofTxn = { succeeded: 2, response: 3 } as const;

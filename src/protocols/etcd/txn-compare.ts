@@ -1,6 +1,6 @@
 /** The conditions of etcd's Txn. */
-import type { Compare, CompareTarget } from '../../machine/types.js';
-import type { Compare as CompareRequest } from '../../proto/gen/etcd.js';
+import type { Compare, CompareTarget } from '../../core/machine/types.js';
+import type { Compare as CompareRequest } from '../../wire/proto/gen/etcd.js';
 import { leaseIdOf, numberOf } from './int64.js';
 import { endOfRequest, keyOfRequest } from './range.js';
 

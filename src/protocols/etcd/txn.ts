@@ -1,8 +1,8 @@
 /** etcd's Txn: what it asks for. */
 import { limits } from '../../base/limits.js';
-import { validateTxn } from '../../machine/commands/txn-validation.js';
-import type { Operation, TxnCommand } from '../../machine/types.js';
-import type { RequestOp, TxnRequest } from '../../proto/gen/etcd.js';
+import { validateTxn } from '../../core/machine/commands/txn-validation.js';
+import type { Operation, TxnCommand } from '../../core/machine/types.js';
+import type { RequestOp, TxnRequest } from '../../wire/proto/gen/etcd.js';
 import { etcdError } from './errors.js';
 import { deleteCommandOf, putCommandOf } from './put.js';
 import { rangeQueryOf } from './range.js';

@@ -1,10 +1,10 @@
 /** The events of a revision as the bytes of a WatchResponse, made once for all watches that get the same. */
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { Machine } from '../../machine/machine.js';
-import type { Change } from '../../machine/types.js';
-import { type EventIn, WatchResponse, type WatchResponseIn } from '../../proto/gen/etcd.js';
-import { _mvccpb_Event_EventType as EventType } from '../../proto/gen/mvccpb/Event.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { Change } from '../../core/machine/types.js';
+import { type EventIn, WatchResponse, type WatchResponseIn } from '../../wire/proto/gen/etcd.js';
+import { _mvccpb_Event_EventType as EventType } from '../../wire/proto/gen/mvccpb/Event.js';
 import { keyValueOf } from './key-value.js';
 
 /** Which events a watch gets, and whether with the versions before them. */

@@ -1,8 +1,8 @@
 /** Callers that ask for a member with a leader (`hasleader` in the metadata; the Go client's WithRequireLeader). */
 import type { QuorateError } from '../../base/errors.js';
-import type { Access, Member } from '../../server/access.js';
-import type { Running } from '../../server/message-stream.js';
-import type { StreamingCall } from '../../server/streaming-call.js';
+import type { Access, Member } from '../../server/call/access.js';
+import type { Running } from '../../server/call/message-stream.js';
+import type { StreamingCall } from '../../server/call/streaming-call.js';
 import { etcdError } from './errors.js';
 
 /** etcd looks once in an election timeout (one second by default), and ends streams when three looks in a row found no leader. */

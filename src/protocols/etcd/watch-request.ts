@@ -1,8 +1,8 @@
 import { keyOf } from '../../base/ids.js';
 import { TO_THE_END } from '../../base/ranges.js';
-import type { WatchCreateRequest } from '../../proto/gen/etcd.js';
-import { _etcdserverpb_WatchCreateRequest_FilterType as FilterType } from '../../proto/gen/etcdserverpb/WatchCreateRequest.js';
-import type { KeyRange } from '../../watch/types.js';
+import type { KeyRange } from '../../replica/watch/types.js';
+import type { WatchCreateRequest } from '../../wire/proto/gen/etcd.js';
+import { _etcdserverpb_WatchCreateRequest_FilterType as FilterType } from '../../wire/proto/gen/etcdserverpb/WatchCreateRequest.js';
 import { numberOf } from './int64.js';
 import type { EventForm } from './watch-events.js';
 

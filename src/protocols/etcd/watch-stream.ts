@@ -2,16 +2,16 @@
 import { Code, QuorateError } from '../../base/errors.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { need } from '../../model/grant.js';
+import { need } from '../../core/model/grant.js';
+import type { KeyRange } from '../../replica/watch/types.js';
+import type { Conversation, Running } from '../../server/call/message-stream.js';
+import type { StreamingCall } from '../../server/call/streaming-call.js';
 import {
   type WatchCreateRequest,
   type WatchRequest,
   WatchResponse,
   type WatchResponseIn,
-} from '../../proto/gen/etcd.js';
-import type { Conversation, Running } from '../../server/message-stream.js';
-import type { StreamingCall } from '../../server/streaming-call.js';
-import type { KeyRange } from '../../watch/types.js';
+} from '../../wire/proto/gen/etcd.js';
 import { etcdError, etcdTextOf, withCode } from './errors.js';
 import { etcdHeader } from './header.js';
 import { type EncodedEvents, fragmentsOf, sharedMessage } from './watch-events.js';

@@ -1,8 +1,8 @@
 import { limits } from '../../base/limits.js';
-import { watchService } from '../../proto/gen/etcd.js';
-import { behind } from '../../replica/recovery-watch.js';
-import type { Member } from '../../server/access.js';
-import type { Handlers } from '../../server/handlers.js';
+import { behind } from '../../replica/membership/recovery-watch.js';
+import type { Member } from '../../server/call/access.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
+import { watchService } from '../../wire/proto/gen/etcd.js';
 import { LeaderMonitor, leaderGraceMs } from './watch-leader.js';
 import { EtcdWatchStream } from './watch-stream.js';
 

@@ -2,9 +2,9 @@ import { assert, present } from '../../base/assert.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { outsideReserved } from '../../base/ranges.js';
-import type { Change } from '../../machine/types.js';
-import type { Access } from '../../server/access.js';
-import type { Watcher, WatchSink } from '../../watch/types.js';
+import type { Change } from '../../core/machine/types.js';
+import type { Watcher, WatchSink } from '../../replica/watch/types.js';
+import type { Access } from '../../server/call/access.js';
 import { type EncodedEvents, EventEncoder, encodeEvents } from './watch-events.js';
 import type { WatchOrder } from './watch-request.js';
 

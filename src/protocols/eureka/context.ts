@@ -1,7 +1,7 @@
 import type { Complaints } from '../../base/complaints.js';
 import type { Log } from '../../base/log.js';
-import type { Calls } from '../../server/calls.js';
-import type { KeepAliveBatcher } from '../../server/keep-alive.js';
+import type { Calls } from '../../server/call/calls.js';
+import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 import type { Directory } from './directory.js';
 import type { Lists } from './lists.js';
 import type { Pace } from './pace.js';

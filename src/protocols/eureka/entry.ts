@@ -1,15 +1,15 @@
 /** An instance of the registry as Eureka's clients know it, whatever protocol it came by. */
 import * as z from 'zod';
 import type { Key, LeaseId } from '../../base/ids.js';
-import { current } from '../../instances/range-query.js';
-import { takenName } from '../../instances/taken-name.js';
-import { parseObject } from '../../machine/json-object.js';
-import type { Machine } from '../../machine/machine.js';
-import { instanceFromVersion } from '../../model/instance.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { instanceKey } from '../../model/registry-keys.js';
-import { Health } from '../../proto/gen/quorate/v1/Health.js';
-import type { Instance } from '../../proto/gen/quorate.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { parseObject } from '../../core/machine/registry/json-object.js';
+import { instanceFromVersion } from '../../core/model/instance.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { instanceKey } from '../../core/model/registry-keys.js';
+import { takenName } from '../../server/registry/taken-name.js';
+import { Health } from '../../wire/proto/gen/quorate/v1/Health.js';
+import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { defaultCountry, defaultLease, defaultSecurePort, type Registration, storedDetails } from './registration.js';
 import { fromNative, type Status } from './status.js';
 

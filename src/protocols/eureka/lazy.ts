@@ -1,8 +1,8 @@
 import type { Component } from '../../base/components.js';
 import type { Log } from '../../base/log.js';
-import type { InstanceMirror } from '../../instances/mirror.js';
-import type { Calls } from '../../server/calls.js';
+import type { Calls } from '../../server/call/calls.js';
 import type { HttpSide } from '../../server/http/http-side.js';
+import type { InstanceMirror } from '../../server/registry/mirror.js';
 import type { Eureka, EurekaSettings } from './eureka.js';
 
 /** Loads Eureka's API with its first request, or at the start if there are peers to replicate with. */

@@ -1,9 +1,9 @@
 /** Handlers of queries. All are linearizable, so a client that moves between members never goes back in time. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { QuorateError } from '../../base/errors.js';
-import { type Need, need, type VerbOf } from '../../model/grant.js';
-import { Rights } from '../../model/rights.js';
-import { asItIs } from '../../server/call.js';
+import { type Need, need, type VerbOf } from '../../core/model/grant.js';
+import { Rights } from '../../core/model/rights.js';
+import { asItIs } from '../../server/call/call.js';
 import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { Context } from './context.js';
 import { type Details, type Entry, findEntry, serviceOfApp } from './entry.js';

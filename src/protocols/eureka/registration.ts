@@ -5,8 +5,8 @@
 import * as z from 'zod';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { isObject } from '../../machine/json-object.js';
-import { checkAddress, checkMetadata } from '../../model/validate.js';
+import { isObject } from '../../core/machine/registry/json-object.js';
+import { checkAddress, checkMetadata } from '../../core/model/validate.js';
 import { statuses } from './status.js';
 
 export const defaultLease = { renewalIntervalInSecs: 30, durationInSecs: 90 };

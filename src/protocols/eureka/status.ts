@@ -1,7 +1,7 @@
 /** Eureka's statuses, and what they are to the registry. */
 import { QuorateError } from '../../base/errors.js';
-import { defaultStatus, type StatusName, statusName } from '../../model/instance-status.js';
-import { shown } from '../../model/validate.js';
+import { defaultStatus, type StatusName, statusName } from '../../core/model/instance-status.js';
+import { shown } from '../../core/model/validate.js';
 
 export const statuses = ['UP', 'DOWN', 'STARTING', 'OUT_OF_SERVICE', 'UNKNOWN'] as const;
 export type Status = (typeof statuses)[number];

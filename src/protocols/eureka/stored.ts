@@ -1,10 +1,10 @@
 /** What the registry keeps of an instance that comes by this protocol. */
 import { limits } from '../../base/limits.js';
-import { objectBytes, parseObject } from '../../machine/json-object.js';
-import { instanceJson } from '../../model/instance.js';
-import { statusOfName } from '../../model/instance-status.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { checkMetadata } from '../../model/validate.js';
+import { objectBytes, parseObject } from '../../core/machine/registry/json-object.js';
+import { instanceJson } from '../../core/model/instance.js';
+import { statusOfName } from '../../core/model/instance-status.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { checkMetadata } from '../../core/model/validate.js';
 import { type EurekaRecord, entryOf } from './entry.js';
 import type { Registration } from './registration.js';
 import { toNative } from './status.js';

@@ -1,12 +1,12 @@
 /** Decides which VIP addresses name a service, and who may be listed under them. */
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
-import { takenName } from '../../instances/taken-name.js';
-import type { Machine } from '../../machine/machine.js';
-import { allowedBy, type Need, need } from '../../model/grant.js';
-import { SERVICE_ROOT, settingsKey } from '../../model/registry-keys.js';
-import type { Rights } from '../../model/rights.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { allowedBy, type Need, need } from '../../core/model/grant.js';
+import { SERVICE_ROOT, settingsKey } from '../../core/model/registry-keys.js';
+import type { Rights } from '../../core/model/rights.js';
 import type { Replica } from '../../replica/types.js';
+import { takenName } from '../../server/registry/taken-name.js';
 import type { Details, Entry } from './entry.js';
 import { foldCase, foreignVips, withoutVips } from './vip-addresses.js';
 

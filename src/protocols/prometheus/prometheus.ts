@@ -3,17 +3,17 @@ import { formatAddress } from '../../base/address.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
-import { KeyPages, type Span } from '../../instances/key-pages.js';
-import { need } from '../../model/grant.js';
-import { instanceFromVersion, isUsable } from '../../model/instance.js';
-import { healthName, statusName } from '../../model/instance-status.js';
-import { namespacePrefix, registrySpan, servicePrefix } from '../../model/registry-keys.js';
-import { checkNamespace, checkServiceName } from '../../model/validate.js';
-import type { Instance } from '../../proto/gen/quorate.js';
-import type { Calls } from '../../server/calls.js';
+import { need } from '../../core/model/grant.js';
+import { instanceFromVersion, isUsable } from '../../core/model/instance.js';
+import { healthName, statusName } from '../../core/model/instance-status.js';
+import { namespacePrefix, registrySpan, servicePrefix } from '../../core/model/registry-keys.js';
+import { checkNamespace, checkServiceName } from '../../core/model/validate.js';
+import type { Calls } from '../../server/call/calls.js';
 import { type HttpCall, HttpHandlers } from '../../server/http/http-call.js';
 import type { HttpSide } from '../../server/http/http-side.js';
 import { textFailure } from '../../server/http/text-failure.js';
+import { KeyPages, type Span } from '../../server/paging/key-pages.js';
+import type { Instance } from '../../wire/proto/gen/quorate.js';
 
 export const prometheusPath = '/sd/prometheus';
 

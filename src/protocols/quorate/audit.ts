@@ -1,13 +1,13 @@
 /** `quorate.v1.AuditService`. */
 
-import type { Audit } from '../../audit/audit.js';
 import { since } from '../../base/levels.js';
-import { need } from '../../model/grant.js';
-import { auditService } from '../../proto/gen/quorate.js';
-import type { Access } from '../../server/access.js';
-import type { Handlers } from '../../server/handlers.js';
-import { headerOf } from '../../server/header.js';
-import { atLevel } from '../../server/level.js';
+import { need } from '../../core/model/grant.js';
+import type { Audit } from '../../server/audit/audit.js';
+import type { Access } from '../../server/call/access.js';
+import { headerOf } from '../../server/call/header.js';
+import { atLevel } from '../../server/call/level.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
+import { auditService } from '../../wire/proto/gen/quorate.js';
 
 export function serveAudit(table: Handlers, audit: Audit): void {
   table.unary(auditService.list, (request, call) => {

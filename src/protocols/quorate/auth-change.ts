@@ -1,16 +1,17 @@
 /** Requests that change users, roles and tokens, checked and made commands. */
-import { newSigningKey } from '../../auth/sessions.js';
+
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import type { RoleGrants } from '../../machine/auth/role-changes.js';
-import type { AuthChange } from '../../machine/commands/change-auth.js';
-import { type Grant, need } from '../../model/grant.js';
-import { parseGrant } from '../../model/grant-text.js';
-import { checkAuthName, checkRequestId, checkSpan } from '../../model/validate.js';
-import type { AuthRole, ChangeAuthRequest, ChangeAuthResponseIn, NewToken } from '../../proto/gen/quorate.js';
-import { changeAuth, withPasswordHash } from '../../server/change-auth.js';
-import { headerOf } from '../../server/header.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+import type { RoleGrants } from '../../core/machine/auth/role-changes.js';
+import type { AuthChange } from '../../core/machine/commands/change-auth.js';
+import { type Grant, need } from '../../core/model/grant.js';
+import { parseGrant } from '../../core/model/grant-text.js';
+import { checkAuthName, checkRequestId, checkSpan } from '../../core/model/validate.js';
+import { newSigningKey } from '../../server/auth/sessions.js';
+import { changeAuth, withPasswordHash } from '../../server/call/change-auth.js';
+import { headerOf } from '../../server/call/header.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { AuthRole, ChangeAuthRequest, ChangeAuthResponseIn, NewToken } from '../../wire/proto/gen/quorate.js';
 import { tokenView } from './auth-reads.js';
 
 type ChangeCall = UnaryCall<ChangeAuthResponseIn>;

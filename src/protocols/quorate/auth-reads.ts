@@ -2,11 +2,13 @@
 import { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { AuthTable } from '../../machine/auth/table.js';
-import { need } from '../../model/grant.js';
-import { grantText, parseGrant } from '../../model/grant-text.js';
-import { Rights } from '../../model/rights.js';
-import { ANONYMOUS_ROLE, DNS_ROLE, type Token } from '../../model/users.js';
+import type { AuthTable } from '../../core/machine/auth/table.js';
+import { need } from '../../core/model/grant.js';
+import { grantText, parseGrant } from '../../core/model/grant-text.js';
+import { Rights } from '../../core/model/rights.js';
+import { ANONYMOUS_ROLE, DNS_ROLE, type Token } from '../../core/model/users.js';
+import { headerOf } from '../../server/call/header.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
 import type {
   AllowedUserIn,
   AuthRoleIn,
@@ -17,9 +19,7 @@ import type {
   WhoAmIResponseIn,
   WhoCanRequest,
   WhoCanResponseIn,
-} from '../../proto/gen/quorate.js';
-import { headerOf } from '../../server/header.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/quorate.js';
 
 export function onWhoAmI(_request: WhoAmIRequest, call: UnaryCall<WhoAmIResponseIn>): void {
   // Who shows something that is not good is told so.

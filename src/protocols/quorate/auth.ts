@@ -1,12 +1,13 @@
 /** `quorate.v1.AuthService`. */
-import type { AnonymousCallers } from '../../auth/anonymous-callers.js';
+
 import { QuorateError } from '../../base/errors.js';
-import { need } from '../../model/grant.js';
-import { authService, type LoginRequest, type LoginResponseIn } from '../../proto/gen/quorate.js';
-import type { Handlers } from '../../server/handlers.js';
-import { headerOf } from '../../server/header.js';
-import { protocolOf } from '../../server/protocol-of.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+import { need } from '../../core/model/grant.js';
+import type { AnonymousCallers } from '../../server/auth/anonymous-callers.js';
+import { headerOf } from '../../server/call/header.js';
+import { protocolOf } from '../../server/call/protocol-of.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
+import { authService, type LoginRequest, type LoginResponseIn } from '../../wire/proto/gen/quorate.js';
 import { onChange } from './auth-change.js';
 import { onList, onWhoAmI, onWhoCan } from './auth-reads.js';
 

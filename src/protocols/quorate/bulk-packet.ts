@@ -3,12 +3,12 @@
 import { QuorateError } from '../../base/errors.js';
 import type { LeaseId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { ConfigPublishCommand } from '../../machine/commands/config-publish.js';
-import type { ConfigChange, Publication } from '../../model/publication.js';
-import { checkComment, checkLabel, checkLease, checkStream, invalidField } from '../../model/validate.js';
-import { BulkFields, bulkActions, operationsTag } from '../../proto/bulk-fields.js';
-import { reading } from '../../proto/reader.js';
-import { encodeOperation, packBulk, publicationToWire, refusalToWire } from '../../replica/bulk-codec.js';
+import type { ConfigPublishCommand } from '../../core/machine/commands/config-publish.js';
+import type { ConfigChange, Publication } from '../../core/model/publication.js';
+import { checkComment, checkLabel, checkLease, checkStream, invalidField } from '../../core/model/validate.js';
+import { encodeOperation, packBulk, publicationToWire, refusalToWire } from '../../replica/codec/bulk-codec.js';
+import { BulkFields, bulkActions, operationsTag } from '../../wire/proto/bulk-fields.js';
+import { reading } from '../../wire/proto/reader.js';
 import { changeOf, contentOf } from './config/publish.js';
 
 export interface BulkPacket {

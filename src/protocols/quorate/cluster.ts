@@ -7,8 +7,16 @@ import { KNOWN_LEVEL } from '../../base/levels.js';
 import { memoryThere } from '../../base/memory.js';
 import { openFilesLimit } from '../../base/open-files.js';
 import { SharedWork } from '../../base/shared-work.js';
-import { need } from '../../model/grant.js';
-import { checkRequestId, checkRevision, shown } from '../../model/validate.js';
+import { need } from '../../core/model/grant.js';
+import { checkRequestId, checkRevision, shown } from '../../core/model/validate.js';
+import type { Role } from '../../core/raft/types.js';
+import type { Credentials } from '../../net/tls/credentials.js';
+import type { Replica } from '../../replica/types.js';
+import type { Access, Member } from '../../server/call/access.js';
+import { headerOf } from '../../server/call/header.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import { type Handlers, needing } from '../../server/grpc/handlers.js';
+import { memberName } from '../../server/inquiry/own-status.js';
 import {
   type CompactRequest,
   type CompactResponseIn,
@@ -19,15 +27,7 @@ import {
   type TransferLeadershipResponseIn,
   type UpgradeRequest,
   type UpgradeResponseIn,
-} from '../../proto/gen/quorate.js';
-import type { Role } from '../../raft/types.js';
-import type { Replica } from '../../replica/types.js';
-import type { Access, Member } from '../../server/access.js';
-import { type Handlers, needing } from '../../server/handlers.js';
-import { headerOf } from '../../server/header.js';
-import type { UnaryCall } from '../../server/unary-call.js';
-import type { Credentials } from '../../tls/credentials.js';
-import { memberName } from './inquiry/own-status.js';
+} from '../../wire/proto/gen/quorate.js';
 import { memberView, serveMembers } from './members.js';
 import { streamSnapshot } from './snapshot.js';
 

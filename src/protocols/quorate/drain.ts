@@ -2,18 +2,24 @@
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { need } from '../../model/grant.js';
-import { checkInstanceName, checkLabel, checkRequestId, checkRevision, checkSubscriber } from '../../model/validate.js';
+import { need } from '../../core/model/grant.js';
+import {
+  checkInstanceName,
+  checkLabel,
+  checkRequestId,
+  checkRevision,
+  checkSubscriber,
+} from '../../core/model/validate.js';
+import type { Member } from '../../server/call/access.js';
+import type { Call } from '../../server/call/call.js';
+import { headerOf } from '../../server/call/header.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
 import type {
   AcknowledgeRequest,
   AcknowledgeResponseIn,
   DrainRequest,
   DrainResponseIn,
-} from '../../proto/gen/quorate.js';
-import type { Member } from '../../server/access.js';
-import type { Call } from '../../server/call.js';
-import { headerOf } from '../../server/header.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/quorate.js';
 import { checkSetter } from './status-setter.js';
 
 /** How far the subscribers of a service are with a revision. */

@@ -1,11 +1,11 @@
 /** The methods of `quorate.v1.ClusterService` that list and delete invalid records. */
 import { keyBytes, keyOfText } from '../../base/ids.js';
-import { need } from '../../model/grant.js';
-import { clusterService } from '../../proto/gen/quorate.js';
-import type { Handlers } from '../../server/handlers.js';
-import { headerOf } from '../../server/header.js';
-import type { RecordScan } from '../../server/record-scan.js';
-import { transact } from '../../server/record-txn.js';
+import { need } from '../../core/model/grant.js';
+import { headerOf } from '../../server/call/header.js';
+import type { RecordScan } from '../../server/call/record-scan.js';
+import { transact } from '../../server/call/record-txn.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
+import { clusterService } from '../../wire/proto/gen/quorate.js';
 
 const maxListed = 1_000;
 

@@ -1,14 +1,14 @@
 import type { LeaseId } from '../../base/ids.js';
-import { current } from '../../instances/range-query.js';
-import type { Machine } from '../../machine/machine.js';
-import { need } from '../../model/grant.js';
-import { instanceFromVersion } from '../../model/instance.js';
-import { instanceKey } from '../../model/registry-keys.js';
-import { checkInstanceName, checkLease } from '../../model/validate.js';
-import { type InstanceRef, type KeepAliveRequest, KeepAliveResponse } from '../../proto/gen/quorate.js';
-import type { Access } from '../../server/access.js';
-import { headerOf } from '../../server/header.js';
-import type { KeepAliveMessages } from '../../server/keep-alive.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { need } from '../../core/model/grant.js';
+import { instanceFromVersion } from '../../core/model/instance.js';
+import { instanceKey } from '../../core/model/registry-keys.js';
+import { checkInstanceName, checkLease } from '../../core/model/validate.js';
+import type { Access } from '../../server/call/access.js';
+import { headerOf } from '../../server/call/header.js';
+import type { KeepAliveMessages } from '../../server/grpc/keep-alive.js';
+import { type InstanceRef, type KeepAliveRequest, KeepAliveResponse } from '../../wire/proto/gen/quorate.js';
 
 export function nativeKeepAlive(
   call: Pick<Access, 'machine' | 'replica' | 'rights'>,

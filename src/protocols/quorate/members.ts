@@ -1,8 +1,13 @@
 /** The part of `quorate.v1.ClusterService` that changes who the members are. */
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
-import { need } from '../../model/grant.js';
-import { checkMemberAddress, checkMemberName, shown } from '../../model/validate.js';
+import { need } from '../../core/model/grant.js';
+import { checkMemberAddress, checkMemberName, shown } from '../../core/model/validate.js';
+import type { MemberInfo } from '../../replica/types.js';
+import type { Member } from '../../server/call/access.js';
+import { headerOf } from '../../server/call/header.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import { type Handlers, needing } from '../../server/grpc/handlers.js';
 import {
   type AddMemberRequest,
   type AddMemberResponseIn,
@@ -14,12 +19,7 @@ import {
   type RemoveMemberResponseIn,
   type ReplaceMemberRequest,
   type ReplaceMemberResponseIn,
-} from '../../proto/gen/quorate.js';
-import type { MemberInfo } from '../../replica/types.js';
-import type { Member } from '../../server/access.js';
-import { type Handlers, needing } from '../../server/handlers.js';
-import { headerOf } from '../../server/header.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/quorate.js';
 
 export function serveMembers(table: Handlers): void {
   table.unary(clusterService.addMember, needing(need.members, onAddMember));

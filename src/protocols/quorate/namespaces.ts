@@ -1,14 +1,14 @@
 /** A namespace has no record of its own: it exists while something is in it. */
 
-import type { Namespace } from '../../api/overview.js';
 import type { Key } from '../../base/ids.js';
-import { keysBelow, walkKeys } from '../../instances/walk.js';
-import { CONFIG_ROOT } from '../../model/config-keys.js';
-import { need } from '../../model/grant.js';
-import { REGISTRY_ROOT, serviceOf } from '../../model/registry-keys.js';
-import type { ListNamespacesRequest, ListNamespacesResponseIn } from '../../proto/gen/quorate.js';
-import { headerOf } from '../../server/header.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+import { CONFIG_ROOT } from '../../core/model/config-keys.js';
+import { need } from '../../core/model/grant.js';
+import { REGISTRY_ROOT, serviceOf } from '../../core/model/registry-keys.js';
+import { headerOf } from '../../server/call/header.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import { keysBelow, walkKeys } from '../../server/paging/walk.js';
+import type { Namespace } from '../../wire/http/overview.js';
+import type { ListNamespacesRequest, ListNamespacesResponseIn } from '../../wire/proto/gen/quorate.js';
 
 const documentsAndInstances = keysBelow(CONFIG_ROOT).union(keysBelow(REGISTRY_ROOT));
 

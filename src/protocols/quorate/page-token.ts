@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
-import { Consistency } from '../../proto/gen/quorate/v1/Consistency.js';
-import type { ReadOptions } from '../../proto/gen/quorate.js';
+import { Consistency } from '../../wire/proto/gen/quorate/v1/Consistency.js';
+import type { ReadOptions } from '../../wire/proto/gen/quorate.js';
 
 /** Where a page ended: the next one begins after `key`, in the state of `revision`. */
 export interface PagePosition {

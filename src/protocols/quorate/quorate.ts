@@ -1,11 +1,11 @@
 /** Quorate's own API (proto/quorate/v1), over gRPC and as JSON under /api/v1. */
-import type { GrpcServer } from '../../grpc/server.js';
-import type { InstanceMirror } from '../../instances/mirror.js';
-import type { Calls } from '../../server/calls.js';
-import { HandlerTable } from '../../server/handlers.js';
+import type { GrpcServer } from '../../net/grpc/server.js';
+import type { PortTls } from '../../net/tls/port-security.js';
+import type { Calls } from '../../server/call/calls.js';
+import type { RecordScan } from '../../server/call/record-scan.js';
+import { HandlerTable } from '../../server/grpc/handlers.js';
 import type { HttpSide } from '../../server/http/http-side.js';
-import type { RecordScan } from '../../server/record-scan.js';
-import type { PortTls } from '../../tls/port-security.js';
+import type { InstanceMirror } from '../../server/registry/mirror.js';
 import { serveAudit } from './audit.js';
 import { serveUsers } from './auth.js';
 import { serveBulk } from './bulk.js';

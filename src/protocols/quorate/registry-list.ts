@@ -2,22 +2,22 @@ import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { instanceShare, withShare } from '../../base/instance-checksum.js';
 import { limits } from '../../base/limits.js';
-import { scan } from '../../instances/scan.js';
-import { need } from '../../model/grant.js';
-import { instanceFromVersion } from '../../model/instance.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { instanceKey, instancePath, namespacePrefix, servicePrefix } from '../../model/registry-keys.js';
-import { checkLimit, checkNamespace, checkServiceName } from '../../model/validate.js';
-import { InstanceStatus } from '../../proto/gen/quorate/v1/InstanceStatus.js';
+import { need } from '../../core/model/grant.js';
+import { instanceFromVersion } from '../../core/model/instance.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { instanceKey, instancePath, namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
+import { checkLimit, checkNamespace, checkServiceName } from '../../core/model/validate.js';
+import { headerOf } from '../../server/call/header.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import { scan } from '../../server/paging/scan.js';
+import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import type {
   InstanceIn,
   ListInstancesRequest,
   ListInstancesResponseIn,
   ListServicesRequest,
   ListServicesResponseIn,
-} from '../../proto/gen/quorate.js';
-import { headerOf } from '../../server/header.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/quorate.js';
 import { pageToken, parsePageToken, readOfPage } from './page-token.js';
 import { instanceFilter, selectorText } from './selector.js';
 

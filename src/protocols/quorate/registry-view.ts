@@ -2,19 +2,19 @@
 import { present } from '../../base/assert.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { instanceShare, withoutShare, withShare } from '../../base/instance-checksum.js';
-import { KeyPages, type Span } from '../../instances/key-pages.js';
-import type { Machine } from '../../machine/machine.js';
-import type { Change } from '../../machine/types.js';
-import { instanceFromVersion } from '../../model/instance.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { instancePath, parseInstanceKey } from '../../model/registry-keys.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { Change } from '../../core/machine/types.js';
+import { instanceFromVersion } from '../../core/model/instance.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { instancePath, parseInstanceKey } from '../../core/model/registry-keys.js';
+import { KeyPages, type Span } from '../../server/paging/key-pages.js';
 import {
   type Instance,
   type InstanceRefIn,
   type ProgressIn,
   type ResponseHeaderIn,
   WatchRegistryResponse,
-} from '../../proto/gen/quorate.js';
+} from '../../wire/proto/gen/quorate.js';
 import type { InstanceFilter } from './selector.js';
 import { existedBefore } from './watch-backlog.js';
 import type { News, StateReader, WatchView } from './watch-view.js';

@@ -2,13 +2,17 @@
 
 import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
-import { current } from '../../instances/range-query.js';
-import { need } from '../../model/grant.js';
-import { checkChecksAreKnown } from '../../model/health-check.js';
-import { checkInstance, instanceFromVersion, instanceJson } from '../../model/instance.js';
-import { checkStatus } from '../../model/instance-status.js';
-import { instanceKey } from '../../model/registry-keys.js';
-import { checkInstanceName, checkLabel, checkLease, checkRequestId, checkTtl } from '../../model/validate.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { need } from '../../core/model/grant.js';
+import { checkChecksAreKnown } from '../../core/model/health-check.js';
+import { checkInstance, instanceFromVersion, instanceJson } from '../../core/model/instance.js';
+import { checkStatus } from '../../core/model/instance-status.js';
+import { instanceKey } from '../../core/model/registry-keys.js';
+import { checkInstanceName, checkLabel, checkLease, checkRequestId, checkTtl } from '../../core/model/validate.js';
+import type { Replica } from '../../replica/types.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import type { Handlers } from '../../server/grpc/handlers.js';
+import { KeepAliveBatcher, KeepAliveConversation } from '../../server/grpc/keep-alive.js';
 import {
   type DeregisterRequest,
   type DeregisterResponseIn,
@@ -18,11 +22,7 @@ import {
   registryService,
   type SetStatusRequest,
   type SetStatusResponseIn,
-} from '../../proto/gen/quorate.js';
-import type { Replica } from '../../replica/types.js';
-import type { Handlers } from '../../server/handlers.js';
-import { KeepAliveBatcher, KeepAliveConversation } from '../../server/keep-alive.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/quorate.js';
 import { onAcknowledge, onDrain } from './drain.js';
 import { nativeKeepAlive } from './keep-alive-messages.js';
 import { onListInstances, onListServices } from './registry-list.js';

@@ -1,9 +1,9 @@
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { metadataFilter } from '../../model/expression.js';
-import { checkStatus, healthName } from '../../model/instance-status.js';
-import { checkLabel, checkMetadata } from '../../model/validate.js';
-import type { Instance, InstanceSelector } from '../../proto/gen/quorate.js';
+import { metadataFilter } from '../../core/model/expression.js';
+import { checkStatus, healthName } from '../../core/model/instance-status.js';
+import { checkLabel, checkMetadata } from '../../core/model/validate.js';
+import type { Instance, InstanceSelector } from '../../wire/proto/gen/quorate.js';
 
 /** Whether an instance is selected. */
 export type InstanceFilter = (instance: Instance) => boolean;

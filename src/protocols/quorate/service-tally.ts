@@ -5,13 +5,13 @@
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
-import type { Change } from '../../machine/types.js';
-import { instanceFromVersion } from '../../model/instance.js';
-import { healthName, statusName } from '../../model/instance-status.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import { Health } from '../../proto/gen/quorate/v1/Health.js';
+import type { Change } from '../../core/machine/types.js';
+import { instanceFromVersion } from '../../core/model/instance.js';
+import { healthName, statusName } from '../../core/model/instance-status.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
 import type { Replica } from '../../replica/types.js';
-import type { Watcher, WatchSink } from '../../watch/types.js';
+import type { Watcher, WatchSink } from '../../replica/watch/types.js';
+import { Health } from '../../wire/proto/gen/quorate/v1/Health.js';
 
 const suspect = healthName(Health.SUSPECT);
 

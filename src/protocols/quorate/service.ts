@@ -1,24 +1,24 @@
 /** Settings of services, and how services are. */
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
-import { current } from '../../instances/range-query.js';
-import { scan } from '../../instances/scan.js';
-import type { Machine } from '../../machine/machine.js';
-import { need } from '../../model/grant.js';
-import { checkChecksAreKnown, checksWithSecrets } from '../../model/health-check.js';
-import { servicePrefix, settingsKey } from '../../model/registry-keys.js';
-import { checkSettings, settingsFromVersion, settingsJson } from '../../model/service-settings.js';
-import { checkNamespace, checkNotNegative, checkRequestId, checkServiceName } from '../../model/validate.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { need } from '../../core/model/grant.js';
+import { checkChecksAreKnown, checksWithSecrets } from '../../core/model/health-check.js';
+import { servicePrefix, settingsKey } from '../../core/model/registry-keys.js';
+import { checkSettings, settingsFromVersion, settingsJson } from '../../core/model/service-settings.js';
+import { checkNamespace, checkNotNegative, checkRequestId, checkServiceName } from '../../core/model/validate.js';
+import type { Access } from '../../server/call/access.js';
+import { headerOf } from '../../server/call/header.js';
+import type { UnaryCall } from '../../server/call/unary-call.js';
+import { scan } from '../../server/paging/scan.js';
 import type {
   GetServiceRequest,
   GetServiceResponseIn,
   PutServiceRequest,
   PutServiceResponseIn,
   ServiceSettings,
-} from '../../proto/gen/quorate.js';
-import type { Access } from '../../server/access.js';
-import { headerOf } from '../../server/header.js';
-import type { UnaryCall } from '../../server/unary-call.js';
+} from '../../wire/proto/gen/quorate.js';
 import { type ServiceTallies, Tally } from './service-tally.js';
 
 export function onPutService(request: PutServiceRequest, call: UnaryCall<PutServiceResponseIn>): void {

@@ -1,9 +1,9 @@
-import { type ResponseHeaderIn, SnapshotResponse } from '../../proto/gen/quorate.js';
-import { headerOf } from '../../server/header.js';
-import { ImageSender } from '../../server/image-sender.js';
-import type { Running } from '../../server/message-stream.js';
-import type { StreamingCall } from '../../server/streaming-call.js';
+import { headerOf } from '../../server/call/header.js';
+import type { Running } from '../../server/call/message-stream.js';
+import type { StreamingCall } from '../../server/call/streaming-call.js';
+import { ImageSender } from '../../server/grpc/image-sender.js';
 import type { Image } from '../../storage/store.js';
+import { type ResponseHeaderIn, SnapshotResponse } from '../../wire/proto/gen/quorate.js';
 
 /** Streams the member's image, chunk by chunk as the caller reads them, and its hash at the end. */
 export function streamSnapshot(call: StreamingCall): Running {

@@ -1,6 +1,6 @@
 import { QuorateError } from '../../base/errors.js';
-import type { SetStatusCommand } from '../../machine/commands/set-status.js';
-import { checkLabel, checkLease } from '../../model/validate.js';
+import type { SetStatusCommand } from '../../core/machine/commands/set-status.js';
+import { checkLabel, checkLease } from '../../core/model/validate.js';
 
 /** Who sets a status: the owner by his lease, an operator by his name, or somebody who says neither. @throws QuorateError INVALID_FIELD */
 export function checkSetter(request: {

@@ -1,11 +1,11 @@
 /** Watches as those of subscribers: listed for people, and waited for by drains. */
 
 import type { Revision } from '../../base/ids.js';
-import { concerns } from '../../config/releases/given.js';
-import { checkSubscriber } from '../../model/validate.js';
-import type { Running } from '../../server/message-stream.js';
-import type { StreamingCall } from '../../server/streaming-call.js';
-import type { Subject } from '../../watch/subscriptions.js';
+import { checkSubscriber } from '../../core/model/validate.js';
+import type { Subject } from '../../replica/watch/subscriptions.js';
+import type { Running } from '../../server/call/message-stream.js';
+import type { StreamingCall } from '../../server/call/streaming-call.js';
+import { concerns } from '../../server/config/canary/given.js';
 import type { WatchStream } from './watch-stream.js';
 
 /** Starts a watch. @param name empty: it gave none */

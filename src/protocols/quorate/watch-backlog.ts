@@ -1,6 +1,6 @@
 import type { Key, Revision } from '../../base/ids.js';
-import type { Change } from '../../machine/types.js';
-import type { KeyVersion } from '../../model/key-version.js';
+import type { Change } from '../../core/machine/types.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
 import type { News } from './watch-view.js';
 
 /** What a version costs besides key and value, roughly. */

@@ -3,12 +3,12 @@
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
-import { need } from '../../model/grant.js';
-import { namespacePrefix, servicePrefix } from '../../model/registry-keys.js';
-import { checkNamespace, checkRevision, checkServiceName } from '../../model/validate.js';
-import type { WatchRegistryRequest } from '../../proto/gen/quorate.js';
-import type { Running } from '../../server/message-stream.js';
-import type { StreamingCall } from '../../server/streaming-call.js';
+import { need } from '../../core/model/grant.js';
+import { namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
+import { checkNamespace, checkRevision, checkServiceName } from '../../core/model/validate.js';
+import type { Running } from '../../server/call/message-stream.js';
+import type { StreamingCall } from '../../server/call/streaming-call.js';
+import type { WatchRegistryRequest } from '../../wire/proto/gen/quorate.js';
 import { RegistryView } from './registry-view.js';
 import { instanceFilter, selectorText } from './selector.js';
 import { subscribe } from './subscribe.js';

@@ -1,10 +1,10 @@
 /** What differs between the watches of the two services; the stream itself is common. */
 import type { Key, Revision } from '../../base/ids.js';
-import type { Machine } from '../../machine/machine.js';
-import type { Change } from '../../machine/types.js';
-import type { KeyVersion } from '../../model/key-version.js';
-import type { ProgressIn, ResponseHeaderIn } from '../../proto/gen/quorate.js';
-import type { KeyRange } from '../../watch/types.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { Change } from '../../core/machine/types.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { KeyRange } from '../../replica/watch/types.js';
+import type { ProgressIn, ResponseHeaderIn } from '../../wire/proto/gen/quorate.js';
 
 /** The newest change to a key over one or several revisions. */
 export interface News {

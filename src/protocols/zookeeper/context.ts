@@ -1,8 +1,8 @@
 import type { Complaints } from '../../base/complaints.js';
-import type { JuteWriter } from '../../jute/writer.js';
-import type { Calls } from '../../server/calls.js';
-import type { KeepAliveBatcher } from '../../server/keep-alive.js';
+import type { Calls } from '../../server/call/calls.js';
+import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 import type { Credentials } from './credentials.js';
+import type { JuteWriter } from './jute/writer.js';
 import type { Session } from './session.js';
 import type { Traffic } from './traffic.js';
 import type { Watcher, Watches } from './watches.js';

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
-import type { Command } from '../../machine/commands/all.js';
-import { need } from '../../model/grant.js';
-import type { ZnodeOperation } from '../../model/znode.js';
-import { type Identity, SUPER } from '../../model/znode-acl.js';
+import type { Command } from '../../core/machine/commands/all.js';
+import { need } from '../../core/model/grant.js';
+import type { ZnodeOperation } from '../../core/model/znode.js';
+import { type Identity, SUPER } from '../../core/model/znode-acl.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
-import type { Caller } from '../../server/caller.js';
-import type { Calls } from '../../server/calls.js';
+import type { Caller } from '../../server/call/caller.js';
+import type { Calls } from '../../server/call/calls.js';
 import { callerOf, isStranger, logIn } from './permissions.js';
 
 /** What a connection has shown: at most one user of the cluster, for grants, and any identities, for ACLs. */

@@ -1,7 +1,7 @@
-import { JuteError, type JuteReader } from '../../jute/reader.js';
-import { Op } from '../../jute/records.js';
-import { ZnodeCode } from '../../model/znode.js';
+import { ZnodeCode } from '../../core/model/znode.js';
 import type { Client } from './context.js';
+import { JuteError, type JuteReader } from './jute/reader.js';
+import { Op } from './jute/records.js';
 import { decodeRead } from './reads.js';
 import type { Body, Request } from './request.js';
 import { decodeWatchRequest } from './watch-requests.js';

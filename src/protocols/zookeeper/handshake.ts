@@ -4,12 +4,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
-import type { JuteReader } from '../../jute/reader.js';
-import { PASSWORD_BYTES } from '../../jute/records.js';
-import type { JuteWriter } from '../../jute/writer.js';
-import type { Caller } from '../../server/caller.js';
-import { levelNotKnown } from '../../server/level.js';
+import type { Caller } from '../../server/call/caller.js';
+import { levelNotKnown } from '../../server/call/level.js';
 import type { Shared } from './context.js';
+import type { JuteReader } from './jute/reader.js';
+import { PASSWORD_BYTES } from './jute/records.js';
+import type { JuteWriter } from './jute/writer.js';
 import { isStranger } from './permissions.js';
 import { Session } from './session.js';
 

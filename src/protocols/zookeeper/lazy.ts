@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Log } from '../../base/log.js';
-import type { Slot } from '../../connections/connections.js';
-import type { Calls } from '../../server/calls.js';
+import type { Slot } from '../../net/connections/connections.js';
+import type { Calls } from '../../server/call/calls.js';
 import type { ZooKeeper } from './zookeeper.js';
 
 /** Loads ZooKeeper's protocol with its first connection. */

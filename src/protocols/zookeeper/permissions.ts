@@ -2,10 +2,10 @@
 import type { Socket } from 'node:net';
 import type { Key } from '../../base/ids.js';
 import { prefixEnd } from '../../base/ranges.js';
-import { type Need, need } from '../../model/grant.js';
-import { childPrefix, systemPaths } from '../../model/znode-path.js';
-import { Caller, type Suspendable } from '../../server/caller.js';
-import type { Calls } from '../../server/calls.js';
+import { type Need, need } from '../../core/model/grant.js';
+import { childPrefix, systemPaths } from '../../core/model/znode-path.js';
+import { Caller, type Suspendable } from '../../server/call/caller.js';
+import type { Calls } from '../../server/call/calls.js';
 
 /** The protocol's name in the audit log and in the count of anonymous callers. */
 export const callPath = 'zookeeper';

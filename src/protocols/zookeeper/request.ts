@@ -1,8 +1,8 @@
 /** A request after it was decoded. */
 
-import type { Need } from '../../model/grant.js';
-import type { ZnodeCode, ZnodeOperation } from '../../model/znode.js';
-import type { Caller } from '../../server/caller.js';
+import type { Need } from '../../core/model/grant.js';
+import type { ZnodeCode, ZnodeOperation } from '../../core/model/znode.js';
+import type { Caller } from '../../server/call/caller.js';
 
 /** Is answered from what the member holds. */
 export interface Read {

@@ -3,10 +3,10 @@ import { QuorateError } from '../../base/errors.js';
 import { type LeaseId, MEMBER, type Principal } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
-import { PASSWORD_BYTES } from '../../jute/records.js';
-import { asError } from '../../machine/failure.js';
+import { asError } from '../../core/machine/failure.js';
 import type { OutcomeCallback, Replica } from '../../replica/types.js';
-import type { KeepAliveBatcher } from '../../server/keep-alive.js';
+import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
+import { PASSWORD_BYTES } from './jute/records.js';
 
 /**
  * A session as one connection holds it.

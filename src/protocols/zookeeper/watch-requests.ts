@@ -1,11 +1,11 @@
 /** Requests that only set or remove watches. */
 
 import type { Key } from '../../base/ids.js';
-import type { JuteReader } from '../../jute/reader.js';
-import { Op } from '../../jute/records.js';
-import type { ZnodeTree } from '../../machine/znodes/tree.js';
-import { EventType, ZnodeCode } from '../../model/znode.js';
+import type { ZnodeTree } from '../../core/machine/znodes/tree.js';
+import { EventType, ZnodeCode } from '../../core/model/znode.js';
 import type { Client } from './context.js';
+import type { JuteReader } from './jute/reader.js';
+import { Op } from './jute/records.js';
 import { needToSee, sees } from './permissions.js';
 import type { Read } from './request.js';
 import { Watch } from './watches.js';

@@ -5,10 +5,10 @@
 
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { MemoryAccount } from '../../connections/call-memory.js';
-import { EventType, type ZnodeEvent } from '../../model/znode.js';
-import type { Acl } from '../../model/znode-acl.js';
-import { parentOf, ROOT } from '../../model/znode-path.js';
+import { EventType, type ZnodeEvent } from '../../core/model/znode.js';
+import type { Acl } from '../../core/model/znode-acl.js';
+import { parentOf, ROOT } from '../../core/model/znode-path.js';
+import type { MemoryAccount } from '../../net/connections/call-memory.js';
 
 /** Bits. The first two end with their event. */
 export const Watch = { data: 1, children: 2, persistent: 4, recursive: 8, all: 15 } as const;

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
-import { type Need, need } from '../../model/grant.js';
+import { type Need, need } from '../../core/model/grant.js';
 import type { Connection } from './connection.js';
 import type { Shared } from './context.js';
 import { callerOf } from './permissions.js';

@@ -1,23 +1,14 @@
 /** Writes as operations of the machine, and their outcomes as replies. */
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { JuteError, type JuteReader } from '../../jute/reader.js';
-import {
-  beginPart,
-  endParts,
-  Op,
-  readAcl,
-  readParts,
-  readStat,
-  writeFailedPart,
-  writeStat,
-} from '../../jute/records.js';
-import type { JuteWriter } from '../../jute/writer.js';
-import type { ZnodeOutcome, ZnodeWritten } from '../../machine/types.js';
-import { CreateFlag, historyOf, ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
-import { fitsLimits, OPEN_ACL, resolvedAcl } from '../../model/znode-acl.js';
-import { isPath, namesParent } from '../../model/znode-path.js';
+import type { ZnodeOutcome, ZnodeWritten } from '../../core/machine/types.js';
+import { CreateFlag, historyOf, ZnodeCode, type ZnodeOperation } from '../../core/model/znode.js';
+import { fitsLimits, OPEN_ACL, resolvedAcl } from '../../core/model/znode-acl.js';
+import { isPath, namesParent } from '../../core/model/znode-path.js';
 import type { Client } from './context.js';
+import { JuteError, type JuteReader } from './jute/reader.js';
+import { beginPart, endParts, Op, readAcl, readParts, readStat, writeFailedPart, writeStat } from './jute/records.js';
+import type { JuteWriter } from './jute/writer.js';
 import type { Body, Write } from './request.js';
 
 const { ephemeral, sequential, container } = CreateFlag;

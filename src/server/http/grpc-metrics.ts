@@ -1,5 +1,5 @@
 /** Calls, under the names and labels that gRPC servers in Go have for them. */
-import type { CallCounts, MethodCounts } from '../call-counts.js';
+import type { CallCounts, MethodCounts } from '../call/call-counts.js';
 import type { Labels, MetricsPage } from './metrics-page.js';
 
 const codeNames = [

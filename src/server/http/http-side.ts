@@ -1,9 +1,9 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
-import type { Slot } from '../../connections/connections.js';
-import { SerialConnection } from '../../connections/serial-connection.js';
-import { type Calls, internalError } from '../calls.js';
+import type { Slot } from '../../net/connections/connections.js';
+import { SerialConnection } from '../../net/connections/serial-connection.js';
+import { type Calls, internalError } from '../call/calls.js';
 import { answerPreflight, Cors, shareAnswer } from './cors.js';
 import type { PageGuard } from './page-guard.js';
 import { RequestQueue } from './request-queue.js';

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import type { Metadata, OverListener, ServerCall } from '../../grpc/call.js';
+import type { Metadata, OverListener, ServerCall } from '../../net/grpc/call.js';
 import { headBytesOf } from './request-queue.js';
 
 /** Who sent a request over HTTP/1.1, as calls see their callers. */

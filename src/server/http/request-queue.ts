@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Fifo } from '../../base/fifo.js';
-import type { MemoryAccount } from '../../connections/call-memory.js';
+import type { MemoryAccount } from '../../net/connections/call-memory.js';
 
 /** Node's objects for a request and its response, without the headers. */
 const requestBytes = 2_048;

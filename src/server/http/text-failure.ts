@@ -1,5 +1,5 @@
 import { isDenial, type Reason, reasons } from '../../base/errors.js';
-import type { Failure } from '../status.js';
+import type { Failure } from '../call/status.js';
 import type { HttpAnswer } from './http-call.js';
 import { httpStatusOf } from './http-status.js';
 

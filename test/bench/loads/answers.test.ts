@@ -1,7 +1,7 @@
 /** The checks of answers: what is right passes, and nothing else does. */
 import { describe, expect, it } from 'vitest';
 import { Pairs } from '../../../bench/loads/requests.js';
-import { kvService } from '../../../src/proto/gen/etcd.js';
+import { kvService } from '../../../src/wire/proto/gen/etcd.js';
 
 const pairs = new Pairs(200, 256);
 const header = {

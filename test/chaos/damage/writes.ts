@@ -3,8 +3,8 @@
  * whoever holds something else there has lost it or has another history.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { kvService } from '../../../src/proto/gen/etcd.js';
-import { Wire } from '../../etcd/wire.js';
+import { kvService } from '../../../src/wire/proto/gen/etcd.js';
+import { Wire } from '../../protocols/etcd/wire.js';
 import { until } from '../../support/until.js';
 
 const prefix = 'numbered/';

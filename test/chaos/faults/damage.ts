@@ -8,7 +8,7 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ExitCode } from '../../../src/base/errors.js';
 import type { Random } from '../../../src/base/random.js';
-import { readManifest } from '../../../src/storage/files/manifest.js';
+import { readManifest } from '../../../src/storage/leveldb-files/manifest.js';
 import { until } from '../../support/until.js';
 import { endWithinMs, lastLine } from '../world.js';
 import { empty } from './directory.js';

@@ -29,7 +29,7 @@ export const bugs: readonly PlantedBug[] = [
     why: 'Raft §5.3: what only the leader has on its disk is lost with it.',
     edits: [
       {
-        file: 'src/raft/replication.ts',
+        file: 'src/core/raft/replication.ts',
         find: 'const reached = reachedByQuorum(voters, outgoing, raft.matchOf) as Index;',
         replace: 'const reached = raft.matchOf(raft.id) as Index;',
       },
@@ -56,7 +56,7 @@ export const bugs: readonly PlantedBug[] = [
     why: 'Dissertation §4.2.3: a member that is not one any more must not stay and disturb.',
     edits: [
       {
-        file: 'src/assemble.ts',
+        file: 'src/member/assemble.ts',
         find: 'onRemoved: context.onRemoved,',
         replace: 'onRemoved: () => {},',
       },

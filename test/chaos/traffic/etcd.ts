@@ -1,6 +1,6 @@
 /** Traffic through etcd's API of every member. */
-import { kvService } from '../../../src/proto/gen/etcd.js';
-import { Wire } from '../../etcd/wire.js';
+import { kvService } from '../../../src/wire/proto/gen/etcd.js';
+import { Wire } from '../../protocols/etcd/wire.js';
 import { until } from '../../support/until.js';
 import type { World } from '../world.js';
 import type { TrafficOptions } from './caller.js';

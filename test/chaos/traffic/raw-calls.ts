@@ -1,7 +1,7 @@
 /** Puts, deletes and txns of raw keys through etcd's API of any member, by a client that never repeats them. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { type DeleteRangeRequestIn, kvService, type RequestOpIn } from '../../../src/proto/gen/etcd.js';
-import type { Answer, Wire } from '../../etcd/wire.js';
+import { type DeleteRangeRequestIn, kvService, type RequestOpIn } from '../../../src/wire/proto/gen/etcd.js';
+import type { Answer, Wire } from '../../protocols/etcd/wire.js';
 import type { RawCall, RawChange } from '../etcd-history.js';
 import type { TrafficOptions } from './caller.js';
 

@@ -1,7 +1,7 @@
 /** Watches of raw keys through etcd's API: two on each stream, with progress requests, resumed at the last revision + 1 after every break. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Event, type WatchResponse, watchService } from '../../../src/proto/gen/etcd.js';
-import { Wire } from '../../etcd/wire.js';
+import { type Event, type WatchResponse, watchService } from '../../../src/wire/proto/gen/etcd.js';
+import { Wire } from '../../protocols/etcd/wire.js';
 import type { RawEvent, RawWatched } from '../etcd-history.js';
 import type { TrafficOptions } from './caller.js';
 import { rangeOf, rawPrefix } from './raw-calls.js';

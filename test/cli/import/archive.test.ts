@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { matches } from '../../../src/cli/import/archive/names.js';
-import { unescapeNacosName } from '../../../src/model/nacos-names.js';
-import { ruledMember } from '../../config/ruled-member.js';
+import { unescapeNacosName } from '../../../src/core/model/nacos-names.js';
+import { ruledMember } from '../../server/config/ruled-member.js';
 import { save } from '../workplace.js';
 import { zipOf } from './zip-of.js';
 

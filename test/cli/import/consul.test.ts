@@ -1,4 +1,4 @@
-/** From a Consul into a cluster. A fake member stands for Consul: it speaks the same API, which test/consul compares with the real one. */
+/** From a Consul into a cluster. A fake member stands for Consul: it speaks the same API, which test/protocols/consul compares with the real one. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { run } from '../../../src/cli/program.js';
-import { kvService, leaseService } from '../../../src/proto/gen/etcd.js';
-import { Wire } from '../../etcd/wire.js';
+import { kvService, leaseService } from '../../../src/wire/proto/gen/etcd.js';
+import { Wire } from '../../protocols/etcd/wire.js';
 import { TestCluster } from '../../support/cluster.js';
 import { FakeTerminal } from '../fake-terminal.js';
 

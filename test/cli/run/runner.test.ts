@@ -1,7 +1,7 @@
 /** Ends that come at an awkward moment. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { runRegistered } from '../../../src/cli/run/runner.js';
-import { type DeregisterRequest, registryService } from '../../../src/proto/gen/quorate.js';
+import { type DeregisterRequest, registryService } from '../../../src/wire/proto/gen/quorate.js';
 import { FakeCluster } from '../../client/fake-server.js';
 import { until } from '../../support/until.js';
 

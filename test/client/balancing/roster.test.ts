@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { preferred } from '../../../src/base/preferred.js';
 import { Roster } from '../../../src/client/balancing/roster.js';
 import { type Health, type Instance, type InstanceStatus, instanceOf } from '../../../src/client/instance.js';
-import { Instance as InstanceMessages } from '../../../src/proto/gen/quorate.js';
+import { Instance as InstanceMessages } from '../../../src/wire/proto/gen/quorate.js';
 
 function instance(id: string, status: InstanceStatus, health: Health, more: Partial<Instance> = {}): Instance {
   return { ...blank, id, address: '10.0.0.1', port: 80 + id.charCodeAt(0), status, health, ...more };

@@ -1,7 +1,7 @@
 /** pick(service, key) for callers that send their calls themselves. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ServicePicker, type ServicePickerOptions } from '../../../src/client/balancing/service-picker.js';
-import { type InstanceIn, registryService, type WatchRegistryResponseIn } from '../../../src/proto/gen/quorate.js';
+import { type InstanceIn, registryService, type WatchRegistryResponseIn } from '../../../src/wire/proto/gen/quorate.js';
 import { until } from '../../support/until.js';
 import { FakeCluster, type FakeStream } from '../fake-server.js';
 

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import type { StandardSchema } from '../../../src/client/binding/standard-schema.js';
 import type { BindingChange, BindingProblem, QuorateClient } from '../../../src/client/index.js';
-import { configService, type WatchConfigResponseIn } from '../../../src/proto/gen/quorate.js';
+import { configService, type WatchConfigResponseIn } from '../../../src/wire/proto/gen/quorate.js';
 import { until } from '../../support/until.js';
 import { FakeCluster, type FakeStream } from '../fake-server.js';
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { exactNumber } from '../../../src/client/exact-json.js';
 import { parseByFormat, parseProperties, parseToml, parseYaml } from '../../../src/client/parsers.js';
-import { ruledMember, said } from '../../config/ruled-member.js';
+import { ruledMember, said } from '../../server/config/ruled-member.js';
 
 const root = process.cwd();
 const { client, quorate } = ruledMember();

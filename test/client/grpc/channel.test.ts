@@ -4,7 +4,7 @@ import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { register, useClient } from '../../../src/client/grpc/index.js';
 import { QuorateResolver } from '../../../src/client/grpc/resolver.js';
-import { registryService } from '../../../src/proto/gen/quorate.js';
+import { registryService } from '../../../src/wire/proto/gen/quorate.js';
 import { until } from '../../support/until.js';
 import { call, callMany, FakeService, Provider } from './providers.js';
 

@@ -16,7 +16,7 @@ import {
   type InstanceIn,
   registryService,
   type WatchRegistryResponseIn,
-} from '../../../src/proto/gen/quorate.js';
+} from '../../../src/wire/proto/gen/quorate.js';
 import { FakeCluster, type FakeStream } from '../fake-server.js';
 
 const path = '/test.Echo/Say';

@@ -1,7 +1,7 @@
 /** Makes every recorded call, request and question to one member; what came back, by its name. */
 import path from 'node:path';
 import type { ServiceError } from '@grpc/grpc-js';
-import { ErrorInfo, Status } from '../../../src/proto/gen/rpc.js';
+import { ErrorInfo, Status } from '../../../src/wire/proto/gen/rpc.js';
 import { isRecord } from '../difference.js';
 import { MixedCluster, memberAt } from '../mixed-cluster.js';
 import type { Raw } from '../raw.js';

@@ -1,5 +1,5 @@
 /** Reads the records of write.ts through every protocol, into the session's transcript. */
-import { Client } from '../../zookeeper/client.js';
+import { Client } from '../../protocols/zookeeper/client.js';
 import type { Session } from './session.js';
 
 const nativePaths = [

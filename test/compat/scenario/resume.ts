@@ -1,9 +1,9 @@
 /** Continues to work with the records of write.ts. Each step throws if a record no longer has its effect. */
 import * as z from 'zod';
-import { instance } from '../../eureka/rest.js';
-import { leaseId } from '../../machine/words.js';
-import { Mode } from '../../zookeeper/calls.js';
-import { Client } from '../../zookeeper/client.js';
+import { leaseId } from '../../core/machine/words.js';
+import { instance } from '../../protocols/eureka/rest.js';
+import { Mode } from '../../protocols/zookeeper/calls.js';
+import { Client } from '../../protocols/zookeeper/client.js';
 import { expectEqual } from '../checks.js';
 import { expectContains } from '../difference.js';
 import type { Session } from './session.js';

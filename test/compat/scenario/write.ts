@@ -1,8 +1,8 @@
 /** Creates every kind of record, through the protocol that owns it. Nothing here expires or is probed during a run. */
 import * as z from 'zod';
-import { instance } from '../../eureka/rest.js';
-import { Mode } from '../../zookeeper/calls.js';
-import { Client } from '../../zookeeper/client.js';
+import { instance } from '../../protocols/eureka/rest.js';
+import { Mode } from '../../protocols/zookeeper/calls.js';
+import { Client } from '../../protocols/zookeeper/client.js';
 import type { Session } from './session.js';
 
 export const password = 'correct horse battery';

@@ -1,9 +1,9 @@
 /** ZooKeeper's protocol. Each case is a connection: a handshake, one request, and the end of the session. */
 import { once } from 'node:events';
-import { Frames } from '../../../src/jute/frames.js';
-import { Op } from '../../../src/jute/records.js';
-import { JuteWriter } from '../../../src/jute/writer.js';
-import { dial } from '../../zookeeper/client.js';
+import { Frames } from '../../../src/protocols/zookeeper/jute/frames.js';
+import { Op } from '../../../src/protocols/zookeeper/jute/records.js';
+import { JuteWriter } from '../../../src/protocols/zookeeper/jute/writer.js';
+import { dial } from '../../protocols/zookeeper/client.js';
 import { Failure } from '../failure.js';
 import { corrupt } from '../mutations.js';
 import { type Fields, isFields, isList, toBytes, toInteger, type Value } from '../value.js';

@@ -1,7 +1,7 @@
 /** The console's event feed, held open as a browser would. Every event must fit its schema. */
 import { type ClientRequest, get } from 'node:http';
 import { createInterface } from 'node:readline';
-import { events } from '../../../src/api/events.js';
+import { events } from '../../../src/wire/http/events.js';
 import { abridged } from '../failure.js';
 import { bearer } from '../link.js';
 import type { Reader } from './reader.js';

@@ -1,7 +1,7 @@
 /** Reads everything that the console can show, and the same services through the native API and DNS. */
 import type { ZodType } from 'zod';
-import { type Input, type Output, type Route, type RouteName, routes } from '../../../src/api/routes.js';
 import { present } from '../../../src/base/assert.js';
+import { type Input, type Output, type Route, type RouteName, routes } from '../../../src/wire/http/routes.js';
 import { requestOf } from '../../support/http-request.js';
 import { inParallel, isAddressable, parseReply, type Reader } from './reader.js';
 

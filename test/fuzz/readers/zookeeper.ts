@@ -1,4 +1,4 @@
-import { Client } from '../../zookeeper/client.js';
+import { Client } from '../../protocols/zookeeper/client.js';
 import { abridged, Failure } from '../failure.js';
 import { hangMs } from '../wire/http.js';
 import { inParallel, type Reader } from './reader.js';

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import protobuf from 'protobufjs';
 import { present } from '../../../src/base/assert.js';
-import { protoDirectory } from '../../../src/proto/schema.js';
+import { protoDirectory } from '../../../src/wire/proto/schema.js';
 import { type Fields, fieldsOf, isFields, isList, toBytes, toInteger, type Value } from '../value.js';
 
 const root = new protobuf.Root();

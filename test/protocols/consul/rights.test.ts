@@ -1,10 +1,10 @@
 /** Consul's API with users on, where what a call needs depends on what it finds. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { present } from '../../../src/base/assert.js';
-import { takenName } from '../../../src/instances/taken-name.js';
-import type { Command } from '../../../src/machine/commands/all.js';
-import { grantText } from '../../../src/model/grant-text.js';
+import type { Command } from '../../../src/core/machine/commands/all.js';
+import { grantText } from '../../../src/core/model/grant-text.js';
 import { claimKey, sessionKey, ttlKey } from '../../../src/protocols/consul/names.js';
+import { takenName } from '../../../src/server/registry/taken-name.js';
 import type { FakeReplica } from '../../support/fake-replica.js';
 import { until } from '../../support/until.js';
 import { Users } from '../../support/users.js';

@@ -1,8 +1,8 @@
 import { silentLog } from '../../../src/base/log.js';
-import { HealthChecks, type HealthChecksOptions } from '../../../src/health/health-checks.js';
-import { InstanceMirror } from '../../../src/instances/mirror.js';
 import { CheckSource } from '../../../src/protocols/consul/check-source.js';
 import type { Replica } from '../../../src/replica/types.js';
+import { HealthChecks, type HealthChecksOptions } from '../../../src/server/registry/checks/health-checks.js';
+import { InstanceMirror } from '../../../src/server/registry/mirror.js';
 
 /** Starts the health-check engine with Consul's checks, as a member that reaches no other does. */
 export function runChecks(replica: Replica, options: Partial<HealthChecksOptions> = {}): { stop(): void } {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, test } from 'vitest';
-import { registryService } from '../../../src/proto/gen/quorate.js';
+import { registryService } from '../../../src/wire/proto/gen/quorate.js';
 import { register } from '../../support/registered.js';
 import { ConsulApi } from './consul-api.js';
 

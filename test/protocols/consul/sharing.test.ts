@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Revision, revision } from '../../../src/base/ids.js';
-import { Rights } from '../../../src/model/rights.js';
+import { Rights } from '../../../src/core/model/rights.js';
 import type { Look } from '../../../src/protocols/consul/blocking.js';
 import { keyNamed } from '../../../src/protocols/consul/names.js';
 import { type Asker, maxCachedBytes, SharedAnswers } from '../../../src/protocols/consul/shared-answers.js';

@@ -1,7 +1,7 @@
 /** What an etcd answers on which authentication is off and nobody ever made a user or a role. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Code } from '../../../src/base/errors.js';
-import { authService } from '../../../src/proto/gen/etcd.js';
+import { authService } from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 
 let api: Api;

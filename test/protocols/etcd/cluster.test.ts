@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code, QuorateError } from '../../../src/base/errors.js';
 import type { MemberId } from '../../../src/base/ids.js';
-import { clusterService } from '../../../src/proto/gen/etcd.js';
+import { clusterService } from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { until } from '../../support/until.js';
 

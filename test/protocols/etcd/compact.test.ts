@@ -1,7 +1,7 @@
 /** Compact over gRPC. What is said of etcd was seen on etcd 3.4.23, or is in its API documents. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
-import { type CompactionRequestIn, kvService } from '../../../src/proto/gen/etcd.js';
+import { type CompactionRequestIn, kvService } from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { b, fill } from './etcd-words.js';
 

@@ -1,9 +1,9 @@
 /** `v3electionpb.Election` as etcd's server has it. Keys and texts as seen on its wire. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { keyOfText, NO_LEASE } from '../../../src/base/ids.js';
-import { electionService, type LeaderKeyIn, LeaderResponse, leaseService } from '../../../src/proto/gen/etcd.js';
 import { Observer } from '../../../src/protocols/etcd/election-observer.js';
 import { claimPrefix } from '../../../src/protocols/etcd/lock-steps.js';
+import { electionService, type LeaderKeyIn, LeaderResponse, leaseService } from '../../../src/wire/proto/gen/etcd.js';
 import { streamingCall } from '../../support/streaming-call.js';
 import { until } from '../../support/until.js';
 import { TestStream, turns } from '../quorate/watch-fixture.js';

@@ -6,7 +6,7 @@ import {
   kvService,
   type RequestOpIn,
   type TxnResponse,
-} from '../../../src/proto/gen/etcd.js';
+} from '../../../src/wire/proto/gen/etcd.js';
 import type { Api } from '../../server/api-client.js';
 
 export const b = (text: string): Buffer => Buffer.from(text, 'latin1');

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import type { ClusterId, Key, LeaseId, MemberId, Revision, Term } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
-import type { RangeResult } from '../../../src/machine/types.js';
-import type { KeyVersion } from '../../../src/model/key-version.js';
-import { kvService } from '../../../src/proto/gen/etcd.js';
+import type { RangeResult } from '../../../src/core/machine/types.js';
+import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { etcdHeader } from '../../../src/protocols/etcd/header.js';
 import { putAnswer, RangeAnswer } from '../../../src/protocols/etcd/hot-answers.js';
 import { keyValueOf } from '../../../src/protocols/etcd/key-value.js';
 import { putResponseOf } from '../../../src/protocols/etcd/put.js';
+import { kvService } from '../../../src/wire/proto/gen/etcd.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 
 const random = seededRandom(3);

@@ -1,6 +1,11 @@
 /** Put and DeleteRange over gRPC. What is said of etcd was seen on etcd 3.4.23. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type DeleteRangeRequestIn, kvService, leaseService, type PutRequestIn } from '../../../src/proto/gen/etcd.js';
+import {
+  type DeleteRangeRequestIn,
+  kvService,
+  leaseService,
+  type PutRequestIn,
+} from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { b, fill, shown, stored } from './etcd-words.js';
 

@@ -1,7 +1,7 @@
 /** Lease over gRPC. What is said of etcd was seen on etcd 3.4.23. */
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { kvService, type LeaseTimeToLiveRequestIn, leaseService } from '../../../src/proto/gen/etcd.js';
+import { kvService, type LeaseTimeToLiveRequestIn, leaseService } from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, collect, startApi } from '../../server/api-client.js';
 import { post } from '../../server/http/http-client.js';
 import { until } from '../../support/until.js';

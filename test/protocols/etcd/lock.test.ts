@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { keyOfText } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
-import { electionService, leaseService, lockService } from '../../../src/proto/gen/etcd.js';
+import { electionService, leaseService, lockService } from '../../../src/wire/proto/gen/etcd.js';
 import { until } from '../../support/until.js';
 import { EtcdPort } from './watch-fixture.js';
 

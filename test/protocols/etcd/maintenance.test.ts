@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code, QuorateError } from '../../../src/base/errors.js';
 import { type Key, type MemberId, NO_LEASE, revision } from '../../../src/base/ids.js';
-import { maintenanceService } from '../../../src/proto/gen/etcd.js';
+import { maintenanceService } from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, collect, startApi } from '../../server/api-client.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { until } from '../../support/until.js';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { kvService, watchService } from '../../../src/proto/gen/etcd.js';
+import { kvService, watchService } from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { get, HttpStream, post } from '../../server/http/http-client.js';
 import { until } from '../../support/until.js';

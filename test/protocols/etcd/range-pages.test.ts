@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { type Key, NO_LEASE, revision } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
-import type { Machine } from '../../../src/machine/machine.js';
-import type { RangeQuery, RangeResult } from '../../../src/machine/types.js';
+import type { Machine } from '../../../src/core/machine/machine.js';
+import type { RangeQuery, RangeResult } from '../../../src/core/machine/types.js';
 import { readRange } from '../../../src/protocols/etcd/range-pages.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 

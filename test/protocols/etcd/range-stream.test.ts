@@ -1,12 +1,12 @@
-/** Ranges of many pages. test/etcd/fuzz compares short ones, and the refusals, with etcd's. */
+/** Ranges of many pages. test/protocols/etcd/fuzz compares short ones, and the refusals, with etcd's. */
 import { beforeEach, expect, test } from 'vitest';
 import type { QuorateError } from '../../../src/base/errors.js';
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
-import { parseGrant } from '../../../src/model/grant-text.js';
-import { kvService, RangeRequest, type RangeRequestIn, type RangeResponse } from '../../../src/proto/gen/etcd.js';
+import { parseGrant } from '../../../src/core/model/grant-text.js';
 import { putOf } from '../../../src/protocols/etcd/lock-steps.js';
 import { streamRange } from '../../../src/protocols/etcd/range-stream.js';
+import { kvService, RangeRequest, type RangeRequestIn, type RangeResponse } from '../../../src/wire/proto/gen/etcd.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';
 import { until } from '../../support/until.js';

@@ -1,10 +1,10 @@
 /** Range over gRPC. What is said of etcd was seen on etcd 3.4.23, where no other version is named. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { kvService, type RangeRequestIn } from '../../../src/proto/gen/etcd.js';
+import { kvService, type RangeRequestIn } from '../../../src/wire/proto/gen/etcd.js';
 import {
   _etcdserverpb_RangeRequest_SortOrder as Order,
   _etcdserverpb_RangeRequest_SortTarget as Target,
-} from '../../../src/proto/gen/etcdserverpb/RangeRequest.js';
+} from '../../../src/wire/proto/gen/etcdserverpb/RangeRequest.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { b, fill, shown } from './etcd-words.js';
 

@@ -3,16 +3,16 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { tokenHash } from '../../../src/base/token-secret.js';
-import { electionService, kvService, type RangeRequestIn } from '../../../src/proto/gen/etcd.js';
 import { leaseIdOf } from '../../../src/protocols/etcd/int64.js';
 import { putOf } from '../../../src/protocols/etcd/lock-steps.js';
 import { WatchedRange } from '../../../src/protocols/etcd/watched-range.js';
-import { Caller } from '../../etcd/auth/caller.js';
-import { pairOf, rangeOf } from '../../etcd/auth/calls.js';
-import { Wire } from '../../etcd/wire.js';
+import { electionService, kvService, type RangeRequestIn } from '../../../src/wire/proto/gen/etcd.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { until } from '../../support/until.js';
 import { Users } from '../../support/users.js';
+import { Caller } from './auth/caller.js';
+import { pairOf, rangeOf } from './auth/calls.js';
+import { Wire } from './wire.js';
 
 const hidden = '/quorate/hidden';
 const denied = 'etcdserver: permission denied';

@@ -1,10 +1,10 @@
 /** Txn over gRPC. What is said of etcd was seen on etcd 3.4.23. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type CompareIn, kvService, leaseService, type RequestOpIn } from '../../../src/proto/gen/etcd.js';
+import { type CompareIn, kvService, leaseService, type RequestOpIn } from '../../../src/wire/proto/gen/etcd.js';
 import {
   _etcdserverpb_Compare_CompareResult as Result,
   _etcdserverpb_Compare_CompareTarget as Target,
-} from '../../../src/proto/gen/etcdserverpb/Compare.js';
+} from '../../../src/wire/proto/gen/etcdserverpb/Compare.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { b, deleteOp, fill, putOp, rangeOp, refusedTxn, shown, stored, txn } from './etcd-words.js';
 

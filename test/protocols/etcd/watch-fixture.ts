@@ -10,6 +10,15 @@ import {
 } from '@grpc/grpc-js';
 import { revision as revisionOf } from '../../../src/base/ids.js';
 import { silentLog } from '../../../src/base/log.js';
+import { etcdDialect } from '../../../src/protocols/etcd/dialect.js';
+import { serveElection } from '../../../src/protocols/etcd/election.js';
+import { serveKv } from '../../../src/protocols/etcd/kv.js';
+import { LeaderRequired } from '../../../src/protocols/etcd/leader-required.js';
+import { serveLease } from '../../../src/protocols/etcd/lease.js';
+import { serveLock } from '../../../src/protocols/etcd/lock.js';
+import { serveWatch, type WatchTiming } from '../../../src/protocols/etcd/watch.js';
+import { Calls, stoppingError } from '../../../src/server/call/calls.js';
+import { HandlerTable } from '../../../src/server/grpc/handlers.js';
 import {
   type EventIn,
   kvService,
@@ -18,17 +27,8 @@ import {
   type WatchRequestIn,
   type WatchResponse,
   watchService,
-} from '../../../src/proto/gen/etcd.js';
-import type { Method } from '../../../src/proto/schema.js';
-import { etcdDialect } from '../../../src/protocols/etcd/dialect.js';
-import { serveElection } from '../../../src/protocols/etcd/election.js';
-import { serveKv } from '../../../src/protocols/etcd/kv.js';
-import { LeaderRequired } from '../../../src/protocols/etcd/leader-required.js';
-import { serveLease } from '../../../src/protocols/etcd/lease.js';
-import { serveLock } from '../../../src/protocols/etcd/lock.js';
-import { serveWatch, type WatchTiming } from '../../../src/protocols/etcd/watch.js';
-import { Calls, stoppingError } from '../../../src/server/calls.js';
-import { HandlerTable } from '../../../src/server/handlers.js';
+} from '../../../src/wire/proto/gen/etcd.js';
+import type { Method } from '../../../src/wire/proto/schema.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { TestGrpcServer } from '../../support/grpc-server.js';
 import { until } from '../../support/until.js';

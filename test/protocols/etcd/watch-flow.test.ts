@@ -2,9 +2,9 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { keyOfText, NO_LEASE } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
-import type { Operation } from '../../../src/machine/types.js';
-import { kvService, WatchRequest, type WatchRequestIn, WatchResponse } from '../../../src/proto/gen/etcd.js';
+import type { Operation } from '../../../src/core/machine/types.js';
 import { EtcdWatchStream } from '../../../src/protocols/etcd/watch-stream.js';
+import { kvService, WatchRequest, type WatchRequestIn, WatchResponse } from '../../../src/wire/proto/gen/etcd.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';
 import { until } from '../../support/until.js';

@@ -1,9 +1,9 @@
 /** Progress of etcd's watches: never ahead of events, whatever a watch is doing (etcd #15220, #20221). */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { keyOfText, NO_LEASE } from '../../../src/base/ids.js';
-import { WatchRequest, WatchResponse } from '../../../src/proto/gen/etcd.js';
 import { EtcdWatchStream } from '../../../src/protocols/etcd/watch-stream.js';
-import type { RevisionChanges } from '../../../src/watch/types.js';
+import type { RevisionChanges } from '../../../src/replica/watch/types.js';
+import { WatchRequest, WatchResponse } from '../../../src/wire/proto/gen/etcd.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';
 import { until } from '../../support/until.js';

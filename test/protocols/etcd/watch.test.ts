@@ -1,7 +1,7 @@
 /** `etcdserverpb.Watch` over the wire. Rules are those of etcd's API guarantees and of its server as it answers (3.4 and 3.5). */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { kvService } from '../../../src/proto/gen/etcd.js';
-import { _etcdserverpb_WatchCreateRequest_FilterType as FilterType } from '../../../src/proto/gen/etcdserverpb/WatchCreateRequest.js';
+import { kvService } from '../../../src/wire/proto/gen/etcd.js';
+import { _etcdserverpb_WatchCreateRequest_FilterType as FilterType } from '../../../src/wire/proto/gen/etcdserverpb/WatchCreateRequest.js';
 import { compact, EtcdPort, type WatchClient } from './watch-fixture.js';
 
 let etcd: EtcdPort;

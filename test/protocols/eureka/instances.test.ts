@@ -2,8 +2,8 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { Pace } from '../../../src/protocols/eureka/pace.js';
-import { instance } from '../../eureka/rest.js';
 import { limit, ref, startMember } from './member.js';
+import { instance } from './rest.js';
 
 describe('a registration', () => {
   it('comes back in the types that clients read, under both base paths', async () => {

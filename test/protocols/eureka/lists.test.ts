@@ -1,7 +1,7 @@
 import { parseXml } from '@rgrove/parse-xml';
 import { expect, it } from 'vitest';
-import type { Rest } from '../../eureka/rest.js';
 import { limit, startMember } from './member.js';
+import type { Rest } from './rest.js';
 
 const delta = async (rest: Rest) =>
   (await rest.instances('apps/delta')).map((each) => `${each.actionType} ${each.instanceId}`);

@@ -3,10 +3,10 @@ import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { connectWith } from '../../../src/client/client.js';
 import type { InstanceData } from '../../../src/client/index.js';
-import type { ApiOptions } from '../../../src/protocols/api.js';
-import { Rest } from '../../eureka/rest.js';
+import type { ApiOptions } from '../../../src/member/api.js';
 import { startApi } from '../../server/api-client.js';
 import { FakeReplica } from '../../support/fake-replica.js';
+import { Rest } from './rest.js';
 
 /** Until the test ends. */
 export function limit(name: keyof typeof limits, value: number): void {

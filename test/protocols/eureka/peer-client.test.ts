@@ -6,10 +6,10 @@ import type { AddressInfo } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { PeerClient } from '../../../src/protocols/eureka/peers/peer-client.js';
-import { instance } from '../../eureka/rest.js';
 import { authority, memberTexts } from '../../support/certificates.js';
 import { until } from '../../support/until.js';
 import { limit } from './member.js';
+import { instance } from './rest.js';
 
 async function clientOf(listener: RequestListener, tls?: { cert: string; key: string }) {
   const server = tls ? createSecureServer(tls, listener) : createServer(listener);

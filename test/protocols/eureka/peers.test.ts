@@ -7,12 +7,12 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { MemberId } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { silentLog } from '../../../src/base/log.js';
+import { parseSettings } from '../../../src/member/settings/settings.js';
 import type { Task } from '../../../src/protocols/eureka/peers/batch.js';
-import { parseSettings } from '../../../src/settings/settings.js';
-import { Audited } from '../../audit/fixture.js';
-import { instance, type Rest } from '../../eureka/rest.js';
+import { Audited } from '../../server/audit/fixture.js';
 import { until } from '../../support/until.js';
 import { limit, ref, startMember } from './member.js';
+import { instance, type Rest } from './rest.js';
 
 async function start(listed: readonly object[] = []) {
   limit('eurekaPeerTickMs', 5);

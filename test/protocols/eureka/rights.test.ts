@@ -1,10 +1,10 @@
-/** What test/auth/table does not say. */
+/** What test/server/auth/table does not say. */
 import { expect, it } from 'vitest';
-import { PasswordHasher } from '../../../src/auth/password-hasher.js';
-import { Audited } from '../../audit/fixture.js';
-import { instance } from '../../eureka/rest.js';
+import { PasswordHasher } from '../../../src/server/auth/password-hasher.js';
+import { Audited } from '../../server/audit/fixture.js';
 import { Users } from '../../support/users.js';
 import { startMember } from './member.js';
+import { instance } from './rest.js';
 
 it('lists, deltas and hashes are of what the caller may read', async () => {
   const { rest, replica, native } = await startMember();

@@ -1,10 +1,10 @@
 /** Compares responses to sloppy requests with those recorded from a real Eureka. docs/eureka-compatibility.md explains the differences. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { corpus } from '../../eureka/sloppy/corpus.js';
-import { differences } from '../../eureka/sloppy/differences.js';
-import { type Outcome, outcomeOf, recordingFile } from '../../eureka/sloppy/outcome.js';
 import { startMember } from './member.js';
+import { corpus } from './sloppy/corpus.js';
+import { differences } from './sloppy/differences.js';
+import { type Outcome, outcomeOf, recordingFile } from './sloppy/outcome.js';
 
 const recorded = new Map<string, Outcome>(
   readFileSync(recordingFile, 'utf8')

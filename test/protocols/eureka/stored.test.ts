@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { readRegistration } from '../../../src/protocols/eureka/registration.js';
-import { instance } from '../../eureka/rest.js';
 import { register } from '../../support/registered.js';
 import { ref, startMember } from './member.js';
+import { instance } from './rest.js';
 
 const { details } = readRegistration(instance('WEB', 'a'));
 const withDetails = (changes: object) => ({ source: 'client', details: { ...details, ...changes } });

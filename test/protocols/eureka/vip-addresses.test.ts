@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { instance } from '../../eureka/rest.js';
 import { Users } from '../../support/users.js';
 import { startMember } from './member.js';
+import { instance } from './rest.js';
 
 async function start() {
   const member = await startMember();

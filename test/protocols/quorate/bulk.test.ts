@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
-import { BulkAction } from '../../../src/proto/gen/quorate/v1/BulkAction.js';
-import { BulkWriteRequest, type BulkWriteRequestIn, bulkService } from '../../../src/proto/gen/quorate.js';
 import { readPacket } from '../../../src/protocols/quorate/bulk-packet.js';
-import { decodeBulk } from '../../../src/replica/bulk-codec.js';
+import { decodeBulk } from '../../../src/replica/codec/bulk-codec.js';
+import { BulkAction } from '../../../src/wire/proto/gen/quorate/v1/BulkAction.js';
+import { BulkWriteRequest, type BulkWriteRequestIn, bulkService } from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, collect, startApi } from '../../server/api-client.js';
 import { until } from '../../support/until.js';
 

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Code, QuorateError } from '../../../src/base/errors.js';
 import type { MemberId } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
-import { clusterService, configService } from '../../../src/proto/gen/quorate.js';
+import { clusterService, configService } from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, collect, startApi } from '../../server/api-client.js';
 import { until } from '../../support/until.js';
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
-import { configService } from '../../../src/proto/gen/quorate.js';
+import { configService } from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, startApi } from '../../server/api-client.js';
 
 let api: Api;

@@ -5,7 +5,7 @@ import {
   registryService,
   type WatchRegistryRequestIn,
   type WatchRegistryResponse,
-} from '../../../src/proto/gen/quorate.js';
+} from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { until } from '../../support/until.js';
 

@@ -5,16 +5,16 @@ import type { LeaseId } from '../../../src/base/ids.js';
 import { ANONYMOUS } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
-import type { LeaseKeepAliveCommand } from '../../../src/machine/commands/lease-keep-alive.js';
-import { Rights } from '../../../src/model/rights.js';
+import type { LeaseKeepAliveCommand } from '../../../src/core/machine/commands/lease-keep-alive.js';
+import { Rights } from '../../../src/core/model/rights.js';
+import { nativeKeepAlive } from '../../../src/protocols/quorate/keep-alive-messages.js';
+import { KeepAliveBatcher, KeepAliveConversation } from '../../../src/server/grpc/keep-alive.js';
 import {
   type KeepAliveRequest,
   type KeepAliveRequestIn,
   KeepAliveResponse,
   registryService,
-} from '../../../src/proto/gen/quorate.js';
-import { nativeKeepAlive } from '../../../src/protocols/quorate/keep-alive-messages.js';
-import { KeepAliveBatcher, KeepAliveConversation } from '../../../src/server/keep-alive.js';
+} from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, collect, startApi } from '../../server/api-client.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { until } from '../../support/until.js';

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { QuorateError } from '../../../src/base/errors.js';
-import { clusterService } from '../../../src/proto/gen/quorate.js';
+import { clusterService } from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, startApi } from '../../server/api-client.js';
 
 let api: Api;

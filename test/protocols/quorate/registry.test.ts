@@ -3,7 +3,7 @@ import { Code } from '../../../src/base/errors.js';
 import { NO_LEASE } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
-import { type InstanceIn, registryService } from '../../../src/proto/gen/quorate.js';
+import { type InstanceIn, registryService } from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, startApi } from '../../server/api-client.js';
 
 let api: Api;

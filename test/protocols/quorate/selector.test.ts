@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { instanceFilter, selectorText } from '../../../src/protocols/quorate/selector.js';
 import {
   Instance,
   type InstanceIn,
   InstanceSelector,
   type InstanceSelectorIn,
-} from '../../../src/proto/gen/quorate.js';
-import { instanceFilter, selectorText } from '../../../src/protocols/quorate/selector.js';
+} from '../../../src/wire/proto/gen/quorate.js';
 import { refusal } from '../../support/refusal.js';
 
 const up: InstanceIn = {

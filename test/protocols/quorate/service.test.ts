@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Code } from '../../../src/base/errors.js';
-import { type InstanceIn, registryService, type ServiceSettingsIn } from '../../../src/proto/gen/quorate.js';
+import { type InstanceIn, registryService, type ServiceSettingsIn } from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, startApi } from '../../server/api-client.js';
 
 let api: Api;

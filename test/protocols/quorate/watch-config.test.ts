@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
-import type { WatchConfigResponse } from '../../../src/proto/gen/quorate.js';
+import type { WatchConfigResponse } from '../../../src/wire/proto/gen/quorate.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { compact, failures, holdClock, type Opened, openConfig, publish, TestStream, turns } from './watch-fixture.js';
 

@@ -3,10 +3,14 @@ import { createHash } from 'node:crypto';
 import { expect, vi } from 'vitest';
 import type { QuorateError } from '../../../src/base/errors.js';
 import { type LeaseId, NO_LEASE, type Revision } from '../../../src/base/ids.js';
-import type { Outcome } from '../../../src/machine/types.js';
-import { instanceJson } from '../../../src/model/instance.js';
-import type { ConfigChange } from '../../../src/model/publication.js';
-import { InstanceStatus } from '../../../src/proto/gen/quorate/v1/InstanceStatus.js';
+import type { Outcome } from '../../../src/core/machine/types.js';
+import { instanceJson } from '../../../src/core/model/instance.js';
+import type { ConfigChange } from '../../../src/core/model/publication.js';
+import { watchConfig } from '../../../src/protocols/quorate/config/watch.js';
+import { watchRegistry } from '../../../src/protocols/quorate/watch-registry.js';
+import type { MessageStream, Running } from '../../../src/server/call/message-stream.js';
+import type { StreamingCall } from '../../../src/server/call/streaming-call.js';
+import { InstanceStatus } from '../../../src/wire/proto/gen/quorate/v1/InstanceStatus.js';
 import {
   type Instance,
   WatchConfigRequest,
@@ -15,11 +19,7 @@ import {
   WatchRegistryRequest,
   type WatchRegistryRequestIn,
   WatchRegistryResponse,
-} from '../../../src/proto/gen/quorate.js';
-import { watchConfig } from '../../../src/protocols/quorate/config/watch.js';
-import { watchRegistry } from '../../../src/protocols/quorate/watch-registry.js';
-import type { MessageStream, Running } from '../../../src/server/message-stream.js';
-import type { StreamingCall } from '../../../src/server/streaming-call.js';
+} from '../../../src/wire/proto/gen/quorate.js';
 import type { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';
 

@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { type Random, seededRandom } from '../../../src/base/random.js';
-import { InstanceStatus } from '../../../src/proto/gen/quorate/v1/InstanceStatus.js';
-import type { WatchConfigResponse, WatchRegistryResponse } from '../../../src/proto/gen/quorate.js';
+import { InstanceStatus } from '../../../src/wire/proto/gen/quorate/v1/InstanceStatus.js';
+import type { WatchConfigResponse, WatchRegistryResponse } from '../../../src/wire/proto/gen/quorate.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import {
   compact,

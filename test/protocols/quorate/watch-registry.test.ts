@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
-import { InstanceStatus } from '../../../src/proto/gen/quorate/v1/InstanceStatus.js';
-import type { WatchRegistryResponse } from '../../../src/proto/gen/quorate.js';
+import { InstanceStatus } from '../../../src/wire/proto/gen/quorate/v1/InstanceStatus.js';
+import type { WatchRegistryResponse } from '../../../src/wire/proto/gen/quorate.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import {
   compact,

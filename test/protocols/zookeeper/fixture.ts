@@ -1,11 +1,11 @@
 import { onTestFinished } from 'vitest';
 import { silentLog } from '../../../src/base/log.js';
-import type { SessionTerms } from '../../../src/jute/client.js';
-import type { ApiOptions } from '../../../src/protocols/api.js';
+import type { SessionTerms } from '../../../src/cli/import/zookeeper/jute-client.js';
+import type { ApiOptions } from '../../../src/member/api.js';
 import { startApi } from '../../server/api-client.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { Users } from '../../support/users.js';
-import { Client } from '../../zookeeper/client.js';
+import { Client } from './client.js';
 
 /** A member in this process, which ends with the test. */
 export async function startMember(options: Partial<ApiOptions> = {}, replica = new FakeReplica()) {

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { EMPTY_CONTAINER_MS } from '../../../src/machine/bounds.js';
-import { del, document, publish, put, range, text } from '../../machine/words.js';
-import { Mode } from '../../zookeeper/calls.js';
-import { RandomRound, recordedRound } from '../../zookeeper/random-round.js';
+import { EMPTY_CONTAINER_MS } from '../../../src/core/machine/bounds.js';
+import { del, document, publish, put, range, text } from '../../core/machine/words.js';
+import { Mode } from './calls.js';
 import { startMember } from './fixture.js';
+import { RandomRound, recordedRound } from './random-round.js';
 
 test('a random round is answered as a real ZooKeeper has answered it', async () => {
   const { address } = await startMember();

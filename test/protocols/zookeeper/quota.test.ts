@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { since } from '../../../src/base/levels.js';
-import { del, put } from '../../machine/words.js';
+import { del, put } from '../../core/machine/words.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { startMember } from './fixture.js';
 

@@ -1,8 +1,8 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
-import { put } from '../../machine/words.js';
+import { put } from '../../core/machine/words.js';
 import { until } from '../../support/until.js';
-import { Mode } from '../../zookeeper/calls.js';
+import { Mode } from './calls.js';
 import { startMember } from './fixture.js';
 
 afterEach(() => vi.restoreAllMocks());

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Op } from '../../../src/jute/records.js';
-import { need } from '../../../src/model/grant.js';
-import { Audited } from '../../audit/fixture.js';
-import { del, put } from '../../machine/words.js';
+import { need } from '../../../src/core/model/grant.js';
+import { Op } from '../../../src/protocols/zookeeper/jute/records.js';
+import { del, put } from '../../core/machine/words.js';
+import { Audited } from '../../server/audit/fixture.js';
 import { until } from '../../support/until.js';
-import { type Call, Mode } from '../../zookeeper/calls.js';
-import { type Client, say } from '../../zookeeper/client.js';
+import { type Call, Mode } from './calls.js';
+import { type Client, say } from './client.js';
 import { startMember } from './fixture.js';
 
 async function withUsers(...given: Parameters<typeof startMember>) {

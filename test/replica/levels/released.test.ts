@@ -4,8 +4,8 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { index, term } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
-import { boundsAt } from '../../../src/machine/bounds.js';
-import type { Entry } from '../../../src/raft/types.js';
+import { boundsAt } from '../../../src/core/machine/bounds.js';
+import type { Entry } from '../../../src/core/raft/types.js';
 import { releases } from '../../compat/releases.js';
 import { type Replayed, replay } from './replay.js';
 

@@ -1,9 +1,9 @@
 /** Applies a log as a member does, and tells what came of it: bytes on disk and in images. */
 import type { ClusterId, MemberId } from '../../../src/base/ids.js';
-import { Machine } from '../../../src/machine/machine.js';
-import { membershipCodec, noMembers } from '../../../src/proto/membership.js';
-import type { Entry } from '../../../src/raft/types.js';
-import { decodeBatch } from '../../../src/replica/batch-codec.js';
+import { Machine } from '../../../src/core/machine/machine.js';
+import type { Entry } from '../../../src/core/raft/types.js';
+import { decodeBatch } from '../../../src/replica/codec/batch-codec.js';
+import { membershipCodec, noMembers } from '../../../src/wire/proto/membership.js';
 import { MemoryDisk, MemoryStore } from '../../support/memory-store.js';
 
 export interface Replayed {

@@ -3,8 +3,8 @@
  * §6.2), and who is told to take over holds the whole log (dissertation §3.10).
  */
 import type { MemberId } from '../../../src/base/ids.js';
-import type { Raft } from '../../../src/raft/raft.js';
-import type { PeerMessage } from '../../../src/transport/transport.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
+import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import type { World } from '../world.js';
 import { decides } from './majorities.js';
 

@@ -3,13 +3,19 @@
  * checks of the service and its node, no session outlives a check that it depends on, and a txn leaks no lease.
  */
 import type { Key, LeaseId } from '../../../src/base/ids.js';
-import type { Batch } from '../../../src/machine/batch.js';
-import { parseObject } from '../../../src/machine/json-object.js';
-import type { Applied } from '../../../src/machine/types.js';
-import { agentOfVersion, type CheckRecord, nodeKey, nodeRecordOf, nodeRoot } from '../../../src/model/agent-record.js';
-import { checkRoot, consulRoot, sessionRoot, ttlRoot } from '../../../src/model/consul-keys.js';
-import type { KeyVersion } from '../../../src/model/key-version.js';
-import { REGISTRY_ROOT } from '../../../src/model/registry-keys.js';
+import type { Batch } from '../../../src/core/machine/batch.js';
+import { parseObject } from '../../../src/core/machine/registry/json-object.js';
+import type { Applied } from '../../../src/core/machine/types.js';
+import {
+  agentOfVersion,
+  type CheckRecord,
+  nodeKey,
+  nodeRecordOf,
+  nodeRoot,
+} from '../../../src/core/model/agent-record.js';
+import { checkRoot, consulRoot, sessionRoot, ttlRoot } from '../../../src/core/model/consul-keys.js';
+import type { KeyVersion } from '../../../src/core/model/key-version.js';
+import { REGISTRY_ROOT } from '../../../src/core/model/registry-keys.js';
 import { indexTarget } from '../../../src/protocols/consul/index-records.js';
 import { checkKey, nodeAndId, serviceKey, serviceRoot } from '../../../src/protocols/consul/names.js';
 import { parseSession } from '../../../src/protocols/consul/sessions.js';

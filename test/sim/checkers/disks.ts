@@ -3,9 +3,9 @@
  * said of itself survives (Raft figure 2). Looked up there, not believed: so it shows without the crash that would make it felt.
  */
 import { type Index, index, type MemberId, type Term, term } from '../../../src/base/ids.js';
-import * as wire from '../../../src/proto/gen/internal.js';
-import type { Raft } from '../../../src/raft/raft.js';
-import type { HardState, SnapshotMeta } from '../../../src/raft/types.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
+import type { HardState, SnapshotMeta } from '../../../src/core/raft/types.js';
+import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import {
   checkedValue,
   decodeEntry,
@@ -14,7 +14,7 @@ import {
   decodeMachineState,
 } from '../../../src/storage/records.js';
 import { generationKey, keys, logKey, Prefix, stateKey } from '../../../src/storage/schema.js';
-import type { PeerMessage } from '../../../src/transport/transport.js';
+import * as wire from '../../../src/wire/proto/gen/internal.js';
 import type { Platter } from '../disk.js';
 import type { World } from '../world.js';
 

@@ -1,7 +1,7 @@
 /** The two rules on which leader completeness rests (Raft §5.4), looked at themselves and not by what comes of them, which is rare. */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
-import type { Raft } from '../../../src/raft/raft.js';
-import type { PeerMessage } from '../../../src/transport/transport.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
+import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import type { World } from '../world.js';
 
 interface Reign {

@@ -1,9 +1,9 @@
 /** Exactly once: what was acknowledged is in the history at the revision that was told, nothing is there twice, nothing that nobody asked for, nothing that was refused. */
 import type { Key, Revision } from '../../../src/base/ids.js';
-import type { Applied, Outcome } from '../../../src/machine/types.js';
-import { parseConfigKey, parseHistoryKey } from '../../../src/model/config-keys.js';
-import type { KeyVersion } from '../../../src/model/key-version.js';
-import { REGISTRY_ROOT } from '../../../src/model/registry-keys.js';
+import type { Applied, Outcome } from '../../../src/core/machine/types.js';
+import { parseConfigKey, parseHistoryKey } from '../../../src/core/model/config-keys.js';
+import type { KeyVersion } from '../../../src/core/model/key-version.js';
+import { REGISTRY_ROOT } from '../../../src/core/model/registry-keys.js';
 import type { Operation } from '../calls.js';
 import type { History } from '../history.js';
 import type { World } from '../world.js';

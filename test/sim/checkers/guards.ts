@@ -3,10 +3,10 @@
  * others, nobody is held for longer than the hold, and nothing is lost between the list and the guard's memory.
  */
 import type { Key, LeaseId, Revision } from '../../../src/base/ids.js';
-import type { Batch } from '../../../src/machine/batch.js';
-import { type GuardSettings, NO_SETTINGS, parseSettings } from '../../../src/machine/service-settings.js';
-import type { Applied, Change } from '../../../src/machine/types.js';
-import { guardKey } from '../../../src/model/registry-keys.js';
+import type { Batch } from '../../../src/core/machine/batch.js';
+import { type GuardSettings, NO_SETTINGS, parseSettings } from '../../../src/core/machine/registry/service-settings.js';
+import type { Applied, Change } from '../../../src/core/machine/types.js';
+import { guardKey } from '../../../src/core/model/registry-keys.js';
 import type { History } from '../history.js';
 import type { World } from '../world.js';
 

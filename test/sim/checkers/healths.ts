@@ -3,8 +3,8 @@
  * its own lease ended, and stays so; nobody else is suspect.
  */
 import type { LeaseId } from '../../../src/base/ids.js';
-import type { Applied } from '../../../src/machine/types.js';
-import type { KeyVersion } from '../../../src/model/key-version.js';
+import type { Applied } from '../../../src/core/machine/types.js';
+import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import type { World } from '../world.js';
 
 /** What sessions say about the registration that they checked. */

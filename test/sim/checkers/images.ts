@@ -1,6 +1,6 @@
 /** At the end all members hold the same: their images are equal byte for byte, and what a machine has in memory is what its disk gives back. */
 import type { Key, Revision } from '../../../src/base/ids.js';
-import { Machine } from '../../../src/machine/machine.js';
+import { Machine } from '../../../src/core/machine/machine.js';
 import { hashOf } from '../hash.js';
 import type { SimMember } from '../members.js';
 import type { World } from '../world.js';

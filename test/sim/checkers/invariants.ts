@@ -1,6 +1,6 @@
 /** What must be true of one member's Raft core at any time, and from one event to the next (test/support/raft-invariants.ts). */
 import type { MemberId } from '../../../src/base/ids.js';
-import type { Raft } from '../../../src/raft/raft.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
 import { checkState, checkStep, type Observation, observe } from '../../support/raft-invariants.js';
 import type { World } from '../world.js';
 

@@ -2,9 +2,9 @@
  * The guard of releases, whoever leads: a release is taken back with its second bad judgement and at no other time, once, and says those numbers. An outage is
  * no bad judgement. A step lasts its good time, and the document changes only when the release is for all.
  */
-import type { Applied } from '../../../src/machine/types.js';
-import type { Judgement } from '../../../src/model/judgement.js';
-import type { Release } from '../../../src/model/release.js';
+import type { Applied } from '../../../src/core/machine/types.js';
+import type { Judgement } from '../../../src/core/model/canary-analysis.js';
+import type { Release } from '../../../src/core/model/release.js';
 import type { World } from '../world.js';
 
 export const guardedNamespace = 'guarded';

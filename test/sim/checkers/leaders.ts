@@ -1,6 +1,6 @@
 /** One leader a term (Raft §5.2), and leader completeness (§5.4): what was committed before its term is in the log of every leader. */
 import type { MemberId, Term } from '../../../src/base/ids.js';
-import type { Raft } from '../../../src/raft/raft.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
 import type { History } from '../history.js';
 import type { World } from '../world.js';
 

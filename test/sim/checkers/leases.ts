@@ -1,12 +1,12 @@
 /** Leases end when the cluster clock says so: not before, and with the first entry that is stamped later. The clock itself does not run ahead of time. */
 
 import { type Key, type LeaseId, NO_LEASE } from '../../../src/base/ids.js';
-import type { Batch } from '../../../src/machine/batch.js';
-import { MARK_KEPT_MS } from '../../../src/machine/bounds.js';
-import type { Command } from '../../../src/machine/commands/all.js';
-import type { Applied, LeaseState, RevisionChanges, Write } from '../../../src/machine/types.js';
-import { mayHaveAgent } from '../../../src/model/agent-record.js';
-import type { KeyVersion } from '../../../src/model/key-version.js';
+import type { Batch } from '../../../src/core/machine/batch.js';
+import { MARK_KEPT_MS } from '../../../src/core/machine/bounds.js';
+import type { Command } from '../../../src/core/machine/commands/all.js';
+import type { Applied, LeaseState, RevisionChanges, Write } from '../../../src/core/machine/types.js';
+import { mayHaveAgent } from '../../../src/core/model/agent-record.js';
+import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import type { World } from '../world.js';
 
 interface Known {

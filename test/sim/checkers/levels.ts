@@ -1,7 +1,7 @@
 /** The level of the cluster: raised only when all members are there and know it, never lowered, and gone by only by those who know it. */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
-import { Level } from '../../../src/proto/gen/internal.js';
-import { allMembers } from '../../../src/raft/membership.js';
+import { allMembers } from '../../../src/core/raft/membership.js';
+import { Level } from '../../../src/wire/proto/gen/internal.js';
 import type { SimMember } from '../members.js';
 import type { World } from '../world.js';
 

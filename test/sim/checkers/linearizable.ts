@@ -4,9 +4,9 @@
  */
 import { QuorateError } from '../../../src/base/errors.js';
 import type { MemberId, Revision } from '../../../src/base/ids.js';
-import type { Machine } from '../../../src/machine/machine.js';
-import type { RangeQuery } from '../../../src/machine/types.js';
-import type { KeyRange } from '../../../src/watch/types.js';
+import type { Machine } from '../../../src/core/machine/machine.js';
+import type { RangeQuery } from '../../../src/core/machine/types.js';
+import type { KeyRange } from '../../../src/replica/watch/types.js';
 import { type History, sameVersion } from '../history.js';
 import type { World } from '../world.js';
 

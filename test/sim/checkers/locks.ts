@@ -1,8 +1,8 @@
 /** Keys that sessions hold, as Consul has them: one holder at most, and after a session has ended nobody else for as long as its lock delay. */
 import type { Key, LeaseId } from '../../../src/base/ids.js';
-import type { Applied } from '../../../src/machine/types.js';
-import { lockRoot, sessionRoot } from '../../../src/model/consul-keys.js';
-import type { KeyVersion } from '../../../src/model/key-version.js';
+import type { Applied } from '../../../src/core/machine/types.js';
+import { lockRoot, sessionRoot } from '../../../src/core/model/consul-keys.js';
+import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { parseSession, type SessionRecord } from '../../../src/protocols/consul/sessions.js';
 import type { World } from '../world.js';
 

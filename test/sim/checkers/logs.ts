@@ -1,6 +1,6 @@
 /** Log matching (Raft §5.3): entries of equal index and term are equal, and so is all before them. */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
-import type { Raft } from '../../../src/raft/raft.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
 import { hashOf } from '../hash.js';
 import type { World } from '../world.js';
 

@@ -1,10 +1,10 @@
 /**
- * Who has lost data does no harm (src/raft/recovery.ts): it gives no vote that it may have given before, acknowledges nothing that is not committed without it, and shows no older
+ * Who has lost data does no harm (src/core/raft/recovery.ts): it gives no vote that it may have given before, acknowledges nothing that is not committed without it, and shows no older
  * state than it has shown. It is whole again only when it holds all that was committed when it lost data, and knows the terms in which it had voted.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
-import type { Raft } from '../../../src/raft/raft.js';
-import type { PeerMessage } from '../../../src/transport/transport.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
+import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import type { SimMember } from '../members.js';
 import type { World } from '../world.js';
 import { persistedBy } from './persisted.js';

@@ -1,6 +1,6 @@
 /** Who decides, counted once more and in another way than the product does it: of joint voters both groups must agree (dissertation §4.3). */
 import type { MemberId } from '../../../src/base/ids.js';
-import type { Membership } from '../../../src/raft/types.js';
+import type { Membership } from '../../../src/core/raft/types.js';
 
 /** Whether these are more than half of the voters, and of the outgoing ones if there are any; learners do not count. */
 export function decides({ voters, outgoing }: Membership, those: ReadonlySet<MemberId>): boolean {

@@ -1,9 +1,9 @@
 /** What an operator has set of an instance stays, whatever its owner does: no listed instance is better than its mark, and only an operator ends one. */
 import type { LeaseId } from '../../../src/base/ids.js';
-import type { Batch } from '../../../src/machine/batch.js';
-import { parseObject } from '../../../src/machine/json-object.js';
-import type { Applied } from '../../../src/machine/types.js';
-import type { KeyVersion } from '../../../src/model/key-version.js';
+import type { Batch } from '../../../src/core/machine/batch.js';
+import { parseObject } from '../../../src/core/machine/registry/json-object.js';
+import type { Applied } from '../../../src/core/machine/types.js';
+import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import type { World } from '../world.js';
 
 const fromBest = ['UP', 'STARTING', 'DRAINING', 'DOWN'];

@@ -4,10 +4,10 @@
  * removed never comes back under its id, and never leads again once it knows; whoever is described anew stays what it is.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
-import { ticksForDisks } from '../../../src/raft/disk-pace.js';
-import { allMembers } from '../../../src/raft/membership.js';
-import type { Raft } from '../../../src/raft/raft.js';
-import type { Membership } from '../../../src/raft/types.js';
+import { ticksForDisks } from '../../../src/core/raft/disk-pace.js';
+import { allMembers } from '../../../src/core/raft/membership.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
+import type { Membership } from '../../../src/core/raft/types.js';
 import type { World } from '../world.js';
 import { persistedBy } from './persisted.js';
 

@@ -3,7 +3,7 @@
  * first applied, so that a rule which is broken shows without the crashes that would make it felt (Raft figure 8).
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
-import type { Raft } from '../../../src/raft/raft.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
 import type { World } from '../world.js';
 import { decides } from './majorities.js';
 

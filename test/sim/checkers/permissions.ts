@@ -4,12 +4,12 @@
  */
 import { isDenial } from '../../../src/base/errors.js';
 import { since } from '../../../src/base/levels.js';
-import type { Batch } from '../../../src/machine/batch.js';
-import type { Command } from '../../../src/machine/commands/all.js';
-import { NOT_ALLOWED } from '../../../src/machine/commands/lease-keep-alive.js';
-import type { Machine } from '../../../src/machine/machine.js';
-import type { Result } from '../../../src/machine/types.js';
-import { grantText } from '../../../src/model/grant-text.js';
+import type { Batch } from '../../../src/core/machine/batch.js';
+import type { Command } from '../../../src/core/machine/commands/all.js';
+import { NOT_ALLOWED } from '../../../src/core/machine/commands/lease-keep-alive.js';
+import type { Machine } from '../../../src/core/machine/machine.js';
+import type { Result } from '../../../src/core/machine/types.js';
+import { grantText } from '../../../src/core/model/grant-text.js';
 import { nobody } from '../users/policy.js';
 import { type Demand, needsOf, type Policies, type Visit } from '../users/visit.js';
 import type { World } from '../world.js';

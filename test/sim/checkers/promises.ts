@@ -3,9 +3,9 @@
  * drops none of those while the term lasts.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
-import type { Raft } from '../../../src/raft/raft.js';
-import type { AppendReply } from '../../../src/raft/types.js';
-import type { PeerMessage } from '../../../src/transport/transport.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
+import type { AppendReply } from '../../../src/core/raft/types.js';
+import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import type { World } from '../world.js';
 import { persistedBy } from './persisted.js';
 

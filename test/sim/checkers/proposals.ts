@@ -3,9 +3,9 @@
  * undone unless its own document was edited. Every dependent always has the current value of its layer.
  */
 import { decodeJson } from '../../../src/base/bytes.js';
-import type { Applied, Change } from '../../../src/machine/types.js';
-import { parseConfigKey } from '../../../src/model/config-keys.js';
-import { type Proposal, type ProposalState, proposalIdOf } from '../../../src/model/proposal.js';
+import type { Applied, Change } from '../../../src/core/machine/types.js';
+import { parseConfigKey } from '../../../src/core/model/config-keys.js';
+import { type Proposal, type ProposalState, proposalIdOf } from '../../../src/core/model/proposal.js';
 import type { World } from '../world.js';
 
 export const proposedNamespace = 'proposed';

@@ -4,9 +4,9 @@
  * were acknowledged.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
-import type { Raft } from '../../../src/raft/raft.js';
-import type { Membership } from '../../../src/raft/types.js';
-import type { PeerMessage } from '../../../src/transport/transport.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
+import type { Membership } from '../../../src/core/raft/types.js';
+import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import type { World } from '../world.js';
 import { decides } from './majorities.js';
 

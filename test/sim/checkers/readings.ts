@@ -6,9 +6,9 @@ import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Revision } from '../../../src/base/ids.js';
 import { prefixRange } from '../../../src/base/ranges.js';
-import { configKey, historyKey, parseHistoryRecord } from '../../../src/model/config-keys.js';
-import { isOpen, parseRelease, type Release, releasePrefix } from '../../../src/model/release.js';
-import type { WatchConfigResponse } from '../../../src/proto/gen/quorate.js';
+import { configKey, historyKey, parseHistoryRecord } from '../../../src/core/model/config-keys.js';
+import { isOpen, parseRelease, type Release, releasePrefix } from '../../../src/core/model/release.js';
+import type { WatchConfigResponse } from '../../../src/wire/proto/gen/quorate.js';
 import type { History } from '../history.js';
 import type { World } from '../world.js';
 

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { Key, MemberId, Revision } from '../../../src/base/ids.js';
-import type { WatchRegistryResponse } from '../../../src/proto/gen/quorate.js';
+import type { WatchRegistryResponse } from '../../../src/wire/proto/gen/quorate.js';
 import type { History } from '../history.js';
 import type { World } from '../world.js';
 

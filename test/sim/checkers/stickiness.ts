@@ -3,8 +3,8 @@
  * unless the leader wished it (dissertation §4.2.3).
  */
 import type { MemberId, Term } from '../../../src/base/ids.js';
-import type { Raft } from '../../../src/raft/raft.js';
-import type { PeerMessage } from '../../../src/transport/transport.js';
+import type { Raft } from '../../../src/core/raft/raft.js';
+import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import type { World } from '../world.js';
 
 interface Before {

@@ -1,7 +1,7 @@
 /** Watches are ordered, unique, complete, atomic per revision and resumable; what a watch says of its progress is never ahead of what it gave. */
 import type { MemberId, Revision } from '../../../src/base/ids.js';
-import type { Change } from '../../../src/machine/types.js';
-import type { KeyRange } from '../../../src/watch/types.js';
+import type { Change } from '../../../src/core/machine/types.js';
+import type { KeyRange } from '../../../src/replica/watch/types.js';
 import { covers, type History, sameVersion } from '../history.js';
 import type { World } from '../world.js';
 

@@ -22,7 +22,7 @@ export const consulBugs: readonly Mutant[] = [
     why: 'The machine and the txn each leave the instance to the other.',
     edits: [
       {
-        file: 'src/server/record-txn.ts',
+        file: 'src/server/call/record-txn.ts',
         find: 'const write = this.withFaultOfNode(pending);',
         replace: 'const write = pending;',
       },
@@ -35,7 +35,7 @@ export const consulBugs: readonly Mutant[] = [
     plants: 'A txn whose compares fail still grants its leases and writes its instances.',
     why: 'Release 0.2.0 left the leases of a rejected registration behind.',
     edits: [
-      { file: 'src/machine/commands/txn.ts', find: ' && path.next() ? txn.registry', replace: ' ? txn.registry' },
+      { file: 'src/core/machine/commands/txn.ts', find: ' && path.next() ? txn.registry', replace: ' ? txn.registry' },
     ],
     seeds: 60,
     expect: ['consul registry', 'leases'],

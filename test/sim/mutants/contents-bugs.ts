@@ -8,7 +8,7 @@ export const contentsBugs: readonly Mutant[] = [
     why: 'What a member held after one entry says nothing of what it holds after another: messages come late, and again.',
     edits: [
       {
-        file: 'src/replica/contents.ts',
+        file: 'src/replica/integrity/contents.ts',
         find: 'if (!round || round.token !== token || round.term !== term || term !== this.raft().term) return;',
         replace: 'if (!round) return;',
       },
@@ -22,17 +22,17 @@ export const contentsBugs: readonly Mutant[] = [
     why: 'A disk that has gone on holds something else, rightly. Guarded by the index of the store and by that of the image; here by neither.',
     edits: [
       {
-        file: 'src/replica/contents.ts',
+        file: 'src/replica/integrity/contents.ts',
         find: 'if (!slice || index !== store.chainIndex) this.say',
         replace: 'if (!slice) this.say',
       },
       {
-        file: 'src/replica/contents.ts',
+        file: 'src/replica/integrity/contents.ts',
         find: 'if (image.start.index !== index) return undefined;',
         replace: '',
       },
       {
-        file: 'src/replica/contents.ts',
+        file: 'src/replica/integrity/contents.ts',
         find: 'this.persister.endAt = asked.slice && asked.index;',
         replace: '',
       },
@@ -46,12 +46,12 @@ export const contentsBugs: readonly Mutant[] = [
     why: 'Members that are down may side with either: two of five would have the third throw its data away.',
     edits: [
       {
-        file: 'src/replica/differences.ts',
+        file: 'src/replica/integrity/differences.ts',
         find: 'if (quorum) return quorum;',
         replace: 'if (quorum ?? groups[0]) return quorum ?? groups[0];',
       },
     ],
     seeds: 0,
-    unit: { test: 'test/replica/differences.test.ts', because: 'members of the simulator hold the same' },
+    unit: { test: 'test/replica/integrity/differences.test.ts', because: 'members of the simulator hold the same' },
   },
 ];

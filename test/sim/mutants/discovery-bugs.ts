@@ -8,7 +8,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Eureka’s self-preservation counts renewals alone: instances that are shut down on purpose look like ones that were cut off.',
     edits: [
       {
-        file: 'src/machine/commands/deregister.ts',
+        file: 'src/core/machine/commands/deregister.ts',
         find: '  deleteLeased(parts, key, entry);\n',
         replace:
           '  const own = parts.leases.ofClients(lease);\n  if (own?.ofRegistration) parts.leases.shorten(own, parts.clock);\n  else parts.keys.delete(key, entry);\n',
@@ -23,7 +23,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Eureka’s self-preservation once more: what is held is held also against its owner’s word.',
     edits: [
       {
-        file: 'src/machine/commands/deregister.ts',
+        file: 'src/core/machine/commands/deregister.ts',
         find: '  deleteLeased(parts, key, entry);\n',
         replace: '  if (!parts.leases.get(lease)?.ofMachine) parts.keys.delete(key, entry);\n',
       },
@@ -37,7 +37,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'A share compared with a number that is a hundred times too large: the guard is there and does nothing.',
     edits: [
       {
-        file: 'src/machine/services.ts',
+        file: 'src/core/machine/registry/services.ts',
         find: 'return !off && ended >= atLeast && ended * 100 > percent * all;',
         replace: 'return !off && ended >= atLeast && ended > percent * all;',
       },
@@ -51,7 +51,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'The least number is forgotten: in a small service one death is most of it.',
     edits: [
       {
-        file: 'src/machine/services.ts',
+        file: 'src/core/machine/registry/services.ts',
         find: 'return !off && ended >= atLeast && ended * 100 > percent * all;',
         replace: 'return !off && ended * 100 > percent * all;',
       },
@@ -65,7 +65,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Raft §7: what a decision depends on is part of the state. How many have ended is known only to members that lived through it.',
     edits: [
       {
-        file: 'src/machine/key-space.ts',
+        file: 'src/core/machine/kv/key-space.ts',
         find: '    this.services.moved(known?.live ? known : undefined, version);\n',
         replace:
           "    if (!version.key.startsWith('/quorate/guard/')) this.services.moved(known?.live ? known : undefined, version);\n",
@@ -92,14 +92,14 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Found here: what does not fit into the first revision leaves the list until its own, and consumers call the few that are left.',
     edits: [
       {
-        file: 'src/machine/expiry.ts',
+        file: 'src/core/machine/leases/expiry.ts',
         find: 'const patient = level >= since.patientGuard;',
         replace: 'const patient = level < since.patientGuard;',
       },
     ],
     seeds: 0,
     unit: {
-      test: 'test/machine/self-preservation.test.ts',
+      test: 'test/core/machine/registry/self-preservation.test.ts',
       because: 'no lease of the simulator has so many instances',
     },
   },
@@ -109,13 +109,16 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Found here: two processes with one id, each of which takes the instance back with its next update, change it for ever.',
     edits: [
       {
-        file: 'src/machine/commands/register.ts',
+        file: 'src/core/machine/commands/register.ts',
         find: 'older.includes(lease.id) && leases.ofClients(before))',
         replace: 'older.includes(lease.id) && leases.ofClients(before) === undefined)',
       },
     ],
     seeds: 0,
-    unit: { test: 'test/machine/registry.test.ts', because: 'sessions of the simulator have an instance each' },
+    unit: {
+      test: 'test/core/machine/registry/registry.test.ts',
+      because: 'sessions of the simulator have an instance each',
+    },
   },
   {
     name: 'mark-ends-with-registration',
@@ -123,7 +126,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Eureka without its override: what an operator took out of service is back with the next registration.',
     edits: [
       {
-        file: 'src/machine/commands/register.ts',
+        file: 'src/core/machine/commands/register.ts',
         find: 'mark: level >= since.marks && markOf(parts, key),',
         replace: 'mark: level < since.marks && markOf(parts, key),',
       },
@@ -137,7 +140,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Eureka’s self-preservation has no end of its own: what is gone for good stays listed.',
     edits: [
       {
-        file: 'src/machine/expiry.ts',
+        file: 'src/core/machine/leases/expiry.ts',
         find: 'if (lease === undefined || lease.deadline > clock) break;',
         replace: 'if (lease === undefined || lease.deadline + (lease.ofMachine ? 60_000 : 0) > clock) break;',
       },
@@ -158,7 +161,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'The guard takes those that it holds itself for a service that is well again, and lets go of them after a window.',
     edits: [
       {
-        file: 'src/machine/services.ts',
+        file: 'src/core/machine/registry/services.ts',
         find: 'return this.alive * 100 >= (100 - this.settings.guard.percent) * (this.listed + this.ended);',
         replace: 'return this.listed * 100 >= (100 - this.settings.guard.percent) * (this.listed + this.ended);',
       },
@@ -170,7 +173,7 @@ export const discoveryBugs: readonly Mutant[] = [
     name: 'registered-again-and-still-remembered',
     plants: 'The guard still remembers an instance as vanished after it has registered again.',
     why: 'Who comes back in time is remembered as ended all the same: the guard counts it twice, and lists what was there before over it.',
-    edits: [{ file: 'src/machine/commands/register.ts', find: '  forget(parts, key);\n', replace: '' }],
+    edits: [{ file: 'src/core/machine/commands/register.ts', find: '  forget(parts, key);\n', replace: '' }],
     seeds: 30,
     expect: ['guards'],
   },
@@ -180,7 +183,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Consul’s checks by name: what a check found of a dead instance is held against its successor.',
     edits: [
       {
-        file: 'src/machine/commands/set-health.ts',
+        file: 'src/core/machine/commands/set-health.ts',
         find: 'if (entry?.live && entry.lease === lease) {',
         replace: 'if (entry?.live) {',
       },
@@ -194,7 +197,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'A check that reaches an instance that is cut off from the store makes it look registered, on a lease that ends.',
     edits: [
       {
-        file: 'src/machine/instance-json.ts',
+        file: 'src/core/machine/registry/instance-json.ts',
         find: 'if (isHeld(instance) || healthOf(instance) === health) return undefined;',
         replace: 'if (healthOf(instance) === health) return undefined;',
       },
@@ -208,7 +211,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Found here: the guard made usable again what a check had found broken.',
     edits: [
       {
-        file: 'src/machine/instance-json.ts',
+        file: 'src/core/machine/registry/instance-json.ts',
         find: "return healthOf(held) === 'FAILING' ? objectBytes(held) : changedHealth(held, 'SUSPECT', reason, atMs);",
         replace: "return changedHealth(held, 'SUSPECT', reason, atMs);",
       },
@@ -292,7 +295,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'That a subscriber has acknowledged something says nothing of this change.',
     edits: [
       {
-        file: 'src/watch/subscribers.ts',
+        file: 'src/replica/watch/subscribers.ts',
         find: 'acknowledged >= Math.min(revision, news);',
         replace: 'acknowledged > 0;',
       },
@@ -306,7 +309,7 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'A stream that broke is not a consumer that is gone: it is on its way to another member.',
     edits: [
       {
-        file: 'src/watch/subscribers.ts',
+        file: 'src/replica/watch/subscribers.ts',
         find: '    watch.endedAt = this.now();\n',
         replace: '    watch.endedAt = this.now() - limits.subscriberReturnMs;\n',
       },

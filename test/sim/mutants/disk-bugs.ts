@@ -48,7 +48,7 @@ export const diskBugs: readonly Mutant[] = [
     why: 'Raft §7: entries may go once the snapshot that replaces them is on stable storage.',
     edits: [
       {
-        file: 'src/replica/trimmer.ts',
+        file: 'src/replica/snapshots/trimmer.ts',
         find: 'this.next(applied, sending < syncedApplied ? sending : syncedApplied,',
         replace: 'this.next(applied, applied,',
       },
@@ -61,13 +61,13 @@ export const diskBugs: readonly Mutant[] = [
     why: 'Raft §7: where the log already holds the last entry of the image, what follows it is kept; the follower has acknowledged it.',
     edits: [
       {
-        file: 'src/raft/follower.ts',
+        file: 'src/core/raft/follower.ts',
         find: '  if (meta.index > raft.commit && log.termAt(meta.index) === meta.term) raft.commitTo(meta.index);\n',
         replace: '',
       },
     ],
     seeds: 0,
-    unit: { test: 'test/raft/snapshot.test.ts', because: 'hundreds of seeds bring no image that late' },
+    unit: { test: 'test/core/raft/snapshot.test.ts', because: 'hundreds of seeds bring no image that late' },
   },
   {
     name: 'older-image-installed',
@@ -75,7 +75,7 @@ export const diskBugs: readonly Mutant[] = [
     why: 'Raft §7: an image that came late must not take the state back.',
     edits: [
       {
-        file: 'src/raft/follower.ts',
+        file: 'src/core/raft/follower.ts',
         find: '  if (meta.index <= raft.commit) {\n',
         replace: '  if (meta.index <= log.startIndex) {\n',
       },
@@ -101,7 +101,7 @@ export const diskBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: the same for a restart from disk.',
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: 'if (record.record !== undefined) this.deduplication.load(record.id, record.record);',
         replace: '',
       },

@@ -8,7 +8,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Raft figure 2: the vote must be on disk before the answer goes. A crash between the two lets a member vote twice in a term.',
     edits: [
       {
-        file: 'src/raft/voting.ts',
+        file: 'src/core/raft/voting.ts',
         find: "raft.sendAfterPersist({ kind: 'voteReply'",
         replace: "raft.send({ kind: 'voteReply'",
       },
@@ -34,7 +34,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Raft figure 2: a candidate persists its new term and its own vote before it asks. After a crash it could ask again in the same term with another log.',
     edits: [
       {
-        file: 'src/raft/candidate.ts',
+        file: 'src/core/raft/candidate.ts',
         find: "raft.sendAfterPersist({ kind: 'voteRequest'",
         replace: "raft.send({ kind: 'voteRequest'",
       },
@@ -47,7 +47,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Raft §5.4.1: of two logs that end in the same term the longer one is more up to date.',
     edits: [
       {
-        file: 'src/raft/log.ts',
+        file: 'src/core/raft/log.ts',
         find: 'return lastTerm > own || (lastTerm === own && lastIndex >= this.last);',
         replace: 'return lastTerm >= own;',
       },
@@ -60,7 +60,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Raft §5.4.1: the last term counts before the length.',
     edits: [
       {
-        file: 'src/raft/log.ts',
+        file: 'src/core/raft/log.ts',
         find: 'return lastTerm > own || (lastTerm === own && lastIndex >= this.last);',
         replace: 'return lastIndex >= this.last;',
       },
@@ -73,7 +73,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Raft §5.1: votedFor belongs to a term. Kept over, it makes a member vote only for the candidate that it once chose.',
     edits: [
       {
-        file: 'src/raft/roles.ts',
+        file: 'src/core/raft/roles.ts',
         find: '    raft.term = term;\n    raft.votedFor = undefined;\n',
         replace: '    raft.term = term;\n',
       },
@@ -86,7 +86,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Raft §5.2: at most one vote a term. Clearing it whenever a member becomes a follower lets it vote twice.',
     edits: [
       {
-        file: 'src/raft/roles.ts',
+        file: 'src/core/raft/roles.ts',
         find: '    raft.term = term;\n    raft.votedFor = undefined;\n  }\n',
         replace: '    raft.term = term;\n  }\n  raft.votedFor = undefined;\n',
       },
@@ -99,7 +99,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Raft §5.2, first come first served: a vote that is given is given.',
     edits: [
       {
-        file: 'src/raft/voting.ts',
+        file: 'src/core/raft/voting.ts',
         find: '    message.term === raft.term &&\n    isFree(raft, message.from) &&\n',
         replace: '    message.term === raft.term &&\n',
       },
@@ -112,7 +112,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Raft §5.1: a request of an older term is rejected.',
     edits: [
       {
-        file: 'src/raft/raft.ts',
+        file: 'src/core/raft/raft.ts',
         find: 'if (message.term < raft.term && !',
         replace: 'if (message.term < 0 && !',
       },
@@ -125,7 +125,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Dissertation §9.6: a pre-vote changes nothing at the one that is asked. If it raises the term, a member that is cut off on one side deposes every leader.',
     edits: [
       {
-        file: 'src/raft/raft.ts',
+        file: 'src/core/raft/raft.ts',
         find: "    case 'preVoteRequest':\n      return true;\n",
         replace: "    case 'preVoteRequest':\n      break;\n",
       },
@@ -136,7 +136,7 @@ export const electionBugs: readonly Mutant[] = [
     name: 'check-quorum-missing',
     plants: 'A leader that no longer hears a majority goes on leading.',
     why: 'Dissertation §6.2: a leader that hears no quorum steps down. One that can send but not hear would hold its followers for ever.',
-    edits: [{ file: 'src/raft/leader.ts', find: 'if (!hearsQuorum(raft)) {', replace: 'if (!hearsQuorum) {' }],
+    edits: [{ file: 'src/core/raft/leader.ts', find: 'if (!hearsQuorum(raft)) {', replace: 'if (!hearsQuorum) {' }],
     seeds: 100,
   },
   {
@@ -145,7 +145,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Dissertation §3.10: the target campaigns only once its log is as long as the leader’s; else nobody can win and the cluster stands still.',
     edits: [
       {
-        file: 'src/raft/transfer.ts',
+        file: 'src/core/raft/transfer.ts',
         find: 'if (to === undefined || raft.progress.get(to)?.match !== raft.log.last) return;',
         replace: 'if (to === undefined) return;',
       },
@@ -158,7 +158,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Raft §5.2: half is not a majority. The rounding that gives one of three.',
     edits: [
       {
-        file: 'src/raft/quorum.ts',
+        file: 'src/core/raft/quorum.ts',
         find: 'return (size >> 1) + 1;',
         replace: 'return Math.max(1, size >> 1);',
       },
@@ -184,7 +184,7 @@ export const electionBugs: readonly Mutant[] = [
     why: 'Found here: a leader handed over for its slow disk, whoever else had one that was as slow.',
     edits: [
       {
-        file: 'src/replica/slow-disk.ts',
+        file: 'src/replica/monitor/slow-disk.ts',
         find: '    if (othersTook === undefined || raft.status().transferTarget !== undefined) return false;\n    return ms > this.electionMs + 2 * othersTook * this.options.tickMs;\n',
         replace:
           '    return ms > this.electionMs && (othersTook ?? 0) >= 0 && raft.status().transferTarget === undefined;\n',
@@ -197,7 +197,7 @@ export const electionBugs: readonly Mutant[] = [
     name: 'candidates-overtake-each-other',
     plants: 'A candidate begins the next election while the disks are still writing the votes of this one.',
     why: 'Raft §5.6: the broadcast time, syncs included, must be far below the election timeout. Where it is not, each candidate begins anew before it can be elected.',
-    edits: [{ file: 'src/raft/raft.ts', find: '    if (awaitsDisks(raft)) return;\n', replace: '' }],
+    edits: [{ file: 'src/core/raft/raft.ts', find: '    if (awaitsDisks(raft)) return;\n', replace: '' }],
     seeds: 60,
     expect: ['liveness'],
   },

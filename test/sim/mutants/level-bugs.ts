@@ -8,7 +8,7 @@ export const levelBugs: readonly Mutant[] = [
     why: 'A learner applies the log, too: one of an older version would make another state of it.',
     edits: [
       {
-        file: 'src/replica/upgrade.ts',
+        file: 'src/replica/membership/upgrade.ts',
         find: '    const versions = members.map((id) => this.versionOf(id));\n',
         replace: '    const versions = raft.status().membership.voters.map((id) => this.versionOf(id));\n',
       },
@@ -22,7 +22,7 @@ export const levelBugs: readonly Mutant[] = [
     why: 'Nobody knows in what version a member that is away comes back.',
     edits: [
       {
-        file: 'src/replica/upgrade.ts',
+        file: 'src/replica/membership/upgrade.ts',
         find: 'version?.[field] ?? 0',
         replace: 'version?.[field] ?? Number.POSITIVE_INFINITY',
       },
@@ -49,7 +49,7 @@ export const levelBugs: readonly Mutant[] = [
     why: 'The level is on disk, and the machine that is made of it goes by the first one again.',
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: '    if (meta !== undefined) this.raise(meta.level);\n',
         replace: '',
       },
@@ -62,7 +62,7 @@ export const levelBugs: readonly Mutant[] = [
     why: 'The mistake that levels are there for: a version does what it can, and not what all can.',
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: '{ ...this.boundsAt(since.first) }',
         replace: '{ ...this.boundsAt(99) }',
       },

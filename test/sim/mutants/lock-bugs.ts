@@ -40,7 +40,7 @@ export const lockBugs: readonly Mutant[] = [
     why: 'Software transactional memory: a txn sees one state, or is made anew.',
     edits: [
       {
-        file: 'src/server/record-txn.ts',
+        file: 'src/server/call/record-txn.ts',
         find: "    return { kind: 'txn', compares: [...this.compares.values()], success,",
         replace: "    return { kind: 'txn', compares: [], success,",
       },

@@ -8,7 +8,7 @@ export const logBugs: readonly Mutant[] = [
     why: 'Raft §5.4.2, figure 8: an entry of an earlier term that a majority holds can still be overwritten.',
     edits: [
       {
-        file: 'src/raft/replication.ts',
+        file: 'src/core/raft/replication.ts',
         find: 'if (reached > raft.commit && raft.log.termAt(reached) === raft.term) raft.commitTo(reached);',
         replace: 'raft.commitTo(reached);',
       },
@@ -21,7 +21,7 @@ export const logBugs: readonly Mutant[] = [
     why: 'Raft figure 2: entries are on disk before the follower answers. A power cut takes back what the leader counted.',
     edits: [
       {
-        file: 'src/raft/ready.ts',
+        file: 'src/core/raft/ready.ts',
         find: '  if (index <= raft.log.persisted && raft.persistence.term === raft.term) raft.send(message);\n  else raft.sendAfterPersist(message);\n',
         replace: '  raft.send(message);\n',
       },
@@ -47,7 +47,7 @@ export const logBugs: readonly Mutant[] = [
     why: 'Dissertation §10.2.1: the leader may write in parallel, but its own copy counts only once it is on disk.',
     edits: [
       {
-        file: 'src/raft/state.ts',
+        file: 'src/core/raft/state.ts',
         find: 'id === this.id ? this.log.persisted :',
         replace: 'id === this.id ? this.log.last :',
       },
@@ -60,12 +60,12 @@ export const logBugs: readonly Mutant[] = [
     why: 'etcd #14370: in a cluster of one an entry was committed, applied and answered before its write was synced.',
     edits: [
       {
-        file: 'src/raft/state.ts',
+        file: 'src/core/raft/state.ts',
         find: 'id === this.id ? this.log.persisted :',
         replace: 'id === this.id ? (this.membership.voters.length === 1 ? this.log.last : this.log.persisted) :',
       },
       {
-        file: 'src/raft/raft.ts',
+        file: 'src/core/raft/raft.ts',
         find: '    raft.replicationDue = true;\n    return raft.log.last;\n',
         replace:
           '    raft.replicationDue = true;\n    if (raft.membership.voters.length === 1) advanceCommit(raft);\n    return raft.log.last;\n',
@@ -77,7 +77,7 @@ export const logBugs: readonly Mutant[] = [
     name: 'matching-suffix-truncated',
     plants: 'A follower cuts its log off at every append, also where the entries are the same.',
     why: 'Raft §5.3: only a conflicting entry takes those after it away. A late append would cut off entries that were acknowledged.',
-    edits: [{ file: 'src/raft/follower.ts', find: 'const at = log.firstNew(entries);', replace: 'const at = 0;' }],
+    edits: [{ file: 'src/core/raft/follower.ts', find: 'const at = log.firstNew(entries);', replace: 'const at = 0;' }],
     seeds: 50,
   },
   {
@@ -86,7 +86,7 @@ export const logBugs: readonly Mutant[] = [
     why: 'Raft §5.3: an append is accepted only where index and term of the entry before it match.',
     edits: [
       {
-        file: 'src/raft/follower.ts',
+        file: 'src/core/raft/follower.ts',
         find: 'if (prevIndex > raft.commit && log.termAt(prevIndex) !== message.prevTerm) {',
         replace: 'if (prevIndex > log.last) {',
       },
@@ -99,12 +99,12 @@ export const logBugs: readonly Mutant[] = [
     why: 'Raft figure 2: matchIndex is what the append covered, not how long the follower’s log is; the rest may conflict. Alone it is harmless: the back-off finds the last entry on which the logs agree, so the first append takes away all that conflicts. Here a leader begins at its commit index, which Raft allows.',
     edits: [
       {
-        file: 'src/raft/follower.ts',
+        file: 'src/core/raft/follower.ts',
         find: 'acknowledge(raft, agreed);',
         replace: 'acknowledge(raft, log.last);',
       },
       {
-        file: 'src/raft/roles.ts',
+        file: 'src/core/raft/roles.ts',
         find: '  const next = (raft.log.last + 1) as Index;\n  for (const id of raft.progress.keys())',
         replace: '  const next = (raft.commit + 1) as Index;\n  for (const id of raft.progress.keys())',
       },
@@ -117,12 +117,12 @@ export const logBugs: readonly Mutant[] = [
     why: 'Raft figure 2: commitIndex is at most the index of the last new entry; what follows in the log may be another leader’s. Planted with a leader that begins at its commit index, as whole-log-acknowledged is.',
     edits: [
       {
-        file: 'src/raft/follower.ts',
+        file: 'src/core/raft/follower.ts',
         find: 'raft.commitTo(Math.min(message.commit, agreed) as Index);',
         replace: 'raft.commitTo(Math.min(message.commit, log.last) as Index);',
       },
       {
-        file: 'src/raft/roles.ts',
+        file: 'src/core/raft/roles.ts',
         find: '  const next = (raft.log.last + 1) as Index;\n  for (const id of raft.progress.keys())',
         replace: '  const next = (raft.commit + 1) as Index;\n  for (const id of raft.progress.keys())',
       },
@@ -135,7 +135,7 @@ export const logBugs: readonly Mutant[] = [
     why: 'Raft figure 2 for heartbeats: they may name only what the follower is known to hold.',
     edits: [
       {
-        file: 'src/raft/leader.ts',
+        file: 'src/core/raft/leader.ts',
         find: 'const commit = Math.min(raft.commit, progress.match) as Index;',
         replace: 'const commit = raft.commit;',
       },
@@ -148,7 +148,7 @@ export const logBugs: readonly Mutant[] = [
     why: 'Raft §8: a new leader commits an entry of its term at once; without it nothing of its predecessors is committed and no read is served.',
     edits: [
       {
-        file: 'src/raft/roles.ts',
+        file: 'src/core/raft/roles.ts',
         find: "  raft.log.push({ index: next, term: raft.term, kind: 'noop', data: noData });\n",
         replace: '',
       },
@@ -161,7 +161,7 @@ export const logBugs: readonly Mutant[] = [
     why: 'Raft figure 2: a write under way holds entries that a new leader has replaced; its end must not vouch for the new ones.',
     edits: [
       {
-        file: 'src/raft/follower.ts',
+        file: 'src/core/raft/follower.ts',
         find: '      raft.persistence.lower(log.last);\n',
         replace: '',
       },
@@ -200,14 +200,14 @@ export const logBugs: readonly Mutant[] = [
     why: 'Dissertation §4.3: during a joint change a decision needs a majority of the old voters too.',
     edits: [
       {
-        file: 'src/raft/quorum.ts',
+        file: 'src/core/raft/quorum.ts',
         find: 'return outgoing.length === 0 ? one : Math.min(one, reachedByMajority(outgoing, reached));',
         replace: 'return outgoing.length >= 0 ? one : Math.min(one, reachedByMajority(outgoing, reached));',
       },
     ],
     seeds: 0,
     unit: {
-      test: 'test/raft/quorum.test.ts',
+      test: 'test/core/raft/quorum.test.ts',
       because: 'it finds joint-needs-new-majority-only, which plants this and the same for elections',
     },
   },

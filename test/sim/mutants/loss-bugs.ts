@@ -1,4 +1,4 @@
-/** Members that have lost data and take part as if they had not (src/raft/recovery.ts). */
+/** Members that have lost data and take part as if they had not (src/core/raft/recovery.ts). */
 import type { Mutant } from './mutant.js';
 
 export const lossBugs: readonly Mutant[] = [
@@ -8,11 +8,11 @@ export const lossBugs: readonly Mutant[] = [
     why: 'Raft figure 2 has votes survive a restart; one that was lost could be given twice.',
     edits: [
       {
-        file: 'src/raft/voting.ts',
+        file: 'src/core/raft/voting.ts',
         find: '    isFree(raft, message.from) &&\n    !raft.recovering &&\n',
         replace: '    isFree(raft, message.from) &&\n',
       },
-      { file: 'src/raft/voting.ts', find: '    open &&\n    !raft.recovering &&\n', replace: '    open &&\n' },
+      { file: 'src/core/raft/voting.ts', find: '    open &&\n    !raft.recovering &&\n', replace: '    open &&\n' },
     ],
     seeds: 200,
   },
@@ -22,7 +22,7 @@ export const lossBugs: readonly Mutant[] = [
     why: 'Who may have voted for a later leader helps an earlier one to commit.',
     edits: [
       {
-        file: 'src/raft/follower.ts',
+        file: 'src/core/raft/follower.ts',
         find: 'const index = raft.recovering && agreed > raft.commit ? raft.commit : agreed;',
         replace: 'const index = agreed;',
       },
@@ -35,7 +35,7 @@ export const lossBugs: readonly Mutant[] = [
     why: 'Reads of a member that has lost data would go back in time until it has caught up.',
     edits: [
       {
-        file: 'src/replica/recovery-watch.ts',
+        file: 'src/replica/membership/recovery-watch.ts',
         find: 'return recovering || (this.behindUntil',
         replace: 'return (recovering && applied < 0) || (this.behindUntil',
       },
@@ -61,7 +61,7 @@ export const lossBugs: readonly Mutant[] = [
     why: 'One leader that says what it has committed may have been deposed with the vote that was lost.',
     edits: [
       {
-        file: 'src/raft/recovery.ts',
+        file: 'src/core/raft/recovery.ts',
         find: '    raft.send({ kind: ',
         replace: '    this.target = raft.commit;\n    raft.send({ kind: ',
       },
@@ -85,9 +85,9 @@ export const lossBugs: readonly Mutant[] = [
     name: 'second-history-after-accepted-loss',
     plants: 'A first member that has lost the log since it was alone leads by itself once the loss is accepted.',
     why: 'A founder whose log is lost back to when it was alone takes itself for a majority, and the others go on without it.',
-    edits: [{ file: 'src/raft/accepted-loss.ts', find: '  if (lacksVoters(raft)) return true;\n', replace: '' }],
+    edits: [{ file: 'src/core/raft/accepted-loss.ts', find: '  if (lacksVoters(raft)) return true;\n', replace: '' }],
     seeds: 0,
-    unit: { test: 'test/raft/recovering.test.ts', because: 'no loss is accepted there' },
+    unit: { test: 'test/core/raft/recovering.test.ts', because: 'no loss is accepted there' },
   },
   {
     name: 'founder-refuses-before-others-call',
@@ -95,14 +95,14 @@ export const lossBugs: readonly Mutant[] = [
     why: 'A founder whose log is lost back to when it was alone knows nobody who could make it whole; they know it.',
     edits: [
       {
-        file: 'src/replica/recovery-watch.ts',
+        file: 'src/replica/membership/recovery-watch.ts',
         find: 'if (now - this.hopelessSince >= this.around.patienceMs) {',
         replace: 'if (others.length === 0 || now - this.hopelessSince >= this.around.patienceMs) {',
       },
     ],
     seeds: 0,
     unit: {
-      test: 'test/replica/recovery-watch.test.ts',
+      test: 'test/replica/membership/recovery-watch.test.ts',
       because: 'members lose data there only when all agree on the voters, and seldom back to the bootstrap',
     },
   },

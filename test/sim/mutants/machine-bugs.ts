@@ -8,12 +8,12 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: after an election a member sends again what may be in the log already. Guarded by the leader and by the machine; here by neither.',
     edits: [
       {
-        file: 'src/machine/origins.ts',
+        file: 'src/core/machine/origins.ts',
         find: 'const repeats = Math.min(lastSequence + 1 - run.firstSequence, length);',
         replace: 'const repeats = 0;',
       },
       {
-        file: 'src/replica/intake.ts',
+        file: 'src/replica/writes/intake.ts',
         find: '    const repeated = known.lastSequence + 1 - run.firstSequence;\n',
         replace: '    const repeated = 0;\n',
       },
@@ -26,7 +26,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'A caller that was told OVERLOADED tries again with a new request: what was refused must not be done as well.',
     edits: [
       {
-        file: 'src/replica/proposals.ts',
+        file: 'src/replica/writes/proposals.ts',
         find: '    if (refusal) done(refusal, undefined);\n    else this.fairQueue.push(queue, pending);\n',
         replace: '    if (refusal) done(refusal, undefined);\n    this.fairQueue.push(queue, pending);\n',
       },
@@ -39,12 +39,12 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: what an earlier life of a member sent and the network kept must not be taken for new.',
     edits: [
       {
-        file: 'src/machine/origins.ts',
+        file: 'src/core/machine/origins.ts',
         find: '    if (known !== undefined && run.incarnation < known.incarnation) return length;\n',
         replace: '',
       },
       {
-        file: 'src/replica/intake.ts',
+        file: 'src/replica/writes/intake.ts',
         find: 'if (!known || run.incarnation > known.incarnation) {\n      known = ',
         replace: 'if (!known || run.incarnation !== known.incarnation) {\n      known = ',
       },
@@ -57,12 +57,12 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: a command that overtakes a lost one would be applied without it, and the lost one taken for a repeat later.',
     edits: [
       {
-        file: 'src/machine/origins.ts',
+        file: 'src/core/machine/origins.ts',
         find: '    if (run.firstSequence > lastSequence + 1) return length;\n    const repeats = Math.min(lastSequence + 1 - run.firstSequence, length);\n',
         replace: '    const repeats = Math.max(0, Math.min(lastSequence + 1 - run.firstSequence, length));\n',
       },
       {
-        file: 'src/replica/intake.ts',
+        file: 'src/replica/writes/intake.ts',
         find: 'if (run.incarnation < known.incarnation || run.firstSequence > known.lastSequence + 1) return;\n    const repeated = known.lastSequence + 1 - run.firstSequence;\n',
         replace:
           'if (run.incarnation < known.incarnation) return;\n    const repeated = Math.max(0, known.lastSequence + 1 - run.firstSequence);\n',
@@ -76,7 +76,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: a client that repeats a request at another member gets the remembered answer, and is not served twice.',
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: "if (request.requestId !== '' && request.command.kind !== 'leaseKeepAlive') {",
         replace: "if (request.requestId !== '' && request.requestId === request.command.kind) {",
       },
@@ -89,7 +89,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: a packet of bulk writes that is sent again after a broken call was applied before.',
     edits: [
       {
-        file: 'src/machine/bulk-streams.ts',
+        file: 'src/core/machine/bulk-streams.ts',
         find: '    if (first <= last) return known?.packets.find(isOf(command))?.result ?? expired(stream, first);\n',
         replace: '',
       },
@@ -103,12 +103,12 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: a packet that overtakes a lost one would be applied before it, and the lost one taken for a repeat.',
     edits: [
       {
-        file: 'src/machine/bulk-streams.ts',
+        file: 'src/core/machine/bulk-streams.ts',
         find: 'if (first > last + 1) return known === undefined ? expired(stream, first) : gap(stream, first, last);',
         replace: '',
       },
       {
-        file: 'src/machine/bulk-streams.ts',
+        file: 'src/core/machine/bulk-streams.ts',
         find: '      last: last + operations.length,\n',
         replace: '      last: first - 1 + operations.length,\n',
       },
@@ -122,7 +122,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3: the remembered requests are replicated state. Kept only by the member that answers, they are gone with that member.',
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: "if (request.requestId !== '' && request.command.kind !== 'leaseKeepAlive') {",
         replace:
           "if (outcomes !== undefined && request.requestId !== '' && request.command.kind !== 'leaseKeepAlive') {",
@@ -136,7 +136,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §6.3 (time in the state machine): stamps of a new leader, or of an entry without one, must not take the clock back.',
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: 'if (batch.clock > parts.clock) parts.clock = batch.clock;',
         replace: 'parts.clock = batch.clock;',
       },
@@ -149,7 +149,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §8.1: a state machine that looks at a clock is not the same machine everywhere.',
     edits: [
       {
-        file: 'src/machine/leases.ts',
+        file: 'src/core/machine/leases/leases.ts',
         find: 'const lease = this.load(id, { ttlMs, deadline: clusterTime(now + ttlMs), ofRegistration, ofMachine });',
         replace:
           'const lease = this.load(id, { ttlMs, deadline: clusterTime(now + ttlMs + (Math.floor(performance.now() * 1000) % 5)), ofRegistration, ofMachine });',
@@ -163,7 +163,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §8.1: the order of a set is its history, which differs on a member that was restored from disk.',
     edits: [
       {
-        file: 'src/machine/expiry.ts',
+        file: 'src/core/machine/leases/expiry.ts',
         find: 'const names = [...lease.keys].sort();',
         replace: 'const names = [...lease.keys];',
       },
@@ -176,14 +176,14 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §8.1: leases that end at the same time, in the order in which a heap happens to hold them.',
     edits: [
       {
-        file: 'src/machine/deadlines.ts',
+        file: 'src/core/machine/leases/deadlines.ts',
         find: 'return a.deadline < b.deadline || (a.deadline === b.deadline && a.id < b.id);',
         replace: 'return a.deadline < b.deadline;',
       },
     ],
     seeds: 0,
     unit: {
-      test: 'test/machine/deadlines.test.ts',
+      test: 'test/core/machine/leases/deadlines.test.ts',
       because: 'leases of a run seldom end at the same millisecond',
     },
   },
@@ -193,14 +193,14 @@ export const machineBugs: readonly Mutant[] = [
     why: 'Dissertation §8.1: the oldest requests are forgotten first; restored in the order of ids others would be.',
     edits: [
       {
-        file: 'src/machine/deduplication.ts',
+        file: 'src/core/machine/deduplication.ts',
         find: 'const loaded = [...this.requests].sort(([, a], [, b]) => a.index - b.index || a.position - b.position);',
         replace: 'const loaded = [...this.requests];',
       },
     ],
     seeds: 0,
     unit: {
-      test: 'test/machine/deduplication.test.ts',
+      test: 'test/core/machine/deduplication.test.ts',
       because: 'requests are forgotten after ten minutes of cluster time, longer than a run lasts',
     },
   },
@@ -210,7 +210,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'etcd’s lease checkpoints (#9888): a deadline that is only in memory is another one after a restart.',
     edits: [
       {
-        file: 'src/machine/leases.ts',
+        file: 'src/core/machine/leases/leases.ts',
         find: 'lease.ttlMs);\n    this.deadlines.moved(lease);\n    this.record(lease);\n',
         replace: 'lease.ttlMs);\n    this.deadlines.moved(lease);\n',
       },
@@ -223,7 +223,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'etcd’s lessor: a key that is put without the lease, or on another one, no longer dies with the first.',
     edits: [
       {
-        file: 'src/machine/leases.ts',
+        file: 'src/core/machine/leases/leases.ts',
         find: "    if (from !== '' && this.leases.get(from)?.keys.delete(key)) this.keys--;\n",
         replace: '',
       },
@@ -236,7 +236,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'etcd’s ignore_lease: an update that does not mean to touch the lease makes the instance immortal.',
     edits: [
       {
-        file: 'src/machine/commands/set-status.ts',
+        file: 'src/core/machine/commands/set-status.ts',
         find: "keys.put(key, json, entry.lease);\n    keys.commit();\n    return { kind: 'setStatus' };",
         replace: "keys.put(key, json, NO_LEASE);\n    keys.commit();\n    return { kind: 'setStatus' };",
       },
@@ -249,7 +249,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'etcd #15247: a leader that was paused or stuck on its disk sees much time pass at once and revokes leases whose keep-alives wait in its queues.',
     edits: [
       {
-        file: 'src/replica/cluster-clock.ts',
+        file: 'src/replica/writes/cluster-clock.ts',
         find: 'Math.min(this.last + elapsed, applied + this.maxStepMs)',
         replace: 'this.last + elapsed',
       },
@@ -282,7 +282,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'etcd’s kvindex compaction: of the versions at or before the compacted revision the newest stays if it was alive.',
     edits: [
       {
-        file: 'src/machine/key-index.ts',
+        file: 'src/core/machine/kv/key-index.ts',
         find: 'if (tombstone && older[cut] !== revision) cut += 2;',
         replace: 'cut += 2;',
       },
@@ -295,7 +295,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'The same mistake for the newest version of a key: only a tombstone may go.',
     edits: [
       {
-        file: 'src/machine/key-index.ts',
+        file: 'src/core/machine/kv/key-index.ts',
         find: 'return this.version === 0 && this.modRevision < revision && this.older === undefined;',
         replace: 'return this.modRevision < revision && this.older === undefined;',
       },
@@ -308,14 +308,14 @@ export const machineBugs: readonly Mutant[] = [
     why: 'A compaction whose progress is not part of the state: after a restart a member has forgotten more or less than the others.',
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: '    this.compaction.cursor = meta.compactionCursor;\n',
         replace: '',
       },
     ],
     seeds: 0,
     unit: {
-      test: 'test/machine/rebuild.test.ts',
+      test: 'test/core/machine/rebuild.test.ts',
       because: 'a run has fewer keys than one entry scrubs',
     },
   },
@@ -325,13 +325,13 @@ export const machineBugs: readonly Mutant[] = [
     why: 'etcd #17780: the current revision is taken from the newest version on disk, which a compaction may have dropped as a tombstone. Guarded by the stored revision and by what a compaction keeps; here by neither.',
     edits: [
       {
-        file: 'src/machine/key-index.ts',
+        file: 'src/core/machine/kv/key-index.ts',
         find: 'return this.version === 0 && this.modRevision < revision && this.older === undefined;',
         replace: 'return this.version === 0 && this.modRevision <= revision && this.older === undefined;',
       },
-      { file: 'src/machine/machine.ts', find: '    this.keys.revision = meta.revision;\n', replace: '' },
+      { file: 'src/core/machine/machine.ts', find: '    this.keys.revision = meta.revision;\n', replace: '' },
       {
-        file: 'src/machine/key-space.ts',
+        file: 'src/core/machine/kv/key-space.ts',
         find: '    const known = this.index.loaded(version.key);\n',
         replace:
           '    if (version.modRevision > this.revision) this.revision = version.modRevision;\n    const known = this.index.loaded(version.key);\n',
@@ -345,7 +345,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'etcd #14571 and #11651: what was derived from the log (there: users and roles) is not there after an image or a restart, and the member decides by it otherwise than the others.',
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: '        this.parts.documents.load(record.version);\n',
         replace: '',
       },
@@ -358,7 +358,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'etcd #18667: a txn that reads a compacted revision was refused on one member and applied on another.',
     edits: [
       {
-        file: 'src/machine/commands/txn.ts',
+        file: 'src/core/machine/commands/txn.ts',
         find: '  const refused = checkPath(parts, txn, path, checkWrite) ?? checkPath(parts, txn, path, checkRead);\n',
         replace:
           '  const refused = checkPath(parts, txn, path, checkWrite) ?? (detail ? checkPath(parts, txn, path, checkRead) : undefined);\n',
@@ -372,7 +372,7 @@ export const machineBugs: readonly Mutant[] = [
     why: 'A value that nobody has read since the last write is no longer kept in memory: the one that it replaces must go.',
     edits: [
       {
-        file: 'src/machine/values.ts',
+        file: 'src/core/machine/kv/values.ts',
         find: '      this.drop(entry);\n      return;\n',
         replace: '      return;\n',
       },

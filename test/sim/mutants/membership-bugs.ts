@@ -8,11 +8,11 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.2.3: who hears a leader ignores those that want another. Without that, and without asking first, a member that does not know of its removal deposes leader after leader.',
     edits: [
       {
-        file: 'src/raft/raft.ts',
+        file: 'src/core/raft/raft.ts',
         find: 'if (!message.transfer && raft.hasLiveLeader) return false;',
         replace: '',
       },
-      { file: 'src/raft/voting.ts', find: '    !raft.hasLiveLeader &&\n', replace: '' },
+      { file: 'src/core/raft/voting.ts', find: '    !raft.hasLiveLeader &&\n', replace: '' },
     ],
     seeds: 50,
     expect: ['stickiness'],
@@ -23,19 +23,19 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.2.1: a learner has no vote. Here its vote counts like that of a voter.',
     edits: [
       {
-        file: 'src/raft/candidate.ts',
+        file: 'src/core/raft/candidate.ts',
         find: '  const { voters, outgoing } = raft.membership;\n  const result = tally(voters, outgoing, raft.votes);\n',
         replace:
           '  const { voters, outgoing, learners } = raft.membership;\n  const result = tally([...voters, ...learners], outgoing, raft.votes);\n',
       },
       {
-        file: 'src/raft/candidate.ts',
+        file: 'src/core/raft/candidate.ts',
         find: '  for (const to of allVoters(raft.membership)) askVote(raft, to);\n',
         replace:
           '  for (const to of [...allVoters(raft.membership), ...raft.membership.learners]) askVote(raft, to);\n',
       },
       {
-        file: 'src/raft/candidate.ts',
+        file: 'src/core/raft/candidate.ts',
         find: '  for (const to of allVoters(raft.membership)) askPreVote(raft, to);\n',
         replace:
           '  for (const to of [...allVoters(raft.membership), ...raft.membership.learners]) askPreVote(raft, to);\n',
@@ -49,7 +49,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.2.1: what a learner stores does not count for a commit.',
     edits: [
       {
-        file: 'src/raft/replication.ts',
+        file: 'src/core/raft/replication.ts',
         find: 'reachedByQuorum(voters, outgoing, ',
         replace: 'reachedByQuorum([...voters, ...raft.membership.learners], outgoing, ',
       },
@@ -62,7 +62,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.1 and the correction of 2015: the next change waits until the last one is committed, or two majorities need not meet.',
     edits: [
       {
-        file: 'src/raft/change.ts',
+        file: 'src/core/raft/change.ts',
         find: 'return memberships.index > commit || membership.outgoing.length > 0 ||',
         replace: 'return membership.outgoing.length > 0 ||',
       },
@@ -76,7 +76,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'The bug in the dissertation’s single-server change (raft-dev, July 2015): a new leader may begin a change only once an entry of its term is committed.',
     edits: [
       {
-        file: 'src/raft/change.ts',
+        file: 'src/core/raft/change.ts',
         find: ' || raft.log.termAt(commit) !== raft.term;',
         replace: ';',
       },
@@ -90,11 +90,15 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.3: while voters are joint, elections and commits need a majority of the old ones as well.',
     edits: [
       {
-        file: 'src/raft/quorum.ts',
+        file: 'src/core/raft/quorum.ts',
         find: '  return outgoing.length === 0 ? one : Math.min(one, reachedByMajority(outgoing, reached));\n',
         replace: '  return one;\n',
       },
-      { file: 'src/raft/quorum.ts', find: '  if (outgoing.length === 0) return one;\n', replace: '  return one;\n' },
+      {
+        file: 'src/core/raft/quorum.ts',
+        find: '  if (outgoing.length === 0) return one;\n',
+        replace: '  return one;\n',
+      },
     ],
     seeds: 50,
     expect: ['quorums'],
@@ -105,12 +109,12 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.3: while voters are joint, elections and commits need a majority of the new ones as well.',
     edits: [
       {
-        file: 'src/raft/quorum.ts',
+        file: 'src/core/raft/quorum.ts',
         find: '  const one = reachedByMajority(voters, reached);\n',
         replace: '  const one = reachedByMajority(outgoing.length === 0 ? voters : outgoing, reached);\n',
       },
       {
-        file: 'src/raft/quorum.ts',
+        file: 'src/core/raft/quorum.ts',
         find: '  const one = tallyMajority(voters, votes);\n',
         replace: '  const one = tallyMajority(outgoing.length === 0 ? voters : outgoing, votes);\n',
       },
@@ -122,7 +126,7 @@ export const membershipBugs: readonly Mutant[] = [
     name: 'half-of-even-is-majority',
     plants: 'Two of four voters, and one of two, count as a majority.',
     why: 'Raft §5.2: of four voters three are a majority, of two both. Rounding up the half is right for odd numbers only, and so for most clusters.',
-    edits: [{ file: 'src/raft/quorum.ts', find: 'return (size >> 1) + 1;', replace: 'return (size + 1) >> 1;' }],
+    edits: [{ file: 'src/core/raft/quorum.ts', find: 'return (size >> 1) + 1;', replace: 'return (size + 1) >> 1;' }],
     seeds: 50,
     expect: ['quorums', 'authority'],
   },
@@ -132,7 +136,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Raft §5.3: a majority of one is the leader itself. Commits are counted here when others answer, and nobody does.',
     edits: [
       {
-        file: 'src/raft/raft.ts',
+        file: 'src/core/raft/raft.ts',
         find: "    if (raft.role === 'leader') advanceCommit(raft);\n    else if",
         replace: "    if (raft.role === 'leader') raft.statusChanged = true;\n    else if",
       },
@@ -146,7 +150,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.1: a membership counts as soon as it is in a log. Used from its commit on, the old majority alone decides on the change, and the two need not meet.',
     edits: [
       {
-        file: 'src/raft/membership-log.ts',
+        file: 'src/core/raft/membership-log.ts',
         find: '    return this.newest.membership;\n',
         replace: '    return (this.held[0] as Held).membership;\n',
       },
@@ -159,7 +163,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.1: when the entry is replaced, the membership before it counts again.',
     edits: [
       {
-        file: 'src/raft/follower.ts',
+        file: 'src/core/raft/follower.ts',
         find: '      if (raft.memberships.truncateFrom(first.index)) raft.statusChanged = true;\n',
         replace: '',
       },
@@ -173,7 +177,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.2.1: a newcomer votes only once its log keeps up, or the cluster stands still until it does.',
     edits: [
       {
-        file: 'src/raft/change.ts',
+        file: 'src/core/raft/change.ts',
         find: '({ id, promote }) => promote && membership.learners.includes(id) && keepsUp(raft, id),',
         replace: '({ id, promote }) => promote && membership.learners.includes(id),',
       },
@@ -187,7 +191,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.2.1: only a round that is shorter than an election timeout shows that little is left to send.',
     edits: [
       {
-        file: 'src/raft/progress.ts',
+        file: 'src/core/raft/progress.ts',
         find: 'const late = now - this.roundBegan >= limit;',
         replace: 'const late = false;',
       },
@@ -201,7 +205,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.2.2: a leader that is not in the committed membership steps down.',
     edits: [
       {
-        file: 'src/raft/change.ts',
+        file: 'src/core/raft/change.ts',
         find: '  else if (!isVoter(raft.membership, raft.id)) stepDown(raft);\n',
         replace: '',
       },
@@ -215,7 +219,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Dissertation §4.2 and etcd’s rule of ids: who was removed may have promised what it has forgotten, so its id never comes back. Here the id is made of the name alone.',
     edits: [
       {
-        file: 'src/replica/change-request.ts',
+        file: 'src/replica/membership/change-request.ts',
         find: "place}`, 'utf8')",
         replace: "place.length}`, 'utf8')",
       },
@@ -228,7 +232,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'A member that was removed is told so when it calls. Without the memory of it, it goes on as if it were cut off.',
     edits: [
       {
-        file: 'src/raft/membership.ts',
+        file: 'src/core/raft/membership.ts',
         find: 'const removed = [...(before.removed ?? []), ...gone];',
         replace: 'const removed = [...gone];',
       },
@@ -242,7 +246,7 @@ export const membershipBugs: readonly Mutant[] = [
     why: 'Found here: a member that was added before the first leader had written the founders into the log left them out of it.',
     edits: [
       {
-        file: 'src/replica/change-request.ts',
+        file: 'src/replica/membership/change-request.ts',
         find: '  if (membership.records === undefined)\n',
         replace: '  if (membership.records === undefined && lastIndex < 0)\n',
       },
@@ -261,6 +265,6 @@ export const membershipBugs: readonly Mutant[] = [
       },
     ],
     seeds: 0,
-    unit: { test: 'test/transport/memory.test.ts', because: 'hundreds of seeds bring no such absence' },
+    unit: { test: 'test/replica/transport/memory.test.ts', because: 'hundreds of seeds bring no such absence' },
   },
 ];

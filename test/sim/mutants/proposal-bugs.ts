@@ -7,7 +7,7 @@ export const proposalBugs: readonly Mutant[] = [
     why: 'Version 0.2.0 did this.',
     edits: [
       {
-        file: 'src/machine/config/proposal-table.ts',
+        file: 'src/core/machine/config/proposal-table.ts',
         find: '      if (change.derived && this.mergesAgain) continue;\n',
         replace: '',
       },
@@ -19,7 +19,7 @@ export const proposalBugs: readonly Mutant[] = [
     name: 'one-clock-publishes',
     plants: 'The fastest clock decides when a proposal is due.',
     why: 'docs/config-review.md: it is time when the wall clocks of most voters say so.',
-    edits: [{ file: 'src/config/majority-time.ts', find: '[Math.floor(voters.length / 2)]', replace: '[0]' }],
+    edits: [{ file: 'src/server/config/majority-time.ts', find: '[Math.floor(voters.length / 2)]', replace: '[0]' }],
     seeds: 100,
     expect: ['proposals'],
   },
@@ -29,7 +29,7 @@ export const proposalBugs: readonly Mutant[] = [
     why: 'docs/guarantees.md: a proposal is never published over a newer version.',
     edits: [
       {
-        file: 'src/machine/config/proposal-table.ts',
+        file: 'src/core/machine/config/proposal-table.ts',
         find: 'if (!this.isUnedited(change, expected, actual))',
         replace: 'if (actual < expected)',
       },

@@ -8,7 +8,7 @@ export const readBugs: readonly Mutant[] = [
     why: 'Dissertation §6.4, step 3: a leader that was deposed and does not know it would answer from the past.',
     edits: [
       {
-        file: 'src/raft/read-index.ts',
+        file: 'src/core/raft/read-index.ts',
         find: '  if (!isQuorum(voters, outgoing, confirmed)) return false;\n',
         replace: '',
       },
@@ -21,7 +21,7 @@ export const readBugs: readonly Mutant[] = [
     why: 'Dissertation §6.4, step 1: before it has committed an entry of its term a leader does not know what is committed.',
     edits: [
       {
-        file: 'src/raft/read-index.ts',
+        file: 'src/core/raft/read-index.ts',
         find: '  if (raft.log.termAt(raft.commit) !== raft.term) return false;\n',
         replace: '',
       },
@@ -34,20 +34,20 @@ export const readBugs: readonly Mutant[] = [
     why: 'Dissertation §6.4: the index of a round was noted before a read that comes later; writes between them would be missed.',
     edits: [
       {
-        file: 'src/raft/read-index.ts',
+        file: 'src/core/raft/read-index.ts',
         find: '    raft.waitingReads.push({ from: raft.id, token });',
         replace:
           '    (raft.roundReads.length > 0 ? raft.roundReads : raft.waitingReads).push({ from: raft.id, token });',
       },
       {
-        file: 'src/raft/read-index.ts',
+        file: 'src/core/raft/read-index.ts',
         find: "if (raft.role === 'leader' && message.term === raft.term) raft.waitingReads.push(read);",
         replace:
           "if (raft.role === 'leader' && message.term === raft.term) (raft.roundReads.length > 0 ? raft.roundReads : raft.waitingReads).push(read);",
       },
     ],
     seeds: 0,
-    unit: { test: 'test/raft/read-index.test.ts', because: 'it survived 100 seeds' },
+    unit: { test: 'test/core/raft/read-index.test.ts', because: 'it survived 100 seeds' },
   },
   {
     name: 'callers-join-asked-round',
@@ -81,7 +81,7 @@ export const readBugs: readonly Mutant[] = [
     why: 'Dissertation §6.4.1: a lease for reads assumes that time was seen to pass. Counted in ticks, a member that was paused thinks that it was not.',
     edits: [
       {
-        file: 'src/raft/read-index.ts',
+        file: 'src/core/raft/read-index.ts',
         find: 'id === raft.id || (raft.progress.get(id)?.readRound ?? 0) >= raft.readRound;',
         replace: 'id === raft.id || raft.now - (raft.progress.get(id)?.heardAt ?? 0) < raft.options.electionTicks;',
       },

@@ -7,7 +7,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'Nobody leaves a running release.',
     edits: [
       {
-        file: 'src/config/releases/place.ts',
+        file: 'src/server/config/canary/place.ts',
         find: '  if (!isSettled && consumer.holds.includes(release.id)) return { enteredAt: release.id };\n',
         replace: '',
       },
@@ -21,7 +21,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'Clients order by `since`, which never falls.',
     edits: [
       {
-        file: 'src/config/releases/given.ts',
+        file: 'src/server/config/canary/given.ts',
         find: 'Math.max(forAll.revision, takenBackAt,',
         replace: 'Math.max(forAll.revision,',
       },
@@ -35,7 +35,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'No release is seen in part.',
     edits: [
       {
-        file: 'src/config/releases/given.ts',
+        file: 'src/server/config/canary/given.ts',
         find: 'if (releases.length === 0) return page.keys;',
         replace: 'if (releases.length >= 0) return page.keys;',
       },
@@ -47,7 +47,7 @@ export const readerBugs: readonly Mutant[] = [
     name: 'reader-keeps-taken-back',
     plants: 'Who has a release is not told that it was taken back.',
     why: 'Who had it gets what the others have.',
-    edits: [{ file: 'src/config/releases/changes.ts', find: ': entered !== undefined;', replace: ': false;' }],
+    edits: [{ file: 'src/server/config/canary/changes.ts', find: ': entered !== undefined;', replace: ': false;' }],
     seeds: 40,
     expect: ['readings', 'liveness'],
   },
@@ -57,7 +57,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'What a consumer has follows from the revision and its facts.',
     edits: [
       {
-        file: 'src/config/releases/changes.ts',
+        file: 'src/server/config/canary/changes.ts',
         find: 'if (!consumer || after === 0) return true;',
         replace: 'if (!consumer || after >= 0) return true;',
       },
@@ -71,7 +71,7 @@ export const readerBugs: readonly Mutant[] = [
     why: 'Every member gives the same answer at the same revision.',
     edits: [
       {
-        file: 'src/config/releases/changes.ts',
+        file: 'src/server/config/canary/changes.ts',
         find: 'standing(namespace, key, record.modRevision)',
         replace: 'standing(namespace, key)',
       },

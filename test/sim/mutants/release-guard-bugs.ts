@@ -7,7 +7,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
     why: 'docs/configuration.md: a new leader goes on where the last one was.',
     edits: [
       {
-        file: 'src/machine/commands/release-judge.ts',
+        file: 'src/core/machine/commands/release-judge.ts',
         find: "badInRow: verdict === 'GOOD' ? 0",
         replace: "badInRow: verdict !== 'BAD' ? 0",
       },
@@ -20,7 +20,11 @@ export const releaseGuardBugs: readonly Mutant[] = [
     plants: 'One bad judgement takes a release back.',
     why: 'docs/configuration.md: health counts twice in a row.',
     edits: [
-      { file: 'src/machine/commands/release-judge.ts', find: 'badInRow >= BAD_JUDGEMENTS', replace: 'badInRow >= 1' },
+      {
+        file: 'src/core/machine/commands/release-judge.ts',
+        find: 'badInRow >= BAD_JUDGEMENTS',
+        replace: 'badInRow >= 1',
+      },
     ],
     seeds: 100,
     expect: ['judgements'],
@@ -30,7 +34,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
     plants: 'Time in which the guard could not tell counts for a step.',
     why: 'docs/configuration.md: good time lies between two good judgements.',
     edits: [
-      { file: 'src/machine/commands/release-judge.ts', find: 'timed?.verdict === verdict ?', replace: 'timed ?' },
+      { file: 'src/core/machine/commands/release-judge.ts', find: 'timed?.verdict === verdict ?', replace: 'timed ?' },
     ],
     seeds: 100,
     expect: ['judgements'],
@@ -41,7 +45,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
     why: 'docs/configuration.md: each step has its own time.',
     edits: [
       {
-        file: 'src/machine/commands/release-judge.ts',
+        file: 'src/core/machine/commands/release-judge.ts',
         find: 'last?.movedAt === release.movedAt ? last : undefined',
         replace: 'last',
       },
@@ -53,7 +57,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
     name: 'outage-blames-release',
     plants: 'A release is taken back although the others fail, too.',
     why: 'docs/configuration.md: the guard is unsure when a fifth of the rest fails.',
-    edits: [{ file: 'src/model/judgement.ts', find: '5 * failing >= consumers', replace: 'false' }],
+    edits: [{ file: 'src/core/model/canary-analysis.ts', find: '5 * failing >= consumers', replace: 'false' }],
     seeds: 100,
     expect: ['judgements'],
   },
@@ -62,7 +66,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
     plants: 'A machine that is loaded knows of no open release.',
     why: 'What is derived from records is derived again from an image.',
     edits: [
-      { file: 'src/machine/machine.ts', find: '        this.parts.releases.load(record.version);\n', replace: '' },
+      { file: 'src/core/machine/machine.ts', find: '        this.parts.releases.load(record.version);\n', replace: '' },
     ],
     seeds: 100,
   },

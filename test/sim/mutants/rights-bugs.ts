@@ -6,7 +6,7 @@ const bugs: readonly Mutant[] = [
     name: 'write-not-checked-when-applied',
     plants: 'A write is checked only by the member that takes it.',
     why: 'Rights may go while a command is on its way, and that member may lag.',
-    edits: [{ file: 'src/machine/machine.ts', find: '    if (denial) return denial;\n', replace: '' }],
+    edits: [{ file: 'src/core/machine/machine.ts', find: '    if (denial) return denial;\n', replace: '' }],
     seeds: 60,
     expect: ['permissions'],
   },
@@ -16,11 +16,11 @@ const bugs: readonly Mutant[] = [
     why: 'Each operation of a packet is a write of its own.',
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: '    return checkFreshPacket(',
         replace: '    parts.principal = MEMBER;\n    return checkFreshPacket(',
       },
-      { file: 'src/machine/machine.ts', find: '  type MemberId,\n', replace: '  MEMBER,\n  type MemberId,\n' },
+      { file: 'src/core/machine/machine.ts', find: '  type MemberId,\n', replace: '  MEMBER,\n  type MemberId,\n' },
     ],
     seeds: 60,
     expect: ['permissions'],
@@ -31,7 +31,7 @@ const bugs: readonly Mutant[] = [
     why: 'Puts have a codec of their own, which must know every field.',
     edits: [
       {
-        file: 'src/replica/batch-codec.ts',
+        file: 'src/replica/codec/batch-codec.ts',
         find: 'return { command, requestId, principal };',
         replace: 'return { command, requestId };',
       },
@@ -43,7 +43,9 @@ const bugs: readonly Mutant[] = [
     name: 'principal-lost-by-bulk-codec',
     plants: 'A packet is read from the log without its caller.',
     why: 'Packets have a codec of their own, which must know every field.',
-    edits: [{ file: 'src/replica/bulk-codec.ts', find: "requestId: '', principal }", replace: "requestId: '' }" }],
+    edits: [
+      { file: 'src/replica/codec/bulk-codec.ts', find: "requestId: '', principal }", replace: "requestId: '' }" },
+    ],
     seeds: 60,
     expect: ['permissions', 'deduplication'],
   },
@@ -53,7 +55,7 @@ const bugs: readonly Mutant[] = [
     why: 'A member puts the keep-alives of all its streams into one command.',
     edits: [
       {
-        file: 'src/machine/commands/lease-keep-alive.ts',
+        file: 'src/core/machine/commands/lease-keep-alive.ts',
         find: 'principals?.[ttlsMs.length]',
         replace: 'principals?.[0]',
       },
@@ -66,7 +68,7 @@ const bugs: readonly Mutant[] = [
     plants: 'The branch for failure of a txn needs no rights.',
     why: 'Both branches count, whichever is taken.',
     edits: [
-      { file: 'src/machine/auth/key-rights.ts', find: 'of operation.failure)', replace: 'of operation.success)' },
+      { file: 'src/core/machine/auth/key-rights.ts', find: 'of operation.failure)', replace: 'of operation.success)' },
     ],
     seeds: 60,
     expect: ['permissions'],
@@ -75,14 +77,14 @@ const bugs: readonly Mutant[] = [
     name: 'rights-cache-stale',
     plants: 'What a caller may do is remembered across changes.',
     why: 'A grant that is revoked is gone from the next command on.',
-    edits: [{ file: 'src/machine/auth/table.ts', find: '    this.known.clear();\n', replace: '' }],
+    edits: [{ file: 'src/core/machine/auth/table.ts', find: '    this.known.clear();\n', replace: '' }],
     seeds: 60,
   },
   {
     name: 'lease-cache-not-narrowed',
     plants: 'Who could write all keys of a lease is taken to be able to write those that come later.',
     why: 'Who ends a lease or keeps it alive decides about all its keys.',
-    edits: [{ file: 'src/machine/leases.ts', find: '    onKeyLeased(lease, key);\n', replace: '' }],
+    edits: [{ file: 'src/core/machine/leases/leases.ts', find: '    onKeyLeased(lease, key);\n', replace: '' }],
     seeds: 60,
     expect: ['permissions', 'state hash'],
   },
@@ -92,7 +94,7 @@ const bugs: readonly Mutant[] = [
     why: 'Sessions and commands on their way name their caller by number, and would become those of somebody else.',
     edits: [
       {
-        file: 'src/machine/auth/table.ts',
+        file: 'src/core/machine/auth/table.ts',
         find: '    const lastPrincipal = (this.state.lastPrincipal + 1) as Principal;\n',
         replace:
           '    let lastPrincipal = (UNKNOWN_CALLER + 1) as Principal;\n    while (this.principals.has(lastPrincipal) || lastPrincipal === this.state.lastPrincipal) lastPrincipal++;\n',
@@ -107,7 +109,7 @@ const bugs: readonly Mutant[] = [
     why: 'Who changes a password that has leaked must be rid of its sessions.',
     edits: [
       {
-        file: 'src/machine/auth/user-changes.ts',
+        file: 'src/core/machine/auth/user-changes.ts',
         find: '{ ...user, password: passwordOf(auth, passwordHash) }',
         replace: "{ ...user, password: { id: user.password?.id ?? auth.newPrincipal(), hash: passwordHash ?? '' } }",
       },
@@ -120,7 +122,7 @@ const bugs: readonly Mutant[] = [
     plants: 'The tokens of a deleted user are kept.',
     why: 'They would be good again for the next user of that name.',
     edits: [
-      { file: 'src/machine/auth/user-changes.ts', find: '(token) => token.user === name', replace: '() => false' },
+      { file: 'src/core/machine/auth/user-changes.ts', find: '(token) => token.user === name', replace: '() => false' },
     ],
     seeds: 100,
   },
@@ -130,7 +132,7 @@ const bugs: readonly Mutant[] = [
     why: 'It may do only what its own grants allow, too.',
     edits: [
       {
-        file: 'src/machine/auth/table.ts',
+        file: 'src/core/machine/auth/table.ts',
         find: 'ofUser.intersection(Rights.of(holder.token.grants, true))',
         replace: 'ofUser',
       },
@@ -144,7 +146,7 @@ const bugs: readonly Mutant[] = [
     why: 'A token may end while its command is on its way.',
     edits: [
       {
-        file: 'src/machine/auth/permission.ts',
+        file: 'src/core/machine/auth/permission.ts',
         find: 'auth.rightsOf(principal, wallMs)',
         replace: 'auth.rightsOf(principal, 0)',
       },
@@ -158,7 +160,7 @@ const bugs: readonly Mutant[] = [
     why: 'Members would make different states of one log.',
     edits: [
       {
-        file: 'src/machine/auth/permission.ts',
+        file: 'src/core/machine/auth/permission.ts',
         find: 'auth.rightsOf(principal, wallMs)',
         replace: 'auth.rightsOf(principal, Date.now())',
       },
@@ -170,7 +172,7 @@ const bugs: readonly Mutant[] = [
     name: 'stream-outlives-its-token',
     plants: 'Streams are not looked at when a token ends.',
     why: 'No entry of the log says that it has.',
-    edits: [{ file: 'src/server/calls.ts', find: 'if (ended.length > 0) this.checkRights();', replace: '' }],
+    edits: [{ file: 'src/server/call/calls.ts', find: 'if (ended.length > 0) this.checkRights();', replace: '' }],
     seeds: 100,
     expect: ['disclosures', 'streams'],
   },
@@ -180,7 +182,7 @@ const bugs: readonly Mutant[] = [
     why: "One user would get another's answer, and its own write would be dropped.",
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: 'nameOfUser(this.auth, this.parts.principal, requestId)',
         replace: 'requestId',
       },
@@ -194,7 +196,7 @@ const bugs: readonly Mutant[] = [
     why: "One user's packet would be taken for a repeat of another's.",
     edits: [
       {
-        file: 'src/machine/machine.ts',
+        file: 'src/core/machine/machine.ts',
         find: 'nameOfUser(this.auth, parts.principal, command.stream)',
         replace: 'command.stream',
       },
@@ -208,7 +210,7 @@ const bugs: readonly Mutant[] = [
     why: 'Who logs in anew and repeats a request would have it applied twice.',
     edits: [
       {
-        file: 'src/machine/auth/permission.ts',
+        file: 'src/core/machine/auth/permission.ts',
         find: 'auth.holderOf(principal)?.user.id',
         replace: 'auth.holderOf(principal) && principal',
       },
@@ -235,7 +237,7 @@ const bugs: readonly Mutant[] = [
     why: 'They would be back after a restart.',
     edits: [
       {
-        file: 'src/machine/auth/record-map.ts',
+        file: 'src/core/machine/auth/record-map.ts',
         find: "    this.journal.write({ kind: 'auth', name: this.prefix + name, json: undefined });\n",
         replace: '',
       },
@@ -279,7 +281,7 @@ const bugs: readonly Mutant[] = [
     name: 'etcd-watch-keeps-its-rights',
     plants: "The watches of a stream of etcd's API are checked only when they are made.",
     why: 'Each of them has needs of its own, of which the stream knows nothing.',
-    edits: [{ file: 'src/server/streaming-call.ts', find: 'this.running?.checkRights?.();', replace: '' }],
+    edits: [{ file: 'src/server/call/streaming-call.ts', find: 'this.running?.checkRights?.();', replace: '' }],
     seeds: 60,
     expect: ['disclosures', 'streams'],
   },
@@ -295,7 +297,7 @@ const bugs: readonly Mutant[] = [
     name: 'read-not-checked-after-barrier',
     plants: 'A read is checked only when it comes in.',
     why: 'It would show what was written after its rights went.',
-    edits: [{ file: 'src/server/call.ts', find: '      this.caller.check();\n', replace: '' }],
+    edits: [{ file: 'src/server/call/call.ts', find: '      this.caller.check();\n', replace: '' }],
     seeds: 60,
     expect: ['disclosures'],
   },
@@ -303,7 +305,9 @@ const bugs: readonly Mutant[] = [
     name: 'refused-without-catching-up',
     plants: 'A member refuses a call by the rights that it happens to have.',
     why: 'The grant may just have been acknowledged by another member.',
-    edits: [{ file: 'src/server/caller.ts', find: 'this.calls.authenticator.catchUp()', replace: 'Promise.resolve()' }],
+    edits: [
+      { file: 'src/server/call/caller.ts', find: 'this.calls.authenticator.catchUp()', replace: 'Promise.resolve()' },
+    ],
     seeds: 60,
     expect: ['refusals'],
   },
@@ -311,7 +315,7 @@ const bugs: readonly Mutant[] = [
     name: 'caller-not-looked-for-again',
     plants: 'Who was not known when a call came in stays without a name.',
     why: 'Found here: a member that has just joined knows of no users, and of all once the call has waited for the log.',
-    edits: [{ file: 'src/server/caller.ts', find: 'auth.revision === this.identifiedAt', replace: 'true' }],
+    edits: [{ file: 'src/server/call/caller.ts', find: 'auth.revision === this.identifiedAt', replace: 'true' }],
     seeds: 100,
     expect: ['refusals'],
   },
@@ -319,7 +323,7 @@ const bugs: readonly Mutant[] = [
     name: 'users-before-their-level',
     plants: 'Changes of users are proposed while members of an older version are there.',
     why: 'Those cannot read the command.',
-    edits: [{ file: 'src/server/change-auth.ts', find: 'levelFor(change),', replace: 'since.first,' }],
+    edits: [{ file: 'src/server/call/change-auth.ts', find: 'levelFor(change),', replace: 'since.first,' }],
     seeds: 60,
     expect: ['levels'],
   },

@@ -8,7 +8,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd’s unsynced watchers: one that joins the live ones before it has read everything loses what lies between.',
     edits: [
       {
-        file: 'src/watch/catch-up.ts',
+        file: 'src/replica/watch/catch-up.ts',
         find: '      if (watcher.position < this.host.revision) continue;\n',
         replace: '',
       },
@@ -21,7 +21,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #17247, duplicated events: watchers that catch up together at different places are all given the same.',
     edits: [
       {
-        file: 'src/watch/hub.ts',
+        file: 'src/replica/watch/hub.ts',
         find: 'if (watcher.round !== round || watcher.position >= revision) continue;',
         replace: 'if (watcher.round !== round) continue;',
       },
@@ -34,7 +34,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #17529, stream starvation: the change for which there was no room counts as delivered.',
     edits: [
       {
-        file: 'src/watch/watcher.ts',
+        file: 'src/replica/watch/watcher.ts',
         find: 'this.position = (missed - 1) as Revision;',
         replace: 'this.position = missed;',
       },
@@ -47,7 +47,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #17529 again: a stream that drains goes on with the present and skips what it missed.',
     edits: [
       {
-        file: 'src/watch/hub.ts',
+        file: 'src/replica/watch/hub.ts',
         find: "    if (watcher.position >= this.revision) watcher.state = 'live';\n",
         replace: "    if (watcher.position >= 0) watcher.state = 'live';\n",
       },
@@ -60,7 +60,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #15220: progress of the member is reported on a stream that has not been given its events yet.',
     edits: [
       {
-        file: 'src/watch/watcher.ts',
+        file: 'src/replica/watch/watcher.ts',
         find: "    if (this.state !== 'live') return this.position;\n",
         replace: '',
       },
@@ -73,7 +73,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #15220: the revision of the store is ahead of what has been handed to the watchers in the same batch.',
     edits: [
       {
-        file: 'src/watch/watcher.ts',
+        file: 'src/replica/watch/watcher.ts',
         find: '    return this.position > delivered && this.position <= revision ? this.position : delivered;\n',
         replace: '    return revision > delivered ? revision : delivered;\n',
       },
@@ -86,7 +86,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #20221: a watch from a revision that the member has not reached is given the earlier ones as they come.',
     edits: [
       {
-        file: 'src/watch/hub.ts',
+        file: 'src/replica/watch/hub.ts',
         find: "if (watcher.state !== 'live' || revision <= watcher.position) continue;",
         replace: "if (watcher.state !== 'live') continue;",
       },
@@ -99,7 +99,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #20221: a watch from a revision that the member has not reached says that it has given everything up to there.',
     edits: [
       {
-        file: 'src/watch/watcher.ts',
+        file: 'src/replica/watch/watcher.ts',
         find: '    return this.position > delivered && this.position <= revision ? this.position : delivered;\n',
         replace: '    return this.position > delivered ? this.position : delivered;\n',
       },
@@ -112,7 +112,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #17247: a txn’s changes come out twice, so watches are given the same revision again.',
     edits: [
       {
-        file: 'src/watch/hub.ts',
+        file: 'src/replica/watch/hub.ts',
         find: '      this.handOut(each, started);\n',
         replace:
           '      this.handOut(each, started);\n      if (each.changes.length > 1) this.handOut(each, started);\n',
@@ -126,7 +126,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #15271: a client resumes at a member that is behind, and is shown again what it has seen.',
     edits: [
       {
-        file: 'src/watch/hub.ts',
+        file: 'src/replica/watch/hub.ts',
         find: 'const watcher = new HubWatcher(this, sink, after);',
         replace: 'const watcher = new HubWatcher(this, sink, after > this.revision ? this.revision : after);',
       },
@@ -139,7 +139,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd’s watchable store after a restore: a watcher that was up to date is sent through history again.',
     edits: [
       {
-        file: 'src/watch/hub.ts',
+        file: 'src/replica/watch/hub.ts',
         find: '        if (watcher.position < delivered) watcher.position = delivered;\n',
         replace: '',
       },
@@ -165,7 +165,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #19179: a watch may begin at the compacted revision itself, whose tombstones were scrubbed.',
     edits: [
       {
-        file: 'src/machine/key-index.ts',
+        file: 'src/core/machine/kv/key-index.ts',
         find: 'return this.version === 0 && this.modRevision < revision && this.older === undefined;',
         replace: 'return this.version === 0 && this.modRevision <= revision && this.older === undefined;',
       },
@@ -178,7 +178,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #18089: the same tombstone where the key has been put again since.',
     edits: [
       {
-        file: 'src/machine/key-index.ts',
+        file: 'src/core/machine/kv/key-index.ts',
         find: 'if (tombstone && older[cut] !== revision) cut += 2;',
         replace: 'if (tombstone) cut += 2;',
       },
@@ -191,7 +191,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd’s watch may begin at the compacted revision and not one before it, where tombstones are missing.',
     edits: [
       {
-        file: 'src/watch/history.ts',
+        file: 'src/replica/watch/history.ts',
         find: 'return after + 1 < compactedRevision;',
         replace: 'return after + 2 < compactedRevision;',
       },
@@ -204,7 +204,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #18089: a watch from a revision that is compacted is not refused but given what is left.',
     edits: [
       {
-        file: 'src/watch/history.ts',
+        file: 'src/replica/watch/history.ts',
         find: 'return after + 1 < compactedRevision;',
         replace: 'return after < 0 && after + 1 < compactedRevision;',
       },
@@ -217,7 +217,7 @@ export const watchBugs: readonly Mutant[] = [
     why: 'etcd #17529: what is dropped from memory is not on disk yet, so a watcher that reads on finds a gap.',
     edits: [
       {
-        file: 'src/watch/recent.ts',
+        file: 'src/replica/watch/recent.ts',
         find: '      if (revision > persisted) break;\n',
         replace: '',
       },
@@ -228,9 +228,9 @@ export const watchBugs: readonly Mutant[] = [
     name: 'history-of-another-store',
     plants: 'A watch goes on reading history while a snapshot replaces the store.',
     why: 'Found here: while an image took the place of the store, history was read of the new one and checked against the compaction of the old one.',
-    edits: [{ file: 'src/watch/hub.ts', find: '    this.catchUp.suspend();\n', replace: '' }],
+    edits: [{ file: 'src/replica/watch/hub.ts', find: '    this.catchUp.suspend();\n', replace: '' }],
     seeds: 0,
-    unit: { test: 'test/watch/hub.test.ts', because: 'it took the simulator 3,231 seeds' },
+    unit: { test: 'test/replica/watch/hub.test.ts', because: 'it took the simulator 3,231 seeds' },
   },
   {
     name: 'revision-cut-in-two',

@@ -1,8 +1,8 @@
 /** Publishes and releases a few documents, and moves the releases on, back and out of each other's way. */
 import { since } from '../../../src/base/levels.js';
-import type { Command } from '../../../src/machine/commands/all.js';
-import type { ConfigChange } from '../../../src/model/publication.js';
-import { LAST_PLACE, type Pins, type Step } from '../../../src/model/release.js';
+import type { Command } from '../../../src/core/machine/commands/all.js';
+import type { ConfigChange } from '../../../src/core/model/publication.js';
+import { LAST_PLACE, type Pins, type Step } from '../../../src/core/model/release.js';
 import { keys, namespace, openReleases, placeOf, zones } from '../checkers/readings.js';
 import type { History } from '../history.js';
 import type { Surroundings } from '../traffic.js';

@@ -2,8 +2,8 @@
 import { FatalError } from '../../../src/base/errors.js';
 import { Holds } from '../../../src/client/consumer.js';
 import { ConfigDocument } from '../../../src/client/document.js';
-import { WatchConfigResponse } from '../../../src/proto/gen/quorate.js';
-import type { Running } from '../../../src/server/message-stream.js';
+import type { Running } from '../../../src/server/call/message-stream.js';
+import { WatchConfigResponse } from '../../../src/wire/proto/gen/quorate.js';
 import { type Facts, keys, namespace, Readings, zones } from '../checkers/readings.js';
 import { ConsumerStream, mayFail } from '../consumers.js';
 import { openConfigWatch } from '../door.js';

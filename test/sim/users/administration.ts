@@ -1,7 +1,8 @@
 /** Changes users, roles and tokens, and hands out what there is to show, also when it is good no longer. */
-import { readSession } from '../../../src/auth/sessions.js';
+
 import { tokenHash } from '../../../src/base/token-secret.js';
-import { authService, type ChangeAuthRequestIn } from '../../../src/proto/gen/quorate.js';
+import { readSession } from '../../../src/server/auth/sessions.js';
+import { authService, type ChangeAuthRequestIn } from '../../../src/wire/proto/gen/quorate.js';
 import type { Caller } from './caller.js';
 import type { Dice } from './dice.js';
 import type { Credential } from './policy.js';

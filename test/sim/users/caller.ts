@@ -1,6 +1,6 @@
 /** Somebody with a credential at a port: makes calls, and tells the checkers what they take and what came of them. */
 import { isDenial, type Reason } from '../../../src/base/errors.js';
-import type { Method } from '../../../src/proto/schema.js';
+import type { Method } from '../../../src/wire/proto/schema.js';
 import type { Disclosures } from '../checkers/disclosures.js';
 import type { Permissions } from '../checkers/permissions.js';
 import type { World } from '../world.js';

@@ -2,8 +2,8 @@
  * Who may do what, at one point of the log: the model that the product is judged by. It shares no logic with the product and knows nothing of its numbers for
  * callers. Grants and needs are text, as people write them; `lease` and `own USER` are needs that nobody is granted.
  */
-import type { AuthChange } from '../../../src/machine/commands/change-auth.js';
-import { grantText } from '../../../src/model/grant-text.js';
+import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
+import { grantText } from '../../../src/core/model/grant-text.js';
 
 /** What a caller shows. No password is used twice, and each is its own hash (port.ts). */
 export type Credential =

@@ -1,7 +1,7 @@
 /** What users read and watch, each with what the manual says that it takes. */
-import { kvService, watchService } from '../../../src/proto/gen/etcd.js';
-import { Consistency } from '../../../src/proto/gen/quorate/v1/Consistency.js';
-import { configService, registryService } from '../../../src/proto/gen/quorate.js';
+import { kvService, watchService } from '../../../src/wire/proto/gen/etcd.js';
+import { Consistency } from '../../../src/wire/proto/gen/quorate/v1/Consistency.js';
+import { configService, registryService } from '../../../src/wire/proto/gen/quorate.js';
 import type { Caller } from './caller.js';
 import type { Dice } from './dice.js';
 import { needOfKey } from './policy.js';

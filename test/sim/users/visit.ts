@@ -1,7 +1,7 @@
 /** A call of a user as the checkers know it, and the policies that it is judged by. */
 import { present } from '../../../src/base/assert.js';
 import type { LeaseId } from '../../../src/base/ids.js';
-import type { Machine } from '../../../src/machine/machine.js';
+import type { Machine } from '../../../src/core/machine/machine.js';
 import { type Credential, type Identity, needOfKey, Policy, stranger } from './policy.js';
 import type { Port } from './port.js';
 

@@ -1,8 +1,8 @@
 /** One call of gRPC without a connection. Its caller reads at once whatever is sent. */
 import type { Socket } from 'node:net';
 import type { Reason } from '../../../src/base/errors.js';
-import type { Metadata, Method, OverListener, Requests, SingleCall, StreamCall } from '../../../src/grpc/call.js';
-import { type CallStatus, OK } from '../../../src/grpc/status.js';
+import type { Metadata, Method, OverListener, Requests, SingleCall, StreamCall } from '../../../src/net/grpc/call.js';
+import { type CallStatus, OK } from '../../../src/net/grpc/status.js';
 
 export interface Listener {
   onMessage(message: Buffer): void;

@@ -1,9 +1,9 @@
 /** What users write, each with what the manual says that it takes. */
 import type { LeaseId } from '../../../src/base/ids.js';
-import { kvService, leaseService } from '../../../src/proto/gen/etcd.js';
-import { BulkAction } from '../../../src/proto/gen/quorate/v1/BulkAction.js';
-import { bulkService, configService, registryService } from '../../../src/proto/gen/quorate.js';
 import { int64OfLease } from '../../../src/protocols/etcd/int64.js';
+import { kvService, leaseService } from '../../../src/wire/proto/gen/etcd.js';
+import { BulkAction } from '../../../src/wire/proto/gen/quorate/v1/BulkAction.js';
+import { bulkService, configService, registryService } from '../../../src/wire/proto/gen/quorate.js';
 import type { World } from '../world.js';
 import type { Caller } from './caller.js';
 import type { Dice } from './dice.js';

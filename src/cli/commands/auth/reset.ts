@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { type Command, Option } from 'commander';
-import { loadSettings } from '../../../settings/settings.js';
+import { loadSettings } from '../../../member/settings/settings.js';
 import { askForReset, findListening } from '../../auth/local-member.js';
 import { authName, checkLoginName, lines } from '../../auth/names.js';
 import { type NewPasswordOptions, newPassword, newPasswordOption } from '../../auth/questions.js';

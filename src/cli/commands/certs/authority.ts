@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { clusterNameIn } from '../../../settings/cluster-name.js';
+import { clusterNameIn } from '../../../member/settings/cluster-name.js';
 import { answer, formatOf, localCommand, settingsFileOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import type { Terminal } from '../../terminal.js';

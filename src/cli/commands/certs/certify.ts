@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { CertificatePaths } from '../../../certs/folder.js';
 import { answer, formatOf, localCommand } from '../../call.js';
+import type { CertificatePaths } from '../../pki/folder.js';
 import type { Terminal } from '../../terminal.js';
 import { hosts, type LastingOptions, memberName, nodeName, openAuthority, withDays } from './folder.js';
 

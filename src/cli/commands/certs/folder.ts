@@ -4,10 +4,10 @@ import { isIPv6 } from 'node:net';
 import path from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { isHost } from '../../../base/address.js';
-import type { CertificateFolder } from '../../../certs/folder.js';
 import { settingsFileOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath, positive } from '../../parse.js';
+import type { CertificateFolder } from '../../pki/folder.js';
 
 export interface FolderOptions {
   readonly dir: string;
@@ -34,7 +34,7 @@ export function withDays(command: Command): Command {
 }
 
 export async function openFolder({ dir }: FolderOptions): Promise<CertificateFolder> {
-  const { CertificateFolder: Folder } = await import('../../../certs/folder.js');
+  const { CertificateFolder: Folder } = await import('../../pki/folder.js');
   return new Folder(dir);
 }
 

@@ -1,9 +1,9 @@
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Command } from 'commander';
-import type { Inspected } from '../../../certs/inspect.js';
 import { answer, formatOf, localCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
+import type { Inspected } from '../../pki/inspect.js';
 import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { type FolderOptions, openFolder, withFolder } from './folder.js';
@@ -22,7 +22,7 @@ Examples:
     )
     .action(async (files: string[], options: FolderOptions, command: Command) => {
       const folder = await openFolder(options);
-      const { inspect } = await import('../../../certs/inspect.js');
+      const { inspect } = await import('../../pki/inspect.js');
       const trusted = existsSync(folder.file('ca.crt')) ? folder.trusted : undefined;
       const found = (files.length > 0 ? files : certificatesOf(options.dir)).map((file) => inspect(file, trusted));
       answer(terminal, formatOf(command), { certificates: found }, () => textOf(found));

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { fullName } from '../../../model/config-keys.js';
+import { fullName } from '../../../core/model/config-keys.js';
 import { callCommand } from '../../call.js';
 import { type DocumentName, documentName } from '../../parse.js';
 import { withClient } from '../../session.js';

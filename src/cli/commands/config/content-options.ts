@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 import { contentTypeFor } from '../../../base/content-type.js';
 import type { ConfigClient, ConfigDocument, PublishChange } from '../../../client/index.js';
-import { fullName } from '../../../model/config-keys.js';
+import { fullName } from '../../../core/model/config-keys.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { type DocumentName, filePath } from '../../parse.js';
 import type { Terminal } from '../../terminal.js';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { contentTypeFor, declaredFormat } from '../../../base/content-type.js';
 import { checkHasValue } from '../../../client/document.js';
 import type { ConfigClient, MergeRules } from '../../../client/index.js';
-import { fullName } from '../../../model/config-keys.js';
+import { fullName } from '../../../core/model/config-keys.js';
 import { callCommand } from '../../call.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName } from '../../parse.js';

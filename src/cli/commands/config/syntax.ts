@@ -2,8 +2,8 @@
 import { isAscii, isUtf8 } from 'node:buffer';
 import { Option } from 'commander';
 import { declaredFormat } from '../../../base/content-type.js';
+import { Malformed } from '../../../base/formats/tree.js';
 import { readPeopleText, strangeEncoding } from '../../../base/people-text.js';
-import { Malformed } from '../../../content/tree.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { counted, escapeControls } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -20,9 +20,9 @@ const binaryType = /^(?:image|audio|video|font)\/|octet-stream/i;
 
 /** Loaded on demand to keep the CLI's start fast. Each throws Malformed. */
 const parsers = {
-  JSON: async () => (await import('../../../content/json.js')).readJson,
-  YAML: async () => (await import('../../../content/yaml-reader.js')).readYaml,
-  TOML: async () => (await import('../../../content/toml.js')).readToml,
+  JSON: async () => (await import('../../../base/formats/json.js')).readJson,
+  YAML: async () => (await import('../../../base/formats/yaml-reader.js')).readYaml,
+  TOML: async () => (await import('../../../base/formats/toml.js')).readToml,
   XML: async () => (await import('./xml-syntax.js')).checkXml,
   properties: async () => checkProperties,
 };

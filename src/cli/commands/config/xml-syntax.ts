@@ -1,5 +1,5 @@
 import { parseXml, XmlError } from '@rgrove/parse-xml';
-import { Malformed } from '../../../content/tree.js';
+import { Malformed } from '../../../base/formats/tree.js';
 
 /** @throws Malformed */
 export function checkXml(text: string): void {

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { ExitCode } from '../../../base/errors.js';
 import { shellWord } from '../../../base/shell-word.js';
-import type { Checked } from '../../../rescue/check.js';
+import type { Checked } from '../../../member/repair/check.js';
 import { answer, formatOf, localCommand } from '../../call.js';
 import { CommandError } from '../../exit-codes.js';
 import { size, table } from '../../table.js';
@@ -21,7 +21,7 @@ Examples:
   quorate data check data/n1 --json | jq .log.last`,
     )
     .action(async (directory: string, _options: object, command: Command) => {
-      const { checkDirectory } = await import('../../../rescue/check.js');
+      const { checkDirectory } = await import('../../../member/repair/check.js');
       const checked = await checkDirectory(directory);
       const next = wayOn(directory, checked);
       answer(terminal, formatOf(command), checkedJson(directory, checked, next), () => checkedText(directory, checked));

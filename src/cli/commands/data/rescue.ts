@@ -2,8 +2,8 @@ import path from 'node:path';
 import type { Command } from 'commander';
 import { packageVersion } from '../../../base/package.js';
 import { shellWord } from '../../../base/shell-word.js';
-import { losses } from '../../../rescue/losses.js';
-import type { Rescued } from '../../../rescue/rescue.js';
+import { losses } from '../../../member/repair/losses.js';
+import type { Rescued } from '../../../member/repair/rescue.js';
 import { answer, formatOf, localCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
@@ -32,7 +32,7 @@ Examples:
           `${file} lies in the directory that is to be saved: name another place`,
           CommandExit.USAGE,
         );
-      const { rescue } = await import('../../../rescue/rescue.js');
+      const { rescue } = await import('../../../member/repair/rescue.js');
       const rescued = await rescue(directory, file, packageVersion());
       answer(terminal, formatOf(command), rescuedJson(file, rescued), () => rescuedText(file, rescued));
     });

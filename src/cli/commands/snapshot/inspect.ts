@@ -20,7 +20,7 @@ Example:
   quorate snapshot inspect backup.snapshot`,
     )
     .action(async (file: string, _options: object, command: Command) => {
-      const { inspectSnapshot } = await import('../../../snapshot/inspect.js');
+      const { inspectSnapshot } = await import('../../../member/backup/inspect.js');
       const summary = await inspectSnapshot(file);
       answer(terminal, formatOf(command), summaryJson(file, summary), () => summaryText(file, summary));
     });

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { heapOfEach, mostDataOf } from '../../../base/memory.js';
-import { joinSettings } from '../../../settings/join.js';
-import { invitationIn } from '../../../settings/join-file.js';
-import { loadSettings, type Settings } from '../../../settings/settings.js';
+import { joinSettings } from '../../../member/settings/join.js';
+import { invitationIn } from '../../../member/settings/join-file.js';
+import { loadSettings, type Settings } from '../../../member/settings/settings.js';
 import { answer, formatOf, offlineCommand, settingsFileOf } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { filePath } from '../../parse.js';
@@ -34,7 +34,7 @@ Examples:
   quorate up --settings new.yml`,
     )
     .action(async (file: string, { joinFile, name, data }: RestoreCommandOptions, command: Command) => {
-      const { restoreSnapshot } = await import('../../../snapshot/restore.js');
+      const { restoreSnapshot } = await import('../../../member/backup/restore.js');
       const loaded = joinFile === undefined ? loadSettings(settingsFileOf(command)) : foundedBy(joinFile);
       const { summary, directories } = await restoreSnapshot({
         file,

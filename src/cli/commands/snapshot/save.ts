@@ -22,7 +22,7 @@ Examples:
     )
     .action((file: string, _options: object, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {
-        const { writeSnapshot } = await import('../../../snapshot/write.js');
+        const { writeSnapshot } = await import('../../../member/backup/write.js');
         const signal = terminal.interrupted();
         const { clusterId } = await client.cluster.status();
         const chunks = client.cluster.snapshot({ signal });

@@ -1,5 +1,5 @@
 /** A snapshot for people and for programs. */
-import type { SnapshotSummary } from '../../../snapshot/inspect.js';
+import type { SnapshotSummary } from '../../../member/backup/inspect.js';
 import { size, table } from '../../table.js';
 
 export function summaryJson(file: string, { metadata, state, keys, versions, leases, bytes, sha256 }: SnapshotSummary) {

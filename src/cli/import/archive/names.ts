@@ -1,6 +1,6 @@
 /** The names that exported documents get here. */
-import { escapeNacosName } from '../../../model/nacos-names.js';
-import { checkConfigKey, checkConfigValue, checkNamespace } from '../../../model/validate.js';
+import { escapeNacosName } from '../../../core/model/nacos-names.js';
+import { checkConfigKey, checkConfigValue, checkNamespace } from '../../../core/model/validate.js';
 import type { Exported } from './exported.js';
 
 export type Rename = readonly [from: string, to: string];

@@ -1,6 +1,6 @@
 /** Reads a catalog through Consul's API, in a form in which both sides can be compared. */
 import * as z from 'zod';
-import { membersService } from '../../../model/agent-record.js';
+import { membersService } from '../../../core/model/agent-record.js';
 import { type Blocking, type ConsulServer, pathOf } from './consul-server.js';
 import { listOf, orElse, text } from './json.js';
 import { digestOf } from './state.js';

@@ -2,7 +2,7 @@
 import { keyOfText } from '../../../base/ids.js';
 import { parseEndpoint, wantTls } from '../../../client/endpoint-list.js';
 import { readSecretFile } from '../../../client/secret-file.js';
-import { isPath, isSetApart } from '../../../model/znode-path.js';
+import { isPath, isSetApart } from '../../../core/model/znode-path.js';
 import { answer, type CallSettings, type Servers } from '../../call.js';
 import { asUsage } from '../../credentials.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import type { Stat } from '../../../model/znode.js';
-import { fitsLimits, isKnownIdentity } from '../../../model/znode-acl.js';
-import { isBuiltIn, isPath, isSetApart, parentOf, ROOT } from '../../../model/znode-path.js';
+import type { Stat } from '../../../core/model/znode.js';
+import { fitsLimits, isKnownIdentity } from '../../../core/model/znode-acl.js';
+import { isBuiltIn, isPath, isSetApart, parentOf, ROOT } from '../../../core/model/znode-path.js';
 import { CommandError, CommandExit, exitCodeOf } from '../../exit-codes.js';
 import { counted } from '../../table.js';
 import { Listing } from '../listing.js';

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import type { ServerCall } from '../../../grpc/call.js';
+import type { ServerCall } from '../../../net/grpc/call.js';
 import type { GatewayFailure } from './failures.js';
 
 /** What carries the JSON texts of one stream of the gateway: a request with its response, or a WebSocket. */

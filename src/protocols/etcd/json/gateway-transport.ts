@@ -1,12 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { BufferBudget } from '../../../base/buffer-budget.js';
-import type { Metadata, SingleCall } from '../../../grpc/call.js';
-import { parseTimeout } from '../../../grpc/head.js';
-import type { CallStatus } from '../../../grpc/status.js';
-import type { Message } from '../../../proto/schema.js';
+import type { Metadata, SingleCall } from '../../../net/grpc/call.js';
+import { parseTimeout } from '../../../net/grpc/head.js';
+import type { CallStatus } from '../../../net/grpc/status.js';
 import { HttpTransport } from '../../../server/http/http-transport.js';
 import { sendJson } from '../../../server/http/responses.js';
 import { chargeResponse } from '../../../server/http/unread.js';
+import type { Message } from '../../../wire/proto/schema.js';
 import { sendFailure } from './failures.js';
 import { writeMessage } from './json-write.js';
 

@@ -1,13 +1,13 @@
 /** etcd's JSON gateway: the handlers of etcd's API over HTTP/1.1, and its streams over WebSocket too. */
-import { INVALID_ARGUMENT, NOT_FOUND } from '../../../grpc/status.js';
-import type { Message, Method } from '../../../proto/schema.js';
-import type { Calls } from '../../../server/calls.js';
-import type { Dialect } from '../../../server/dialect.js';
-import type { Handlers } from '../../../server/handlers.js';
+import { INVALID_ARGUMENT, NOT_FOUND } from '../../../net/grpc/status.js';
+import type { Calls } from '../../../server/call/calls.js';
+import type { Dialect } from '../../../server/call/dialect.js';
+import type { Conversation, Input, Running } from '../../../server/call/message-stream.js';
+import { StreamingCall } from '../../../server/call/streaming-call.js';
+import { UnaryCall } from '../../../server/call/unary-call.js';
+import type { Handlers } from '../../../server/grpc/handlers.js';
 import type { HttpHandler, HttpSide } from '../../../server/http/http-side.js';
-import type { Conversation, Input, Running } from '../../../server/message-stream.js';
-import { StreamingCall } from '../../../server/streaming-call.js';
-import { UnaryCall } from '../../../server/unary-call.js';
+import type { Message, Method } from '../../../wire/proto/schema.js';
 import { otherEtcdError } from '../errors.js';
 import type { Exchange } from './exchange.js';
 import { sendFailure } from './failures.js';

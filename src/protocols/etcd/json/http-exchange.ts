@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Budgets } from '../../../server/budgets.js';
+import type { Budgets } from '../../../server/call/budgets.js';
 import { readBody } from '../../../server/http/body.js';
 import { chargeStream } from '../../../server/http/unread.js';
 import type { Exchange } from './exchange.js';

@@ -1,9 +1,9 @@
 import type { Readable } from 'node:stream';
 import type { BufferBudget, Reservation } from '../../../base/buffer-budget.js';
 import { requestBuffersFull } from '../../../base/limit-errors.js';
-import { UNKNOWN } from '../../../grpc/status.js';
-import type { Input } from '../../../server/message-stream.js';
-import type { StreamingCall } from '../../../server/streaming-call.js';
+import { UNKNOWN } from '../../../net/grpc/status.js';
+import type { Input } from '../../../server/call/message-stream.js';
+import type { StreamingCall } from '../../../server/call/streaming-call.js';
 import { otherEtcdError } from '../errors.js';
 import { JsonTexts } from './json-texts.js';
 import { JsonError } from './json-value.js';

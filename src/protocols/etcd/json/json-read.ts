@@ -4,7 +4,7 @@
  */
 import { exceedsJsonElements } from '../../../base/json-elements.js';
 import { tooManyElements } from '../../../base/limit-errors.js';
-import type { Message } from '../../../proto/schema.js';
+import type { Message } from '../../../wire/proto/schema.js';
 import { type FieldShape, type IntegerType, type MessageShape, shapeOf } from './json-shape.js';
 import { JsonError, JsonNumber, type JsonObject, type JsonValue, parseJson } from './json-value.js';
 

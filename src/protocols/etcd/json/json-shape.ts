@@ -1,7 +1,7 @@
 /** What the proto3 JSON mapping has to know of a message type, worked out once from the schema. */
 import protobuf from 'protobufjs';
 import { AssertionFailure } from '../../../base/assert.js';
-import { etcdSchema } from '../../../proto/etcd-schema.js';
+import { etcdSchema } from '../../../wire/proto/etcd-schema.js';
 
 export type FieldKind =
   | { readonly kind: 'message'; readonly shape: MessageShape }

@@ -1,10 +1,10 @@
 import type { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
-import { CANCELLED, OK } from '../../../grpc/status.js';
-import type { Message } from '../../../proto/schema.js';
-import type { CountedCall, MethodCounts } from '../../../server/call-counts.js';
-import type { Dialect } from '../../../server/dialect.js';
-import type { ClosableStream } from '../../../server/streaming-call.js';
+import { CANCELLED, OK } from '../../../net/grpc/status.js';
+import type { CountedCall, MethodCounts } from '../../../server/call/call-counts.js';
+import type { Dialect } from '../../../server/call/dialect.js';
+import type { ClosableStream } from '../../../server/call/streaming-call.js';
+import type { Message } from '../../../wire/proto/schema.js';
 import type { Exchange } from './exchange.js';
 import { writeMessage } from './json-write.js';
 

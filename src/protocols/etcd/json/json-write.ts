@@ -1,5 +1,5 @@
 /** Messages to JSON answers: the proto3 JSON mapping with the names of the wire format. */
-import type { Message } from '../../../proto/schema.js';
+import type { Message } from '../../../wire/proto/schema.js';
 import { type FieldKind, type MessageShape, shapeOf } from './json-shape.js';
 
 /** The JSON text of an encoded message. Fields that are zero are left out; 64-bit numbers are strings, bytes are base64, enums go by name. */

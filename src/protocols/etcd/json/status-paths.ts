@@ -1,7 +1,7 @@
 /** Version and health over HTTP/1.1, at the paths and in the words that etcd has for them. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { limits } from '../../../base/limits.js';
-import type { Calls } from '../../../server/calls.js';
+import type { Calls } from '../../../server/call/calls.js';
 import type { HttpSide } from '../../../server/http/http-side.js';
 import { sendJson, sendText } from '../../../server/http/responses.js';
 import { queryOf } from '../../../server/http/target.js';

@@ -5,7 +5,7 @@ import { unescape as decoded } from 'node:querystring';
 import * as z from 'zod';
 import { sharedLookup } from '../../../base/host-lookup.js';
 import { limits } from '../../../base/limits.js';
-import { isObject, type JsonObject } from '../../../machine/json-object.js';
+import { isObject, type JsonObject } from '../../../core/machine/registry/json-object.js';
 import { json } from '../formats.js';
 import { read } from '../registration.js';
 import { replicationHeader } from '../request.js';

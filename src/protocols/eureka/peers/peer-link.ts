@@ -1,11 +1,11 @@
 /** Keeps one Eureka server up to date while this member leads. The others note the recent changes, too, so a new leader sends what the old one may not have. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { actionsOf } from '../../../audit/actions.js';
 import { QuorateError } from '../../../base/errors.js';
 import type { Boundary } from '../../../base/faults.js';
 import type { Key, Term } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
+import { actionsOf } from '../../../server/audit/actions.js';
 import type { Context } from '../context.js';
 import { type Entry, keyOfName } from '../entry.js';
 import { asMember, Registrar, type Submit } from '../registrar.js';

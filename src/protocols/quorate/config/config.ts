@@ -2,11 +2,14 @@
 
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
-import { givenTo } from '../../../config/releases/given.js';
-import type { Machine } from '../../../machine/machine.js';
-import { checkConsumer } from '../../../model/consumer.js';
-import { need } from '../../../model/grant.js';
-import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../model/validate.js';
+import type { Machine } from '../../../core/machine/machine.js';
+import { checkConsumer } from '../../../core/model/consumer.js';
+import { need } from '../../../core/model/grant.js';
+import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
+import { headerOf } from '../../../server/call/header.js';
+import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { givenTo } from '../../../server/config/canary/given.js';
+import type { Handlers } from '../../../server/grpc/handlers.js';
 import {
   configService,
   type DocumentIn,
@@ -14,10 +17,7 @@ import {
   type GetConfigResponseIn,
   type HistoryRequest,
   type HistoryResponseIn,
-} from '../../../proto/gen/quorate.js';
-import type { Handlers } from '../../../server/handlers.js';
-import { headerOf } from '../../../server/header.js';
-import type { UnaryCall } from '../../../server/unary-call.js';
+} from '../../../wire/proto/gen/quorate.js';
 import { onListNamespaces } from '../namespaces.js';
 import { onConsumers, onReport } from './consumers.js';
 import { documentOf, documentSize } from './document.js';

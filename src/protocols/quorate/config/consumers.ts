@@ -3,10 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
-import { joinedUptake, lastMove, type UptakeQuery } from '../../../config/uptake.js';
-import type { DocumentName } from '../../../model/config-keys.js';
-import { checkInstances } from '../../../model/consumer.js';
-import { allNames, type Need, need } from '../../../model/grant.js';
+import type { DocumentName } from '../../../core/model/config-keys.js';
+import { checkInstances } from '../../../core/model/consumer.js';
+import { allNames, type Need, need } from '../../../core/model/grant.js';
 import {
   checkAtMost,
   checkConfigKey,
@@ -15,20 +14,21 @@ import {
   checkNamespace,
   checkNotNegative,
   checkSubscriber,
-} from '../../../model/validate.js';
+} from '../../../core/model/validate.js';
+import type { Access, Member } from '../../../server/call/access.js';
+import type { Call } from '../../../server/call/call.js';
+import { headerOf } from '../../../server/call/header.js';
+import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { joinedUptake, lastMove, type UptakeQuery } from '../../../server/config/uptake.js';
+import { Inquirer } from '../../../server/inquiry/inquirer.js';
+import { mayHaveClients } from '../../../server/inquiry/silence.js';
 import type {
   ConsumersRequest,
   ConsumersResponseIn,
   ReportRequest,
   ReportResponseIn,
   Uptake,
-} from '../../../proto/gen/quorate.js';
-import type { Access, Member } from '../../../server/access.js';
-import type { Call } from '../../../server/call.js';
-import { headerOf } from '../../../server/header.js';
-import type { UnaryCall } from '../../../server/unary-call.js';
-import { Inquirer } from '../inquiry/inquirer.js';
-import { mayHaveClients } from '../inquiry/silence.js';
+} from '../../../wire/proto/gen/quorate.js';
 
 const readsSome = need.some({ kind: 'config', verb: 'read', ...allNames });
 

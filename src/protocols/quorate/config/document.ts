@@ -1,9 +1,9 @@
-import type { Given } from '../../../config/releases/given.js';
-import { reveal } from '../../../config/reveal.js';
-import type { ConfigVersion } from '../../../model/config-keys.js';
-import { isSecret, KEYED_HASH } from '../../../model/secret.js';
-import type { DocumentIn } from '../../../proto/gen/quorate.js';
-import type { Access } from '../../../server/access.js';
+import type { ConfigVersion } from '../../../core/model/config-keys.js';
+import { isSecret, KEYED_HASH } from '../../../core/model/secret.js';
+import type { Access } from '../../../server/call/access.js';
+import type { Given } from '../../../server/config/canary/given.js';
+import { reveal } from '../../../server/config/reveal.js';
+import type { DocumentIn } from '../../../wire/proto/gen/quorate.js';
 
 const noValue = Buffer.alloc(0);
 /** Upper bounds for the encoded message: bytes of one UTF-16 unit, and of numbers, tags, lengths and the hash together. */

@@ -1,9 +1,9 @@
 import { since } from '../../../base/levels.js';
-import { need } from '../../../model/grant.js';
-import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../model/validate.js';
-import type { ForgetRequest, ForgetResponseIn } from '../../../proto/gen/quorate.js';
-import { atLevel } from '../../../server/level.js';
-import type { UnaryCall } from '../../../server/unary-call.js';
+import { need } from '../../../core/model/grant.js';
+import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
+import { atLevel } from '../../../server/call/level.js';
+import type { UnaryCall } from '../../../server/call/unary-call.js';
+import type { ForgetRequest, ForgetResponseIn } from '../../../wire/proto/gen/quorate.js';
 
 export function onForget({ namespace, key, version }: ForgetRequest, call: UnaryCall<ForgetResponseIn>): void {
   checkNamespace(namespace);

@@ -2,10 +2,10 @@
 
 import { limits } from '../../../base/limits.js';
 import { type MergeRules, mergeRules } from '../../../base/merge-rules.js';
-import type { RequestedContent } from '../../../config/publish-request.js';
-import { type DocumentName, splitNamespace } from '../../../model/config-keys.js';
-import { checkAtMost, checkConfigKey, checkNamespace, invalidField, shown } from '../../../model/validate.js';
-import { parts } from '../../../proto/parts.js';
+import { type DocumentName, splitNamespace } from '../../../core/model/config-keys.js';
+import { checkAtMost, checkConfigKey, checkNamespace, invalidField, shown } from '../../../core/model/validate.js';
+import type { RequestedContent } from '../../../server/config/publish-request.js';
+import { parts } from '../../../wire/proto/parts.js';
 
 /** @param at is put before the names of fields in errors */
 export function layeringOf(

@@ -1,13 +1,13 @@
 /** GetNamespace and PutNamespace. */
 
 import { limits } from '../../../base/limits.js';
-import { levelFor } from '../../../machine/commands/put-namespace.js';
-import { need } from '../../../model/grant.js';
-import { checkNamespace, checkRequestId, checkSpan } from '../../../model/validate.js';
-import type { GetNamespaceRequest, NamespaceResponseIn, PutNamespaceRequest } from '../../../proto/gen/quorate.js';
-import { headerOf } from '../../../server/header.js';
-import { atLevel } from '../../../server/level.js';
-import type { UnaryCall } from '../../../server/unary-call.js';
+import { levelFor } from '../../../core/machine/commands/put-namespace.js';
+import { need } from '../../../core/model/grant.js';
+import { checkNamespace, checkRequestId, checkSpan } from '../../../core/model/validate.js';
+import { headerOf } from '../../../server/call/header.js';
+import { atLevel } from '../../../server/call/level.js';
+import type { UnaryCall } from '../../../server/call/unary-call.js';
+import type { GetNamespaceRequest, NamespaceResponseIn, PutNamespaceRequest } from '../../../wire/proto/gen/quorate.js';
 import { mergeRulesOf } from './layers.js';
 
 export function onGetNamespace({ namespace, read }: GetNamespaceRequest, call: UnaryCall<NamespaceResponseIn>): void {

@@ -3,16 +3,9 @@
 import { hash } from 'node:crypto';
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
-import { type Published, publish } from '../../../config/publish.js';
-import {
-  checkSize,
-  type PublishRequest,
-  type RequestedChange,
-  type RequestedContent,
-} from '../../../config/publish-request.js';
-import type { ConfigPublishCommand } from '../../../machine/commands/config-publish.js';
-import type { ConfigRollbackCommand } from '../../../machine/commands/config-rollback.js';
-import { type ConfigChange, type Insistence, insistenceOf, type Label } from '../../../model/publication.js';
+import type { ConfigPublishCommand } from '../../../core/machine/commands/config-publish.js';
+import type { ConfigRollbackCommand } from '../../../core/machine/commands/config-rollback.js';
+import { type ConfigChange, type Insistence, insistenceOf, type Label } from '../../../core/model/publication.js';
 import {
   checkComment,
   checkConfigKey,
@@ -21,11 +14,18 @@ import {
   checkNamespace,
   checkNotNegative,
   checkRequestId,
-} from '../../../model/validate.js';
-import type * as wire from '../../../proto/gen/quorate.js';
-import { runAsync } from '../../../server/async-call.js';
-import { headerOf } from '../../../server/header.js';
-import type { UnaryCall } from '../../../server/unary-call.js';
+} from '../../../core/model/validate.js';
+import { runAsync } from '../../../server/call/async-call.js';
+import { headerOf } from '../../../server/call/header.js';
+import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { type Published, publish } from '../../../server/config/publish.js';
+import {
+  checkSize,
+  type PublishRequest,
+  type RequestedChange,
+  type RequestedContent,
+} from '../../../server/config/publish-request.js';
+import type * as wire from '../../../wire/proto/gen/quorate.js';
 import { replyToPublisher, requireWait } from './consumers.js';
 import { layeringOf } from './layers.js';
 

@@ -1,18 +1,18 @@
 import { since } from '../../../base/levels.js';
-import { type PurgeHost, purge } from '../../../config/purge.js';
-import type { DocumentName } from '../../../model/config-keys.js';
-import { need } from '../../../model/grant.js';
+import type { DocumentName } from '../../../core/model/config-keys.js';
+import { need } from '../../../core/model/grant.js';
 import {
   checkConfigKey,
   checkConfigPrefix,
   checkNamespace,
   checkNotNegative,
   invalidField,
-} from '../../../model/validate.js';
-import type { PurgeRequest, PurgeResponseIn } from '../../../proto/gen/quorate.js';
-import { headerOf } from '../../../server/header.js';
-import { atLevel } from '../../../server/level.js';
-import type { UnaryCall } from '../../../server/unary-call.js';
+} from '../../../core/model/validate.js';
+import { headerOf } from '../../../server/call/header.js';
+import { atLevel } from '../../../server/call/level.js';
+import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { type PurgeHost, purge } from '../../../server/config/purge.js';
+import type { PurgeRequest, PurgeResponseIn } from '../../../wire/proto/gen/quorate.js';
 
 export function onPurge(request: PurgeRequest, call: UnaryCall<PurgeResponseIn>): void {
   const { namespace, key, prefix, olderThanMs, dryRun } = request;

@@ -1,6 +1,7 @@
 /** The methods for schemas, layers and the settings of namespaces. */
-import { configService, schemaService } from '../../../proto/gen/quorate.js';
-import type { Handlers } from '../../../server/handlers.js';
+
+import type { Handlers } from '../../../server/grpc/handlers.js';
+import { configService, schemaService } from '../../../wire/proto/gen/quorate.js';
 import { onGetNamespace, onPutNamespace } from './namespace-settings.js';
 import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from './schemas.js';
 import { onGetSource } from './source.js';

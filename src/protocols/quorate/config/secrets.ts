@@ -2,26 +2,26 @@
 import { QuorateError } from '../../../base/errors.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
-import { nextDataKey } from '../../../config/seal.js';
-import type { SecretKeysCommand } from '../../../machine/commands/secret-keys.js';
-import { need } from '../../../model/grant.js';
-import { isSameMaster, type MasterKeyId } from '../../../model/secret.js';
-import { checkNamespace, checkRequestId } from '../../../model/validate.js';
+import type { SecretKeysCommand } from '../../../core/machine/commands/secret-keys.js';
+import { need } from '../../../core/model/grant.js';
+import { isSameMaster, type MasterKeyId } from '../../../core/model/secret.js';
+import { checkNamespace, checkRequestId } from '../../../core/model/validate.js';
+import type { Access } from '../../../server/call/access.js';
+import type { Call } from '../../../server/call/call.js';
+import { headerOf } from '../../../server/call/header.js';
+import { atLevel } from '../../../server/call/level.js';
+import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { nextDataKey } from '../../../server/config/seal.js';
+import type { Handlers } from '../../../server/grpc/handlers.js';
+import { type Heard, Inquirer } from '../../../server/inquiry/inquirer.js';
+import { masterKeyName, masterKeyNameRule } from '../../../server/secrets/key-file.js';
 import {
   type RotateDataKeyRequest,
   type RotateDataKeyResponseIn,
   type SecretStatusResponseIn,
   secretService,
   type UseMasterKeyRequest,
-} from '../../../proto/gen/quorate.js';
-import { masterKeyName, masterKeyNameRule } from '../../../secrets/key-file.js';
-import type { Access } from '../../../server/access.js';
-import type { Call } from '../../../server/call.js';
-import type { Handlers } from '../../../server/handlers.js';
-import { headerOf } from '../../../server/header.js';
-import { atLevel } from '../../../server/level.js';
-import type { UnaryCall } from '../../../server/unary-call.js';
-import { type Heard, Inquirer } from '../inquiry/inquirer.js';
+} from '../../../wire/proto/gen/quorate.js';
 
 type StatusCall = UnaryCall<SecretStatusResponseIn>;
 type KeyFiles = Heard<'masterKeys'>;

@@ -3,11 +3,11 @@ import { QuorateError } from '../../../base/errors.js';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
-import type { Span } from '../../../instances/key-pages.js';
-import { configKey, configPrefix, historyPrefix } from '../../../model/config-keys.js';
-import { type Need, need } from '../../../model/grant.js';
-import { checkAtMost, checkConfigKey, checkConfigPrefix, checkNamespace } from '../../../model/validate.js';
-import type { WatchConfigRequest } from '../../../proto/gen/quorate.js';
+import { configKey, configPrefix, historyPrefix } from '../../../core/model/config-keys.js';
+import { type Need, need } from '../../../core/model/grant.js';
+import { checkAtMost, checkConfigKey, checkConfigPrefix, checkNamespace } from '../../../core/model/validate.js';
+import type { Span } from '../../../server/paging/key-pages.js';
+import type { WatchConfigRequest } from '../../../wire/proto/gen/quorate.js';
 
 export interface ConfigSelection {
   /** Equal only for equal selections. */

@@ -1,11 +1,12 @@
 /** GetSource: what a document is made of. */
-import { originsOf } from '../../../config/origins.js';
-import { fullName } from '../../../model/config-keys.js';
-import { need } from '../../../model/grant.js';
-import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../model/validate.js';
-import type { GetSourceRequest, GetSourceResponseIn } from '../../../proto/gen/quorate.js';
-import { headerOf } from '../../../server/header.js';
-import type { UnaryCall } from '../../../server/unary-call.js';
+
+import { fullName } from '../../../core/model/config-keys.js';
+import { need } from '../../../core/model/grant.js';
+import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
+import { headerOf } from '../../../server/call/header.js';
+import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { originsOf } from '../../../server/config/origins.js';
+import type { GetSourceRequest, GetSourceResponseIn } from '../../../wire/proto/gen/quorate.js';
 import { missing } from './config.js';
 
 export function onGetSource(request: GetSourceRequest, call: UnaryCall<GetSourceResponseIn>): void {

@@ -3,23 +3,28 @@
 import type { Key, Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { canResume, type GivenRecord, withMoves } from '../../../config/releases/changes.js';
-import { type Given, givenTo, type Reading, withReleased } from '../../../config/releases/given.js';
-import { followGrants } from '../../../config/reveal.js';
-import { KeyPages, type Span } from '../../../instances/key-pages.js';
-import type { Machine } from '../../../machine/machine.js';
-import type { Change } from '../../../machine/types.js';
+import type { Machine } from '../../../core/machine/machine.js';
+import type { Change } from '../../../core/machine/types.js';
 import {
   type ConfigVersion,
   configKey,
   parseConfigKey,
   parseHistoryKey,
   parseHistoryRecord,
-} from '../../../model/config-keys.js';
-import { checkConsumer } from '../../../model/consumer.js';
-import type { KeyVersion } from '../../../model/key-version.js';
-import { releasePrefix } from '../../../model/release.js';
-import { checkRevision, checkSubscriber } from '../../../model/validate.js';
+} from '../../../core/model/config-keys.js';
+import { checkConsumer } from '../../../core/model/consumer.js';
+import type { KeyVersion } from '../../../core/model/key-version.js';
+import { releasePrefix } from '../../../core/model/release.js';
+import { checkRevision, checkSubscriber } from '../../../core/model/validate.js';
+import { Reports } from '../../../replica/watch/reports.js';
+import type { Documents } from '../../../replica/watch/subscriptions.js';
+import type { KeyRange } from '../../../replica/watch/types.js';
+import type { Running } from '../../../server/call/message-stream.js';
+import type { StreamingCall } from '../../../server/call/streaming-call.js';
+import { canResume, type GivenRecord, withMoves } from '../../../server/config/canary/changes.js';
+import { type Given, givenTo, type Reading, withReleased } from '../../../server/config/canary/given.js';
+import { followGrants } from '../../../server/config/reveal.js';
+import { KeyPages, type Span } from '../../../server/paging/key-pages.js';
 import {
   type DocumentIn,
   type ProgressIn,
@@ -27,12 +32,7 @@ import {
   type ResponseHeaderIn,
   type WatchConfigRequest,
   WatchConfigResponse,
-} from '../../../proto/gen/quorate.js';
-import type { Running } from '../../../server/message-stream.js';
-import type { StreamingCall } from '../../../server/streaming-call.js';
-import { Reports } from '../../../watch/reports.js';
-import type { Documents } from '../../../watch/subscriptions.js';
-import type { KeyRange } from '../../../watch/types.js';
+} from '../../../wire/proto/gen/quorate.js';
 import { subscribe } from '../subscribe.js';
 import { WatchStream } from '../watch-stream.js';
 import type { News, StateReader, WatchView } from '../watch-view.js';

@@ -1,17 +1,17 @@
 /** The audits of all members as one. */
 
-import type { AuditEntry } from '../../../api/access.js';
-import type { Output } from '../../../api/routes.js';
-import { filterOf } from '../../../audit/filter.js';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { RecentMap } from '../../../base/recent-map.js';
-import { namesText } from '../../../model/grant-text.js';
-import type { ListAuditRequest } from '../../../proto/gen/quorate.js';
-import type { Calls } from '../../../server/calls.js';
+import { namesText } from '../../../core/model/grant-text.js';
+import { filterOf } from '../../../server/audit/filter.js';
+import type { Calls } from '../../../server/call/calls.js';
+import { type Heard, Inquirer } from '../../../server/inquiry/inquirer.js';
+import type { Questions } from '../../../server/inquiry/questions.js';
+import type { AuditEntry } from '../../../wire/http/access.js';
+import type { Output } from '../../../wire/http/routes.js';
+import type { ListAuditRequest } from '../../../wire/proto/gen/quorate.js';
 import { ifMayReadAudit } from '../audit.js';
-import { type Heard, Inquirer } from '../inquiry/inquirer.js';
-import type { Questions } from '../inquiry/questions.js';
 import { defaultPageSize, placeOf, tokenOf } from './fields.js';
 import { json, type RouteHandlers } from './router.js';
 

@@ -1,16 +1,16 @@
 /** All services with what lists show of their instances. It exists only while somebody asks. */
 
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ServiceName } from '../../../api/services.js';
 import type { Boundary } from '../../../base/faults.js';
 import type { Key } from '../../../base/ids.js';
-import type { InstanceMirror, InstanceSubscriber, Newest } from '../../../instances/mirror.js';
-import type { KeyVersion } from '../../../model/key-version.js';
-import { REGISTRY_ROOT, SERVICE_ROOT, serviceOf } from '../../../model/registry-keys.js';
-import type { Rights } from '../../../model/rights.js';
+import type { KeyVersion } from '../../../core/model/key-version.js';
+import { REGISTRY_ROOT, SERVICE_ROOT, serviceOf } from '../../../core/model/registry-keys.js';
+import type { Rights } from '../../../core/model/rights.js';
 import type { Replica } from '../../../replica/types.js';
-import { asItIs } from '../../../server/call.js';
-import type { UnaryCall } from '../../../server/unary-call.js';
+import { asItIs } from '../../../server/call/call.js';
+import type { UnaryCall } from '../../../server/call/unary-call.js';
+import type { InstanceMirror, InstanceSubscriber, Newest } from '../../../server/registry/mirror.js';
+import type { ServiceName } from '../../../wire/http/services.js';
 import { readOf } from './fields.js';
 import { listedOf } from './instance-state.js';
 import { ListedService } from './listed-service.js';

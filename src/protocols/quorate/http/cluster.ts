@@ -1,8 +1,8 @@
-import { need } from '../../../model/grant.js';
-import { clusterService } from '../../../proto/gen/quorate.js';
-import { needing } from '../../../server/handlers.js';
+import { need } from '../../../core/model/grant.js';
+import { needing } from '../../../server/grpc/handlers.js';
+import type { ClusterSurvey } from '../../../server/inquiry/cluster-survey.js';
+import { clusterService } from '../../../wire/proto/gen/quorate.js';
 import { onTransferLeadership } from '../cluster.js';
-import type { ClusterSurvey } from './cluster-survey.js';
 import { json, native, type RouteHandlers } from './router.js';
 
 export function clusterRoutes(survey: ClusterSurvey) {

@@ -2,10 +2,10 @@ import { durationHelp, parseDuration } from '../../../base/duration.js';
 import { QuorateError } from '../../../base/errors.js';
 import type { Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import type { Machine } from '../../../machine/machine.js';
-import { asItIs } from '../../../server/call.js';
+import type { Machine } from '../../../core/machine/machine.js';
+import type { KeyRange } from '../../../replica/watch/types.js';
+import { asItIs } from '../../../server/call/call.js';
 import type { HttpAnswer, HttpCall } from '../../../server/http/http-call.js';
-import type { KeyRange } from '../../../watch/types.js';
 
 /** What there is now. */
 export interface Found {

@@ -1,7 +1,7 @@
-import type { NamespaceSettings, SchemaSummary } from '../../../api/config-rules.js';
 import { present } from '../../../base/assert.js';
-import { configService, type NamespaceResponse, schemaService } from '../../../proto/gen/quorate.js';
-import { parts } from '../../../proto/parts.js';
+import type { NamespaceSettings, SchemaSummary } from '../../../wire/http/config-rules.js';
+import { configService, type NamespaceResponse, schemaService } from '../../../wire/proto/gen/quorate.js';
+import { parts } from '../../../wire/proto/parts.js';
 import { onGetNamespace, onPutNamespace } from '../config/namespace-settings.js';
 import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from '../config/schemas.js';
 import { onGetSource } from '../config/source.js';

@@ -1,9 +1,9 @@
 import type { Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import { invalidToken } from '../../../machine/auth/refusals.js';
-import { asError } from '../../../machine/failure.js';
-import type { Rights } from '../../../model/rights.js';
-import type { StreamingCall } from '../../../server/streaming-call.js';
+import { invalidToken } from '../../../core/machine/auth/refusals.js';
+import { asError } from '../../../core/machine/failure.js';
+import type { Rights } from '../../../core/model/rights.js';
+import type { StreamingCall } from '../../../server/call/streaming-call.js';
 import { eventBytes } from './event-stream.js';
 import type { News } from './news.js';
 import type { Touched } from './touched.js';

@@ -1,10 +1,10 @@
 /** Server-sent events on the wire (HTML standard, §9.2). */
 
-import type { Events } from '../../../api/events.js';
 import type { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
+import type { ClosableStream } from '../../../server/call/streaming-call.js';
 import { chargeStream } from '../../../server/http/unread.js';
-import type { ClosableStream } from '../../../server/streaming-call.js';
+import type { Events } from '../../../wire/http/events.js';
 import { type JsonTransport, privateHeaders } from './json-transport.js';
 
 /** @param id the revision to resume after */

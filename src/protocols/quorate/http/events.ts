@@ -1,6 +1,6 @@
-import { need } from '../../../model/grant.js';
-import { behind } from '../../../replica/recovery-watch.js';
-import { StreamingCall } from '../../../server/streaming-call.js';
+import { need } from '../../../core/model/grant.js';
+import { behind } from '../../../replica/membership/recovery-watch.js';
+import { StreamingCall } from '../../../server/call/streaming-call.js';
 import type { EventFeed } from './event-feed.js';
 import { EventStream } from './event-stream.js';
 import { jsonDialect } from './json-transport.js';

@@ -1,15 +1,15 @@
 /** Fields that many routes have, from and to JSON. */
 
 import { isUtf8 } from 'node:buffer';
-import type { Bytes, Merged } from '../../../api/common.js';
-import type { Lease } from '../../../api/services.js';
 import { asBuffer } from '../../../base/bytes.js';
 import { QuorateError } from '../../../base/errors.js';
 import type { LeaseId } from '../../../base/ids.js';
-import type { Machine } from '../../../machine/machine.js';
-import { Consistency } from '../../../proto/gen/quorate/v1/Consistency.js';
-import type { PutConfigResponse, ReadOptions, ResponseHeader } from '../../../proto/gen/quorate.js';
-import type { Access } from '../../../server/access.js';
+import type { Machine } from '../../../core/machine/machine.js';
+import type { Access } from '../../../server/call/access.js';
+import type { Bytes, Merged } from '../../../wire/http/common.js';
+import type { Lease } from '../../../wire/http/services.js';
+import { Consistency } from '../../../wire/proto/gen/quorate/v1/Consistency.js';
+import type { PutConfigResponse, ReadOptions, ResponseHeader } from '../../../wire/proto/gen/quorate.js';
 
 export const defaultPageSize = 100;
 

@@ -1,13 +1,13 @@
-/** `/api/v1`: the native API as JSON, and what the console needs beyond it. The routes are those of src/api/routes.ts. */
+/** `/api/v1`: the native API as JSON, and what the console needs beyond it. The routes are those of src/wire/http/routes.ts. */
 
-import { openApi } from '../../../api/openapi.js';
-import type { InstanceMirror } from '../../../instances/mirror.js';
-import type { Calls } from '../../../server/calls.js';
+import type { Calls } from '../../../server/call/calls.js';
 import type { HttpSide } from '../../../server/http/http-side.js';
+import { ClusterSurvey } from '../../../server/inquiry/cluster-survey.js';
+import type { InstanceMirror } from '../../../server/registry/mirror.js';
+import { openApi } from '../../../wire/http/openapi.js';
 import { auditRoutes } from './audit.js';
 import { SharedCatalog } from './catalog.js';
 import { clusterRoutes } from './cluster.js';
-import { ClusterSurvey } from './cluster-survey.js';
 import { configRuleRoutes } from './config-rules.js';
 import { documentRoutes } from './documents.js';
 import { EventFeed } from './event-feed.js';

@@ -2,16 +2,16 @@
 
 import type { IncomingMessage } from 'node:http';
 import * as z from 'zod';
-import { type Input, type Route, type RouteName, routes } from '../../../api/routes.js';
 import type { BufferBudget } from '../../../base/buffer-budget.js';
 import { QuorateError } from '../../../base/errors.js';
 import { requestBuffersFull } from '../../../base/limit-errors.js';
 import { limits } from '../../../base/limits.js';
 import { readPeopleText } from '../../../base/people-text.js';
-import { shown } from '../../../model/validate.js';
+import { shown } from '../../../core/model/validate.js';
 import { type BodyProblem, readBody } from '../../../server/http/body.js';
 import type { Values } from '../../../server/http/routes.js';
 import { queryOf } from '../../../server/http/target.js';
+import { type Input, type Route, type RouteName, routes } from '../../../wire/http/routes.js';
 import { flagOf } from './conditional-read.js';
 
 /** The fields that carry documents or schemas. Only routes with one of them accept a large body. */

@@ -1,7 +1,6 @@
 /** What state an instance is in, and how it came to it. */
 
-import type { Instance, InstanceEvent } from '../../../api/services.js';
-import { instanceFromVersion } from '../../../model/instance.js';
+import { instanceFromVersion } from '../../../core/model/instance.js';
 import {
   defaultHealth,
   defaultStatus,
@@ -9,8 +8,9 @@ import {
   healthName,
   type StatusName,
   statusName,
-} from '../../../model/instance-status.js';
-import type { KeyVersion } from '../../../model/key-version.js';
+} from '../../../core/model/instance-status.js';
+import type { KeyVersion } from '../../../core/model/key-version.js';
+import type { Instance, InstanceEvent } from '../../../wire/http/services.js';
 
 /** What is kept of each instance: not its metadata, which take as much memory as they like. */
 export interface Listed {

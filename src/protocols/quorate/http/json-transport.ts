@@ -1,15 +1,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { QuorateError, reasons } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
-import type { Metadata, SingleCall } from '../../../grpc/call.js';
-import type { CallStatus } from '../../../grpc/status.js';
-import type { Calls } from '../../../server/calls.js';
-import type { Dialect } from '../../../server/dialect.js';
+import type { Metadata, SingleCall } from '../../../net/grpc/call.js';
+import type { CallStatus } from '../../../net/grpc/status.js';
+import type { Calls } from '../../../server/call/calls.js';
+import type { Dialect } from '../../../server/call/dialect.js';
+import type { Failure } from '../../../server/call/status.js';
 import type { HttpAnswer } from '../../../server/http/http-call.js';
 import { httpStatusOf } from '../../../server/http/http-status.js';
 import { HttpTransport } from '../../../server/http/http-transport.js';
 import { chargeResponse } from '../../../server/http/unread.js';
-import type { Failure } from '../../../server/status.js';
 import { SessionCookie } from './session-cookie.js';
 
 export function failureJson({ reason, message, metadata }: Failure): string {

@@ -1,11 +1,11 @@
-import type { Instance, ServiceName, ServiceSummary } from '../../../api/services.js';
 import { preferred } from '../../../base/preferred.js';
-import { current } from '../../../instances/range-query.js';
-import type { Machine } from '../../../machine/machine.js';
-import { need } from '../../../model/grant.js';
-import { instanceFromVersion } from '../../../model/instance.js';
-import { instanceKey } from '../../../model/registry-keys.js';
-import type { Rights } from '../../../model/rights.js';
+import { current } from '../../../core/machine/kv/range-query.js';
+import type { Machine } from '../../../core/machine/machine.js';
+import { need } from '../../../core/model/grant.js';
+import { instanceFromVersion } from '../../../core/model/instance.js';
+import { instanceKey } from '../../../core/model/registry-keys.js';
+import type { Rights } from '../../../core/model/rights.js';
+import type { Instance, ServiceName, ServiceSummary } from '../../../wire/http/services.js';
 import { changedAtMs, type Listed } from './instance-state.js';
 
 /** Versions and zones in a summary. */

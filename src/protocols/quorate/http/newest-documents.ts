@@ -1,11 +1,11 @@
 import type { Key } from '../../../base/ids.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { type InTurns, keysBelow, walkKeys } from '../../../instances/walk.js';
-import type { Machine } from '../../../machine/machine.js';
-import { CONFIG_ROOT } from '../../../model/config-keys.js';
-import type { Rights } from '../../../model/rights.js';
-import type { Calls } from '../../../server/calls.js';
-import type { Watcher } from '../../../watch/types.js';
+import type { Machine } from '../../../core/machine/machine.js';
+import { CONFIG_ROOT } from '../../../core/model/config-keys.js';
+import type { Rights } from '../../../core/model/rights.js';
+import type { Watcher } from '../../../replica/watch/types.js';
+import type { Calls } from '../../../server/call/calls.js';
+import { type InTurns, keysBelow, walkKeys } from '../../../server/paging/walk.js';
 
 const mostChanges = 20;
 const keptMs = 60_000;

@@ -1,11 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { DocumentSummary } from '../../../api/documents.js';
-import type { ServiceName, ServiceSummary } from '../../../api/services.js';
 import type { Key } from '../../../base/ids.js';
-import type { Machine } from '../../../machine/machine.js';
-import { need } from '../../../model/grant.js';
-import type { Rights } from '../../../model/rights.js';
+import type { Machine } from '../../../core/machine/machine.js';
+import { need } from '../../../core/model/grant.js';
+import type { Rights } from '../../../core/model/rights.js';
 import type { Replica } from '../../../replica/types.js';
+import type { DocumentSummary } from '../../../wire/http/documents.js';
+import type { ServiceName, ServiceSummary } from '../../../wire/http/services.js';
 import { type Catalog, serviceNameOf } from './catalog.js';
 import { newestSummary } from './documents.js';
 import { eventBytes } from './event-stream.js';

@@ -1,8 +1,8 @@
-import type { Change } from '../../../api/overview.js';
-import { readEachKey } from '../../../instances/walk.js';
-import { need } from '../../../model/grant.js';
-import { configService } from '../../../proto/gen/quorate.js';
-import type { Calls } from '../../../server/calls.js';
+import { need } from '../../../core/model/grant.js';
+import type { Calls } from '../../../server/call/calls.js';
+import { readEachKey } from '../../../server/paging/walk.js';
+import type { Change } from '../../../wire/http/overview.js';
+import { configService } from '../../../wire/proto/gen/quorate.js';
 import { onListNamespaces } from '../namespaces.js';
 import type { SharedCatalog } from './catalog.js';
 import { newestSummary } from './documents.js';

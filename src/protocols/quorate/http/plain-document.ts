@@ -1,7 +1,7 @@
-import { configKey } from '../../../model/config-keys.js';
-import { need } from '../../../model/grant.js';
-import { isSecret } from '../../../model/secret.js';
-import { checkConfigKey, checkNamespace } from '../../../model/validate.js';
+import { configKey } from '../../../core/model/config-keys.js';
+import { need } from '../../../core/model/grant.js';
+import { isSecret } from '../../../core/model/secret.js';
+import { checkConfigKey, checkNamespace } from '../../../core/model/validate.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
 import { notFound } from '../config/config.js';
 import { ConditionalRead, checkQuery } from './conditional-read.js';

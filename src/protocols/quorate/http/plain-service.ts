@@ -1,13 +1,13 @@
 import { instanceShare, withShare } from '../../../base/instance-checksum.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { scan } from '../../../instances/scan.js';
-import { need } from '../../../model/grant.js';
-import { instanceFromVersion, isUsable } from '../../../model/instance.js';
-import { healthName, statusName } from '../../../model/instance-status.js';
-import { instancePath, servicePrefix } from '../../../model/registry-keys.js';
-import { checkNamespace, checkServiceName } from '../../../model/validate.js';
-import type { Instance } from '../../../proto/gen/quorate.js';
+import { need } from '../../../core/model/grant.js';
+import { instanceFromVersion, isUsable } from '../../../core/model/instance.js';
+import { healthName, statusName } from '../../../core/model/instance-status.js';
+import { instancePath, servicePrefix } from '../../../core/model/registry-keys.js';
+import { checkNamespace, checkServiceName } from '../../../core/model/validate.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
+import { scan } from '../../../server/paging/scan.js';
+import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { ConditionalRead, checkQuery, flagOf } from './conditional-read.js';
 
 /** `GET /api/v1/services/NAMESPACE/SERVICE`: its instances; with `?usable` only those that may be called. */

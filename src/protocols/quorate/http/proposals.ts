@@ -1,6 +1,6 @@
-import { type ProposalResponse, proposalService } from '../../../proto/gen/quorate.js';
-import { plainProposal } from '../../../proto/plain-proposal.js';
-import { rolloutRequest } from '../../../proto/plain-release.js';
+import { type ProposalResponse, proposalService } from '../../../wire/proto/gen/quorate.js';
+import { plainProposal } from '../../../wire/proto/plain-proposal.js';
+import { rolloutRequest } from '../../../wire/proto/plain-release.js';
 import { onGetProposal, onListProposals } from '../config/proposals/reads.js';
 import { onApprove, onPropose, onWithdraw } from '../config/proposals/writes.js';
 import { changesFrom, documentJson } from './documents.js';

@@ -1,10 +1,10 @@
-import type { OpenRelease } from '../../../api/releases.js';
-import type { Input } from '../../../api/routes.js';
-import { namesBelow, need } from '../../../model/grant.js';
-import { currentStep, type Release } from '../../../model/release.js';
-import { releaseService } from '../../../proto/gen/quorate.js';
-import { moveNumbers, plainPreview, plainRelease, rolloutRequest } from '../../../proto/plain-release.js';
-import type { Access } from '../../../server/access.js';
+import { namesBelow, need } from '../../../core/model/grant.js';
+import { currentStep, type Release } from '../../../core/model/release.js';
+import type { Access } from '../../../server/call/access.js';
+import type { OpenRelease } from '../../../wire/http/releases.js';
+import type { Input } from '../../../wire/http/routes.js';
+import { releaseService } from '../../../wire/proto/gen/quorate.js';
+import { moveNumbers, plainPreview, plainRelease, rolloutRequest } from '../../../wire/proto/plain-release.js';
 import { onPreviewRelease } from '../config/releases/preview.js';
 import { onGetRelease, onListReleases, readable, visibleFinding } from '../config/releases/reads.js';
 import { onBeginRelease, onMoveRelease } from '../config/releases/releases.js';

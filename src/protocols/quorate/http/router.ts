@@ -1,17 +1,17 @@
 /** Binds a handler to each route of the table. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Input } from '../../../api/routes.js';
-import { type Output, partsOf, type RouteName, routeNames } from '../../../api/routes.js';
 import { QuorateError } from '../../../base/errors.js';
-import type { Method } from '../../../proto/schema.js';
-import type { Access } from '../../../server/access.js';
-import type { Calls } from '../../../server/calls.js';
+import type { Access } from '../../../server/call/access.js';
+import type { Calls } from '../../../server/call/calls.js';
+import { UnaryCall } from '../../../server/call/unary-call.js';
 import { type HttpCall, HttpHandlers } from '../../../server/http/http-call.js';
 import type { HttpSide } from '../../../server/http/http-side.js';
 import type { Values } from '../../../server/http/routes.js';
-import { UnaryCall } from '../../../server/unary-call.js';
-import { encodeJson } from '../inquiry/questions.js';
+import { encodeJson } from '../../../server/inquiry/questions.js';
+import type { Input } from '../../../wire/http/routes.js';
+import { type Output, partsOf, type RouteName, routeNames } from '../../../wire/http/routes.js';
+import type { Method } from '../../../wire/proto/schema.js';
 import { readInput } from './input.js';
 import { failureAnswer, JsonTransport, jsonDialect } from './json-transport.js';
 

@@ -1,11 +1,11 @@
-import type { Hit } from '../../../api/overview.js';
-import type { Output } from '../../../api/routes.js';
 import { type Key, keyBytes } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import { keysBelow, readEach, walkKeys } from '../../../instances/walk.js';
-import { CONFIG_ROOT, parseConfigKey } from '../../../model/config-keys.js';
-import { need } from '../../../model/grant.js';
-import { unreserved } from '../../../model/rights.js';
+import { CONFIG_ROOT, parseConfigKey } from '../../../core/model/config-keys.js';
+import { need } from '../../../core/model/grant.js';
+import { unreserved } from '../../../core/model/rights.js';
+import { keysBelow, readEach, walkKeys } from '../../../server/paging/walk.js';
+import type { Hit } from '../../../wire/http/overview.js';
+import type { Output } from '../../../wire/http/routes.js';
 import type { SharedCatalog } from './catalog.js';
 import { bytesJson } from './fields.js';
 import type { ListedService } from './listed-service.js';

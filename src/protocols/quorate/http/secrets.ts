@@ -1,4 +1,4 @@
-import { configService, secretService } from '../../../proto/gen/quorate.js';
+import { configService, secretService } from '../../../wire/proto/gen/quorate.js';
 import { onForget } from '../config/forget.js';
 import { onSecretStatus } from '../config/secrets.js';
 import { published } from './fields.js';

@@ -1,11 +1,11 @@
-import type { Session } from '../../../api/access.js';
 import { UNKNOWN_CALLER } from '../../../base/ids.js';
-import { allNames, type NamedGrant, type NamedKind, need } from '../../../model/grant.js';
-import { namesText } from '../../../model/grant-text.js';
-import { ANONYMOUS_ROLE } from '../../../model/users.js';
-import { authService } from '../../../proto/gen/quorate.js';
-import type { Access } from '../../../server/access.js';
-import { asItIs } from '../../../server/call.js';
+import { allNames, type NamedGrant, type NamedKind, need } from '../../../core/model/grant.js';
+import { namesText } from '../../../core/model/grant-text.js';
+import { ANONYMOUS_ROLE } from '../../../core/model/users.js';
+import type { Access } from '../../../server/call/access.js';
+import { asItIs } from '../../../server/call/call.js';
+import type { Session } from '../../../wire/http/access.js';
+import { authService } from '../../../wire/proto/gen/quorate.js';
 import { onLogin } from '../auth.js';
 import { json, native, type RouteHandlers } from './router.js';
 

@@ -3,14 +3,14 @@
 import type { Key, Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
-import type { Change } from '../../../machine/types.js';
-import { CONFIG_ROOT } from '../../../model/config-keys.js';
-import { SCHEMA_ROOT } from '../../../model/config-schema.js';
-import { NAMESPACE_ROOT } from '../../../model/namespace-settings.js';
-import { PROPOSAL_ROOT } from '../../../model/proposal.js';
-import { registrySpan, SERVICE_ROOT } from '../../../model/registry-keys.js';
-import { RELEASE_ROOT } from '../../../model/release.js';
-import type { Watcher, WatchHub, WatchSink } from '../../../watch/types.js';
+import type { Change } from '../../../core/machine/types.js';
+import { CONFIG_ROOT } from '../../../core/model/config-keys.js';
+import { SCHEMA_ROOT } from '../../../core/model/config-schema.js';
+import { NAMESPACE_ROOT } from '../../../core/model/namespace-settings.js';
+import { PROPOSAL_ROOT } from '../../../core/model/proposal.js';
+import { registrySpan, SERVICE_ROOT } from '../../../core/model/registry-keys.js';
+import { RELEASE_ROOT } from '../../../core/model/release.js';
+import type { Watcher, WatchHub, WatchSink } from '../../../replica/watch/types.js';
 import { servicePathOf } from './catalog.js';
 
 /** The names that changed in some ranges. With too many it gives up, and costs nothing more. */

@@ -1,5 +1,5 @@
-import type { Newest } from '../../../instances/mirror.js';
-import type { KeyVersion } from '../../../model/key-version.js';
+import type { KeyVersion } from '../../../core/model/key-version.js';
+import type { Newest } from '../../../server/registry/mirror.js';
 
 /** So many instances may wait, in twice as many versions: to parse them holds the event loop for some milliseconds. */
 export const mostUnparsed = 1_024;

@@ -1,4 +1,4 @@
-import { authService, type ChangeAuthRequestIn } from '../../../proto/gen/quorate.js';
+import { authService, type ChangeAuthRequestIn } from '../../../wire/proto/gen/quorate.js';
 import { onChange } from '../auth-change.js';
 import { onList } from '../auth-reads.js';
 import { written } from './fields.js';

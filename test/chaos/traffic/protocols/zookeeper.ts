@@ -1,6 +1,6 @@
-import { JuteClient } from '../../../../src/jute/client.js';
-import { Op } from '../../../../src/jute/records.js';
-import { type Answer, type Call, Mode, readAnswer, writeCall } from '../../../zookeeper/calls.js';
+import { JuteClient } from '../../../../src/cli/import/zookeeper/jute-client.js';
+import { Op } from '../../../../src/protocols/zookeeper/jute/records.js';
+import { type Answer, type Call, Mode, readAnswer, writeCall } from '../../../protocols/zookeeper/calls.js';
 import type { Dialer } from './dialer.js';
 import type { Register, Workload } from './workload.js';
 

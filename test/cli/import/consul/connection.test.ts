@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { certifyMember } from '../../../../src/certs/authority.js';
+import { certifyMember } from '../../../../src/cli/pki/authority.js';
 import { authority, clientTexts } from '../../../support/certificates.js';
 import { ImportFixture } from './fixture.js';
 

@@ -3,6 +3,10 @@
  */
 import { describe, expect, test } from 'vitest';
 import { limits } from '../../../../src/base/limits.js';
+import { readMessage } from '../../../../src/protocols/etcd/json/json-read.js';
+import { JsonTexts } from '../../../../src/protocols/etcd/json/json-texts.js';
+import { JsonError, parseJson } from '../../../../src/protocols/etcd/json/json-value.js';
+import { writeMessage } from '../../../../src/protocols/etcd/json/json-write.js';
 import {
   AlarmResponse,
   HashResponse,
@@ -16,11 +20,7 @@ import {
   TxnResponse,
   WatchRequest,
   WatchResponse,
-} from '../../../../src/proto/gen/etcd.js';
-import { readMessage } from '../../../../src/protocols/etcd/json/json-read.js';
-import { JsonTexts } from '../../../../src/protocols/etcd/json/json-texts.js';
-import { JsonError, parseJson } from '../../../../src/protocols/etcd/json/json-value.js';
-import { writeMessage } from '../../../../src/protocols/etcd/json/json-write.js';
+} from '../../../../src/wire/proto/gen/etcd.js';
 
 const range = (text: string) => readMessage(RangeRequest, text);
 const foo = Buffer.from('foo');

@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { InstanceMirror } from '../../../../src/instances/mirror.js';
 import { Catalog } from '../../../../src/protocols/quorate/http/catalog.js';
 import { ListedService } from '../../../../src/protocols/quorate/http/listed-service.js';
 import { Touched } from '../../../../src/protocols/quorate/http/touched.js';
 import { mostUnparsed } from '../../../../src/protocols/quorate/http/unparsed.js';
+import { InstanceMirror } from '../../../../src/server/registry/mirror.js';
 import { deregister, register } from '../../../support/registered.js';
 import { until } from '../../../support/until.js';
 import { compute, replica, withMember } from './member.js';

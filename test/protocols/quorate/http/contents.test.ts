@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import { leaseService } from '../../../../src/proto/gen/etcd.js';
+import { leaseService } from '../../../../src/wire/proto/gen/etcd.js';
 import { register } from '../../../support/registered.js';
 import { api, http, publish, put, replica, users, withMember } from './member.js';
 

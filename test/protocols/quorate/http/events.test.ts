@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { limits } from '../../../../src/base/limits.js';
-import { configService } from '../../../../src/proto/gen/quorate.js';
 import { EventStream } from '../../../../src/protocols/quorate/http/event-stream.js';
+import { configService } from '../../../../src/wire/proto/gen/quorate.js';
 import { deregister, register } from '../../../support/registered.js';
 import { api, compute, http, publish, replica, users, withMember } from './member.js';
 

@@ -1,6 +1,6 @@
 /** Documents and services over plain HTTP, as curl and fetch see them. */
 import { afterEach, beforeEach, describe, expect, it, test } from 'vitest';
-import { configService } from '../../../../src/proto/gen/quorate.js';
+import { configService } from '../../../../src/wire/proto/gen/quorate.js';
 import { type Api, startApi } from '../../../server/api-client.js';
 import { deregister, register } from '../../../support/registered.js';
 import { until } from '../../../support/until.js';

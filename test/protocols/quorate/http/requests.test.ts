@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { routeNames } from '../../../../src/api/routes.js';
 import { index } from '../../../../src/base/ids.js';
-import { authService } from '../../../../src/proto/gen/quorate.js';
+import { routeNames } from '../../../../src/wire/http/routes.js';
+import { authService } from '../../../../src/wire/proto/gen/quorate.js';
 import { type Api, startApi } from '../../../server/api-client.js';
 import { HttpApi } from '../../../support/http-api.js';
 import { Users } from '../../../support/users.js';

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
 import { NO_LEASE } from '../../../../src/base/ids.js';
-import { instanceKey } from '../../../../src/model/registry-keys.js';
-import { registryService } from '../../../../src/proto/gen/quorate.js';
+import { instanceKey } from '../../../../src/core/model/registry-keys.js';
+import { registryService } from '../../../../src/wire/proto/gen/quorate.js';
 import { deregister, register } from '../../../support/registered.js';
 import { api, compute, http, replica, users, withMember } from './member.js';
 

@@ -1,5 +1,5 @@
 import type { ConfigClient, ConfigDocument, Proposal } from '../../../../client/index.js';
-import { fullName } from '../../../../model/config-keys.js';
+import { fullName } from '../../../../core/model/config-keys.js';
 import { difference, diffText } from '../../../diff-text.js';
 import { standIn } from '../../../document-shape.js';
 import { escapeControls } from '../../../table.js';

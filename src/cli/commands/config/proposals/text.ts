@@ -1,7 +1,7 @@
 /** Proposals in words. */
 import { describeInstant } from '../../../../base/instant.js';
 import type { Proposal, ReleaseStep } from '../../../../client/index.js';
-import { fullName } from '../../../../model/config-keys.js';
+import { fullName } from '../../../../core/model/config-keys.js';
 import { documentWithValueJson } from '../../../document-shape.js';
 import { share, span } from '../../../release-text.js';
 import { counted, escapeControls } from '../../../table.js';

@@ -1,9 +1,9 @@
-import { approvalsNeeded, approversOf } from '../../../../machine/config/approvals.js';
-import { need } from '../../../../model/grant.js';
-import { isUnpublished, type Proposal } from '../../../../model/proposal.js';
-import { ProposalState } from '../../../../proto/gen/quorate/v1/ProposalState.js';
-import type { ProposalIn, ProposedChangeIn } from '../../../../proto/gen/quorate.js';
-import type { Access } from '../../../../server/access.js';
+import { approvalsNeeded, approversOf } from '../../../../core/machine/config/approvals.js';
+import { need } from '../../../../core/model/grant.js';
+import { isUnpublished, type Proposal } from '../../../../core/model/proposal.js';
+import type { Access } from '../../../../server/call/access.js';
+import { ProposalState } from '../../../../wire/proto/gen/quorate/v1/ProposalState.js';
+import type { ProposalIn, ProposedChangeIn } from '../../../../wire/proto/gen/quorate.js';
 import { documentOf } from '../document.js';
 import { rolloutMessage } from '../releases/rollout.js';
 

@@ -1,6 +1,7 @@
 /** `quorate.v1.ProposalService`. */
-import { proposalService } from '../../../../proto/gen/quorate.js';
-import type { Handlers } from '../../../../server/handlers.js';
+
+import type { Handlers } from '../../../../server/grpc/handlers.js';
+import { proposalService } from '../../../../wire/proto/gen/quorate.js';
 import { onGetProposal, onListProposals } from './reads.js';
 import { onApprove, onPropose, onWithdraw } from './writes.js';
 

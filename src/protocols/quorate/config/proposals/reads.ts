@@ -1,20 +1,20 @@
 import { QuorateError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
-import { proposalNotFound } from '../../../../machine/config/proposing.js';
-import { asError } from '../../../../machine/failure.js';
-import { namesBelow, need } from '../../../../model/grant.js';
-import { needsFor, type Proposal } from '../../../../model/proposal.js';
-import { checkLimit, checkNamespace } from '../../../../model/validate.js';
+import { proposalNotFound } from '../../../../core/machine/config/proposing.js';
+import { asError } from '../../../../core/machine/failure.js';
+import { namesBelow, need } from '../../../../core/model/grant.js';
+import { needsFor, type Proposal } from '../../../../core/model/proposal.js';
+import { checkLimit, checkNamespace } from '../../../../core/model/validate.js';
+import type { Access } from '../../../../server/call/access.js';
+import { headerOf } from '../../../../server/call/header.js';
+import type { UnaryCall } from '../../../../server/call/unary-call.js';
 import type {
   GetProposalRequest,
   ListProposalsRequest,
   ListProposalsResponseIn,
   ProposalIn,
   ProposalResponseIn,
-} from '../../../../proto/gen/quorate.js';
-import type { Access } from '../../../../server/access.js';
-import { headerOf } from '../../../../server/header.js';
-import type { UnaryCall } from '../../../../server/unary-call.js';
+} from '../../../../wire/proto/gen/quorate.js';
 import { defaultPageSize } from '../list.js';
 import { type Detail, proposalMessage } from './message.js';
 

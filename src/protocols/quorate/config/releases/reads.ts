@@ -1,24 +1,24 @@
 /** Who may read one of its documents may read a release, without the names of the others. */
 import { limits } from '../../../../base/limits.js';
-import { releaseNotFound } from '../../../../machine/commands/release-move.js';
-import { asError } from '../../../../machine/failure.js';
-import type { Machine } from '../../../../machine/machine.js';
-import { need } from '../../../../model/grant.js';
-import { type Counts, type Judgement, withoutQuote } from '../../../../model/judgement.js';
-import { currentStep, isOpen, type Release, type ReleasedVersion } from '../../../../model/release.js';
-import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../../model/validate.js';
-import { _quorate_v1_Judgement_Verdict as Verdict } from '../../../../proto/gen/quorate/v1/Judgement.js';
-import { _quorate_v1_Release_State as State } from '../../../../proto/gen/quorate/v1/Release.js';
+import { releaseNotFound } from '../../../../core/machine/commands/release-move.js';
+import { asError } from '../../../../core/machine/failure.js';
+import type { Machine } from '../../../../core/machine/machine.js';
+import { type Counts, type Judgement, withoutQuote } from '../../../../core/model/canary-analysis.js';
+import { need } from '../../../../core/model/grant.js';
+import { currentStep, isOpen, type Release, type ReleasedVersion } from '../../../../core/model/release.js';
+import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../../core/model/validate.js';
+import type { Access } from '../../../../server/call/access.js';
+import { headerOf } from '../../../../server/call/header.js';
+import type { UnaryCall } from '../../../../server/call/unary-call.js';
+import { _quorate_v1_Judgement_Verdict as Verdict } from '../../../../wire/proto/gen/quorate/v1/Judgement.js';
+import { _quorate_v1_Release_State as State } from '../../../../wire/proto/gen/quorate/v1/Release.js';
 import type {
   GetReleaseRequest,
   GetReleaseResponseIn,
   ListReleasesRequest,
   ListReleasesResponseIn,
   ReleaseIn,
-} from '../../../../proto/gen/quorate.js';
-import type { Access } from '../../../../server/access.js';
-import { headerOf } from '../../../../server/header.js';
-import type { UnaryCall } from '../../../../server/unary-call.js';
+} from '../../../../wire/proto/gen/quorate.js';
 import { rolloutMessage } from './rollout.js';
 
 export function onGetRelease({ namespace, id, read }: GetReleaseRequest, call: UnaryCall<GetReleaseResponseIn>): void {

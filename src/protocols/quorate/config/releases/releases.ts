@@ -1,26 +1,26 @@
 /** `quorate.v1.ReleaseService`. */
 import { QuorateError } from '../../../../base/errors.js';
 import { since } from '../../../../base/levels.js';
-import { publish } from '../../../../config/publish.js';
-import { planRelease, selectStep } from '../../../../config/releases/plan.js';
-import type { ReleaseMoveCommand } from '../../../../machine/commands/release-move.js';
-import { need } from '../../../../model/grant.js';
-import { insistenceOf, needsOf } from '../../../../model/publication.js';
-import { currentStep, NO_PLACE } from '../../../../model/release.js';
-import { checkNamespace, checkNotNegative } from '../../../../model/validate.js';
+import type { ReleaseMoveCommand } from '../../../../core/machine/commands/release-move.js';
+import { need } from '../../../../core/model/grant.js';
+import { insistenceOf, needsOf } from '../../../../core/model/publication.js';
+import { currentStep, NO_PLACE } from '../../../../core/model/release.js';
+import { checkNamespace, checkNotNegative } from '../../../../core/model/validate.js';
+import { readBarrier, runAsync, waitForLevel } from '../../../../server/call/async-call.js';
+import { headerOf } from '../../../../server/call/header.js';
+import type { UnaryCall } from '../../../../server/call/unary-call.js';
+import { planRelease, selectStep } from '../../../../server/config/canary/plan.js';
+import { publish } from '../../../../server/config/publish.js';
+import type { Handlers } from '../../../../server/grpc/handlers.js';
+import { censusOf } from '../../../../server/inquiry/census.js';
 import {
   type BeginReleaseRequest,
   type BeginReleaseResponseIn,
   type MoveReleaseRequest,
   type MoveReleaseResponseIn,
   releaseService,
-} from '../../../../proto/gen/quorate.js';
-import { releaseMoves } from '../../../../proto/plain-release.js';
-import { readBarrier, runAsync, waitForLevel } from '../../../../server/async-call.js';
-import type { Handlers } from '../../../../server/handlers.js';
-import { headerOf } from '../../../../server/header.js';
-import type { UnaryCall } from '../../../../server/unary-call.js';
-import { censusOf } from '../../inquiry/census.js';
+} from '../../../../wire/proto/gen/quorate.js';
+import { releaseMoves } from '../../../../wire/proto/plain-release.js';
 import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';
 import { onPreviewRelease } from './preview.js';
 import { keptRelease, onGetRelease, onListReleases, releaseMessage } from './reads.js';

@@ -2,12 +2,12 @@
 import { formatDuration } from '../../../../base/duration.js';
 import type { QuorateError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
-import { checkService } from '../../../../model/consumer.js';
-import { metadataFilter } from '../../../../model/expression.js';
-import type { Audience, Step } from '../../../../model/release.js';
-import type { Rollout } from '../../../../model/rollout.js';
-import { checkAtMost, checkLabel, checkNotNegative, invalidField } from '../../../../model/validate.js';
-import type { RolloutIn, Rollout as RolloutMessage } from '../../../../proto/gen/quorate.js';
+import { checkService } from '../../../../core/model/consumer.js';
+import { metadataFilter } from '../../../../core/model/expression.js';
+import type { Audience, Step } from '../../../../core/model/release.js';
+import type { Rollout } from '../../../../core/model/rollout.js';
+import { checkAtMost, checkLabel, checkNotNegative, invalidField } from '../../../../core/model/validate.js';
+import type { RolloutIn, Rollout as RolloutMessage } from '../../../../wire/proto/gen/quorate.js';
 
 type StepMessage = RolloutMessage['steps'][number];
 

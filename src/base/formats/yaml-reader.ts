@@ -1,0 +1,153 @@
+/** Reads YAML 1.2, with the merge key `<<` of 1.1. */
+import * as yaml from 'yaml';
+import { limits } from '../limits.js';
+import { isMapping, isScalar, type Mapping, type Node, type Scalar, stringOf, tooDeep } from './node.js';
+import { Malformed } from './tree.js';
+import { type ParsedYaml, parseYamlDocuments, YamlTooDeep } from './yaml-documents.js';
+import { resolveYaml11, resolveYaml12 } from './yaml-scalars.js';
+
+const TAG_PREFIX = 'tag:yaml.org,2002:';
+const taggedTypes = new Map([
+  ['int', 'integer'],
+  ['float', 'float'],
+  ['bool', 'boolean'],
+  ['null', 'null'],
+]);
+
+/** Returns a node for each document of the text. @throws Malformed */
+export function readYaml(text: string): Node[] {
+  const { documents, offsetOf } = parse(text);
+  const malformed = (position: number, problem: string) =>
+    new Malformed(`is not YAML in line ${text.slice(0, offsetOf(position)).split(/\r\n?|\n/).length}`, problem);
+  const reader = new Reader(malformed);
+  return documents.map(({ errors: [error], contents }) => {
+    if (error) throw malformed(error.pos[0], error.message);
+    return reader.document(contents);
+  });
+}
+
+function parse(text: string): ParsedYaml {
+  try {
+    // The failsafe schema leaves scalars as text. The parser's own search for duplicate keys is quadratic.
+    return parseYamlDocuments(text, { schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false });
+  } catch (error) {
+    throw error instanceof YamlTooDeep ? tooDeep() : error;
+  }
+}
+
+interface Anchored {
+  readonly node: Node;
+  /** The characters and the levels of nesting that each alias adds. */
+  readonly size: number;
+  readonly height: number;
+}
+
+/** Aliases share their node, but count against the limits as if they were copies: a few lines can stand for gigabytes, or for a cycle. */
+class Reader {
+  private room: number = limits.expandedCharacters;
+  /** The deepest level reached within the current anchor. */
+  private deepest = 0;
+  /** A value is undefined while its node is being read. */
+  private readonly anchors = new Map<string, { value?: Anchored }>();
+
+  constructor(private readonly malformed: (position: number, problem: string) => Malformed) {}
+
+  document(contents: yaml.ParsedNode | null): Node {
+    this.anchors.clear();
+    return this.read(contents, 0);
+  }
+
+  private read(parsed: yaml.ParsedNode | null, depth: number): Node {
+    this.spend(1);
+    if (parsed === null) return plainScalar('');
+    if (yaml.isAlias(parsed)) return this.alias(parsed, depth);
+    if (parsed.anchor === undefined) return this.content(parsed, depth);
+    const anchor: { value?: Anchored } = {};
+    this.anchors.set(parsed.anchor, anchor);
+    const { room, deepest } = this;
+    this.deepest = depth;
+    const node = this.content(parsed, depth);
+    anchor.value = { node, size: room - this.room, height: this.deepest - depth };
+    this.reach(deepest);
+    return node;
+  }
+
+  private alias({ source, range }: yaml.Alias.Parsed, depth: number): Node {
+    const anchor = this.anchors.get(source);
+    if (!anchor) throw this.malformed(range[0], `there is no anchor &${source}`);
+    if (!anchor.value) throw tooDeep();
+    this.spend(anchor.value.size);
+    this.reach(depth + anchor.value.height);
+    return anchor.value.node;
+  }
+
+  private content(parsed: Exclude<yaml.ParsedNode, yaml.Alias.Parsed>, depth: number): Node {
+    if (yaml.isScalar(parsed)) return this.scalar(parsed);
+    this.reach(depth + 1);
+    if (![undefined, '!', TAG_PREFIX + (yaml.isMap(parsed) ? 'map' : 'seq')].includes(parsed.tag))
+      throw this.unsupportedTag(parsed);
+    return yaml.isMap(parsed) ? this.mapping(parsed, depth) : parsed.items.map((item) => this.read(item, depth + 1));
+  }
+
+  private reach(levels: number): void {
+    if (levels > limits.contentDepth) throw tooDeep();
+    this.deepest = Math.max(this.deepest, levels);
+  }
+
+  private mapping({ items, range }: yaml.YAMLMap.Parsed, depth: number): Mapping {
+    const mapping: Mapping = new Map();
+    const explicit = new Set<string>();
+    for (const pair of items) {
+      const position = pair.key?.range[0] ?? range[0];
+      const key = this.read(pair.key, depth + 1);
+      if (!isScalar(key)) throw this.malformed(position, 'a key must be a scalar');
+      const plainKey = key.source?.text.startsWith('!') ? undefined : key.source?.text;
+      const value = this.read(pair.value, depth + 1);
+      if (plainKey === '<<') {
+        for (const merged of Array.isArray(value) ? value : [value]) {
+          if (!isMapping(merged)) throw this.malformed(position, '<< needs a mapping or a list of mappings');
+          for (const [name, entry] of merged) if (!mapping.has(name)) mapping.set(name, entry);
+        }
+        continue;
+      }
+      const name = plainKey ?? key.text;
+      if (explicit.has(name)) throw this.malformed(position, 'duplicated mapping key');
+      explicit.add(name);
+      mapping.set(name, { value, plainKey });
+    }
+    return mapping;
+  }
+
+  private scalar(parsed: yaml.Scalar.Parsed): Scalar {
+    const text = parsed.source;
+    this.spend(text.length);
+    if (parsed.tag === undefined) return parsed.type === 'PLAIN' ? plainScalar(text) : stringOf(text);
+    const tag = parsed.tag.replace(TAG_PREFIX, '');
+    if (tag === '!' || tag === 'str') return stringOf(text);
+    if (tag === 'binary' || tag === 'timestamp')
+      return { ...stringOf(text), source: { format: 'YAML', text: `!!${tag} ${JSON.stringify(text)}` } };
+    if (!taggedTypes.has(tag)) throw this.unsupportedTag(parsed);
+    const plain = tag === 'float' && /^[-+]?\d+$/.test(text) ? `${text}.0` : text;
+    const resolved = resolveYaml12(plain) ?? resolveYaml11(plain);
+    if (!resolved || resolved.type !== taggedTypes.get(tag))
+      throw this.malformed(parsed.range[0], `the value is not a valid !!${tag}`);
+    return { ...resolved, source: { format: 'YAML', text: plain } };
+  }
+
+  private unsupportedTag({ tag = '', range }: yaml.ParsedNode): Malformed {
+    return this.malformed(range[0], `the tag ${tag.replace(TAG_PREFIX, '!!')} is not supported`);
+  }
+
+  private spend(characters: number): void {
+    this.room -= characters;
+    if (this.room < 0)
+      throw new Malformed(`has more than ${limits.expandedCharacters} characters when its aliases are written out`);
+  }
+}
+
+function plainScalar(text: string): Scalar {
+  // These are strings in every version, and not valid unquoted in every position.
+  if (/\n|^[-?]$|:$|^(?:---|\.\.\.)/.test(text)) return stringOf(text);
+  const resolved = resolveYaml12(text);
+  return { type: resolved?.type ?? 'string', text: resolved?.text ?? text, source: { format: 'YAML', text } };
+}

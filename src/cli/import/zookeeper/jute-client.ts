@@ -1,0 +1,121 @@
+import type { Socket } from 'node:net';
+import { Fifo } from '../../../base/fifo.js';
+import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { Frames } from '../../../protocols/zookeeper/jute/frames.js';
+import { JuteError, type JuteReader } from '../../../protocols/zookeeper/jute/reader.js';
+import { EVENT_XID, Op, PASSWORD_BYTES } from '../../../protocols/zookeeper/jute/records.js';
+import { JuteWriter } from '../../../protocols/zookeeper/jute/writer.js';
+
+const mostReplyBytes = 256 * 1024 ** 2;
+
+export interface Reply {
+  readonly zxid: number;
+  readonly code: number;
+  readonly body: JuteReader;
+}
+
+export interface SessionTerms {
+  /** 0 in an answer: the session has expired. */
+  readonly timeoutMs: number;
+  readonly id: LeaseId;
+  readonly password: Buffer;
+}
+
+/** One connection to a server of ZooKeeper's protocol, with any number of calls under way. It does not reconnect. */
+export class JuteClient {
+  onEvent: (type: number, path: Key) => void = () => {};
+  /** Hears of replies in their order among the events, which promises do not keep. */
+  onReply: (reply: Reply) => void = () => {};
+  private readonly frames = new Frames();
+  private readonly out = new JuteWriter();
+  private readonly waiting = new Fifo<{ take(message: JuteReader, xid: number): void; fail(error: Error): void }>();
+  private xid = 0;
+  private failure = new Error('the connection was closed');
+  private pings: NodeJS.Timeout | undefined;
+  private heardAt = performance.now();
+
+  constructor(readonly socket: Socket) {
+    socket.setNoDelay();
+    socket.on('data', (chunk: Buffer) => this.onData(chunk));
+    socket.on('error', (error) => {
+      this.failure = error;
+    });
+    socket.on('close', () => {
+      clearInterval(this.pings);
+      while (this.waiting.length > 0) this.waiting.shift()?.fail(this.failure);
+    });
+  }
+
+  handshake(wish: Partial<SessionTerms> = {}, seenZxid = 0): Promise<SessionTerms> {
+    const { timeoutMs = 30_000, id = NO_LEASE, password = Buffer.alloc(PASSWORD_BYTES) } = wish;
+    this.begin().int(0).long(seenZxid).int(timeoutMs).session(id).bytes(password).bool(false).end();
+    return this.expect((answer) => ({
+      timeoutMs: answer.int(),
+      id: answer.session(),
+      password: Buffer.from(answer.bytes() ?? []),
+    }));
+  }
+
+  /** Pings from now on, and gives up a server that is silent for the whole timeout. */
+  keepAlive(timeoutMs: number): void {
+    this.pings = setInterval(() => {
+      if (performance.now() - this.heardAt > timeoutMs) this.socket.destroy(new Error('it does not answer'));
+      else this.call(Op.ping).catch(() => {});
+    }, timeoutMs / 3).unref();
+  }
+
+  call(op: number, write?: (out: JuteWriter) => unknown): Promise<Reply> {
+    // ZooKeeper answers every ping with this one.
+    const xid = op === Op.ping ? -2 : ++this.xid;
+    const out = this.begin().int(xid).int(op);
+    write?.(out);
+    out.end();
+    return this.expect((body, answered) => {
+      if (answered !== xid) throw new JuteError(`reply ${answered} came in the place of ${xid}`);
+      const reply = { zxid: body.long(), code: body.int(), body };
+      this.onReply(reply);
+      return reply;
+    });
+  }
+
+  /** Ends the session, if the connection is still there. */
+  async close(): Promise<void> {
+    await this.call(Op.closeSession).catch(() => {});
+    this.socket.destroy();
+  }
+
+  private begin(): JuteWriter {
+    if (this.out.length === 0) process.nextTick(() => this.socket.write(this.out.take()));
+    return this.out.begin();
+  }
+
+  private expect<T>(read: (message: JuteReader, xid: number) => T): Promise<T> {
+    if (this.socket.destroyed) return Promise.reject(this.failure);
+    return new Promise((resolve, fail) => {
+      this.waiting.push({ take: (message, xid) => resolve(read(message, xid)), fail });
+    });
+  }
+
+  private onData(chunk: Buffer): void {
+    this.heardAt = performance.now();
+    this.frames.add(chunk);
+    try {
+      for (let next = this.frames.next(mostReplyBytes); next; next = this.frames.next(mostReplyBytes)) this.take(next);
+    } catch (thrown) {
+      if (!(thrown instanceof JuteError)) throw thrown;
+      this.socket.destroy(new Error(`it does not speak ZooKeeper's protocol: ${thrown.message}`));
+    }
+  }
+
+  private take(message: JuteReader): void {
+    const xid = message.int();
+    if (xid === EVENT_XID) {
+      const [_zxid, _code, type, _state] = [message.long(), message.int(), message.int(), message.int()];
+      this.onEvent(type, message.path());
+      return;
+    }
+    // It stays in line until it is read, so that it hears of a failure.
+    this.waiting.at(0)?.take(message, xid);
+    this.waiting.shift();
+  }
+}

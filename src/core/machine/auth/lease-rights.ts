@@ -1,0 +1,64 @@
+/** Who keeps a lease alive, ends it or hangs a key on it decides about all its keys, and so must be allowed to write them (etcd). */
+
+import { asBuffer } from '../../../base/bytes.js';
+import type { Key, LeaseId, Principal } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { checkRoot, claimRoot, delayRoot, lockRoot, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
+import { type Need, need } from '../../model/grant.js';
+import { instanceNeed } from '../../model/instance-need.js';
+import type { Rights } from '../../model/rights.js';
+import type { KeySpace } from '../kv/key-space.js';
+import type { Parts } from '../parts.js';
+import { type LeasedKeys, needToHold } from './leased-keys.js';
+
+const mostWriters = 8;
+
+/**
+ * Whether a lease is reserved for another user. A ZooKeeper session always belongs to its user. Otherwise the keys decide who may use a lease, so the owner matters
+ * only while there are none: for a registration that was taken over, and for a session whose user is unknown, which is left to administrators.
+ */
+export function isForeignLease({ auth, leases }: Parts, id: LeaseId, principal: Principal): boolean {
+  const lease = leases.get(id);
+  if (!lease) return false;
+  const isEmpty = lease.keys.size === 0;
+  const isSession = lease.session !== undefined;
+  if (lease.owner === undefined) return isSession && isEmpty;
+  return (isSession || isEmpty) && lease.owner !== auth.holderOf(principal)?.user.id;
+}
+
+/** Returns the missing permission to revoke a lease or attach a key to it. A lease that does not exist is left for the command to report. */
+export function lacksForLease(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): Need | undefined {
+  return lacksOwnership(rights, id, parts, principal) ?? lacksForLeasedKeys(rights, parts.leases.get(id));
+}
+
+/** Below the feature level, the member that takes the request checks this: see server/call/foreign-leases.ts. */
+function lacksOwnership(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): Need | undefined {
+  const isChecked = !rights.isAdmin && parts.level >= since.leaseOwners;
+  return isChecked && isForeignLease(parts, id, principal) ? need.admin : undefined;
+}
+
+function lacksForLeasedKeys(rights: Rights, lease: LeasedKeys | undefined): Need | undefined {
+  if (!lease || lease.writers?.includes(rights)) return undefined;
+  // Not which key: that is not the caller's to know, and members have them in different orders.
+  for (const key of lease.keys) if (!rights.allows(needToHold(key))) return need.leasedKeys;
+  if (lease.keys.size > 1) lease.writers = [rights, ...(lease.writers ?? [])].slice(0, mostWriters);
+  return undefined;
+}
+
+/** Leases of Consul's sessions and checks are renewed by those whom they serve. To end them or add to them past that API is for administrators. */
+export function mayRenewLease(rights: Rights, id: LeaseId, parts: Parts, principal: Principal): boolean {
+  if (lacksOwnership(rights, id, parts, principal)) return false;
+  const lease = parts.leases.ofClients(id);
+  if (!lease || !lacksForLeasedKeys(rights, lease)) return true;
+  for (const key of lease.keys) if (!rights.allows(needToRenew(key, parts.keys))) return false;
+  return true;
+}
+
+function needToRenew(key: Key, keys: KeySpace): Need {
+  if (key.startsWith(sessionRoot) || key.startsWith(claimRoot)) return need.session;
+  for (const root of [lockRoot, delayRoot])
+    if (key.startsWith(root)) return need.keys('write', key.slice(root.length) as Key);
+  if (!key.startsWith(ttlRoot)) return needToHold(key);
+  const pointer = keys.index.get(`${checkRoot}${key.slice(ttlRoot.length)}` as Key);
+  return pointer?.live ? instanceNeed('register', asBuffer(keys.newest(pointer).value).toString() as Key) : need.admin;
+}

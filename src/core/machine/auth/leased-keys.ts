@@ -1,0 +1,20 @@
+/** The permissions that the keys of a lease require, and a cache of the callers that have them all. */
+import type { Key } from '../../../base/ids.js';
+import { type Need, need } from '../../model/grant.js';
+import { instanceNeed } from '../../model/instance-need.js';
+import type { Rights } from '../../model/rights.js';
+import { isReserved } from '../kv/reserved.js';
+
+export interface LeasedKeys {
+  readonly keys: ReadonlySet<Key>;
+  /** Some that may write all its keys: without them each put would look at every key of its lease. No part of the state. */
+  writers?: readonly Rights[];
+}
+
+export function onKeyLeased(lease: LeasedKeys, key: Key): void {
+  lease.writers &&= lease.writers.filter((rights) => rights.allows(needToHold(key)));
+}
+
+export function needToHold(key: Key): Need {
+  return isReserved(key) ? instanceNeed('register', key) : need.keys('write', key);
+}

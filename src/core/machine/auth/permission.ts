@@ -1,0 +1,29 @@
+/** Whether a caller may have a command applied. */
+import type { Principal } from '../../../base/ids.js';
+import { type Command, lacksFor } from '../commands/all.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { denied, invalidToken } from './refusals.js';
+import type { AuthTable } from './table.js';
+
+/** Undefined: it may. */
+export function denialOf(
+  parts: Parts,
+  command: Command,
+  principal: Principal,
+  wallMs: number,
+): ErrorResult | undefined {
+  const { auth } = parts;
+  if (!auth.enabled) return undefined;
+  const rights = auth.rightsOf(principal, wallMs);
+  if (!rights) return invalidToken;
+  const lacking = rights.isAdmin ? undefined : lacksFor(rights, command, parts, principal);
+  return lacking && denied(auth, principal, lacking);
+}
+
+/** Under which a request id or a stream of bulk writes is remembered: nobody gets another user's answer, or takes the place of their request. */
+export function nameOfUser(auth: AuthTable, principal: Principal, name: string): string {
+  const user = auth.holderOf(principal)?.user.id;
+  if (user !== undefined) return `${user}:${name}`;
+  return auth.enabled && /^\d*:/.test(name) ? `:${name}` : name;
+}

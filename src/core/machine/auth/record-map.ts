@@ -1,0 +1,58 @@
+import type { Journal } from '../kv/journal.js';
+import { surchargeOfAuth } from '../surcharge.js';
+
+/** Records of one kind by their names, kept as JSON. */
+export class RecordMap<Value> {
+  surchargeBytes = 0;
+  private readonly values = new Map<string, Value>();
+
+  /** @param prefix of their names in storage */
+  constructor(
+    private readonly journal: Journal,
+    private readonly prefix: string,
+    private readonly onChange?: (before: Value | undefined, after: Value | undefined) => void,
+  ) {}
+
+  get size(): number {
+    return this.values.size;
+  }
+
+  get(name: string): Value | undefined {
+    return this.values.get(name);
+  }
+
+  /** By name: the order in which they came differs between members. */
+  all(where: (value: Value) => boolean = () => true): Value[] {
+    const found: [string, Value][] = [];
+    this.values.forEach((value, name) => {
+      if (where(value)) found.push([name, value]);
+    });
+    return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, value]) => value);
+  }
+
+  set(name: string, value: Value): void {
+    const json = JSON.stringify(value);
+    this.journal.write({ kind: 'auth', name: this.prefix + name, json });
+    // As a member has it that has loaded an image: the next change must make the same bytes of it there.
+    this.load(this.prefix + name, json);
+  }
+
+  delete(name: string): void {
+    const before = this.values.get(name);
+    if (!this.values.delete(name)) return;
+    this.journal.write({ kind: 'auth', name: this.prefix + name, json: undefined });
+    this.surchargeBytes -= surchargeOfAuth(before);
+    this.onChange?.(before, undefined);
+  }
+
+  /** Takes a stored record if it is of this kind. */
+  load(stored: string, json: string): void {
+    if (!stored.startsWith(this.prefix)) return;
+    const name = stored.slice(this.prefix.length);
+    const value = JSON.parse(json) as Value;
+    const before = this.values.get(name);
+    this.surchargeBytes += surchargeOfAuth(value) - surchargeOfAuth(before);
+    this.onChange?.(before, value);
+    this.values.set(name, value);
+  }
+}

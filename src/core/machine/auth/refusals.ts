@@ -1,0 +1,56 @@
+/** What callers are told about users and rights. */
+import { ANONYMOUS, type Principal } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { cutNames, type Grant, type Need } from '../../model/grant.js';
+import { grantText } from '../../model/grant-text.js';
+import { shown } from '../../model/validate.js';
+import { failure } from '../failure.js';
+import type { ErrorResult } from '../types.js';
+import type { AuthTable } from './table.js';
+
+/** Keys may be long, and refusals of bulk writes are kept. */
+const mostOfNeed = 400;
+
+export function denied(auth: AuthTable, principal: Principal, lacking: Need): ErrorResult {
+  const short = 'verb' in lacking ? { ...lacking, ...cutNames(lacking, mostOfNeed) } : lacking;
+  const need = grantText(short).slice(0, mostOfNeed);
+  if (principal === ANONYMOUS)
+    return failure('LOGIN_REQUIRED', 'this cluster has users: log in with a password, a token or a certificate', {
+      need,
+    });
+  const holder = auth.holderOf(principal);
+  if (!holder) return invalidToken;
+  const { user, token } = holder;
+  const who = `${token ? `token ${shown(token.name)} of ` : ''}user ${shown(user.name)}`;
+  const why = lacking.kind === 'leasedKeys' ? 'may not write all that hangs on the lease' : `lacks the grant "${need}"`;
+  return failure('PERMISSION_DENIED', `${who} ${why}`, { user: user.name, need });
+}
+
+export const invalidToken = failure('INVALID_TOKEN', 'the token or session is not known, has ended or was taken back');
+
+export function userNotFound(user: string): ErrorResult {
+  return failure('USER_NOT_FOUND', `there is no user ${shown(user)}`, { user });
+}
+
+export function roleNotFound(role: string): ErrorResult {
+  return failure('ROLE_NOT_FOUND', `there is no role ${shown(role)}`, { role });
+}
+
+export function adminNeeded(): ErrorResult {
+  return failure(
+    'ADMIN_NEEDED',
+    'while users are on, the role root stays with the user root, and with the last user who has it',
+  );
+}
+
+export function tooMany(what: string, most: number): ErrorResult {
+  return failure('AUTH_LIMIT', `there can be at most ${most} ${what}`);
+}
+
+export function tooManyGrants(
+  grants: readonly Grant[],
+  mostBytes: number = limits.roleGrantBytes,
+): ErrorResult | undefined {
+  const bytes = grants.reduce((sum, grant) => sum + grantText(grant).length, 0);
+  return bytes > mostBytes ? tooMany('characters in these grants together', mostBytes) : undefined;
+}

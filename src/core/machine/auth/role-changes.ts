@@ -1,0 +1,80 @@
+/** Changes of roles. One that is refused changes nothing. */
+import { limits } from '../../../base/limits.js';
+import type { Grant } from '../../model/grant.js';
+import { grantText } from '../../model/grant-text.js';
+import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE } from '../../model/users.js';
+import { shown } from '../../model/validate.js';
+import { failure } from '../failure.js';
+import type { ErrorResult } from '../types.js';
+import { adminNeeded, roleNotFound, tooMany, tooManyGrants } from './refusals.js';
+import type { AuthTable } from './table.js';
+import { revokeRole } from './user-changes.js';
+
+export interface RoleGrants {
+  readonly role: string;
+  readonly grants: readonly Grant[];
+  /** A grant of the same names counts as the same one, whatever its verb (etcd). */
+  readonly anyVerb?: true;
+}
+
+export function addRole(auth: AuthTable, { role, grants }: RoleGrants): ErrorResult | undefined {
+  if (auth.roles.get(role)) return failure('ROLE_EXISTS', `there is a role ${shown(role)} already`, { role });
+  if (auth.roles.size >= limits.roles) return tooMany('roles', limits.roles);
+  return store(auth, role, grants);
+}
+
+/** Its users lose it. */
+export function deleteRole(auth: AuthTable, role: string): ErrorResult | undefined {
+  if (role === ROOT_ROLE && auth.enabled) return adminNeeded();
+  if (!auth.roles.get(role)) return roleNotFound(role);
+  for (const { name } of auth.users.all(({ roles }) => roles.includes(role))) revokeRole(auth, { user: name, role });
+  auth.roles.delete(role);
+  return undefined;
+}
+
+/** The roles of callers without a name come to be with their first grant. */
+export function addGrants(auth: AuthTable, change: RoleGrants): ErrorResult | undefined {
+  const role = auth.roles.get(change.role);
+  if (!role && !isOfNobody(change.role)) return roleNotFound(change.role);
+  return store(auth, change.role, [...without(role?.grants ?? [], change), ...change.grants]);
+}
+
+export function revokeGrants(auth: AuthTable, change: RoleGrants): ErrorResult | undefined {
+  const role = auth.roles.get(change.role);
+  if (!role) return roleNotFound(change.role);
+  const held = byIdentity({ ...change, grants: role.grants });
+  for (const [identity, grant] of byIdentity(change))
+    if (!held.has(identity))
+      return failure('GRANT_NOT_FOUND', `role ${shown(role.name)} has no grant ${shown(grantText(grant))}`, {
+        role: role.name,
+      });
+  return store(auth, role.name, without(role.grants, change));
+}
+
+function without(grants: readonly Grant[], change: RoleGrants): readonly Grant[] {
+  const named = byIdentity(change);
+  return grants.filter((grant) => !named.has(identityOf(grant, change)));
+}
+
+function store(auth: AuthTable, name: string, all: readonly Grant[]): ErrorResult | undefined {
+  const grants = [...byIdentity({ grants: all }).values()];
+  if (isOfNobody(name) && grants.some(({ kind }) => kind === 'admin'))
+    return failure('INVALID_FIELD', `role ${name} is that of callers without a name, and cannot have "admin"`, {
+      field: 'grant',
+    });
+  const refused = tooManyGrants(grants);
+  if (!refused) auth.roles.set(name, { name, grants });
+  return refused;
+}
+
+function byIdentity(change: Omit<RoleGrants, 'role'>): ReadonlyMap<string, Grant> {
+  return new Map(change.grants.map((grant) => [identityOf(grant, change), grant]));
+}
+
+function identityOf(grant: Grant, { anyVerb }: Pick<RoleGrants, 'anyVerb'>): string {
+  return grantText(anyVerb && grant.kind === 'key' ? { ...grant, verb: 'read' } : grant);
+}
+
+function isOfNobody(role: string): boolean {
+  return role === ANONYMOUS_ROLE || role === DNS_ROLE;
+}

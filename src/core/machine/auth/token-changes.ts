@@ -1,0 +1,57 @@
+/** Changes of tokens. One that is refused changes nothing. */
+import { limits } from '../../../base/limits.js';
+import { allNames, type Grant, need } from '../../model/grant.js';
+import { grantText } from '../../model/grant-text.js';
+import type { Token } from '../../model/users.js';
+import { shown } from '../../model/validate.js';
+import { failure } from '../failure.js';
+import type { ErrorResult } from '../types.js';
+import { tooMany, tooManyGrants, userNotFound } from './refusals.js';
+import type { AuthTable } from './table.js';
+
+export type NewToken = Omit<Token, 'id'>;
+export type TokenName = Pick<Token, 'user' | 'name'>;
+
+/** Of a token that names none: what a program does, as far as its user may; nothing that administers. */
+const ofPrograms: readonly Grant[] = [
+  { kind: 'config', verb: 'write', ...allNames },
+  { kind: 'service', verb: 'manage', ...allNames },
+  { kind: 'key', verb: 'readwrite', ...allNames },
+  need.session,
+  need.metrics,
+];
+
+/** Tokens that have ended make room. */
+export function addToken(auth: AuthTable, token: NewToken, wallMs: number): ErrorResult | undefined {
+  const { user, name, sha256, expiresAtMs } = token;
+  const owner = auth.users.get(user);
+  if (!owner) return userNotFound(user);
+  const rights = auth.rightsOf(owner.id, wallMs);
+  const beyond = token.grants.find((grant) => !rights?.allows(grant));
+  if (beyond) {
+    const sentence = `a token may do no more than its user, and ${shown(user)} lacks ${shown(grantText(beyond))}`;
+    return failure('PERMISSION_DENIED', sentence, { user });
+  }
+  const ended = auth.tokens.all((each) => each.expiresAtMs <= wallMs);
+  const own = auth.tokens.all((each) => each.user === user && each.expiresAtMs > wallMs);
+  if (auth.tokens.get(sha256) || own.some((each) => each.name === name))
+    return failure('TOKEN_EXISTS', `user ${shown(user)} has a token ${shown(name)} already, or its secret is in use`, {
+      user,
+      name,
+    });
+  if (own.length >= limits.tokensPerUser) return tooMany('tokens of a user', limits.tokensPerUser);
+  if (auth.tokens.size - ended.length >= limits.tokens) return tooMany('tokens', limits.tokens);
+  const grants = token.grants.length > 0 ? token.grants : ofPrograms;
+  const refused = tooManyGrants(grants, limits.tokenGrantBytes);
+  if (refused) return refused;
+  for (const each of ended) auth.tokens.delete(each.sha256);
+  auth.tokens.set(sha256, { id: auth.newPrincipal(), user, name, sha256, grants, expiresAtMs });
+  return undefined;
+}
+
+export function revokeToken(auth: AuthTable, { user, name }: TokenName): ErrorResult | undefined {
+  const [token] = auth.tokens.all((each) => each.user === user && each.name === name);
+  if (!token) return failure('TOKEN_NOT_FOUND', `user ${shown(user)} has no token ${shown(name)}`, { user, name });
+  auth.tokens.delete(token.sha256);
+  return undefined;
+}

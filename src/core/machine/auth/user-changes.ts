@@ -1,0 +1,103 @@
+/** Changes of users, and turning them on. One that is refused changes nothing. */
+import { limits } from '../../../base/limits.js';
+import { ROOT_ROLE, ROOT_USER, type User } from '../../model/users.js';
+import { shown } from '../../model/validate.js';
+import { failure } from '../failure.js';
+import type { ErrorResult } from '../types.js';
+import { adminNeeded, roleNotFound, tooMany, userNotFound } from './refusals.js';
+import type { AuthTable } from './table.js';
+
+export interface NewUser {
+  readonly user: string;
+  /** Undefined: it logs in by certificate or token. */
+  readonly passwordHash?: string | undefined;
+}
+
+export interface UserRole {
+  readonly user: string;
+  readonly role: string;
+}
+
+export function addUser(auth: AuthTable, change: NewUser, roles: readonly string[] = []): ErrorResult | undefined {
+  const { user: name, passwordHash } = change;
+  if (auth.users.get(name)) return failure('USER_EXISTS', `there is a user ${shown(name)} already`, { user: name });
+  if (auth.users.size >= limits.users) return tooMany('users', limits.users);
+  if (roles.length > limits.rolesPerUser) return tooMany('roles of a user', limits.rolesPerUser);
+  const missing = roles.find((role) => !isRole(auth, role));
+  if (missing !== undefined) return roleNotFound(missing);
+  const id = auth.newPrincipal();
+  auth.users.set(name, { id, name, roles: [...new Set(roles)].sort(), password: passwordOf(auth, passwordHash) });
+  return undefined;
+}
+
+/** With its tokens. */
+export function deleteUser(auth: AuthTable, name: string): ErrorResult | undefined {
+  const user = auth.users.get(name);
+  if (!user) return userNotFound(name);
+  if (mustStayAdmin(auth, user)) return adminNeeded();
+  for (const { sha256 } of auth.tokens.all((token) => token.user === name)) auth.tokens.delete(sha256);
+  auth.users.delete(name);
+  return undefined;
+}
+
+export function setPassword(auth: AuthTable, { user: name, passwordHash }: NewUser): ErrorResult | undefined {
+  const user = auth.users.get(name);
+  if (!user) return userNotFound(name);
+  auth.users.set(name, { ...user, password: passwordOf(auth, passwordHash) });
+  return undefined;
+}
+
+export function setPerson(auth: AuthTable, name: string, person: string | undefined): ErrorResult | undefined {
+  const user = auth.users.get(name);
+  if (!user) return userNotFound(name);
+  // The password stays last: that is where a member adds it that has read the record from its disk without one.
+  auth.users.set(name, { id: user.id, name, roles: user.roles, person, password: user.password });
+  return undefined;
+}
+
+export function grantRole(auth: AuthTable, { user: name, role }: UserRole): ErrorResult | undefined {
+  const user = auth.users.get(name);
+  if (!user) return userNotFound(name);
+  if (!isRole(auth, role)) return roleNotFound(role);
+  if (user.roles.includes(role)) return undefined;
+  if (user.roles.length >= limits.rolesPerUser) return tooMany('roles of a user', limits.rolesPerUser);
+  auth.users.set(name, { ...user, roles: [...user.roles, role].sort() });
+  return undefined;
+}
+
+export function revokeRole(auth: AuthTable, { user: name, role }: UserRole): ErrorResult | undefined {
+  const user = auth.users.get(name);
+  if (!user) return userNotFound(name);
+  if (!user.roles.includes(role))
+    return failure('ROLE_NOT_GRANTED', `user ${shown(name)} has no role ${shown(role)}`, { user: name, role });
+  if (role === ROOT_ROLE && mustStayAdmin(auth, user)) return adminNeeded();
+  auth.users.set(name, { ...user, roles: user.roles.filter((each) => each !== role) });
+  return undefined;
+}
+
+/**
+ * Sees to it that somebody can administer a cluster whose users are turned on.
+ * @param admin is made, or gets this password and the role; undefined: the user root must have the role (etcd)
+ */
+export function ensureAdmin(auth: AuthTable, admin: NewUser | undefined): ErrorResult | undefined {
+  if (admin && !auth.users.get(admin.user)) return addUser(auth, admin, [ROOT_ROLE]);
+  if (admin) return grantRole(auth, { user: admin.user, role: ROOT_ROLE }) ?? setPassword(auth, admin);
+  const root = auth.users.get(ROOT_USER);
+  if (auth.enabled || root?.roles.includes(ROOT_ROLE)) return undefined;
+  return failure('ADMIN_NEEDED', 'users cannot be turned on without an administrator', {
+    missing: root ? 'role' : 'user',
+  });
+}
+
+function mustStayAdmin(auth: AuthTable, user: User): boolean {
+  const isAdmin = ({ roles }: User): boolean => roles.includes(ROOT_ROLE);
+  return auth.enabled && isAdmin(user) && (user.name === ROOT_USER || auth.users.all(isAdmin).length === 1);
+}
+
+function isRole(auth: AuthTable, name: string): boolean {
+  return name === ROOT_ROLE || auth.roles.get(name) !== undefined;
+}
+
+function passwordOf(auth: AuthTable, hash: string | undefined): User['password'] {
+  return hash === undefined ? undefined : { id: auth.newPrincipal(), hash };
+}

@@ -1,0 +1,168 @@
+/**
+ * The streams of bulk writes: how far each came, and the answers that its client may not have heard. A packet that is sent again after a broken call is
+ * not applied again and gets its first answer; one that overtook a lost one is not applied at all.
+ */
+import { type ClusterTime, clusterTime, type Index, index as indexOf } from '../../base/ids.js';
+import type { Bounds } from './bounds.js';
+import type { BulkCommand, BulkOperation } from './commands/bulk.js';
+import { checkFresh } from './config/staleness.js';
+import { failure } from './failure.js';
+import type { Journal } from './kv/journal.js';
+import type { KeySpace } from './kv/key-space.js';
+import type { Parts } from './parts.js';
+import type { BulkPacket, BulkRefused, BulkResult, BulkState, ErrorResult, Result } from './types.js';
+
+/** What a remembered stream takes besides its name, a packet, and a refusal besides its sentence. */
+const STREAM_BYTES = 200;
+const PACKET_BYTES = 100;
+const REFUSAL_BYTES = 200;
+
+const NONE: readonly BulkRefused[] = [];
+
+/** Applies an operation that was not refused before. */
+export type RunOperation = (operation: Exclude<BulkOperation, ErrorResult>) => Result;
+
+export class BulkStreams {
+  /** In the order of their last packets. */
+  private readonly streams = new Map<string, BulkState>();
+  private bytes = 0;
+  /** Of the entry that is being applied. */
+  private index = indexOf(0);
+  private clock = clusterTime(0);
+  private position = 0;
+
+  constructor(
+    private readonly keys: Pick<KeySpace, 'revision'>,
+    private readonly journal: Journal,
+    private readonly bounds: Bounds,
+  ) {}
+
+  /** An entry begins. Streams whose last packet is older than the retention are forgotten; a bounded number with each entry. */
+  begin(index: Index, clock: ClusterTime): void {
+    this.index = index;
+    this.clock = clock;
+    this.position = 0;
+    const { requestRetentionMs, requestsForgottenPerEntry } = this.bounds;
+    let forgotten = 0;
+    for (const [stream, state] of this.streams) {
+      if (state.appliedAt + requestRetentionMs > clock || forgotten++ === requestsForgottenPerEntry) return;
+      this.forget(stream, state);
+    }
+  }
+
+  /** Applies a packet that is the next one of its stream; answers one that was applied before as it was then; refuses any other. */
+  apply(command: BulkCommand, run: RunOperation): BulkResult | ErrorResult {
+    const { stream, first, acknowledged, operations } = command;
+    const known = this.streams.get(stream);
+    const last = known?.last ?? 0;
+    if (first <= last) return known?.packets.find(isOf(command))?.result ?? expired(stream, first);
+    if (first > last + 1) return known === undefined ? expired(stream, first) : gap(stream, first, last);
+    const result = this.applyAll(operations, run);
+    if (operations.length === 0) return result;
+    this.remember(stream, known, {
+      last: last + operations.length,
+      appliedAt: this.clock,
+      index: this.index,
+      position: this.position++,
+      packets: [
+        ...unheard(known, acknowledged, this.bounds.bulkPackets - 1),
+        { first, count: operations.length, result },
+      ],
+    });
+    return result;
+  }
+
+  private applyAll(operations: readonly BulkOperation[], run: RunOperation): BulkResult {
+    let refusals: BulkRefused[] | undefined;
+    for (let position = 0; position < operations.length; position++) {
+      const operation = operations[position] as BulkOperation;
+      const result = operation.kind === 'error' ? operation : run(operation);
+      if (result.kind !== 'error') continue;
+      refusals ??= [];
+      refusals.push({ position, error: result });
+    }
+    return { kind: 'bulk', revision: this.keys.revision, refusals: refusals ?? NONE };
+  }
+
+  /** Puts back a stream of an image; in any order, finishLoad() ends it. */
+  load(stream: string, state: BulkState): void {
+    this.streams.set(stream, state);
+  }
+
+  finishLoad(): void {
+    const loaded = [...this.streams].sort(([, a], [, b]) => a.index - b.index || a.position - b.position);
+    this.streams.clear();
+    for (const [stream, state] of loaded) {
+      this.streams.set(stream, state);
+      this.bytes += bytesOf(stream, state);
+    }
+  }
+
+  /** The streams that are quiet for longest go when there are too many, or too much is to be remembered of them. */
+  private remember(stream: string, known: BulkState | undefined, state: BulkState): void {
+    if (known !== undefined) {
+      this.streams.delete(stream);
+      this.bytes -= bytesOf(stream, known);
+    }
+    this.streams.set(stream, state);
+    this.bytes += bytesOf(stream, state);
+    this.journal.write({ kind: 'bulk', stream, state });
+    if (this.streams.size <= this.bounds.bulkStreamsKept && this.bytes <= this.bounds.bulkResultBytes) return;
+    for (const [quiet, its] of this.streams) {
+      const fits = this.streams.size <= this.bounds.bulkStreamsKept && this.bytes <= this.bounds.bulkResultBytes;
+      if (fits || quiet === stream) return;
+      this.forget(quiet, its);
+    }
+  }
+
+  private forget(stream: string, state: BulkState): void {
+    this.streams.delete(stream);
+    this.bytes -= bytesOf(stream, state);
+    this.journal.write({ kind: 'bulk', stream, state: undefined });
+  }
+}
+
+function isOf({ first, operations }: BulkCommand): (packet: BulkPacket) => boolean {
+  return (packet) => packet.first === first && packet.count === operations.length;
+}
+
+function unheard(known: BulkState | undefined, acknowledged: number, most: number): readonly BulkPacket[] {
+  const packets = known?.packets.filter(({ first, count }) => first + count - 1 > acknowledged) ?? [];
+  return packets.slice(Math.max(0, packets.length - most));
+}
+
+/** Counted from the content alone, so that all members forget at the same point. */
+function bytesOf(stream: string, { packets }: BulkState): number {
+  let bytes = STREAM_BYTES + stream.length;
+  for (const { result } of packets) {
+    bytes += PACKET_BYTES;
+    for (const { error } of result.refusals) bytes += REFUSAL_BYTES + error.message.length;
+  }
+  return bytes;
+}
+
+function expired(stream: string, first: number): ErrorResult {
+  return failure(
+    'STREAM_EXPIRED',
+    `the stream ${stream} is not remembered as far as its operation ${first}; what was sent before may have been applied`,
+    { stream },
+  );
+}
+
+function gap(stream: string, first: number, last: number): ErrorResult {
+  return failure(
+    'STREAM_GAP',
+    `operation ${first} of the stream ${stream} came, but the last one before it was ${last}: send again what came after that`,
+    { stream, last: String(last) },
+  );
+}
+
+/** Later packets are on their way already, so the member cannot prepare this one anew. As after a loss, the client sends them all again. */
+export function checkFreshPacket(parts: Parts, { stream, first, operations }: BulkCommand): ErrorResult | undefined {
+  if (parts.rules.isEmpty) return undefined;
+  for (const operation of operations) {
+    const found = operation.kind === 'configPublish' && checkFresh(parts, operation, false);
+    if (found) return failure('STREAM_GAP', `${found.message}: send again`, { stream, last: String(first - 1) });
+  }
+  return undefined;
+}

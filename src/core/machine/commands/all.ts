@@ -1,0 +1,151 @@
+/** All commands of the log. A new one is its field in proto/quorate/internal/command.proto, its file here, and a line in each of the two lists. */
+
+import type { Principal } from '../../../base/ids.js';
+import type { CommandIn, Command as CommandOut } from '../../../wire/proto/gen/internal.js';
+import { type Need, need } from '../../model/grant.js';
+import type { Rights } from '../../model/rights.js';
+import { type Growth, plainGrowth } from '../growth.js';
+import type { Parts } from '../parts.js';
+import type { DeleteRangeCommand, PutCommand, Result, TxnCommand } from '../types.js';
+import { type AuditHeadsCommand, auditHeads } from './audit-heads.js';
+import type { BulkCommand } from './bulk.js';
+import { type ChangeAuthCommand, changeAuth } from './change-auth.js';
+import type { CommandType, Kind } from './command-type.js';
+import { type CompactCommand, compact } from './compact.js';
+import { type ConfigForgetCommand, configForget } from './config-forget.js';
+import { type ConfigPublishCommand, configPublish } from './config-publish.js';
+import { type ConfigPurgeCommand, configPurge } from './config-purge.js';
+import { type ConfigRollbackCommand, configRollback } from './config-rollback.js';
+import { deleteRange } from './delete-range.js';
+import { type DeregisterCommand, deregister } from './deregister.js';
+import { type LeaseGrantCommand, leaseGrant } from './lease-grant.js';
+import { type LeaseKeepAliveCommand, leaseKeepAlive } from './lease-keep-alive.js';
+import { type LeaseRevokeCommand, leaseRevoke } from './lease-revoke.js';
+import { type ProposalMoveCommand, proposalMove } from './proposal-move.js';
+import { type ProposeCommand, propose } from './propose.js';
+import { put } from './put.js';
+import { type PutNamespaceCommand, putNamespace } from './put-namespace.js';
+import { type PutSchemaCommand, putSchema } from './put-schema.js';
+import { type PutServiceCommand, putService } from './put-service.js';
+import { type RegisterCommand, register } from './register.js';
+import { type ReleaseBeginCommand, releaseBegin } from './release-begin.js';
+import { type ReleaseJudgeCommand, releaseJudge } from './release-judge.js';
+import { type ReleaseMoveCommand, releaseMove } from './release-move.js';
+import { type SecretKeysCommand, secretKeys } from './secret-keys.js';
+import { type SetHealthCommand, setHealth } from './set-health.js';
+import { type SetStatusCommand, setStatus } from './set-status.js';
+import { txn } from './txn.js';
+import { type ZnodeSessionCommand, znodeSession } from './znode-session.js';
+import { type ZnodeWriteCommand, znodeWrite } from './znode-write.js';
+
+interface Commands {
+  readonly put: PutCommand;
+  readonly deleteRange: DeleteRangeCommand;
+  readonly txn: TxnCommand;
+  readonly compact: CompactCommand;
+  readonly leaseGrant: LeaseGrantCommand;
+  readonly leaseRevoke: LeaseRevokeCommand;
+  readonly leaseKeepAlive: LeaseKeepAliveCommand;
+  readonly configPublish: ConfigPublishCommand;
+  readonly configRollback: ConfigRollbackCommand;
+  readonly putNamespace: PutNamespaceCommand;
+  readonly putSchema: PutSchemaCommand;
+  readonly releaseBegin: ReleaseBeginCommand;
+  readonly releaseMove: ReleaseMoveCommand;
+  readonly releaseJudge: ReleaseJudgeCommand;
+  readonly propose: ProposeCommand;
+  readonly proposalMove: ProposalMoveCommand;
+  readonly register: RegisterCommand;
+  readonly deregister: DeregisterCommand;
+  readonly setStatus: SetStatusCommand;
+  readonly setHealth: SetHealthCommand;
+  readonly putService: PutServiceCommand;
+  readonly configForget: ConfigForgetCommand;
+  readonly configPurge: ConfigPurgeCommand;
+  readonly secretKeys: SecretKeysCommand;
+  readonly znodeSession: ZnodeSessionCommand;
+  readonly znodeWrite: ZnodeWriteCommand;
+  readonly changeAuth: ChangeAuthCommand;
+  readonly auditHeads: AuditHeadsCommand;
+}
+
+/** One that stands alone. */
+export type SingleCommand = Commands[keyof Commands];
+export type Command = SingleCommand | BulkCommand;
+
+type SingleKind = keyof Commands & Kind;
+
+const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
+  put,
+  deleteRange,
+  txn,
+  compact,
+  leaseGrant,
+  leaseRevoke,
+  leaseKeepAlive,
+  configPublish,
+  configRollback,
+  putNamespace,
+  putSchema,
+  releaseBegin,
+  releaseMove,
+  releaseJudge,
+  propose,
+  proposalMove,
+  register,
+  deregister,
+  setStatus,
+  setHealth,
+  putService,
+  configForget,
+  configPurge,
+  secretKeys,
+  znodeSession,
+  znodeWrite,
+  changeAuth,
+  auditHeads,
+};
+
+type Of<K extends SingleKind> = Commands[K] & { readonly kind: K };
+
+/** See CommandType.apply. */
+export function applyCommand<K extends SingleKind>(parts: Parts, command: Of<K>, detail: boolean): Result {
+  return types[command.kind].apply(parts, command, detail);
+}
+
+/** See CommandType.lacks. The operations of a bulk command are asked about one by one; its stream takes room as a lease does. */
+export function lacksFor(rights: Rights, command: Command, parts: Parts, principal: Principal): Need | undefined {
+  return command.kind === 'bulk' ? rights.lacks(need.lease) : lacksForSingle(rights, command, parts, principal);
+}
+
+function lacksForSingle<K extends SingleKind>(
+  rights: Rights,
+  command: Of<K>,
+  parts: Parts,
+  principal: Principal,
+): Need | undefined {
+  return types[command.kind].lacks(rights, command, parts, principal);
+}
+
+/** Estimates the change in the state's size if the command were applied now. The operations of a bulk command are estimated one by one. */
+export function growthOf<K extends SingleKind>(parts: Parts, command: Of<K>): Growth {
+  const growth = types[command.kind].growth(parts, command);
+  return typeof growth === 'string' ? plainGrowth[growth] : growth;
+}
+
+export function commandToMessage<K extends SingleKind>(command: Of<K>): CommandIn {
+  const message: CommandIn = {};
+  message[command.kind] = types[command.kind].toMessage(command);
+  return message;
+}
+
+/** Undefined: it is of a kind that this version does not know, or of none. */
+export function commandFromMessage(message: CommandOut): SingleCommand | undefined {
+  const { kind } = message;
+  return kind === undefined || kind === 'bulk' ? undefined : fromField(message, kind);
+}
+
+function fromField<K extends SingleKind>(message: CommandOut, kind: K): Commands[K] | undefined {
+  const field = message[kind];
+  return field ? types[kind].fromMessage(field) : undefined;
+}

@@ -1,0 +1,129 @@
+/** The command that changes users, roles and tokens. */
+import { unreachable } from '../../../base/assert.js';
+import { since } from '../../../base/levels.js';
+import { need } from '../../model/grant.js';
+import { addGrants, addRole, deleteRole, type RoleGrants, revokeGrants } from '../auth/role-changes.js';
+import type { AuthTable } from '../auth/table.js';
+import { addToken, type NewToken, revokeToken, type TokenName } from '../auth/token-changes.js';
+import {
+  addUser,
+  deleteUser,
+  ensureAdmin,
+  grantRole,
+  type NewUser,
+  revokeRole,
+  setPassword,
+  setPerson,
+  type UserRole,
+} from '../auth/user-changes.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import { surchargeOfAuth } from '../surcharge.js';
+import type { ErrorResult } from '../types.js';
+import type { CommandType } from './command-type.js';
+
+/** The log has it as JSON: the names of the fields are part of the format. */
+export type AuthChange =
+  /** `signingKey` counts if users were off: older sessions end. */
+  | { readonly action: 'enable'; readonly signingKey: string; readonly admin?: NewUser | undefined }
+  /** Unless there is one. */
+  | { readonly action: 'setSigningKey'; readonly signingKey: string }
+  | { readonly action: 'disable' }
+  | ({ readonly action: 'addUser'; readonly roles?: readonly string[] } & NewUser)
+  /** `byUser`: the user itself may do it, too. */
+  | ({ readonly action: 'setPassword'; readonly byUser?: true } & NewUser)
+  | { readonly action: 'setPerson'; readonly user: string; readonly person?: string | undefined }
+  | { readonly action: 'deleteUser'; readonly user: string }
+  | ({ readonly action: 'grantRole' | 'revokeRole' } & UserRole)
+  | ({ readonly action: 'addRole' | 'addGrants' | 'revokeGrants' } & RoleGrants)
+  | { readonly action: 'deleteRole'; readonly role: string }
+  | ({ readonly action: 'addToken' } & NewToken)
+  | ({ readonly action: 'revokeToken' } & TokenName);
+
+export interface ChangeAuthCommand {
+  readonly kind: 'changeAuth';
+  readonly change: AuthChange;
+}
+
+export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
+  toMessage: ({ change }) => ({ json: JSON.stringify(change) }),
+  fromMessage: ({ json }) => ({ kind: 'changeAuth', change: JSON.parse(json) as AuthChange }),
+  /** Users look after their own password and tokens; a token cannot, or it would outlive itself. */
+  lacks(rights, { change }, { auth }, principal) {
+    const holder = auth.holderOf(principal);
+    const isOwn = holder !== undefined && !holder.token && holder.user.name === ownerOf(change);
+    return isOwn ? undefined : rights.lacks(need.admin);
+  },
+  apply(parts, { change }) {
+    if (parts.level < since.users) return failure('LEVEL_NOT_KNOWN', 'users need all members to know them');
+    const refused = make(parts, change);
+    if (refused) return refused;
+    parts.auth.commit(change.action === 'enable' || (parts.auth.enabled && change.action !== 'disable'));
+    return { kind: 'changeAuth' };
+  },
+  // A full cluster must let in whoever frees memory, so only large records can be rejected.
+  growth: ({ auth }, { change }) => ({ kind: 'none', bytes: 0, surcharge: surchargeOfChange(auth, change) }),
+};
+
+function surchargeOfChange(auth: AuthTable, change: AuthChange): number {
+  const addedTo = (record: unknown): number => surchargeOfAuth([record, change]) - surchargeOfAuth(record);
+  switch (change.action) {
+    case 'addUser':
+    case 'addRole':
+    case 'addToken':
+      return addedTo(undefined);
+    case 'addGrants':
+      return addedTo(auth.roles.get(change.role));
+    case 'grantRole':
+      return addedTo(auth.users.get(change.user));
+    default:
+      return 0;
+  }
+}
+
+function ownerOf(change: AuthChange): string | undefined {
+  if (change.action === 'setPassword') return change.byUser && change.user;
+  return change.action === 'addToken' || change.action === 'revokeToken' ? change.user : undefined;
+}
+
+function make({ auth, wallMs }: Parts, change: AuthChange): ErrorResult | undefined {
+  switch (change.action) {
+    case 'enable': {
+      const refused = ensureAdmin(auth, change.admin);
+      if (!refused && !auth.enabled) auth.signingKey = change.signingKey;
+      return refused;
+    }
+    case 'setSigningKey':
+      auth.signingKey ??= change.signingKey;
+      return undefined;
+    case 'disable':
+      // Sessions stay until users are on again: a request that is repeated across this moment must still be its user's.
+      return undefined;
+    case 'addUser':
+      return addUser(auth, change, change.roles);
+    case 'setPassword':
+      return setPassword(auth, change);
+    case 'setPerson':
+      return setPerson(auth, change.user, change.person);
+    case 'deleteUser':
+      return deleteUser(auth, change.user);
+    case 'grantRole':
+      return grantRole(auth, change);
+    case 'revokeRole':
+      return revokeRole(auth, change);
+    case 'addRole':
+      return addRole(auth, change);
+    case 'addGrants':
+      return addGrants(auth, change);
+    case 'revokeGrants':
+      return revokeGrants(auth, change);
+    case 'deleteRole':
+      return deleteRole(auth, change.role);
+    case 'addToken':
+      return addToken(auth, change, wallMs);
+    case 'revokeToken':
+      return revokeToken(auth, change);
+    default:
+      return unreachable(change);
+  }
+}

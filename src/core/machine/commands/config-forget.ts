@@ -1,0 +1,52 @@
+/** The command that empties an older version of a document. */
+import { NO_LEASE } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { historyKey, historyRecord } from '../../model/config-keys.js';
+import { need } from '../../model/grant.js';
+import { configVersion } from '../config/config-view.js';
+import { failure } from '../failure.js';
+import { EMPTY_VALUE } from '../kv/values.js';
+import type { Parts } from '../parts.js';
+import type { CommandType } from './command-type.js';
+
+export interface ConfigForgetCommand {
+  readonly kind: 'configForget';
+  readonly namespace: string;
+  readonly key: string;
+  readonly version: number;
+}
+
+export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
+  toMessage: ({ kind: _, ...message }) => message,
+  fromMessage: ({ namespace, key, version }) => ({ kind: 'configForget', namespace, key, version }),
+  /** Who may write must not be able to hide what they wrote. */
+  lacks: () => need.admin,
+  apply(parts, command) {
+    if (parts.level < since.secrets) return failure('LEVEL_NOT_KNOWN', 'forgetting needs all members to know it');
+    const { namespace, key, version } = command;
+    const found = configVersion(parts.keys, namespace, key, version);
+    const name = `version ${version} of ${namespace}/${key}`;
+    const facts = { namespace, key, version: String(version) };
+    if (!found || found.deleted)
+      return failure('VERSION_NOT_FOUND', `${name} ${found ? 'records a deletion' : 'is not kept'}`, facts);
+    if (isInForce(parts, command))
+      return failure(
+        'VERSION_IN_FORCE',
+        `${name} is in force: publish another one, or delete the document, first`,
+        facts,
+      );
+    if (!found.forgotten) {
+      // The hash goes too: a password can be guessed by it.
+      const head = { ...found, sha256: '', source: undefined, forgotten: { revision: found.revision } };
+      parts.keys.put(historyKey(namespace, key, version), historyRecord(head, EMPTY_VALUE), NO_LEASE);
+      parts.keys.commit();
+    }
+    return { kind: 'configPublish', versions: [version] };
+  },
+  growth: () => 'none',
+};
+
+function isInForce({ documents, releases }: Parts, { namespace, key, version }: ConfigForgetCommand): boolean {
+  if (version === documents.versionForAll(namespace, key)) return true;
+  return version === documents.lastVersion(namespace, key) && releases.holding(namespace, key) !== undefined;
+}

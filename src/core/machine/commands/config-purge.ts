@@ -1,0 +1,51 @@
+/** The command that removes the history of deleted documents. */
+import { since } from '../../../base/levels.js';
+import type { DocumentName } from '../../model/config-keys.js';
+import { need } from '../../model/grant.js';
+import { prune } from '../config/publishing.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import { asJson, type CommandType } from './command-type.js';
+
+/** The log has it as JSON: the names of the fields are part of the format. */
+export interface ConfigPurgeCommand {
+  readonly kind: 'configPurge';
+  readonly namespace: string;
+  /** Each with its last version. A document that has a newer one by now is skipped. */
+  readonly documents: readonly { readonly key: string; readonly version: number }[];
+}
+
+export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
+  ...asJson,
+  /** Writers must not be able to hide what they wrote. */
+  lacks: () => need.admin,
+  /** The result has the number of versions removed from each document. */
+  apply(parts, command) {
+    if (parts.level < since.stableHistory) return failure('LEVEL_NOT_KNOWN', 'purging needs feature level 10');
+    const { namespace } = command;
+    const pending = parts.proposals.pendingKeys(namespace);
+    const purged: string[] = [];
+    const versions = command.documents.map(({ key, version }) => {
+      if (parts.documents.lastVersion(namespace, key) !== version) return 0;
+      if (!isDeleted(parts, { namespace, key }) || pending.has(key)) return 0;
+      const kept = parts.documents.keptVersions(namespace, key);
+      for (const each of kept) prune(parts, { namespace, key }, each);
+      purged.push(key);
+      return kept.length;
+    });
+    parts.documents.purged(namespace, purged);
+    parts.keys.commit();
+    return { kind: 'configPublish', versions };
+  },
+  growth: () => 'none',
+};
+
+interface State {
+  readonly documents: Pick<Parts['documents'], 'currentVersion'>;
+  readonly releases: Parts['releases'];
+}
+
+/** True if no reader gets the document, not even through an open release. */
+export function isDeleted({ documents, releases }: State, { namespace, key }: DocumentName): boolean {
+  return documents.currentVersion(namespace, key) === 0 && !releases.holding(namespace, key);
+}

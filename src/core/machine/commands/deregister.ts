@@ -1,0 +1,53 @@
+import type { Key, LeaseId } from '../../../base/ids.js';
+import { need } from '../../model/grant.js';
+import { guardKey, instanceKey } from '../../model/registry-keys.js';
+import type { KeyEntry } from '../kv/key-index.js';
+import type { Parts } from '../parts.js';
+import { deleteLeased } from '../registry/marks.js';
+import { checkOwner, instanceNotFound, removeIfIdle } from '../registry/ownership.js';
+import type { CommandType } from './command-type.js';
+
+export interface DeregisterCommand {
+  readonly kind: 'deregister';
+  readonly namespace: string;
+  readonly service: string;
+  readonly instance: string;
+  readonly lease: LeaseId;
+}
+
+export const deregister: CommandType<'deregister', DeregisterCommand> = {
+  toMessage: ({ kind: _, ...message }) => message,
+  fromMessage: ({ namespace, service, instance, lease }) => ({
+    kind: 'deregister',
+    namespace,
+    service,
+    instance,
+    lease: lease as LeaseId,
+  }),
+  /**
+   * Removes an instance; with a lease named, only if it hangs on that lease, or did until it ended. One that the guard remembers is forgotten, so that it
+   * keeps no instance whose owner does not want it.
+   */
+  apply(parts, command) {
+    const { keys } = parts;
+    const listed = instanceKey(command.namespace, command.service, command.instance);
+    const listedEntry = keys.index.get(listed);
+    const key = listedEntry?.live ? listed : guardKey(listed);
+    const entry = keys.index.get(key);
+    if (!entry?.live) return instanceNotFound(command);
+    const refused = checkOwner(parts, entry, command.lease);
+    if (refused !== undefined) return refused;
+    removeInstance(parts, key, entry);
+    keys.commit();
+    return { kind: 'deregister' };
+  },
+  lacks: (rights, { namespace, service }) => rights.lacks(need.service('register', namespace, service)),
+  growth: () => 'none',
+};
+
+/** Deletes a live instance, or the guard's record of one, in the open revision. */
+export function removeInstance(parts: Parts, key: Key, entry: KeyEntry): void {
+  const { lease } = entry;
+  deleteLeased(parts, key, entry);
+  removeIfIdle(parts, lease, false);
+}

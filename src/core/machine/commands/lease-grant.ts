@@ -1,0 +1,24 @@
+import type { LeaseId } from '../../../base/ids.js';
+import { need } from '../../model/grant.js';
+import { grant } from '../leases/grant.js';
+import type { CommandType } from './command-type.js';
+
+export interface LeaseGrantCommand {
+  readonly kind: 'leaseGrant';
+  /** NO_LEASE: the machine chooses. */
+  readonly id: LeaseId;
+  readonly ttlMs: number;
+}
+
+export const leaseGrant: CommandType<'leaseGrant', LeaseGrantCommand> = {
+  toMessage: ({ id, ttlMs }) => ({ id, ttlMs }),
+  fromMessage: ({ id, ttlMs }) => ({ kind: 'leaseGrant', id: id as LeaseId, ttlMs }),
+  apply(parts, { id, ttlMs }) {
+    const granted = grant(parts, id, ttlMs, 'client');
+    return granted.kind === 'error'
+      ? granted
+      : { kind: 'leaseGrant', id: granted.lease.id, ttlMs: granted.lease.ttlMs };
+  },
+  lacks: (rights) => rights.lacks(need.lease),
+  growth: () => 'new',
+};

@@ -1,0 +1,47 @@
+import type { LeaseId, Principal } from '../../../base/ids.js';
+import { need } from '../../model/grant.js';
+import { mayRenewLease } from '../auth/lease-rights.js';
+import type { Parts } from '../parts.js';
+import type { CommandType } from './command-type.js';
+
+export interface LeaseKeepAliveCommand {
+  readonly kind: 'leaseKeepAlive';
+  readonly ids: readonly LeaseId[];
+  /** Who has asked for each; undefined: the caller of the command, for all. */
+  readonly principals?: readonly Principal[] | undefined;
+}
+
+/** In the place of a TTL. */
+export const NOT_ALLOWED = -1;
+
+export const leaseKeepAlive: CommandType<'leaseKeepAlive', LeaseKeepAliveCommand> = {
+  toMessage: ({ ids, principals = [] }) => ({ ids: [...ids], principals: [...principals] }),
+  fromMessage: ({ ids, principals }) => ({
+    kind: 'leaseKeepAlive',
+    ids: ids as LeaseId[],
+    ...(principals.length > 0 && { principals: principals as Principal[] }),
+  }),
+  /** Renews each lease that exists for its TTL from now. */
+  apply(parts, { ids, principals }) {
+    const { leases, clock, auth } = parts;
+    const ttlsMs: number[] = [];
+    for (const id of ids) {
+      if (auth.enabled && !mayRenew(parts, id, principals?.[ttlsMs.length] ?? parts.principal)) {
+        ttlsMs.push(NOT_ALLOWED);
+        continue;
+      }
+      const lease = leases.ofClients(id);
+      if (lease !== undefined) leases.renew(lease, clock);
+      ttlsMs.push(lease?.ttlMs ?? 0);
+    }
+    return { kind: 'leaseKeepAlive', ttlsMs };
+  },
+  // Each lease has its own caller and its own answer.
+  lacks: () => undefined,
+  growth: () => 'none',
+};
+
+function mayRenew(parts: Parts, id: LeaseId, principal: Principal): boolean {
+  const rights = parts.auth.rightsOf(principal, parts.wallMs);
+  return rights?.allows(need.lease) === true && mayRenewLease(rights, id, parts, principal);
+}

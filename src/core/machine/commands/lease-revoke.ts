@@ -1,0 +1,31 @@
+import type { LeaseId } from '../../../base/ids.js';
+import { need } from '../../model/grant.js';
+import { lacksForLease } from '../auth/lease-rights.js';
+import { leaseNotFound } from '../leases/grant.js';
+import { deleteLeased } from '../registry/marks.js';
+import type { CommandType } from './command-type.js';
+
+export interface LeaseRevokeCommand {
+  readonly kind: 'leaseRevoke';
+  readonly id: LeaseId;
+}
+
+export const leaseRevoke: CommandType<'leaseRevoke', LeaseRevokeCommand> = {
+  toMessage: ({ id }) => ({ id }),
+  fromMessage: ({ id }) => ({ kind: 'leaseRevoke', id: id as LeaseId }),
+  /** Deletes all keys of the lease in one revision, in key order; without keys no revision is made (etcd). */
+  apply(parts, { id }) {
+    const { keys, leases } = parts;
+    const lease = leases.get(id);
+    if (lease === undefined) return leaseNotFound(id);
+    for (const key of [...lease.keys].sort()) {
+      const entry = keys.index.get(key);
+      if (entry !== undefined) deleteLeased(parts, key, entry);
+    }
+    leases.remove(lease);
+    keys.commit();
+    return { kind: 'leaseRevoke' };
+  },
+  lacks: (rights, { id }, parts, principal) => rights.lacks(need.lease) ?? lacksForLease(rights, id, parts, principal),
+  growth: () => 'none',
+};

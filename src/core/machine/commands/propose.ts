@@ -1,0 +1,149 @@
+import { present } from '../../../base/assert.js';
+import { revision } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { limits } from '../../../base/limits.js';
+import { fullName } from '../../model/config-keys.js';
+import { isUnpublished, needsFor, type Proposal, type Terms } from '../../model/proposal.js';
+import type { Label, Publication } from '../../model/publication.js';
+import { isSecret } from '../../model/secret.js';
+import { approvalsNeeded, isReady, signatureOf } from '../config/approvals.js';
+import { proposalEnded, proposalNotFound, proposedChanges, publishProposal } from '../config/proposing.js';
+import { checkPublication, growthOfPublication } from '../config/publication.js';
+import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
+import { checkRelease } from '../config/releasing.js';
+import { reviewNeedsUsers } from '../config/review.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import type { CommandType } from './command-type.js';
+
+/** The revision that it makes is the proposal's id. */
+export interface ProposeCommand extends Publication, Label {
+  readonly kind: 'propose';
+  readonly terms: Terms;
+  /** The proposal that is withdrawn for it; 0: none. */
+  readonly replaces: number;
+}
+
+export const propose: CommandType<'propose', ProposeCommand> = {
+  toMessage: (command) => ({
+    publication: publicationToMessage(command),
+    terms: JSON.stringify(command.terms),
+    replaces: command.replaces,
+  }),
+  fromMessage: ({ publication, terms, replaces }) => ({
+    kind: 'propose',
+    ...publicationFromMessage(present(publication ?? undefined, 'a proposal has a publication')),
+    terms: JSON.parse(terms) as Terms,
+    replaces,
+  }),
+  lacks: (rights, command, { proposals }) =>
+    [
+      ...needsFor(command.terms.override ? 'override' : 'write', command),
+      ...needsFor('write', proposals.get(command.replaces)),
+    ].find((each) => !rights.allows(each)),
+  apply(parts, command) {
+    if (parts.level < since.proposals) return failure('LEVEL_NOT_KNOWN', 'proposals need all members to know them');
+    const former = parts.proposals.get(command.replaces);
+    const unfit = checkChanges(parts, command) ?? checkFormer(command.replaces, former);
+    if (unfit) return unfit;
+    const proposal = proposalOf(parts, command, former);
+    const refused = checkAuthors(parts, proposal) ?? checkRoom(parts, proposal, former);
+    if (refused) return refused;
+    if (former) parts.proposals.write({ ...former, state: 'WITHDRAWN', why: `proposal ${proposal.id} replaces it` });
+    const versions = isReady(parts, proposal)
+      ? publishProposal(parts, proposal, command)
+      : keep(parts, proposal, command);
+    parts.keys.commit();
+    return { kind: 'configPublish', versions };
+  },
+  // Or nobody could make room in a namespace that asks for approvals.
+  growth(parts, command) {
+    const growth = growthOfPublication(parts, command);
+    return growth.kind === 'none' ? growth : { ...growth, kind: 'new' };
+  },
+};
+
+function checkChanges(parts: Parts, command: ProposeCommand): ErrorResult | undefined {
+  const { plan, untilMs } = command.terms;
+  return (
+    checkPublication(parts, command, { needsNoReview: true }) ??
+    (plan && checkRelease(parts, command)) ??
+    (untilMs ? (checkUndoable(parts, command) ?? checkNotTemporary(parts, command)) : undefined)
+  );
+}
+
+function checkUndoable({ documents, secrets }: Parts, { changes }: Publication): ErrorResult | undefined {
+  const sealed = changes.find(
+    ({ namespace, key, content }) =>
+      content !== 'delete' &&
+      isSecret(content) &&
+      documents.currentVersion(namespace, key) > 0 &&
+      !secrets.has(namespace, key),
+  );
+  if (!sealed) return undefined;
+  return failure('INVALID_FIELD', `${fullName(sealed)} cannot be a secret for a while: a secret stays one`, {
+    field: 'until',
+  });
+}
+
+/** At its end it would bring back the other one's value, for good. */
+function checkNotTemporary({ proposals }: Parts, { changes }: Publication): ErrorResult | undefined {
+  for (const change of changes) {
+    if (change.derived && proposals.mergesAgain) continue;
+    const id = proposals.limiting(change)?.id;
+    if (id === undefined) continue;
+    const sentence = `${fullName(change)} has a temporary value already: end it first with "quorate config withdraw ${id}"`;
+    return failure('INVALID_FIELD', sentence, { field: 'until' });
+  }
+  return undefined;
+}
+
+function checkFormer(id: number, former: Proposal | undefined): ErrorResult | undefined {
+  if (!former) return id === 0 ? undefined : proposalNotFound(id);
+  return isUnpublished(former) ? undefined : proposalEnded(former);
+}
+
+function checkAuthors({ auth }: Parts, { authors, terms }: Proposal): ErrorResult | undefined {
+  if (authors.length > 0 || terms.approvals === 0) return undefined;
+  if (!auth.enabled) return reviewNeedsUsers();
+  return failure('LOGIN_REQUIRED', 'log in to propose: a review must know who the author is');
+}
+
+function checkRoom(parts: Parts, proposal: Proposal, former: Proposal | undefined): ErrorResult | undefined {
+  const { namespace, terms } = proposal;
+  if (isReady(parts, proposal) && !terms.untilMs) return undefined;
+  const open = parts.proposals.heads(namespace).filter(({ id, isOpen }) => isOpen && id !== former?.id);
+  if (open.length < limits.openProposals) return undefined;
+  const sentence = `${namespace} has ${open.length} open proposals, which is the most: approve or withdraw some`;
+  return failure('TOO_MANY_PROPOSALS', sentence, { namespace });
+}
+
+function proposalOf(parts: Parts, command: ProposeCommand, former: Proposal | undefined): Proposal {
+  const { terms } = command;
+  const { namespace } = present(command.changes[0], 'a proposal has a change');
+  const author = signatureOf(parts);
+  return {
+    namespace,
+    id: revision(parts.keys.revision + 1),
+    changes: proposedChanges(parts, command),
+    again: command.again ?? false,
+    terms: { ...terms, approvals: approvalsNeeded(parts, { namespace, terms }) },
+    author: author?.user ?? command.author,
+    comment: command.comment,
+    proposedAtMs: command.publishedAtMs,
+    authors: author ? [...(former?.authors.filter(({ id }) => id !== author.id) ?? []), author] : [],
+    approvers: [],
+    isDue: terms.atMs === 0,
+    state: 'WAITING',
+    why: '',
+    publishedAt: revision(0),
+  };
+}
+
+function keep({ proposals }: Parts, proposal: Proposal, { changes }: Publication): [] {
+  proposals.write(proposal);
+  for (const [position, { content }] of changes.entries())
+    if (content !== 'delete') proposals.writeContent(proposal, position, content);
+  return [];
+}

@@ -1,0 +1,83 @@
+/** The command that settles how a service is treated. */
+import { asBuffer } from '../../../base/bytes.js';
+import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { prefixEnd } from '../../../base/ranges.js';
+import { need } from '../../model/grant.js';
+import { GUARD_ROOT, settingsKey } from '../../model/registry-keys.js';
+import { failure } from '../failure.js';
+import { growthOfPut } from '../growth.js';
+import { eachKey } from '../kv/range.js';
+import type { Parts } from '../parts.js';
+import { beginPassing, endPassing } from '../registry/passing.js';
+import type { ServiceState } from '../registry/services.js';
+import type { Result } from '../types.js';
+import type { CommandType } from './command-type.js';
+
+export interface PutServiceCommand {
+  readonly kind: 'putService';
+  readonly namespace: string;
+  readonly service: string;
+  readonly json: Uint8Array;
+  readonly ifVersion: number | undefined;
+}
+
+export const putService: CommandType<'putService', PutServiceCommand> = {
+  toMessage: ({ kind: _, json, ...message }) => ({ ...message, json: asBuffer(json) }),
+  fromMessage: ({ namespace, service, json, ifVersion }) => ({
+    kind: 'putService',
+    namespace,
+    service,
+    json,
+    ifVersion,
+  }),
+  apply: putSettings,
+  lacks: (rights, { namespace, service }) => rights.lacks(need.service('manage', namespace, service)),
+  growth: (parts, { namespace, service, json }) => growthOfPut(parts, settingsKey(namespace, service), json),
+};
+
+/**
+ * Sets the settings. Where there are no default checks any more, instances that only those had checked pass again (see passing.ts); where the guard is switched off,
+ * it lets go of what it holds and remembers.
+ */
+function putSettings(parts: Parts, command: PutServiceCommand): Result {
+  const { namespace, service, ifVersion } = command;
+  const { keys, services } = parts;
+  const key = settingsKey(namespace, service);
+  const actual = keys.index.get(key)?.version ?? 0;
+  if (ifVersion !== undefined && ifVersion !== actual) {
+    return failure(
+      'VERSION_MISMATCH',
+      `the settings of ${namespace}/${service} have version ${actual}, not ${ifVersion}`,
+      {
+        namespace,
+        name: service,
+        expected: String(ifVersion),
+        actual: String(actual),
+      },
+    );
+  }
+  const name = `${namespace}/${service}`;
+  const wasChecked = services.get(name)?.settings.checked ?? false;
+  keys.put(key, command.json, NO_LEASE);
+  const state = services.of(name);
+  if (state.settings.checked) endPassing(parts, name);
+  else if (wasChecked) beginPassing(parts, name);
+  keys.commit();
+  if (state.settings.guard.off) letGo(parts, state);
+  return { kind: 'putService', version: actual + 1 };
+}
+
+/** What the guard holds and remembers of a service goes now. */
+function letGo({ keys, leases, services, clock }: Parts, state: ServiceState): void {
+  services.shortenHolds(state, clock);
+  const memory = new Set<LeaseId>();
+  const prefix = `${GUARD_ROOT}${state.name}/` as Key;
+  eachKey(keys, prefix, prefixEnd(prefix), (_key, entry) => {
+    if (entry.live) memory.add(entry.lease);
+    return true;
+  });
+  for (const id of memory) {
+    const lease = leases.get(id);
+    if (lease !== undefined) leases.shorten(lease, clock);
+  }
+}

@@ -1,0 +1,74 @@
+/** The put command, alone or inside a txn. The log has it as src/replica/codec/put-codec.ts writes it, which is the same message. */
+import { asBuffer } from '../../../base/bytes.js';
+import { keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import type { Put, PutIn } from '../../../wire/proto/gen/internal.js';
+import { lacksForPut } from '../auth/key-rights.js';
+import { failure } from '../failure.js';
+import { growthOfPut } from '../growth.js';
+import { isReserved, reservedKey } from '../kv/reserved.js';
+import { leaseNotFound } from '../leases/grant.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult, PutCommand, PutResult } from '../types.js';
+import type { CommandType } from './command-type.js';
+
+export const put: CommandType<'put', PutCommand> = {
+  toMessage: putToMessage,
+  fromMessage: putFromMessage,
+  apply(parts, command, detail) {
+    const refused = isReserved(command.key) ? reservedKey() : checkPut(parts, command);
+    if (refused !== undefined) return refused;
+    const result = runPut(parts, command, detail);
+    parts.keys.commit();
+    return result;
+  },
+  lacks: lacksForPut,
+  growth: (parts, { key, value, lease }) => growthOfPut(parts, key, value, lease),
+};
+
+export function putToMessage(put: PutCommand): PutIn {
+  const message: PutIn = { key: keyBytes(put.key), value: asBuffer(put.value) };
+  if (put.lease !== '') message.lease = put.lease;
+  if (put.prevKv) message.prevKv = true;
+  if (put.ignoreValue) message.ignoreValue = true;
+  if (put.ignoreLease) message.ignoreLease = true;
+  return message;
+}
+
+export function putFromMessage(message: Put): PutCommand {
+  const { value, lease, prevKv, ignoreValue, ignoreLease } = message;
+  return { kind: 'put', key: keyOf(message.key), value, lease: lease as LeaseId, prevKv, ignoreValue, ignoreLease };
+}
+
+/** What a put answers when nobody asked for the previous version. */
+const DONE: PutResult = { kind: 'put', previous: undefined };
+
+/** What etcd checks before it applies a put that stands alone: first its lease. */
+function checkPut(parts: Parts, command: PutCommand): ErrorResult | undefined {
+  return checkPutLease(parts, command) ?? checkPutKeeps(parts, command);
+}
+
+/** A lease must exist. */
+export function checkPutLease(parts: Parts, { ignoreLease, lease }: PutCommand): ErrorResult | undefined {
+  return ignoreLease || lease === NO_LEASE || parts.leases.ofClients(lease) ? undefined : leaseNotFound(lease);
+}
+
+/** A value or lease is kept of a key that exists. */
+export function checkPutKeeps(parts: Parts, { key, ignoreValue, ignoreLease }: PutCommand): ErrorResult | undefined {
+  if ((!ignoreValue && !ignoreLease) || parts.keys.index.get(key)?.live) return undefined;
+  return failure('KEY_NOT_FOUND', 'a put that keeps the value or the lease needs a key that exists');
+}
+
+/** Applies a put that was checked. Without `detail` the previous version is not looked up: nobody on this member waits for it. */
+export function runPut(parts: Parts, command: PutCommand, detail: boolean): PutResult {
+  const { keys } = parts;
+  if (!command.ignoreValue && !command.ignoreLease && !(command.prevKv && detail)) {
+    keys.put(command.key, command.value, command.lease);
+    return DONE;
+  }
+  const entry = keys.index.get(command.key);
+  const needed = entry?.live && (command.ignoreValue || (command.prevKv && detail));
+  const previous = needed ? keys.newest(entry) : undefined;
+  const value = command.ignoreValue && previous !== undefined ? previous.value : command.value;
+  keys.put(command.key, value, command.ignoreLease ? (entry?.lease ?? NO_LEASE) : command.lease);
+  return command.prevKv && detail ? { kind: 'put', previous } : DONE;
+}

@@ -1,0 +1,119 @@
+import { asBuffer } from '../../../base/bytes.js';
+import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { need } from '../../model/grant.js';
+import { guardKey, instanceKey, REGISTRY_ROOT, serviceOf } from '../../model/registry-keys.js';
+import { lacksForLease } from '../auth/lease-rights.js';
+import { MOST_FORMER_LEASES } from '../bounds.js';
+import { LEASE_BYTES } from '../footprint.js';
+import { growthOfPut } from '../growth.js';
+import { grant, leaseNotFound } from '../leases/grant.js';
+import type { Parts } from '../parts.js';
+import { formerLeases, registered } from '../registry/instance-json.js';
+import { type JsonObject, parseObject } from '../registry/json-object.js';
+import { markOf } from '../registry/marks.js';
+import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
+import type { CommandType } from './command-type.js';
+
+export interface RegisterCommand {
+  readonly kind: 'register';
+  readonly namespace: string;
+  readonly service: string;
+  readonly instance: string;
+  readonly json: Uint8Array;
+  readonly lease: LeaseId;
+  readonly ttlMs: number;
+}
+
+export const register: CommandType<'register', RegisterCommand> = {
+  toMessage: ({ kind: _, json, ...message }) => ({ ...message, json: asBuffer(json) }),
+  fromMessage: ({ namespace, service, instance, json, lease, ttlMs }) => ({
+    kind: 'register',
+    namespace,
+    service,
+    instance,
+    json,
+    lease: lease as LeaseId,
+    ttlMs,
+  }),
+  /**
+   * Registers or replaces an instance, on the lease named or on a new one. The newest registration has it: the lease of an older one lives on without it, so that
+   * its owner does not take it for lost, and does not get it back by an update.
+   */
+  apply(parts, command) {
+    const { keys, leases } = parts;
+    const key = instanceKey(command.namespace, command.service, command.instance);
+    const replaced = replacedAt(parts, key);
+    const { before, older } = replaced;
+    let lease = leases.ofClients(command.lease);
+    if (lease === undefined) {
+      if (command.lease !== NO_LEASE) return leaseNotFound(command.lease);
+      const granted = grant(parts, NO_LEASE, command.ttlMs, 'registration');
+      if (granted.kind === 'error') return granted;
+      lease = granted.lease;
+    } else if (lease.id !== before && older.includes(lease.id) && leases.ofClients(before))
+      return leaseMismatch(lease.id, before);
+    storeRegistration(parts, key, command.json, lease.id, replaced);
+    keys.commit();
+    return { kind: 'register', lease: lease.id, ttlMs: lease.ttlMs };
+  },
+  lacks: (rights, { namespace, service, lease }, parts, principal) =>
+    rights.lacks(need.service('register', namespace, service)) ?? lacksForLease(rights, lease, parts, principal),
+  growth(parts, { namespace, service, instance, json, lease }) {
+    const growth = growthOfPut(parts, instanceKey(namespace, service, instance), json);
+    return lease === NO_LEASE ? { ...growth, bytes: growth.bytes + LEASE_BYTES } : growth;
+  },
+};
+
+/** The registration that a new one replaces. */
+interface Replaced {
+  readonly known: JsonObject | undefined;
+  readonly before: LeaseId;
+  readonly older: readonly LeaseId[];
+}
+
+function replacedAt(parts: Parts, key: Key): Replaced {
+  const { keys, level } = parts;
+  const entry = keys.index.get(key);
+  const before = entry?.lease ?? NO_LEASE;
+  const known = entry?.live ? parseObject(keys.newest(entry).value) : undefined;
+  const older = level >= since.succession && entry?.live ? olderLeases(parts, known, before) : [];
+  return { known, before, older };
+}
+
+/** Stores a registration of any protocol in the open revision. The lease must exist. */
+export function storeRegistration(
+  parts: Parts,
+  key: Key,
+  registration: Uint8Array,
+  lease: LeaseId,
+  { known, before, older } = replacedAt(parts, key),
+): void {
+  const { keys, services, level } = parts;
+  const json = registered(registration, known, {
+    serviceChecks: services.get(serviceOf(key, REGISTRY_ROOT.length))?.settings.checked ?? false,
+    mark: level >= since.marks && markOf(parts, key),
+    formerLeases: older.filter((each) => each !== lease),
+  });
+  keys.put(key, json, lease);
+  if (!older.includes(before)) removeIfIdle(parts, before, true);
+  forget(parts, key);
+}
+
+/** Leases of registrations that have the instance, or had it, and still live; the newest first. */
+function olderLeases({ leases }: Parts, known: JsonObject | undefined, before: LeaseId): readonly LeaseId[] {
+  return [before, ...formerLeases(known)]
+    .filter((id) => leases.ofClients(id)?.ofRegistration)
+    .slice(0, MOST_FORMER_LEASES);
+}
+
+/** Who is registered has not ended. */
+function forget(parts: Parts, instance: Key): void {
+  const { keys } = parts;
+  const key = guardKey(instance);
+  const entry = keys.index.get(key);
+  if (!entry?.live) return;
+  const { lease } = entry;
+  keys.delete(key, entry);
+  removeIfIdle(parts, lease, true);
+}

@@ -1,0 +1,41 @@
+import { present } from '../../../base/assert.js';
+import type { Key } from '../../../base/ids.js';
+import { type Label, needsOf, type Publication } from '../../model/publication.js';
+import { RELEASE_ROOT } from '../../model/release.js';
+import type { ReleasePlan } from '../../model/rollout.js';
+import { checkPublication, growthOfPublication } from '../config/publication.js';
+import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
+import { beginRelease, checkRelease } from '../config/releasing.js';
+import { surchargeOf } from '../surcharge.js';
+import type { CommandType } from './command-type.js';
+
+export interface ReleaseBeginCommand extends Publication, Label {
+  readonly kind: 'releaseBegin';
+  /** The log has it as JSON. */
+  readonly plan: ReleasePlan;
+}
+
+export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
+  toMessage: (command) => ({ publication: publicationToMessage(command), plan: JSON.stringify(command.plan) }),
+  fromMessage: ({ publication, plan }) => ({
+    kind: 'releaseBegin',
+    ...publicationFromMessage(present(publication ?? undefined, 'a release has its publication')),
+    plan: JSON.parse(plan) as ReleasePlan,
+  }),
+  /** The revision of its outcome is the id of the release. */
+  apply(parts, command) {
+    const refused = checkPublication(parts, command) ?? checkRelease(parts, command);
+    if (refused !== undefined) return refused;
+    const versions = beginRelease(parts, command, command, command.plan);
+    parts.keys.commit();
+    return { kind: 'configPublish', versions };
+  },
+  lacks: (rights, command) => needsOf(command).find((each) => !rights.allows(each)),
+  growth(parts, command) {
+    const growth = growthOfPublication(parts, command);
+    const { changes, plan } = command;
+    const record = Buffer.from(JSON.stringify([plan, changes.map(({ key }) => key)]));
+    const ofRecord = surchargeOf(RELEASE_ROOT as Key, record);
+    return { ...growth, kind: growth.kind === 'new' ? 'new' : 'change', surcharge: growth.surcharge + ofRecord };
+  },
+};

@@ -1,0 +1,49 @@
+/** The command that keeps the wrapped keys of secrets. The machine never sees a key itself. */
+import { type Key, NO_LEASE } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { need } from '../../model/grant.js';
+import {
+  dataKeyRecord,
+  isSameMaster,
+  MASTER_KEY_RECORD,
+  type MasterKeyId,
+  type WrappedKey,
+} from '../../model/secret.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { Result } from '../types.js';
+import { asJson, type CommandType } from './command-type.js';
+
+/** The log has it as JSON: the names of the fields are part of the format. */
+export type SecretKeysCommand = { readonly kind: 'secretKeys' } & (
+  | { readonly action: 'use'; readonly master: MasterKeyId }
+  | { readonly action: 'add'; readonly key: WrappedKey }
+  | { readonly action: 'rewrap'; readonly keys: readonly WrappedKey[] }
+);
+
+export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
+  ...asJson,
+  /** The first data key of a namespace comes with its first secret. */
+  lacks: (rights, command) =>
+    command.action === 'add' && command.key.number === 1
+      ? rights.lacks(need.some(need.documents('write', command.key.namespace, '')))
+      : need.admin,
+  apply(parts, command) {
+    if (parts.level < since.secrets) return failure('LEVEL_NOT_KNOWN', 'secrets need all members to know them');
+    if (command.action === 'use') return write(parts, [[MASTER_KEY_RECORD, command.master]]);
+    const keys = command.action === 'add' ? [command.key] : command.keys;
+    const { master } = parts.secrets;
+    if (!keys.every((key) => isSameMaster(key.master, master)))
+      return failure('CHANGE_IN_PROGRESS', 'another master key has come into use meanwhile: try again');
+    // Of two members that add the same number the first wins, and both go on with its key.
+    const isTaken = command.action === 'add' && parts.secrets.dataKey(command.key);
+    return write(parts, isTaken ? [] : keys.map((key) => [dataKeyRecord(key), key]));
+  },
+  growth: (_parts, { action }) => (action === 'add' ? 'new' : 'change'),
+};
+
+function write({ keys }: Parts, records: readonly (readonly [Key, object])[]): Result {
+  for (const [key, record] of records) keys.put(key, Buffer.from(JSON.stringify(record)), NO_LEASE);
+  keys.commit();
+  return { kind: 'configPublish', versions: [] };
+}

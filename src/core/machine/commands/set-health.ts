@@ -1,0 +1,46 @@
+import type { LeaseId } from '../../../base/ids.js';
+import { need } from '../../model/grant.js';
+import { instanceKey } from '../../model/registry-keys.js';
+import { failsByResults, withHealth } from '../registry/instance-json.js';
+import type { CommandType } from './command-type.js';
+
+export interface SetHealthCommand {
+  readonly kind: 'setHealth';
+  readonly namespace: string;
+  readonly service: string;
+  readonly instance: string;
+  readonly health: 'PASSING' | 'FAILING';
+  readonly reason: string;
+  readonly atMs: number;
+  /** Of the registration that was checked. */
+  readonly lease: LeaseId;
+}
+
+export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
+  toMessage: ({ kind: _, ...message }) => message,
+  fromMessage: ({ namespace, service, instance, health, reason, atMs, lease }) => ({
+    kind: 'setHealth',
+    namespace,
+    service,
+    instance,
+    health: health === 'PASSING' ? 'PASSING' : 'FAILING',
+    reason,
+    atMs,
+    lease: lease as LeaseId,
+  }),
+  /** Changes the health that its checks found; nothing changes when it is no longer the registration that was checked, or has that health already. */
+  apply({ keys, services, level }, { namespace, service, instance, health, reason, atMs, lease }) {
+    const key = instanceKey(namespace, service, instance);
+    const entry = keys.index.get(key);
+    if (entry?.live && entry.lease === lease) {
+      const serviceChecks = services.get(`${namespace}/${service}`)?.settings.checked ?? false;
+      const { value } = keys.newest(entry);
+      const json = failsByResults(value, level) ? undefined : withHealth(value, health, reason, atMs, serviceChecks);
+      if (json !== undefined) keys.put(key, json, entry.lease);
+      keys.commit();
+    }
+    return { kind: 'setHealth' };
+  },
+  lacks: (rights) => rights.lacks(need.admin),
+  growth: () => 'none',
+};

@@ -1,0 +1,213 @@
+/** Transactions: compare, then or else, all in one revision. */
+
+import { assert, unreachable } from '../../../base/assert.js';
+import type { Key, LeaseId } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { need } from '../../model/grant.js';
+import { confinedTxn, lacksForKeys } from '../auth/key-rights.js';
+import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
+import { type Growth, growthOfPut } from '../growth.js';
+import { holds } from '../kv/compare.js';
+import type { KeySpace } from '../kv/key-space.js';
+import { checkRevisionInTxn, eachKey, rangeOf } from '../kv/range.js';
+import { reservedKey, touchesReserved } from '../kv/reserved.js';
+import type { Parts } from '../parts.js';
+import type { DeleteRangeCommand, ErrorResult, Operation, OperationResult, TxnCommand, TxnResult } from '../types.js';
+import type { CommandType } from './command-type.js';
+import { runDeleteRange } from './delete-range.js';
+import { checkPutKeeps, checkPutLease, runPut } from './put.js';
+import { txnFromMessage, txnToMessage } from './txn-message.js';
+import { grantLeases, releaseGrants, settleLeases, writeInstances } from './txn-registry.js';
+import { validateTxn } from './txn-validation.js';
+
+export const txn: CommandType<'txn', TxnCommand> = {
+  toMessage: txnToMessage,
+  fromMessage: txnFromMessage,
+  apply(parts, command, detail) {
+    const mayWriteAll = command.ownsRecords && parts.level >= since.ownedRecords;
+    if (!mayWriteAll && touchesReserved(parts.keys, command)) return reservedKey();
+    const rights = parts.auth.enabled && parts.auth.rightsOf(parts.principal, parts.wallMs);
+    return runTxn(parts, rights ? confinedTxn(rights, command) : command, detail);
+  },
+  lacks(rights, command, parts, principal) {
+    if (!command.ownsRecords) return lacksForKeys(rights, command, parts, principal);
+    return (command.needs ?? [need.admin]).find((each) => !rights.allows(each));
+  },
+  growth(parts, command) {
+    const balance = new Balance(parts);
+    balance.add(command);
+    return balance.growth;
+  },
+};
+
+/**
+ * Applies a txn. All compares, nested ones too, are decided on the state before it (etcd), so the whole path is known and every operation on it
+ * is checked before the first one changes anything: a txn is refused whole, and on every member alike, whoever waits for its results.
+ */
+function runTxn(parts: Parts, txn: TxnCommand, detail: boolean): TxnResult | ErrorResult {
+  const invalid = validateTxn(txn, parts.level);
+  if (invalid !== undefined) return invalid;
+  const path = new Path();
+  decide(parts.keys, txn, path);
+  const registry = txn.ownsRecords && parts.level >= since.registryTxn && path.next() ? txn.registry : undefined;
+  const notGranted = registry && grantLeases(parts, registry);
+  if (notGranted) return notGranted;
+  const refused = checkPath(parts, txn, path, checkWrite) ?? checkPath(parts, txn, path, checkRead);
+  if (refused !== undefined) {
+    if (registry) releaseGrants(parts, registry.grants);
+    return refused;
+  }
+  path.rewind();
+  if (registry) writeInstances(parts, registry);
+  const result = run(parts, txn, path, detail);
+  if (registry) settleLeases(parts, registry);
+  parts.keys.commit();
+  return result;
+}
+
+/** Answers a txn that has no operations but ranges, on whatever level: nothing changes, so it needs no entry of the log. */
+export function readTxn(parts: Parts, txn: TxnCommand): TxnResult | ErrorResult {
+  assert(isReadOnly(txn), 'only a txn that changes nothing is read');
+  return runTxn(parts, txn, true);
+}
+
+/** Whether no branch of a txn changes anything. */
+export function isReadOnly(txn: TxnCommand): boolean {
+  const reads = (operation: Operation) =>
+    operation.kind === 'range' || (operation.kind === 'txn' && isReadOnly(operation));
+  return txn.success.every(reads) && txn.failure.every(reads);
+}
+
+/** Which branch each txn on the path takes, in the order in which a walk along the path meets them. */
+class Path {
+  private readonly taken: boolean[] = [];
+  private position = 0;
+
+  add(succeeded: boolean): void {
+    this.taken.push(succeeded);
+  }
+
+  next(): boolean {
+    const succeeded = this.taken[this.position++];
+    assert(succeeded !== undefined, 'a walk meets the txns that were decided');
+    return succeeded;
+  }
+
+  rewind(): void {
+    this.position = 0;
+  }
+}
+
+function decide(keys: KeySpace, txn: TxnCommand, path: Path): void {
+  const succeeded = txn.compares.every((compare) => holds(keys, compare));
+  path.add(succeeded);
+  for (const operation of succeeded ? txn.success : txn.failure) {
+    if (operation.kind === 'txn') decide(keys, operation, path);
+  }
+}
+
+type Check = (parts: Parts, operation: Operation) => ErrorResult | undefined;
+
+/** Checks the operations on the path, those of nested txns too. */
+function checkPath(parts: Parts, txn: TxnCommand, path: Path, check: Check): ErrorResult | undefined {
+  path.rewind();
+  return checkBranch(parts, txn, path, check);
+}
+
+function checkBranch(parts: Parts, txn: TxnCommand, path: Path, check: Check): ErrorResult | undefined {
+  for (const operation of path.next() ? txn.success : txn.failure) {
+    const refused = operation.kind === 'txn' ? checkBranch(parts, operation, path, check) : check(parts, operation);
+    if (refused !== undefined) return refused;
+  }
+  return undefined;
+}
+
+/** First, as in etcd: a txn with a refused put and a refused range is refused for the put. */
+function checkWrite(parts: Parts, operation: Operation): ErrorResult | undefined {
+  return operation.kind === 'put' ? (checkPutKeeps(parts, operation) ?? checkPutLease(parts, operation)) : undefined;
+}
+
+function checkRead({ keys }: Parts, operation: Operation): ErrorResult | undefined {
+  return operation.kind === 'range' ? checkRevisionInTxn(keys, operation.revision) : undefined;
+}
+
+function run(parts: Parts, txn: TxnCommand, path: Path, detail: boolean): TxnResult {
+  const succeeded = path.next();
+  const responses: OperationResult[] = [];
+  for (const operation of succeeded ? txn.success : txn.failure) {
+    // Ranges change nothing, so a member on which nobody waits leaves them out.
+    if (operation.kind === 'range' && !detail) continue;
+    responses.push(runOperation(parts, operation, path, detail));
+  }
+  return { kind: 'txn', succeeded, responses };
+}
+
+function runOperation(parts: Parts, operation: Operation, path: Path, detail: boolean): OperationResult {
+  switch (operation.kind) {
+    case 'range':
+      return rangeOf(parts.keys, operation, Number.POSITIVE_INFINITY, true);
+    case 'put':
+      return runPut(parts, operation, detail);
+    case 'deleteRange':
+      return runDeleteRange(parts, operation, detail);
+    case 'txn':
+      return run(parts, operation, path, detail);
+    default:
+      return unreachable(operation);
+  }
+}
+
+/** Deleted keys of one command that are counted at most. */
+const mostDeleted = 1_000;
+
+/** What a txn would do now: one that deletes as many keys as it makes, such as a rename, is no growth. */
+class Balance {
+  private born = 0;
+  private replaced = 0;
+  private deleted = 0;
+  private bytes = 0;
+  private surcharge = 0;
+
+  constructor(private readonly parts: Parts) {}
+
+  get growth(): Growth {
+    const { born, replaced, deleted, bytes, surcharge } = this;
+    const kind = born > deleted ? 'new' : born + replaced > 0 ? 'change' : 'none';
+    return { kind, bytes: Math.max(0, bytes), surcharge };
+  }
+
+  /** The branch that would be taken: all compares, nested ones too, are decided on the state before the txn. */
+  add({ compares, success, failure, registry }: TxnCommand): void {
+    const succeeded = compares.every((compare) => holds(this.parts.keys, compare));
+    for (const operation of succeeded ? success : failure) {
+      if (operation.kind === 'txn') this.add(operation);
+      else if (operation.kind === 'deleteRange') this.delete(operation);
+      else if (operation.kind === 'put') this.put(operation.key, operation.value, operation.lease);
+    }
+    if (!succeeded || !registry) return;
+    this.bytes += LEASE_BYTES * (registry.grants.length - registry.releases.length);
+    for (const { action, key, json } of registry.instances) {
+      if (action === 'deregister') this.delete({ key, end: undefined });
+      else this.put(key, json);
+    }
+  }
+
+  private put(key: Key, value: Uint8Array, lease?: LeaseId): void {
+    const { kind, bytes, surcharge } = growthOfPut(this.parts, key, value, lease);
+    if (kind === 'new') this.born++;
+    else this.replaced++;
+    this.bytes += bytes;
+    this.surcharge += surcharge;
+  }
+
+  private delete({ key, end }: Pick<DeleteRangeCommand, 'key' | 'end'>): void {
+    const { keys } = this.parts;
+    eachKey(keys, key, end, (each, entry) => {
+      if (!entry.live) return true;
+      this.deleted++;
+      this.bytes -= memoryOfKey(each);
+      this.surcharge -= keys.surcharges.of(each);
+      return this.deleted < mostDeleted;
+    });
+  }
+}

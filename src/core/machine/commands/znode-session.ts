@@ -1,0 +1,52 @@
+/** Begins, moves or ends a session of ZooKeeper's protocol, which is a lease. Members ask for it, after they have checked the password. */
+import type { LeaseId, Principal } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { need } from '../../model/grant.js';
+import { failure } from '../failure.js';
+import { LEASE_BYTES } from '../footprint.js';
+import { leaseNotFound } from '../leases/grant.js';
+import type { CommandType } from './command-type.js';
+import { leaseRevoke } from './lease-revoke.js';
+
+export interface ZnodeSessionCommand {
+  readonly kind: 'znodeSession';
+  readonly id: LeaseId;
+  /** That the session must have; it has the next one afterwards. 0: it is new. */
+  readonly epoch: number;
+  /** 0: it ends. */
+  readonly ttlMs: number;
+  readonly passwordHash: string;
+  /** The id of the user who has logged in. For an existing session the command then changes only the owner, not the epoch. */
+  readonly owner?: Principal | undefined;
+}
+
+export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
+  toMessage: ({ id, epoch, ttlMs, passwordHash, owner }) => ({ id, epoch, ttlMs, passwordHash, owner }),
+  fromMessage: ({ id, epoch, ttlMs, passwordHash, owner }) => ({
+    kind: 'znodeSession',
+    id: id as LeaseId,
+    epoch,
+    ttlMs,
+    passwordHash,
+    ...(owner > 0 && { owner: owner as Principal }),
+  }),
+  apply(parts, { id, epoch, ttlMs, passwordHash, owner }) {
+    const { leases, clock } = parts;
+    if (parts.level < since.znodes) return failure('LEVEL_NOT_KNOWN', 'znodes need all members to know them');
+    const known = leases.get(id);
+    if (epoch !== (known ? known.session?.epoch : 0)) return leaseNotFound(id);
+    if (ttlMs === 0) return leaseRevoke.apply(parts, { kind: 'leaseRevoke', id }, false);
+    parts.znodes.activate();
+    const lease = known ?? leases.grant(id, ttlMs, clock, 'client');
+    const isLogin = owner !== undefined && parts.level >= since.leaseOwners;
+    if (isLogin) lease.owner = owner;
+    if (!known || !isLogin) lease.session = { epoch: epoch + 1, passwordHash };
+    lease.ttlMs = ttlMs;
+    leases.renew(lease, clock);
+    return { kind: 'leaseGrant', id, ttlMs };
+  },
+  lacks: () => need.admin,
+  // Not `new`: without a session nobody could read, or delete to make room. But the first one also builds the child index.
+  growth: ({ znodes }, { epoch }) =>
+    epoch === 0 ? { kind: 'change', bytes: LEASE_BYTES + znodes.bytesToActivate, surcharge: 0 } : 'none',
+};

@@ -1,0 +1,94 @@
+/** The writes that a ZooKeeper session has sent in a row. Each is a transaction of its own, with its own revision and outcome. */
+import { present } from '../../../base/assert.js';
+import { asBuffer } from '../../../base/bytes.js';
+import { keyBytes, keyOf, type LeaseId } from '../../../base/ids.js';
+import type { ZnodeOperation as Message, ZnodeOperationIn as MessageIn } from '../../../wire/proto/gen/internal.js';
+import { needOf, type ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
+import { type Identity, packedAcl, unpackedAcl } from '../../model/znode-acl.js';
+import { leaseNotFound } from '../leases/grant.js';
+import { growthOfOperations } from '../znodes/growth.js';
+import { Transaction } from '../znodes/transaction.js';
+import type { CommandType } from './command-type.js';
+
+export interface ZnodeWriteCommand {
+  readonly kind: 'znodeWrite';
+  readonly session: LeaseId;
+  /** See SessionState. */
+  readonly epoch: number;
+  /** What ACLs are checked against. */
+  readonly identities: readonly Identity[];
+  readonly transactions: readonly (readonly ZnodeOperation[])[];
+}
+
+export const znodeWrite: CommandType<'znodeWrite', ZnodeWriteCommand> = {
+  toMessage: ({ session, epoch, identities, transactions }) => ({
+    count: transactions.reduce((sum, { length }) => sum + Math.max(1, length), 0),
+    session,
+    epoch,
+    identities: [...identities],
+    transactions: transactions.map((operations) => ({ operations: operations.map(operationToMessage) })),
+  }),
+  fromMessage: ({ session, epoch, identities, transactions }) => ({
+    kind: 'znodeWrite',
+    session: session as LeaseId,
+    epoch,
+    identities,
+    transactions: transactions.map(({ operations }) => operations.map(operationFromMessage)),
+  }),
+  apply(parts, command, detail) {
+    const { session, epoch, transactions } = command;
+    if (parts.leases.get(session)?.session?.epoch !== epoch) return leaseNotFound(session);
+    // A rescue may have saved the session and none of the records.
+    parts.znodes.activate();
+    const outcomes = transactions.map((operations) => new Transaction(parts, command).run(operations, detail));
+    return { kind: 'znodeWrite', outcomes };
+  },
+  lacks(rights, { transactions }) {
+    for (const operations of transactions) {
+      const refused = operations.find((operation) => !rights.allows(needOf(operation)));
+      if (refused) return needOf(refused);
+    }
+    return undefined;
+  },
+  growth: (parts, { transactions }) => growthOfOperations(parts, transactions.flat()),
+};
+
+/** By their numbers in the log. */
+const kinds = ['create', 'delete', 'check', 'setData', 'setAcl', 'restore', 'invalid'] as const;
+
+function operationToMessage(operation: ZnodeOperation): MessageIn {
+  const message: MessageIn = { kind: kinds.indexOf(operation.kind), path: keyBytes(operation.path) };
+  if ('data' in operation && operation.data) message.data = asBuffer(operation.data);
+  if ('version' in operation) message.version = operation.version;
+  if ('acl' in operation) message.acl = packedAcl(operation.acl);
+  if (operation.kind === 'create') {
+    message.flags = operation.flags;
+    message.ttlMs = operation.ttlMs;
+  } else if (operation.kind === 'restore') message.history = operation.history;
+  else if (operation.kind === 'invalid') message.code = operation.code;
+  return message;
+}
+
+function operationFromMessage(message: Message): ZnodeOperation {
+  const kind = present(kinds[message.kind], 'members write only operations that all know');
+  const path = keyOf(message.path);
+  const data = message.data ?? null;
+  switch (kind) {
+    case 'create':
+      return { kind, path, data, acl: unpackedAcl(message.acl), flags: message.flags, ttlMs: message.ttlMs };
+    case 'delete':
+    case 'check':
+      return { kind, path, version: message.version };
+    case 'setData':
+      return { kind, path, data, version: message.version };
+    case 'setAcl':
+      return { kind, path, acl: unpackedAcl(message.acl), version: message.version };
+    case 'restore': {
+      const { ctime, mtime, version, aversion, childrenEver } = present(message.history ?? undefined, 'it has one');
+      const history = { ctime, mtime, version, aversion, childrenEver };
+      return { kind, path, data, acl: unpackedAcl(message.acl), history };
+    }
+    case 'invalid':
+      return { kind, path, code: message.code as ZnodeCode };
+  }
+}

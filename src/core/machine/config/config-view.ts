@@ -1,0 +1,50 @@
+/** Reads of config documents. Revisions were checked. */
+import type { Revision } from '../../../base/ids.js';
+import { type ConfigVersion, configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
+import type { KeySpace } from '../kv/key-space.js';
+import type { DocumentVersions } from './document-versions.js';
+import type { ReleaseTable } from './release-table.js';
+
+/** The value for all as of `revision` (0 = now); undefined when it did not exist then. */
+export function configAt(
+  { keys, documents, releases }: { keys: KeySpace; documents: DocumentVersions; releases: ReleaseTable },
+  namespace: string,
+  key: string,
+  revision: Revision,
+): ConfigVersion | undefined {
+  if (!keys.index.get(configKey(namespace, key))?.existsAt(revision)) return undefined;
+  const version =
+    revision === 0 ? documents.versionForAll(namespace, key) : documents.versionAt(namespace, key, revision);
+  const entry = keys.index.get(historyKey(namespace, key, version));
+  const record = entry === undefined ? undefined : keys.at(entry, revision);
+  const found = record && parseHistoryRecord(record);
+  return found?.release === undefined ? found : releases.standing(namespace, key, revision)?.base;
+}
+
+/** One kept version, which may be a deletion. */
+export function configVersion(
+  keys: KeySpace,
+  namespace: string,
+  key: string,
+  version: number,
+): ConfigVersion | undefined {
+  const entry = keys.index.get(historyKey(namespace, key, version));
+  return entry?.live ? parseHistoryRecord(keys.newest(entry)) : undefined;
+}
+
+/** Kept versions below `beforeVersion` (0: all), newest first. */
+export function configHistory(
+  keys: KeySpace,
+  documents: DocumentVersions,
+  namespace: string,
+  key: string,
+  beforeVersion: number,
+  limit: number,
+): readonly ConfigVersion[] {
+  return documents
+    .keptVersions(namespace, key)
+    .filter((version) => beforeVersion === 0 || version < beforeVersion)
+    .reverse()
+    .slice(0, limit)
+    .flatMap((version) => configVersion(keys, namespace, key, version) ?? []);
+}

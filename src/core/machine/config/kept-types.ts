@@ -1,0 +1,26 @@
+/** The member that took a put filled in the content type from its own state, which may have been behind. */
+
+import { revision } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { fullName } from '../../model/config-keys.js';
+import { type Publication, withKeptType, withKeptTypes } from '../../model/publication.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { configAt } from './config-view.js';
+import { stale } from './staleness.js';
+
+/** Corrects the types of a publication that was not prepared. No check or merge depended on them. */
+export function withCurrentTypes<Command extends Publication>(parts: Parts, command: Command): Command {
+  if (parts.level < since.stickyContentType || command.preparedAt !== undefined) return command;
+  return withKeptTypes(command, documentsOf(parts));
+}
+
+export function checkKeptTypes(parts: Parts, { changes }: Publication): ErrorResult | undefined {
+  if (parts.level < since.stickyContentType) return undefined;
+  const outdated = changes.find((change) => withKeptType(change, documentsOf(parts)) !== change);
+  return outdated && stale(`the content type of ${fullName(outdated)} has changed meanwhile`);
+}
+
+function documentsOf(parts: Parts) {
+  return { config: (namespace: string, key: string) => configAt(parts, namespace, key, revision(0)) };
+}

@@ -1,0 +1,124 @@
+/** How a proposal is published, and a temporary one undone. The caller commits. */
+import { revision } from '../../../base/ids.js';
+import { fullName } from '../../model/config-keys.js';
+import { needsFor, type Proposal, type ProposedChange } from '../../model/proposal.js';
+import type { ConfigChange, Label, Publication } from '../../model/publication.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { approversOf } from './approvals.js';
+import { checkPublication, writePublication } from './publication.js';
+import { beginRelease, checkRelease } from './releasing.js';
+import type { Remerged } from './remerging.js';
+
+/** What a waiting or temporary proposal would publish now, or a sentence that says why it cannot. */
+export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: Remerged): Publication | string {
+  const isUndoing = proposal.state === 'TEMPORARY';
+  const obstacle =
+    parts.proposals.overtaken(proposal) ?? (isUndoing ? undefined : lostRight(parts, proposal)) ?? remerged?.obstacle;
+  if (obstacle) return obstacle;
+  const merged = remerged?.changes ?? [];
+  const changes: ConfigChange[] = [];
+  for (const [position, { namespace, key, derived }] of proposal.changes.entries()) {
+    if (derived && parts.proposals.mergesAgain) continue;
+    const content =
+      merged.find((each) => each.namespace === namespace && each.key === key)?.content ??
+      parts.proposals.pending(proposal, position);
+    if (!content) return `the content for ${namespace}/${key} is not kept`;
+    changes.push({ namespace, key, content, ifVersion: undefined, derived: derived || undefined });
+  }
+  const publication = {
+    changes: renumberLayers(parts, [...changes, ...merged.filter(({ derived }) => derived)]),
+    preconditions: [],
+    preparedAt: remerged?.preparedAt ?? (proposal.publishedAt || proposal.id),
+    again: proposal.again || isUndoing,
+  };
+  const refused =
+    checkPublication(parts, publication, { stored: true, needsNoReview: true }) ??
+    (proposal.terms.plan && checkRelease(parts, publication));
+  if (refused?.reason !== 'RELEASE_RUNNING') return refused?.message ?? publication;
+  const { namespace, key, release } = refused.metadata;
+  return `${namespace}/${key} is in release ${release}`;
+}
+
+/** What somebody has scheduled must not outlast their rights. */
+function lostRight({ auth, wallMs }: Parts, proposal: Proposal): string | undefined {
+  const author = proposal.authors.at(-1);
+  if (!auth.enabled || !author) return undefined;
+  const rights = auth.rightsOf(author.id, wallMs);
+  const needs = needsFor(proposal.terms.override ? 'override' : 'write', proposal);
+  return needs.every((each) => rights?.allows(each)) ? undefined : `${author.user} may no longer publish it`;
+}
+
+/** Layers that are published along with a document get their version numbers only now. */
+function renumberLayers({ documents }: Parts, changes: readonly ConfigChange[]): ConfigChange[] {
+  const next = new Map(changes.map((each) => [fullName(each), documents.nextVersion(each.namespace, each.key)]));
+  return changes.map((change) => {
+    const { content } = change;
+    if (content === 'delete' || !content.source) return change;
+    const layers = content.source.layers.map((each) => ({
+      ...each,
+      version: next.get(fullName(each)) ?? each.version,
+    }));
+    return { ...change, content: { ...content, source: { ...content.source, layers } } };
+  });
+}
+
+/** Describes changes that are about to be published, or to wait. */
+export function proposedChanges({ documents }: Parts, { changes }: Publication): ProposedChange[] {
+  return changes.map(({ namespace, key, content, derived = false }) => ({
+    namespace,
+    key,
+    deleted: content === 'delete',
+    derived,
+    base: documents.versionForAll(namespace, key),
+    version: 0,
+  }));
+}
+
+/** @returns the new version of each change */
+export function publishProposal(parts: Parts, proposal: Proposal, publication: Publication): number[] {
+  const { plan, untilMs, override } = proposal.terms;
+  const approvers = approversOf(parts, proposal).map(({ user }) => user);
+  const approved = approvers.length > 0 ? `, approved by ${approvers.join(', ')}` : '';
+  const label = labelOf(parts, proposal, override ? `, without review (${override})` : approved);
+  const changes = parts.proposals.mergesAgain ? proposedChanges(parts, publication) : proposal.changes;
+  const versions = plan ? beginRelease(parts, publication, label, plan) : writePublication(parts, publication, label);
+  parts.proposals.write({
+    ...proposal,
+    changes: changes.map((change, i) => ({ ...change, version: versions[i] ?? 0 })),
+    state: untilMs ? 'TEMPORARY' : 'PUBLISHED',
+    publishedAt: revision(parts.keys.revision + 1),
+  });
+  return versions;
+}
+
+/**
+ * Brings back what was for all before a temporary proposal, unless that would undo somebody else's work.
+ * @returns the new versions; or an obstacle that may go away, in which case nothing was written
+ */
+export function undoProposal(parts: Parts, proposal: Proposal, why: string, remerged?: Remerged): number[] | string {
+  const publication = pendingPublication(parts, proposal, remerged);
+  if (typeof publication === 'string') {
+    if (parts.proposals.mergesAgain && !parts.proposals.overtaken(proposal)) return publication;
+    parts.proposals.write({ ...proposal, state: 'PUBLISHED', why: `it was not undone: ${publication}` });
+    return [];
+  }
+  const versions = writePublication(parts, publication, labelOf(parts, { ...proposal, comment: why }, ' has ended'));
+  parts.proposals.write({ ...proposal, state: 'EXPIRED', why });
+  return versions;
+}
+
+/** In the comment, so that every reader of history shows it. */
+function labelOf({ wallMs }: Parts, { id, author, comment }: Proposal, how: string): Label {
+  return { author, comment: `proposal ${id}${how}${comment && `: ${comment}`}`, publishedAtMs: wallMs };
+}
+
+export function proposalNotFound(id: number): ErrorResult {
+  return failure('PROPOSAL_NOT_FOUND', `there is no proposal ${id}, or none any more`, { id: String(id) });
+}
+
+export function proposalEnded({ id, state, why }: Proposal): ErrorResult {
+  const sentence = `proposal ${id} waits no longer: it is ${state}${why && ` (${why})`}`;
+  return failure('PROPOSAL_ENDED', sentence, { id: String(id), state });
+}

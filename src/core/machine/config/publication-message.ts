@@ -1,0 +1,53 @@
+/** A publication to and from the message ConfigPublish, which every command has that brings one. */
+import { asBuffer } from '../../../base/bytes.js';
+import { revision } from '../../../base/ids.js';
+import type * as wire from '../../../wire/proto/gen/internal.js';
+import type { Source } from '../../model/layers.js';
+import { type ConfigChange, insistenceOf, type Label, type Publication } from '../../model/publication.js';
+
+export function publicationToMessage(publication: Publication & Label): wire.ConfigPublishIn {
+  const { changes, preconditions, preparedAt, author, comment, publishedAtMs } = publication;
+  return {
+    changes: changes.map(changeToMessage),
+    preconditions: [...preconditions],
+    preparedAt,
+    ...insistenceOf(publication),
+    author,
+    comment,
+    publishedAtMs,
+  };
+}
+
+export function publicationFromMessage(message: wire.ConfigPublish): Publication & Label {
+  const { changes, preconditions, preparedAt, author, comment, publishedAtMs } = message;
+  return {
+    changes: changes.map(changeFromMessage),
+    preconditions,
+    preparedAt: preparedAt === 0 ? undefined : revision(preparedAt),
+    ...insistenceOf(message),
+    author,
+    comment,
+    publishedAtMs,
+  };
+}
+
+function changeToMessage({
+  namespace,
+  key,
+  content,
+  ifVersion,
+  derived,
+  defaultType,
+}: ConfigChange): wire.ConfigChangeIn {
+  if (content === 'delete') return { namespace, key, delete: true, ifVersion };
+  const { value, contentType, sha256 } = content;
+  const source = content.source && JSON.stringify(content.source);
+  return { namespace, key, value: asBuffer(value), contentType, sha256, source, ifVersion, derived, defaultType };
+}
+
+function changeFromMessage(message: wire.ConfigChange): ConfigChange {
+  const { namespace, key, value, contentType, sha256, ifVersion, defaultType } = message;
+  const source = message.source === '' ? undefined : (JSON.parse(message.source) as Source);
+  const content = message.delete ? 'delete' : { value, contentType, sha256, source };
+  return { namespace, key, content, ifVersion, derived: message.derived || undefined, defaultType };
+}

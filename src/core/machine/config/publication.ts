@@ -1,0 +1,110 @@
+/** A publication is checked and written here, whichever command brings it. */
+
+import type { Key } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { configKey, historyKey } from '../../model/config-keys.js';
+import { layersKey } from '../../model/layers.js';
+import type { Label, Publication } from '../../model/publication.js';
+import { failure } from '../failure.js';
+import { memoryOfKey } from '../footprint.js';
+import { type Growth, growthOfPut, plainGrowth } from '../growth.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { checkKeptTypes } from './kept-types.js';
+import { checkNewLayers } from './layering.js';
+import { checkVersion, publish } from './publishing.js';
+import { checkAgainstReleases, takeBackReplaced } from './release-conflicts.js';
+import { checkReview } from './review.js';
+import { checkSealed } from './secrecy.js';
+import { checkFresh } from './staleness.js';
+
+export interface Circumstances {
+  /** It has waited in the state, and is published now. */
+  readonly stored?: boolean;
+  /** It is a proposal, which counts its approvals itself, or a recent version that comes back. */
+  readonly needsNoReview?: boolean;
+}
+
+/** Undefined: it may be written. */
+export function checkPublication(
+  parts: Parts,
+  publication: Publication,
+  { stored = false, needsNoReview = false }: Circumstances = {},
+): ErrorResult | undefined {
+  return (
+    checkNames(publication) ??
+    checkReview(parts, publication, needsNoReview) ??
+    checkVersions(parts, publication) ??
+    checkFresh(parts, publication, stored) ??
+    (stored ? undefined : checkKeptTypes(parts, publication)) ??
+    checkAgainstReleases(parts, publication) ??
+    checkNewLayers(parts, publication) ??
+    checkSealed(parts, publication) ??
+    checkDeletions(parts, publication)
+  );
+}
+
+/** Into the revision that is being made. @returns the new version of each change */
+export function writePublication(parts: Parts, publication: Publication, label: Label): number[] {
+  takeBackReplaced(parts, publication, label);
+  return publication.changes.map((change) => publish(parts, change, label));
+}
+
+export function growthOfPublication(parts: Parts, { changes }: Publication): Growth {
+  if (changes.every(({ content }) => content === 'delete')) return plainGrowth.none;
+  let documents = 0;
+  let bytes = 0;
+  let surcharge = 0;
+  for (const { namespace, key, content } of changes) {
+    // At the limit, an older version makes room. Aborted versions have a limit of their own.
+    const kept = parts.documents.keptVersions(namespace, key).length;
+    const stable = kept - parts.documents.unstableVersions(namespace, key).length;
+    if (stable < parts.bounds.keptVersions) bytes += memoryOfKey(historyKey(namespace, key, 1));
+    if (content === 'delete') {
+      documents--;
+      continue;
+    }
+    const document = growthOfPut(parts, configKey(namespace, key), content.value);
+    if (document.kind === 'new') documents++;
+    bytes += document.bytes;
+    if (!content.source) continue;
+    const layers = growthOfPut(parts, layersKey(namespace, key), Buffer.from(JSON.stringify(content.source.layers)));
+    bytes += layers.bytes;
+    surcharge += layers.surcharge;
+  }
+  return { kind: documents > 0 ? 'new' : 'change', bytes, surcharge, isVersions: documents <= 0 };
+}
+
+function checkNames({ changes }: Publication): ErrorResult | undefined {
+  if (changes.length > limits.changesPerPublish) {
+    return failure('TOO_MANY_CHANGES', `a publication has at most ${limits.changesPerPublish} changes`);
+  }
+  const seen = new Set<Key>();
+  for (const { namespace, key } of changes) {
+    const name = configKey(namespace, key);
+    if (seen.has(name)) return failure('DUPLICATE_KEY', `${namespace}/${key} is changed twice`, { namespace, key });
+    seen.add(name);
+  }
+  return undefined;
+}
+
+function checkVersions(parts: Parts, { changes, preconditions }: Publication): ErrorResult | undefined {
+  for (const { namespace, key, version } of preconditions) {
+    const mismatch = checkVersion(parts, namespace, key, version);
+    if (mismatch !== undefined) return mismatch;
+  }
+  for (const { namespace, key, ifVersion } of changes) {
+    const mismatch = ifVersion === undefined ? undefined : checkVersion(parts, namespace, key, ifVersion);
+    if (mismatch !== undefined) return mismatch;
+  }
+  return undefined;
+}
+
+function checkDeletions(parts: Parts, { changes }: Publication): ErrorResult | undefined {
+  for (const { namespace, key, content } of changes) {
+    if (content === 'delete' && parts.documents.currentVersion(namespace, key) === 0) {
+      return failure('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key}`, { namespace, key });
+    }
+  }
+  return undefined;
+}

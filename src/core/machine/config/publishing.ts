@@ -1,0 +1,108 @@
+/** New versions of documents, each with its history record. */
+import { NO_LEASE } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import {
+  type ConfigVersion,
+  configKey,
+  type DocumentName,
+  historyKey,
+  historyRecord,
+} from '../../model/config-keys.js';
+import type { ConfigChange, ConfigContent, Label } from '../../model/publication.js';
+import { failure } from '../failure.js';
+import { EMPTY_VALUE } from '../kv/values.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { writeLayers } from './layering.js';
+
+/** Undefined: the document has this version, 0 for one that does not exist. */
+export function checkVersion(parts: Parts, namespace: string, key: string, expected: number): ErrorResult | undefined {
+  const actual = parts.documents.currentVersion(namespace, key);
+  if (actual === expected) return undefined;
+  const found = actual === 0 ? 'does not exist' : `has version ${actual}`;
+  const wanted = expected === 0 ? 'must not exist' : `must have version ${expected}`;
+  return failure('VERSION_MISMATCH', `${namespace}/${key} ${found} and ${wanted}`, {
+    namespace,
+    key,
+    expected: String(expected),
+    actual: String(actual),
+  });
+}
+
+/** Writes the document and a new version of it. */
+export function publish(parts: Parts, change: ConfigChange, label: Label): number {
+  const { namespace, key } = change;
+  const former = parts.documents.versionForAll(namespace, key);
+  writeDocument(parts, change);
+  const version = addVersion(parts, change, label);
+  if (parts.level < since.stableHistory) pruneIfOverdue(parts, change, former, version);
+  return version;
+}
+
+/** Makes the version of a release the one for all. Its record is written again without the mark, so plain watches hear of a publication as any other. */
+export function publishReleased(parts: Parts, released: ConfigVersion): void {
+  const { namespace, key, version, value } = released;
+  const former = parts.documents.versionForAll(namespace, key);
+  writeDocument(parts, { namespace, key, content: released.deleted ? 'delete' : released });
+  parts.keys.put(
+    historyKey(namespace, key, version),
+    historyRecord({ ...released, release: undefined }, value),
+    NO_LEASE,
+  );
+  if (parts.level >= since.stableHistory) pruneHistory(parts, released, version);
+  else pruneIfOverdue(parts, released, former, version);
+}
+
+const deletion: ConfigContent = { value: EMPTY_VALUE, contentType: '', sha256: '' };
+
+/**
+ * Writes a history record, and prunes the history.
+ * @param release that has it; its record must follow. Undefined: it is for all
+ */
+export function addVersion(parts: Parts, change: ConfigChange, label: Label, release?: number): number {
+  const { keys, documents, bounds } = parts;
+  const { namespace, key, content } = change;
+  const version = documents.nextVersion(namespace, key);
+  const { author, comment, publishedAtMs } = label;
+  const deleted = content === 'delete';
+  const { value, contentType, sha256, source } = deleted ? deletion : content;
+  const head = { version, release, contentType, sha256, author, comment, publishedAtMs, deleted, source };
+  keys.put(historyKey(namespace, key, version), historyRecord(head, value), NO_LEASE);
+  documents.added(namespace, key, version, release === undefined);
+  const surplus = version - bounds.keptVersions;
+  if (parts.level >= since.stableHistory) pruneHistory(parts, change);
+  else if (surplus > 0 && surplus !== documents.versionForAll(namespace, key)) prune(parts, change, surplus);
+  return version;
+}
+
+function writeDocument(parts: Parts, { namespace, key, content }: Omit<ConfigChange, 'ifVersion'>): void {
+  if (content === 'delete') parts.keys.deleteIfLive(configKey(namespace, key));
+  else parts.keys.put(configKey(namespace, key), content.value, NO_LEASE);
+  writeLayers(parts, namespace, key, content === 'delete' ? undefined : content.source);
+}
+
+/**
+ * Stable and aborted versions are counted separately, so that failed releases never push out a version that one could roll back to. Nothing older than the
+ * oldest stable version stays once those are at their limit.
+ * @param promoted a version whose release is being finished
+ */
+function pruneHistory(parts: Parts, name: DocumentName, promoted?: number): void {
+  const { documents, bounds } = parts;
+  const kept = documents.keptVersions(name.namespace, name.key);
+  if (kept.length <= bounds.keptVersions) return;
+  const unstable = documents.unstableVersions(name.namespace, name.key).filter((version) => version !== promoted);
+  const oldestStable = kept.filter((version) => !unstable.includes(version)).at(-bounds.keptVersions) ?? 0;
+  const surplus = unstable.slice(0, -bounds.keptVersions);
+  for (const version of kept) if (version < oldestStable || surplus.includes(version)) prune(parts, name, version);
+}
+
+/** Below `since.stableHistory`, only the current stable version outlasts any number of aborted releases. */
+function pruneIfOverdue(parts: Parts, name: DocumentName, former: number, newest: number): void {
+  if (former <= newest - parts.bounds.keptVersions) prune(parts, name, former);
+}
+
+export function prune({ keys, documents, releases }: Parts, { namespace, key }: DocumentName, version: number): void {
+  keys.deleteIfLive(historyKey(namespace, key, version));
+  documents.pruned(namespace, key, version);
+  releases.pruned(namespace, key, version);
+}

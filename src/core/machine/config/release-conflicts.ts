@@ -1,0 +1,73 @@
+/** What releases mean for other publications of their documents. */
+
+import { withoutQuote } from '../../model/canary-analysis.js';
+import type { ConfigVersion } from '../../model/config-keys.js';
+import type { ConfigChange, Label, Publication } from '../../model/publication.js';
+import type { Release } from '../../model/release.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { configVersion } from './config-view.js';
+import { takeBack } from './release-moves.js';
+
+export function checkAgainstReleases(parts: Parts, publication: Publication): ErrorResult | undefined {
+  if (parts.releases.isUnused) return undefined;
+  const replaced = replacedBy(parts, publication);
+  for (const change of publication.changes) {
+    const release = parts.releases.holding(change.namespace, change.key);
+    if (release && !replaced.includes(release)) return releaseRunning(release, change);
+    const refused = publication.again ? undefined : checkNotTakenBack(parts, change);
+    if (refused) return refused;
+  }
+  return undefined;
+}
+
+/** Only the releases of what the caller names: to the documents that build on those it may have no right. */
+export function replacedBy({ releases }: Parts, { changes, replace }: Publication): readonly Release[] {
+  if (!replace) return [];
+  const named = changes.filter(({ derived }) => !derived);
+  return [...new Set(named.flatMap(({ namespace, key }) => releases.holding(namespace, key) ?? []))];
+}
+
+export function takeBackReplaced(parts: Parts, publication: Publication, { author }: Label): void {
+  for (const release of replacedBy(parts, publication))
+    takeBack(parts, release, { movedBy: author, byGuard: false, why: 'replaced' });
+}
+
+function releaseRunning({ id }: Release, { namespace, key, derived }: ConfigChange): ErrorResult {
+  const ways = derived
+    ? ', which builds on this: finish it or take it back'
+    : ': finish it, take it back, or publish with --replace';
+  return failure('RELEASE_RUNNING', `release ${id} has ${namespace}/${key}${ways}`, {
+    namespace,
+    key,
+    release: String(id),
+  });
+}
+
+/** So that a job which publishes a repository again and again does not bring back what the guard has removed. */
+function checkNotTakenBack({ keys, documents, releases }: Parts, change: ConfigChange): ErrorResult | undefined {
+  const { namespace, key, content } = change;
+  const isSame = (version: number) => hasContent(configVersion(keys, namespace, key, version), content);
+  const version = releases.rejectedVersions(namespace, key).findLast(isSame);
+  if (version === undefined || isSame(documents.versionForAll(namespace, key))) return undefined;
+  // Somebody has said `again` before.
+  if (documents.keptVersions(namespace, key).some((later) => later > version && isSame(later))) return undefined;
+  const release = releases.ofVersion(namespace, key, version);
+  // The caller need not be allowed to read a document that it has not named.
+  const why = release?.versions.length === 1 && !change.derived ? release.why : withoutQuote(release?.why ?? '');
+  const [what, advice] = content === 'delete' ? ['this deletion was', ''] : ['these bytes were', 'change them, or '];
+  return failure(
+    'TAKEN_BACK',
+    `${namespace}/${key}: ${what} taken back as version ${version} (${why}): ${advice}say --again`,
+    {
+      namespace,
+      key,
+      version: String(version),
+    },
+  );
+}
+
+function hasContent(version: ConfigVersion | undefined, content: ConfigChange['content']): boolean {
+  return content === 'delete' ? version?.deleted === true : version?.sha256 === content.sha256;
+}

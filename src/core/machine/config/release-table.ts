@@ -1,0 +1,217 @@
+/** Releases, now and as of a revision. Derived from their records in the key space. */
+
+import { decodeJson } from '../../../base/bytes.js';
+import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../../../base/ids.js';
+import { prefixRange } from '../../../base/ranges.js';
+import { RecentMap } from '../../../base/recent-map.js';
+import { type Judgement, judgementKey } from '../../model/canary-analysis.js';
+import { type ConfigVersion, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import {
+  isOpen,
+  parseRelease,
+  RELEASE_ROOT,
+  type Release,
+  releaseKey,
+  releasePrefix,
+  releaseRecord,
+} from '../../model/release.js';
+import type { KeyEntry } from '../kv/key-index.js';
+import type { KeySpace } from '../kv/key-space.js';
+import type { DocumentVersions } from './document-versions.js';
+
+/** A document whose newest version is not for all. */
+export interface Standing {
+  /** Open, or taken back. */
+  readonly release: Release;
+  /** What those have, or had, who are in the release. */
+  readonly released: ConfigVersion;
+  /** The version for all, which may be a deletion; undefined: there never was one. */
+  readonly base: ConfigVersion | undefined;
+  /** The last revision in which a release on this base was taken back; 0: none was. */
+  readonly takenBackAt: number;
+}
+
+const now = revisionOf(0);
+/** All streams ask for the same few records. */
+const mostParsed = 256;
+
+export class ReleaseTable {
+  /** By id. */
+  private readonly opened = new Map<number, Release>();
+  /** The id of the release that brought a version, by the key of its history record. */
+  private readonly origins = new Map<Key, number>();
+  /** Ids of those that a guard is timing. */
+  private readonly timed = new Set<number>();
+  /** Versions that a guard has taken back, rising, by `{namespace}/{key}`. */
+  private readonly rejected = new Map<string, readonly number[]>();
+  /** The last revision that wrote a release, by namespace. */
+  private readonly written = new Map<string, number>();
+  private readonly parsed = new RecentMap<string, Release>(mostParsed);
+
+  constructor(
+    private readonly keys: KeySpace,
+    private readonly documents: DocumentVersions,
+  ) {}
+
+  get isUnused(): boolean {
+    return this.written.size === 0;
+  }
+
+  /** The cluster clock must go on. */
+  get areTimed(): boolean {
+    return this.timed.size > 0;
+  }
+
+  get openCount(): number {
+    return this.opened.size;
+  }
+
+  /** Those that have not ended, of one namespace or of all. */
+  open(namespace?: string): readonly Release[] {
+    const found = [...this.opened.values()].filter((each) => namespace === undefined || each.namespace === namespace);
+    // An image has them in the order of their last changes.
+    return found.sort((a, b) => a.id - b.id);
+  }
+
+  openAt(namespace: string, revision: Revision): readonly Release[] {
+    if (revision === now || revision >= (this.written.get(namespace) ?? 0)) return this.open(namespace);
+    const found: Release[] = [];
+    const { key, end } = prefixRange(releasePrefix(namespace));
+    this.keys.index.scan(key, end, (_key, entry) => {
+      const mayBe = entry.modRevision > revision || this.opened.has(entry.createRevision);
+      const release = mayBe ? this.read(entry, revision) : undefined;
+      if (release && isOpen(release)) found.push(release);
+      return true;
+    });
+    return found;
+  }
+
+  get(namespace: string, id: number, revision = now): Release | undefined {
+    const entry = this.keys.index.get(releaseKey(namespace, id));
+    return entry && this.read(entry, revision);
+  }
+
+  /** The ids of a namespace below `before`, falling. The index can only be walked upwards, so it is done in windows that grow. */
+  idsBefore(namespace: string, before: number, most: number): readonly number[] {
+    let ids: readonly number[] = [];
+    for (let end = before, span = most; end > 0 && ids.length < most; end -= span, span *= 2) {
+      const found: number[] = [];
+      this.keys.index.scan(
+        releaseKey(namespace, Math.max(0, end - span)),
+        releaseKey(namespace, end),
+        (_key, entry) => {
+          if (entry.live) found.push(entry.createRevision);
+          return true;
+        },
+      );
+      ids = ids.concat(found.reverse());
+    }
+    return ids.slice(0, most);
+  }
+
+  /** Of the releases that brought the kept versions of a document, falling. */
+  idsOf(namespace: string, key: string): readonly number[] {
+    return this.documents
+      .keptVersions(namespace, key)
+      .flatMap((version) => this.origins.get(historyKey(namespace, key, version)) ?? [])
+      .reverse();
+  }
+
+  /** The guard's last one. */
+  judgementOf(release: Release): Judgement | undefined {
+    const entry = this.keys.index.get(judgementKey(release));
+    return entry?.live ? decodeJson<Judgement>(this.keys.newest(entry).value) : undefined;
+  }
+
+  /** Kept versions that a guard has taken back, rising. */
+  rejectedVersions(namespace: string, key: string): readonly number[] {
+    return this.rejected.get(`${namespace}/${key}`)?.filter((version) => this.isKept(namespace, key, version)) ?? [];
+  }
+
+  /** The open release that has the document. */
+  holding(namespace: string, key: string): Release | undefined {
+    if (this.opened.size === 0) return undefined;
+    const id = this.origins.get(historyKey(namespace, key, this.documents.lastVersion(namespace, key)));
+    return id === undefined ? undefined : this.opened.get(id);
+  }
+
+  /** The release that brought a kept version, however it ended. */
+  ofVersion(namespace: string, key: string, version: number): Release | undefined {
+    const id = this.origins.size === 0 ? undefined : this.origins.get(historyKey(namespace, key, version));
+    return id === undefined ? undefined : this.get(namespace, id);
+  }
+
+  /** Undefined: the newest version as of the revision is for all, or there is none. */
+  standing(namespace: string, key: string, revision = now): Standing | undefined {
+    if (!this.written.has(namespace)) return undefined;
+    const { documents } = this;
+    const isCurrent = revision === now || revision === this.keys.revision;
+    if (isCurrent && documents.versionForAll(namespace, key) === documents.lastVersion(namespace, key))
+      return undefined;
+    const released = this.version(namespace, key, documents.versionAt(namespace, key, revision), revision);
+    if (released?.release === undefined) return undefined;
+    const release = this.get(namespace, released.release, revision);
+    const named = release?.versions.find((each) => each.key === key);
+    if (!release || !named) return undefined;
+    const takenBackAt = isOpen(release) ? named.takenBackAt : release.movedAt;
+    return { release, released, base: this.version(namespace, key, named.base, revision), takenBackAt };
+  }
+
+  /** Puts it into the revision that is being made, after its history records. */
+  write(release: Release): void {
+    this.keys.put(releaseKey(release.namespace, release.id), releaseRecord(release), NO_LEASE);
+    this.note(release);
+  }
+
+  /** A history record was deleted. A release goes with the last one that it names. */
+  pruned(namespace: string, key: string, version: number): void {
+    const release = this.ofVersion(namespace, key, version);
+    if (!release) return;
+    this.origins.delete(historyKey(namespace, key, version));
+    if (this.rejectedVersions(namespace, key).length === 0) this.rejected.delete(`${namespace}/${key}`);
+    if (release.versions.some((each) => this.isKept(namespace, each.key, each.version))) return;
+    this.keys.deleteIfLive(releaseKey(namespace, release.id));
+    this.keys.deleteIfLive(judgementKey(release));
+  }
+
+  /** Sees every version of an image, in revision order. */
+  load({ key, value, deleted }: KeyVersion): void {
+    if (deleted) this.origins.delete(key);
+    else if (key.startsWith(RELEASE_ROOT)) this.note(parseRelease(value));
+  }
+
+  private note(release: Release): void {
+    const { namespace, id, state } = release;
+    if (isOpen(release)) this.opened.set(id, release);
+    else this.opened.delete(id);
+    if (release.guard && state === 'RUNNING') this.timed.add(id);
+    else this.timed.delete(id);
+    this.written.set(namespace, release.movedAt);
+    for (const { key, version, base } of release.versions) {
+      this.origins.set(historyKey(namespace, key, version), id);
+      this.documents.released(namespace, key, version, state === 'FOR_ALL' ? version : base);
+      if (state === 'TAKEN_BACK' && release.byGuard)
+        this.rejected.set(`${namespace}/${key}`, [...this.rejectedVersions(namespace, key), version]);
+    }
+  }
+
+  private isKept(namespace: string, key: string, version: number): boolean {
+    return this.keys.index.get(historyKey(namespace, key, version))?.live ?? false;
+  }
+
+  private read(entry: KeyEntry, revision: Revision): Release | undefined {
+    const ref = entry.liveAt(revision === now ? entry.modRevision : revision);
+    if (ref === undefined) return undefined;
+    const name = `${ref.revision}.${ref.sub}`;
+    const release = this.parsed.get(name) ?? parseRelease(this.keys.read(ref).value);
+    this.parsed.set(name, release);
+    return release;
+  }
+
+  private version(namespace: string, key: string, version: number, revision: Revision): ConfigVersion | undefined {
+    const entry = this.keys.index.get(historyKey(namespace, key, version));
+    const record = entry && this.keys.at(entry, revision);
+    return record && parseHistoryRecord(record);
+  }
+}

@@ -1,0 +1,81 @@
+/** The beginning of a release, for all commands that make one. */
+
+import { present } from '../../../base/assert.js';
+import { since } from '../../../base/levels.js';
+import { limits } from '../../../base/limits.js';
+import type { ConfigChange, Label, Publication } from '../../model/publication.js';
+import type { ReleasedVersion } from '../../model/release.js';
+import type { ReleasePlan } from '../../model/rollout.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { checkSameLayers } from './layering.js';
+import { addVersion } from './publishing.js';
+import { replacedBy, takeBackReplaced } from './release-conflicts.js';
+
+/** What a release asks of a publication beyond checkPublication. */
+export function checkRelease(parts: Parts, publication: Publication): ErrorResult | undefined {
+  const { releases, level } = parts;
+  if (level < since.releases) return failure('LEVEL_NOT_KNOWN', 'releases need all members to know them');
+  const [first, ...others] = publication.changes;
+  if (!first) return failure('INVALID_FIELD', 'changes is empty: there is nothing to release', { field: 'changes' });
+  const { namespace } = first;
+  const outside = others.find((change) => change.namespace !== namespace);
+  if (outside) {
+    const name = `${outside.namespace}/${outside.key}${outside.derived ? ', which builds on it,' : ''}`;
+    return failure('INVALID_FIELD', `a release is of one namespace, and ${name} is not of ${namespace}`, {
+      field: 'changes',
+    });
+  }
+  const relayered = checkSameLayers(parts, publication);
+  if (relayered) return relayered;
+  if (replacedBy(parts, publication).length > 0) return undefined;
+  if (releases.openCount >= limits.openReleases) return tooMany('the cluster', limits.openReleases);
+  const isFull = releases.open(namespace).length >= limits.openReleasesPerNamespace;
+  return isFull ? tooMany(namespace, limits.openReleasesPerNamespace) : undefined;
+}
+
+function tooMany(where: string, most: number): ErrorResult {
+  return failure(
+    'TOO_MANY_RELEASES',
+    `${where} has ${most} open releases, which is the most: finish some, or take them back`,
+  );
+}
+
+/**
+ * Writes a checked publication as a release into the revision that is being made, which is its id.
+ * @returns the version of each change
+ */
+export function beginRelease(parts: Parts, publication: Publication, label: Label, plan: ReleasePlan): number[] {
+  takeBackReplaced(parts, publication, label);
+  const id = parts.keys.revision + 1;
+  const versions = publication.changes.map((change) => addReleased(parts, change, label, id));
+  const pinned = parts.level >= since.canaryAccuracy;
+  parts.releases.write({
+    namespace: present(publication.changes[0], 'a release has a change').namespace,
+    id,
+    versions,
+    steps: plan.steps,
+    admissions: [{ step: 0, limit: plan.limit, revision: id, pins: pinned ? plan.pins : undefined }],
+    ...(pinned && { pinned }),
+    salt: plan.salt,
+    guard: plan.guard,
+    author: label.author,
+    comment: label.comment,
+    beganAtMs: parts.wallMs,
+    state: 'RUNNING',
+    movedAt: id,
+    movedAtMs: parts.wallMs,
+    movedBy: label.author,
+    byGuard: false,
+    why: '',
+  });
+  return versions.map(({ version }) => version);
+}
+
+function addReleased(parts: Parts, change: ConfigChange, label: Label, id: number): ReleasedVersion {
+  const { namespace, key, derived } = change;
+  const base = parts.documents.versionForAll(namespace, key);
+  const takenBackAt = parts.releases.standing(namespace, key)?.takenBackAt ?? 0;
+  return { key, version: addVersion(parts, change, label, id), base, takenBackAt, ...(derived && { derived }) };
+}

@@ -1,0 +1,88 @@
+/** What a namespace that asks for approvals lets through. */
+import { limits } from '../../../base/limits.js';
+import { type ConfigVersion, type DocumentName, fullName } from '../../model/config-keys.js';
+import type { Publication } from '../../model/publication.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { configVersion } from './config-view.js';
+
+type ApprovalsOf = (namespace: string) => number;
+
+/** @param exempt from approvals, but not from the rule for layers */
+export function checkReview({ rules }: Parts, { changes }: Publication, exempt: boolean): ErrorResult | undefined {
+  if (rules.isEmpty) return undefined;
+  const approvalsOf: ApprovalsOf = (namespace) => rules.settingsOf(namespace).approvals;
+  for (const change of changes) {
+    const { namespace, content } = change;
+    const approvals = approvalsOf(namespace);
+    if (approvals === 0) continue;
+    if (!exempt)
+      return failure('REVIEW_NEEDED', `${asks(namespace, approvals)}: use "quorate config propose"`, { namespace });
+    const refused = content !== 'delete' && checkLayers(change, content.source?.layers ?? [], approvalsOf);
+    if (refused) return refused;
+  }
+  return undefined;
+}
+
+/** Whether a namespace may ask for so many from now on. */
+export function checkApprovals({ auth, rules }: Parts, namespace: string, approvals: number): ErrorResult | undefined {
+  if (approvals > 0 && !auth.enabled) return reviewNeedsUsers();
+  const approvalsOf: ApprovalsOf = (each) => (each === namespace ? approvals : rules.settingsOf(each).approvals);
+  for (const document of rules.layeredDocuments()) {
+    const refused = checkLayers(document, document.layers, approvalsOf);
+    if (refused) return refused;
+  }
+  return undefined;
+}
+
+export function reviewNeedsUsers(): ErrorResult {
+  return failure('USERS_OFF', 'a review needs users, to tell people apart: turn them on with "quorate auth enable"');
+}
+
+/** Who may change a layer changes all that builds on it. */
+function checkLayers(
+  document: DocumentName,
+  layers: readonly DocumentName[],
+  approvalsOf: ApprovalsOf,
+): ErrorResult | undefined {
+  const approvals = approvalsOf(document.namespace);
+  const laxer = layers.find(({ namespace }) => approvalsOf(namespace) < approvals);
+  if (!laxer) return undefined;
+  const sentence = `${fullName(document)} builds on ${fullName(laxer)}: if ${asks(document.namespace, approvals)}, ${laxer.namespace} must ask for as many`;
+  return failure('REVIEW_NEEDED', sentence, { namespace: laxer.namespace });
+}
+
+function asks(namespace: string, approvals: number): string {
+  return `${namespace} asks for ${approvals} approval${approvals === 1 ? '' : 's'}`;
+}
+
+/** Undoing must not wait for a second person: what was for all within the last day may come back. */
+export function mayComeBack({ keys, documents, releases, rules, wallMs }: Parts, target: ConfigVersion): boolean {
+  const { namespace, key } = target;
+  if (rules.settingsOf(namespace).approvals === 0 || target.release !== undefined) return false;
+  for (const version of documents.keptVersions(namespace, key)) {
+    if (version <= target.version || version > documents.versionForAll(namespace, key)) continue;
+    const next = configVersion(keys, namespace, key, version);
+    if (!next || next.release !== undefined) continue;
+    const replacedAtMs = releases.ofVersion(namespace, key, version)?.movedAtMs ?? next.publishedAtMs;
+    return wallMs - replacedAtMs <= limits.freeRollbackMs;
+  }
+  return true;
+}
+
+/** What was approved for a limited time must not stay for good by a rollback: to it, or of one of its documents, after which none would be undone. */
+export function checkTimeLimit({ proposals, rules }: Parts, target: ConfigVersion): ErrorResult | undefined {
+  const { namespace } = target;
+  if (rules.settingsOf(namespace).approvals === 0) return undefined;
+  const limited =
+    proposals.limiting(target) ??
+    proposals.heads(namespace).find(({ temporaryAt }) => temporaryAt === target.revision) ??
+    proposals.temporaryOrigin(target, target.version);
+  if (!limited) return undefined;
+  const advice = limited.isOpen
+    ? `end it with "quorate config withdraw ${limited.id}"`
+    : 'use "quorate config propose"';
+  const sentence = `proposal ${limited.id} changed ${fullName(target)} for a limited time: ${advice}`;
+  return failure('REVIEW_NEEDED', sentence, { namespace });
+}

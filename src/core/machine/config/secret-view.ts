@@ -1,0 +1,67 @@
+import { decodeJson } from '../../../base/bytes.js';
+import type { Key } from '../../../base/ids.js';
+import { prefixEnd } from '../../../base/ranges.js';
+import {
+  DATA_KEY_ROOT,
+  type DataKeyName,
+  dataKeyPrefix,
+  dataKeyRecord,
+  isSecret,
+  MASTER_KEY_RECORD,
+  type MasterKeyId,
+  type WrappedKey,
+} from '../../model/secret.js';
+import type { KeySpace } from '../kv/key-space.js';
+import { eachKey } from '../kv/range.js';
+import { configVersion } from './config-view.js';
+import type { DocumentVersions } from './document-versions.js';
+
+/** Reads of what the key space says about secrets. The records of keys are never deleted. */
+export class SecretView {
+  constructor(
+    private readonly keys: KeySpace,
+    private readonly documents: DocumentVersions,
+  ) {}
+
+  /** That wraps new data keys; undefined: none was chosen yet. */
+  get master(): MasterKeyId | undefined {
+    return this.read(MASTER_KEY_RECORD);
+  }
+
+  dataKey(name: DataKeyName): WrappedKey | undefined {
+    return this.read(dataKeyRecord(name));
+  }
+
+  newestDataKey(namespace: string): WrappedKey | undefined {
+    const key = this.keysBelow(dataKeyPrefix(namespace)).at(-1);
+    return key && this.read(key);
+  }
+
+  dataKeys(): WrappedKey[] {
+    return this.keysBelow(DATA_KEY_ROOT).flatMap((key) => this.read<WrappedKey>(key) ?? []);
+  }
+
+  /** Asked for every publication, so nothing is read for it. */
+  areUsedIn(namespace: string): boolean {
+    return this.keys.index.get(MASTER_KEY_RECORD) !== undefined && this.keysBelow(dataKeyPrefix(namespace)).length > 0;
+  }
+
+  /** Whether the document is a secret: by its value for all, or by a newer one that was released to some. */
+  has(namespace: string, key: string): boolean {
+    if (!this.areUsedIn(namespace)) return false;
+    const { keys, documents } = this;
+    const versions = new Set([documents.versionForAll(namespace, key), documents.lastVersion(namespace, key)]);
+    return [...versions].some((version) => isSecret(configVersion(keys, namespace, key, version)));
+  }
+
+  private keysBelow(prefix: Key): Key[] {
+    const found: Key[] = [];
+    eachKey(this.keys, prefix, prefixEnd(prefix), (key) => found.push(key) > 0);
+    return found;
+  }
+
+  private read<Record>(key: Key): Record | undefined {
+    const entry = this.keys.index.get(key);
+    return entry?.live ? decodeJson(this.keys.newest(entry).value) : undefined;
+  }
+}

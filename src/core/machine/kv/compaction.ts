@@ -1,0 +1,81 @@
+/** Forgetting old revisions: at once for readers, a few keys with each entry on disk and in memory. */
+import { type Key, type Revision, revision as revisionOf } from '../../../base/ids.js';
+import { ABOVE_ALL_KEYS } from '../../../base/ranges.js';
+import type { Bounds } from '../bounds.js';
+import { failure } from '../failure.js';
+import type { Result } from '../types.js';
+import type { Journal } from './journal.js';
+import type { KeySpace } from './key-space.js';
+
+const FIRST_KEY = '' as Key;
+
+export class Compaction {
+  /** The next key to scrub; undefined: none in progress. */
+  cursor: Key | undefined;
+
+  constructor(
+    private readonly keys: KeySpace,
+    private readonly journal: Journal,
+    private readonly bounds: Bounds,
+  ) {}
+
+  /**
+   * Makes a revision (0: the current one) the oldest that can be read. One that was compacted before is refused, and so is one in the future (etcd). The
+   * scrub begins; if one is under way it starts over, because keys that it has passed have more to forget now.
+   */
+  begin(revision: Revision): Result {
+    const { keys } = this;
+    const wanted = revision === 0 ? keys.revision : revision;
+    if (wanted > keys.revision) {
+      return failure('REVISION_IN_FUTURE', `revision ${wanted} is in the future, the current one is ${keys.revision}`, {
+        revision: String(wanted),
+        current: String(keys.revision),
+      });
+    }
+    if (wanted <= keys.compactedRevision) {
+      return failure('REVISION_COMPACTED', `revision ${wanted} is compacted already`, {
+        revision: String(wanted),
+        compacted: String(keys.compactedRevision),
+      });
+    }
+    keys.compactedRevision = revisionOf(wanted);
+    this.cursor = FIRST_KEY;
+    return { kind: 'compact', compactedRevision: keys.compactedRevision };
+  }
+
+  /** Scrubs on from the cursor for one entry. Versions at and above the compacted revision, and the newest below it of a key that lived there, stay. */
+  scrub(): void {
+    if (this.cursor === undefined) return;
+    const { compactedRevision, index } = this.keys;
+    // Of keys visited, and of versions dropped.
+    const most = this.bounds.scrubsPerEntry;
+    let visited = 0;
+    let dropped = 0;
+    let stoppedAt: Key | undefined;
+    const ghosts: Key[] = [];
+    index.scan(this.cursor, ABOVE_ALL_KEYS, (key, entry) => {
+      if (visited >= most || dropped >= most) {
+        stoppedAt = key;
+        return false;
+      }
+      visited++;
+      const done = entry.forget(compactedRevision, most - dropped, (revision, sub) => {
+        dropped++;
+        index.older--;
+        this.journal.write({ kind: 'dropVersion', ref: { revision, sub } });
+      });
+      if (!done) {
+        stoppedAt = key;
+        return false;
+      }
+      if (entry.isGhost(compactedRevision)) {
+        dropped++;
+        this.journal.write({ kind: 'dropVersion', ref: { revision: entry.modRevision, sub: entry.sub } });
+        ghosts.push(key);
+      }
+      return true;
+    });
+    for (const key of ghosts) index.remove(key);
+    this.cursor = stoppedAt;
+  }
+}

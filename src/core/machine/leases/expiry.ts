@@ -1,0 +1,184 @@
+/**
+ * Where leases end: when the cluster clock has passed their deadline, every member deletes their keys right after the same entry. No command says so.
+ *
+ * Instances are guarded (self-preservation). One whose lease expires is not forgotten at once: for a window it is remembered under
+ * `/quorate/guard/`. When so many of a service are remembered that most of it has ended, they did not go by themselves: all of them are listed again as
+ * SUSPECT, on leases of the machine that end the hold. Whoever registers again, or deregisters, is no longer suspect.
+ */
+import { assert } from '../../../base/assert.js';
+import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { prefixEnd } from '../../../base/ranges.js';
+import { GUARD_ROOT, guardKey, REGISTRY_ROOT, serviceOf } from '../../model/registry-keys.js';
+import type { KeyEntry } from '../kv/key-index.js';
+import { eachKey } from '../kv/range.js';
+import type { Parts } from '../parts.js';
+import { suspected } from '../registry/instance-json.js';
+import { deleteLeased, isKeptOn } from '../registry/marks.js';
+import type { ServiceState } from '../registry/services.js';
+import { grant } from './grant.js';
+import type { Lease } from './leases.js';
+
+type Fate = 'forgotten' | 'remembered' | 'suspect';
+
+/**
+ * Ends the leases whose time is up, the longest overdue first, each in a revision of its own, and goes on to list suspects where the last entry stopped; a
+ * bounded number with one entry.
+ */
+export function expire(parts: Parts): void {
+  const { services, leases, clock, bounds } = parts;
+  const run = new Expiry(parts);
+  let left = bounds.expiriesPerEntry;
+  while (left > 0) {
+    const pending = services.nextPending;
+    if (pending !== undefined) {
+      left -= run.listAgain(pending, Math.min(left, bounds.instancesPerRevision));
+      parts.keys.commit();
+      continue;
+    }
+    const lease = leases.next;
+    if (lease === undefined || lease.deadline > clock) break;
+    left -= lease.ofMachine ? run.endMachineLease(lease, left) : run.endClientLease(lease);
+  }
+  services.endBatch(clock);
+}
+
+/** A lease of the machine goes with its last key. */
+function releaseLease({ leases }: Parts, id: LeaseId): void {
+  const lease = leases.get(id);
+  if (lease?.ofMachine && lease.keys.size === 0) leases.remove(lease);
+}
+
+/** Expiries of one entry: what they put under a lease of the machine shares one for each service. */
+class Expiry {
+  private readonly windowLeases = new Map<string, Lease>();
+  private readonly holdLeases = new Map<string, Lease>();
+  /** So many more instances may be listed as suspect in the revision that is being made. */
+  private suspectsLeft = 0;
+
+  constructor(private readonly parts: Parts) {}
+
+  /**
+   * A lease of a client ends, in one revision; more follow while some of its instances are yet to be marked suspect.
+   * @returns how many leases or instances that counts for
+   */
+  endClientLease(lease: Lease): number {
+    const { keys, leases, services, bounds, level } = this.parts;
+    const names = [...lease.keys].sort();
+    const fates = this.fatesOf(names);
+    // From this level on those that find no room stay listed as they are until their revision comes.
+    const patient = level >= since.patientGuard;
+    const waiting: Key[] = [];
+    this.suspectsLeft = bounds.instancesPerRevision;
+    for (const key of names) {
+      const entry = keys.index.get(key);
+      if (entry === undefined) continue;
+      if (!key.startsWith(REGISTRY_ROOT)) keys.delete(key, entry);
+      else if (patient && this.suspectsLeft === 0 && fates.get(serviceOf(key, REGISTRY_ROOT.length)) === 'suspect')
+        waiting.push(key);
+      else this.endInstance(key, entry, lease, fates);
+    }
+    for (const key of waiting) {
+      if (this.suspectsLeft === 0) {
+        keys.commit();
+        this.suspectsLeft = bounds.instancesPerRevision;
+      }
+      const entry = keys.index.get(key);
+      if (entry !== undefined) this.endInstance(key, entry, lease, fates);
+    }
+    leases.remove(lease);
+    for (const [service, fate] of fates) {
+      const state = services.get(service);
+      if (fate === 'suspect' && this.suspectsLeft > 0 && state !== undefined && state.ended > 0)
+        this.suspectsLeft -= this.listAgain(state, this.suspectsLeft);
+    }
+    keys.commit();
+    return 1 + waiting.length;
+  }
+
+  /** What becomes of the instances among these keys, by service. */
+  private fatesOf(names: readonly Key[]): ReadonlyMap<string, Fate> {
+    const { services } = this.parts;
+    const counts = new Map<string, number>();
+    for (const key of names) {
+      if (!key.startsWith(REGISTRY_ROOT)) continue;
+      const service = serviceOf(key, REGISTRY_ROOT.length);
+      counts.set(service, (counts.get(service) ?? 0) + 1);
+    }
+    const fates = new Map<string, Fate>();
+    for (const [service, count] of counts) fates.set(service, fateOf(services.of(service), count));
+    return fates;
+  }
+
+  private endInstance(key: Key, entry: KeyEntry, lease: Lease, fates: ReadonlyMap<string, Fate>): void {
+    const { keys, services, wallMs } = this.parts;
+    const service = serviceOf(key, REGISTRY_ROOT.length);
+    const state = services.of(service);
+    const fate = fates.get(service);
+    if (fate === 'forgotten') {
+      deleteLeased(this.parts, key, entry);
+      return;
+    }
+    const { guard } = state.settings;
+    const reason = `its lease of ${lease.ttlMs} ms was not renewed, as those of most of its service`;
+    const json = suspected(keys.newest(entry).value, lease.id, reason, wallMs);
+    // With no room left the rest is remembered. One must be suspect all the same: only then the rest is listed in the next revisions.
+    if (fate === 'suspect' && (this.suspectsLeft > 0 || state.suspects === 0)) {
+      this.suspectsLeft--;
+      keys.put(key, json, this.machineLeaseFor(this.holdLeases, service, guard.holdMs).id);
+      return;
+    }
+    keys.put(guardKey(key), json, this.machineLeaseFor(this.windowLeases, service, guard.windowMs).id);
+    deleteLeased(this.parts, key, entry);
+  }
+
+  /** Lists remembered instances of a service again, in the revision that is being made. @returns how many; at least one */
+  listAgain(state: ServiceState, most: number): number {
+    const { keys } = this.parts;
+    const prefix = `${GUARD_ROOT}${state.name}/` as Key;
+    const found: { readonly key: Key; readonly entry: KeyEntry }[] = [];
+    eachKey(keys, prefix, prefixEnd(prefix), (key, entry) => {
+      if (entry.live) found.push({ key, entry });
+      return found.length < most;
+    });
+    assert(found.length > 0, 'a service with ended instances has them under its guard');
+    for (const { key, entry } of found) {
+      const memory = entry.lease;
+      const { value } = keys.newest(entry);
+      const hold = this.machineLeaseFor(this.holdLeases, state.name, state.settings.guard.holdMs);
+      keys.put(`${REGISTRY_ROOT}${key.slice(GUARD_ROOT.length)}` as Key, value, hold.id);
+      keys.delete(key, entry);
+      releaseLease(this.parts, memory);
+    }
+    return found.length;
+  }
+
+  /** A lease of the machine ends: what the guard remembered or held, or an operator has set, is gone for good. @returns how many keys, or 1 */
+  endMachineLease(lease: Lease, most: number): number {
+    const { keys, leases } = this.parts;
+    if (isKeptOn(this.parts, lease)) return 1;
+    const names = [...lease.keys].sort().slice(0, most);
+    for (const key of names) {
+      const entry = keys.index.get(key);
+      if (entry !== undefined) deleteLeased(this.parts, key, entry);
+    }
+    if (lease.keys.size === 0) leases.remove(lease);
+    keys.commit();
+    return Math.max(1, names.length);
+  }
+
+  private machineLeaseFor(shared: Map<string, Lease>, service: string, ttlMs: number): Lease {
+    const known = shared.get(service);
+    if (known !== undefined && this.parts.leases.get(known.id) === known) return known;
+    const granted = grant(this.parts, NO_LEASE, ttlMs, 'machine');
+    assert(granted.kind === 'granted', 'settings of the guard have positive times');
+    shared.set(service, granted.lease);
+    return granted.lease;
+  }
+}
+
+function fateOf(state: ServiceState, count: number): Fate {
+  if (state.settings.guard.off) return 'forgotten';
+  if (state.suspects > 0) return 'suspect';
+  return state.isEmptiedBy(state.ended + count, state.ended + state.listed) ? 'suspect' : 'remembered';
+}

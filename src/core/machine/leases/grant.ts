@@ -1,0 +1,50 @@
+/** How leases come to be: those of clients, of registrations, and of the machine itself. */
+import { mix } from '../../../base/hash.js';
+import { type Index, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import type { Lease, LeaseOrigin } from './leases.js';
+
+/** Grants a lease, under an id of the machine's choice for NO_LEASE. How long a TTL may be is the protocols' business. */
+export function grant(
+  parts: Parts,
+  id: LeaseId,
+  ttlMs: number,
+  origin: LeaseOrigin,
+): { readonly kind: 'granted'; readonly lease: Lease } | ErrorResult {
+  if (!Number.isSafeInteger(ttlMs) || ttlMs <= 0) {
+    return failure('INVALID_TTL', `a TTL is a positive number of milliseconds, not ${ttlMs}`);
+  }
+  if (id !== NO_LEASE && parts.leases.has(id)) {
+    return failure('LEASE_EXISTS', `lease ${id} exists already`, { lease: id });
+  }
+  const chosen = id === NO_LEASE ? freeId(parts) : id;
+  const lease = parts.leases.grant(chosen, ttlMs, parts.clock, origin);
+  const user = origin === 'registration' ? parts.auth.holderOf(parts.principal)?.user : undefined;
+  if (user && parts.level >= since.leaseOwners) parts.leases.setOwner(lease, user.id);
+  return { kind: 'granted', lease };
+}
+
+function freeId(parts: Parts): LeaseId {
+  for (;;) {
+    const id = leaseIdAt(parts.batchIndex, parts.chosenIds++);
+    if (!parts.leases.has(id)) return id;
+  }
+}
+
+/** A nonzero id of at most 63 bits for the `counter`-th try at log position `index`: the same on every member, and unlikely to collide with a client's. */
+function leaseIdAt(index: Index, counter: number): LeaseId {
+  const low = index >>> 0;
+  const high = Math.floor(index / 4_294_967_296) >>> 0;
+  const first = mix(low ^ mix(high ^ mix(counter + 0x9e3779b9)));
+  const second = mix(first ^ mix(low + 0x7f4a7c15) ^ counter);
+  const top = first & 0x7fffffff;
+  const text = top === 0 ? second.toString(16) : top.toString(16) + second.toString(16).padStart(8, '0');
+  return (text === '0' ? '1' : text) as LeaseId;
+}
+
+export function leaseNotFound(id: string): ErrorResult {
+  return failure('LEASE_NOT_FOUND', `there is no lease ${id}`, { lease: id });
+}

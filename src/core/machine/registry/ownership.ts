@@ -1,0 +1,36 @@
+/** Whose an instance is: that of the lease that it hangs on. */
+import { type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { failure } from '../failure.js';
+import type { KeyEntry } from '../kv/key-index.js';
+import type { Parts } from '../parts.js';
+import type { ErrorResult } from '../types.js';
+import { endedLease } from './instance-json.js';
+
+/** Undefined: the instance hangs on this lease, or did until that ended; or none is named. */
+export function checkOwner({ keys, leases }: Parts, entry: KeyEntry, lease: LeaseId): ErrorResult | undefined {
+  if (lease === NO_LEASE) return undefined;
+  const actual = entry.lease;
+  const owner = leases.get(actual)?.ofMachine ? endedLease(keys.newest(entry).value) : actual;
+  if (lease === owner) return undefined;
+  return leaseMismatch(lease, actual);
+}
+
+export function leaseMismatch(expected: LeaseId, actual: LeaseId): ErrorResult {
+  return failure('LEASE_MISMATCH', `the instance hangs on lease ${actual}, not on ${expected}`, { expected, actual });
+}
+
+/** A lease without keys is of no use, unless a client was granted it. */
+export function removeIfIdle({ leases }: Parts, id: LeaseId, onlyOfRegistration: boolean): void {
+  const lease = leases.get(id);
+  if (lease === undefined || lease.keys.size > 0) return;
+  if (lease.ofRegistration || lease.ofMachine || !onlyOfRegistration) leases.remove(lease);
+}
+
+export function instanceNotFound(command: { namespace: string; service: string; instance: string }): ErrorResult {
+  const { namespace, service, instance } = command;
+  return failure('INSTANCE_NOT_FOUND', `there is no instance ${namespace}/${service}/${instance}`, {
+    namespace,
+    service,
+    id: instance,
+  });
+}

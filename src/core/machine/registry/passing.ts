@@ -1,0 +1,63 @@
+/**
+ * Services that have no checks any more: instances that only those had checked pass again, since nobody would ever say so. A watch must be able to send a
+ * revision as one message, and an entry must not take long; so while there are more of them, a key under `/quorate/passing/` tells where to go on.
+ */
+import { assert } from '../../../base/assert.js';
+import { type Key, NO_LEASE } from '../../../base/ids.js';
+import { prefixEnd } from '../../../base/ranges.js';
+import { PASSING_ROOT, REGISTRY_ROOT } from '../../model/registry-keys.js';
+import type { KeyEntry } from '../kv/key-index.js';
+import { eachKey } from '../kv/range.js';
+import type { Parts } from '../parts.js';
+import { failsByResults, withoutChecks } from './instance-json.js';
+
+/** Lets the first instances of a service pass, in the revision that is being made. @param service `{namespace}/{name}` */
+export function beginPassing(parts: Parts, service: string): void {
+  pass(parts, service, '');
+}
+
+/** The service has checks again. */
+export function endPassing({ keys }: Parts, service: string): void {
+  const cursor = cursorOf(service);
+  const entry = keys.index.get(cursor);
+  if (entry?.live) keys.delete(cursor, entry);
+}
+
+/** Goes on, a bounded number with one entry. */
+export function passOn(parts: Parts): void {
+  const { keys, services, bounds } = parts;
+  for (let left = bounds.expiriesPerEntry; left > 0; left -= bounds.instancesPerRevision) {
+    const service = services.nextPassing;
+    if (service === undefined) return;
+    const entry = keys.index.get(cursorOf(service));
+    assert(entry?.live, 'a service whose instances are to pass has its cursor');
+    pass(parts, service, Buffer.from(keys.newest(entry).value).toString('latin1'));
+    keys.commit();
+  }
+}
+
+/** @param from the first instance that is looked at */
+function pass({ keys, bounds, level, wallMs }: Parts, service: string, from: string): void {
+  const prefix = `${REGISTRY_ROOT}${service}/` as Key;
+  const found: { readonly key: Key; readonly entry: KeyEntry }[] = [];
+  let next: Key | undefined;
+  eachKey(keys, `${prefix}${from}` as Key, prefixEnd(prefix), (key, entry) => {
+    if (!entry.live) return true;
+    if (found.length === bounds.instancesPerRevision) next = key;
+    else found.push({ key, entry });
+    return next === undefined;
+  });
+  for (const { key, entry } of found) {
+    if (failsByResults(keys.newest(entry).value, level)) continue;
+    const json = withoutChecks(keys.newest(entry).value, wallMs);
+    if (json !== undefined) keys.put(key, json, entry.lease);
+  }
+  const cursor = cursorOf(service);
+  const pending = keys.index.get(cursor);
+  if (next !== undefined) keys.put(cursor, Buffer.from(next.slice(prefix.length), 'latin1'), NO_LEASE);
+  else if (pending?.live) keys.delete(cursor, pending);
+}
+
+function cursorOf(service: string): Key {
+  return `${PASSING_ROOT}${service}` as Key;
+}

@@ -1,0 +1,121 @@
+import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { copyOfRecord, EventType, newRecord, type ZnodeEvent, type ZnodeRecord } from '../../model/znode.js';
+import { parentOf } from '../../model/znode-path.js';
+import { EMPTY_VALUE } from '../kv/values.js';
+import type { Parts } from '../parts.js';
+import { stampChildCreated, stampChildDeleted, stampData } from './stamps.js';
+
+export interface DraftNode {
+  readonly path: Key;
+  readonly record: ZnodeRecord;
+  readonly owner: LeaseId;
+  children: number;
+  state: 'read' | 'changed' | 'created' | 'deleted';
+  /** To be put; undefined: its key stays as it is. */
+  value: Uint8Array | undefined;
+}
+
+/** The tree as a transaction sees it. Nothing is changed before commit(), which writes each key once: a revision has one version of a key. */
+export class Draft {
+  private readonly nodes = new Map<Key, DraftNode>();
+  private readonly events: ZnodeEvent[] = [];
+  private readonly zxid: number;
+
+  constructor(private readonly parts: Parts) {
+    this.zxid = parts.keys.revision + 1;
+  }
+
+  get(path: Key): DraftNode | undefined {
+    const known = this.nodes.get(path);
+    if (known) return known.state === 'deleted' ? undefined : known;
+    const found = this.parts.znodes.get(path);
+    if (!found) return undefined;
+    const { record, owner, children } = found;
+    const node: DraftNode = { path, record: copyOfRecord(record), owner, children, state: 'read', value: undefined };
+    // When its children changed last is not known, and an earlier zxid would hide that from a watch that reconnects.
+    if (!this.parts.znodes.records.get(path)) node.record.pzxid = this.parts.keys.revision;
+    this.nodes.set(path, node);
+    return node;
+  }
+
+  valueOf(node: DraftNode): Uint8Array {
+    return node.value ?? this.parts.znodes.dataOf(node.path, node) ?? EMPTY_VALUE;
+  }
+
+  /** Its record, to be changed. */
+  edit(node: DraftNode): ZnodeRecord {
+    if (node.state === 'read') node.state = 'changed';
+    return node.record;
+  }
+
+  create(
+    parent: DraftNode,
+    path: Key,
+    { data, acl }: { readonly data: Uint8Array | null; readonly acl: ZnodeRecord['acl'] },
+    owner = NO_LEASE,
+  ): DraftNode {
+    const record = newRecord(this.zxid, this.parts.wallMs);
+    record.acl = acl;
+    record.isNull = data === null;
+    const node: DraftNode = { path, record, owner, children: 0, state: 'created', value: data ?? EMPTY_VALUE };
+    this.nodes.set(path, node);
+    parent.children++;
+    stampChildCreated(this.edit(parent), this.zxid);
+    this.note(EventType.created, node, parent);
+    return node;
+  }
+
+  setData(node: DraftNode, data: Uint8Array | null): void {
+    stampData(this.edit(node), this.zxid, this.parts);
+    node.record.isNull = data === null;
+    node.value = data ?? EMPTY_VALUE;
+    this.note(EventType.dataChanged, node);
+  }
+
+  delete(parent: DraftNode, node: DraftNode): void {
+    node.state = 'deleted';
+    parent.children--;
+    stampChildDeleted(this.edit(parent), this.zxid, this.parts);
+    this.note(EventType.deleted, node, parent);
+  }
+
+  commit(): void {
+    const { keys, znodes } = this.parts;
+    znodes.unobserved(() => {
+      for (const node of this.nodes.values()) this.writeKey(node);
+    });
+    keys.commit();
+    for (const node of this.nodes.values()) this.writeRecord(node);
+    for (const event of this.events) znodes.emit(event);
+    for (const { type, path } of this.events) {
+      // A parent that is gone has no record any more.
+      if (type === EventType.deleted && znodes.records.get(parentOf(path))) znodes.prune(parentOf(path), keys.revision);
+    }
+  }
+
+  private writeKey({ path, state, value, owner }: DraftNode): void {
+    const { keys } = this.parts;
+    if (state === 'deleted') {
+      const entry = keys.index.get(path);
+      if (entry?.live) keys.delete(path, entry);
+    } else if (value) keys.put(path, value, owner);
+  }
+
+  private writeRecord({ path, state, record }: DraftNode): void {
+    const { records, children } = this.parts.znodes;
+    if (state === 'read') return;
+    if (state === 'deleted') {
+      records.delete(path);
+      children.delete(path);
+      return;
+    }
+    // A child that came and went in one multi has made no revision.
+    record.pzxid = Math.min(record.pzxid, this.parts.keys.revision);
+    records.set(path, record);
+    if (state === 'created') children.add(path);
+  }
+
+  private note(type: EventType, { path, record }: DraftNode, parent?: DraftNode): void {
+    this.events.push({ type, path, acl: record.acl, parentAcl: parent?.record.acl });
+  }
+}

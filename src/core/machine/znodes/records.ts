@@ -1,0 +1,75 @@
+/** The records of znodes. One that changes many times in a batch, as the parent of a lock does, is written once. */
+import type { Key } from '../../../base/ids.js';
+import type { ZnodeRecord } from '../../model/znode.js';
+import { type Acl, OPEN_ACL } from '../../model/znode-acl.js';
+import { memoryOfZnode } from '../footprint.js';
+import type { Journal } from '../kv/journal.js';
+
+export class ZnodeRecords {
+  memoryBytes = 0;
+  private readonly records = new Map<Key, Readonly<ZnodeRecord>>();
+  private changed = new Set<Key>();
+  /** How many entries of ACLs have each id. */
+  private readonly named = new Map<string, number>();
+
+  constructor(private readonly journal: Journal) {}
+
+  get size(): number {
+    return this.records.size;
+  }
+
+  get(path: Key): Readonly<ZnodeRecord> | undefined {
+    return this.records.get(path);
+  }
+
+  paths(): Iterable<Key> {
+    return this.records.keys();
+  }
+
+  /** Whether some ACL has this id. */
+  names(id: string): boolean {
+    return this.named.has(id);
+  }
+
+  set(path: Key, record: Readonly<ZnodeRecord>): void {
+    this.load(path, record);
+    this.changed.add(path);
+  }
+
+  load(path: Key, record: Readonly<ZnodeRecord>): void {
+    const before = this.records.get(path);
+    this.records.set(path, record);
+    if (before?.acl === record.acl) return;
+    if (before) this.count(path, before.acl, -1);
+    this.count(path, record.acl, 1);
+  }
+
+  delete(path: Key): void {
+    const before = this.records.get(path);
+    if (!before) return;
+    this.count(path, before.acl, -1);
+    this.records.delete(path);
+    this.changed.add(path);
+  }
+
+  /** Hands what has changed to the journal. */
+  flush(onWritten: (path: Key, record: Readonly<ZnodeRecord> | undefined) => void): void {
+    if (this.changed.size === 0) return;
+    for (const path of this.changed) {
+      const record = this.records.get(path);
+      this.journal.write({ kind: 'znode', path, record });
+      onWritten(path, record);
+    }
+    this.changed = new Set();
+  }
+
+  private count(path: Key, acl: Acl, sign: 1 | -1): void {
+    this.memoryBytes += sign * memoryOfZnode(path, acl);
+    if (acl === OPEN_ACL) return;
+    for (const { id } of acl) {
+      const count = (this.named.get(id) ?? 0) + sign;
+      if (count === 0) this.named.delete(id);
+      else this.named.set(id, count);
+    }
+  }
+}

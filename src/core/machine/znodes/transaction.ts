@@ -1,0 +1,160 @@
+/** ZooKeeper's rules for writes. Each checks in the order in which ZooKeeper does, so that the same error wins. */
+import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
+import { ANY_VERSION, CreateFlag, statOf, ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
+import { type Identity, Permission, permits } from '../../model/znode-acl.js';
+import { isBuiltIn, isPath, isSetApart, namesParent, parentOf } from '../../model/znode-path.js';
+import { EMPTY_VALUE } from '../kv/values.js';
+import type { Parts } from '../parts.js';
+import type { ZnodeOutcome, ZnodeWritten } from '../types.js';
+import { Draft, type DraftNode } from './draft.js';
+
+type Operation<Kind> = ZnodeOperation & { readonly kind: Kind };
+/** The node that was written, or why not. */
+type Step = DraftNode | ZnodeCode;
+
+interface Author {
+  readonly session: LeaseId;
+  readonly identities: readonly Identity[];
+}
+
+/** One write, or a multi: all of its operations in one revision, or none. */
+export class Transaction {
+  private readonly draft: Draft;
+
+  constructor(
+    private readonly parts: Parts,
+    private readonly author: Author,
+  ) {
+    this.draft = new Draft(parts);
+  }
+
+  /** @param detail somebody waits for the paths and stats */
+  run(operations: readonly ZnodeOperation[], detail: boolean): ZnodeOutcome {
+    const { draft, parts } = this;
+    const written: ZnodeWritten[] = [];
+    let position = 0;
+    for (const operation of operations) {
+      const node = this.step(operation);
+      if (typeof node === 'number') return { code: node, position, written: [], revision: parts.keys.revision };
+      position++;
+      if (!detail) continue;
+      const hasStat = operation.kind !== 'delete' && operation.kind !== 'check';
+      written.push({ path: node.path, stat: hasStat ? statOf(node, draft.valueOf(node).length) : undefined });
+    }
+    draft.commit();
+    return { code: ZnodeCode.ok, position, written, revision: parts.keys.revision };
+  }
+
+  private step(operation: ZnodeOperation): Step {
+    switch (operation.kind) {
+      case 'create':
+        return this.create(operation);
+      case 'delete':
+        return this.delete(operation.path, operation.version);
+      case 'check':
+        return this.expect(operation, Permission.read, 'version');
+      case 'setData':
+        return this.setData(operation);
+      case 'setAcl':
+        return this.setAcl(operation);
+      case 'restore':
+        return this.restore(operation);
+      case 'invalid':
+        return operation.code;
+    }
+  }
+
+  private create(operation: Operation<'create'>): Step {
+    const { flags, ttlMs } = operation;
+    const parent = this.parentFor(operation.path, Permission.create);
+    if (typeof parent === 'number') return parent;
+    const path = flags & CreateFlag.sequential ? numbered(operation.path, parent.record.childrenEver) : operation.path;
+    if (!isPath(path)) return ZnodeCode.badArguments;
+    if (this.draft.get(path)) return ZnodeCode.nodeExists;
+    if (isSetApart(path)) return ZnodeCode.noAuth;
+    if (parent.owner !== NO_LEASE) return ZnodeCode.noChildrenForEphemerals;
+    const owner = flags & CreateFlag.ephemeral ? this.author.session : NO_LEASE;
+    const node = this.draft.create(parent, path, operation, owner);
+    node.record.isContainer = (flags & CreateFlag.container) !== 0;
+    node.record.ttlMs = ttlMs;
+    if (ttlMs > 0) node.record.deadline = this.parts.clock + ttlMs;
+    return node;
+  }
+
+  private delete(path: Key, version: number): Step {
+    const parent = isBuiltIn(path) ? ZnodeCode.badArguments : this.parentFor(path, Permission.delete);
+    if (typeof parent === 'number') return parent;
+    const node = this.draft.get(path);
+    if (!node) return ZnodeCode.noNode;
+    if (version !== ANY_VERSION && version !== node.record.version) return ZnodeCode.badVersion;
+    if (node.children > 0) return ZnodeCode.notEmpty;
+    this.draft.delete(parent, node);
+    return node;
+  }
+
+  private setData(operation: Operation<'setData'>): Step {
+    const node = this.expect(operation, Permission.write, 'version');
+    if (typeof node !== 'number') this.draft.setData(node, operation.data);
+    return node;
+  }
+
+  private setAcl(operation: Operation<'setAcl'>): Step {
+    const node = this.expect(operation, Permission.admin, 'aversion');
+    if (typeof node === 'number') return node;
+    const record = this.draft.edit(node);
+    record.acl = operation.acl;
+    record.aversion = (record.aversion + 1) | 0;
+    return node;
+  }
+
+  private restore(operation: Operation<'restore'>): Step {
+    const { draft } = this;
+    const { path, data, acl, history } = operation;
+    if (!isPath(path) || isSetApart(path)) return ZnodeCode.badArguments;
+    const node = draft.get(path) ?? this.restoreMissing(operation);
+    if (typeof node === 'number') return node;
+    if (Buffer.compare(draft.valueOf(node), data ?? EMPTY_VALUE) !== 0) draft.setData(node, data);
+    // No sequential name is given twice.
+    const childrenEver = Math.max(history.childrenEver, node.record.childrenEver);
+    Object.assign(draft.edit(node), history, { acl, childrenEver, isNull: data === null });
+    return node;
+  }
+
+  private restoreMissing(operation: Operation<'restore'>): Step {
+    const parent = this.draft.get(parentOf(operation.path));
+    if (!parent) return ZnodeCode.noNode;
+    if (parent.owner !== NO_LEASE) return ZnodeCode.noChildrenForEphemerals;
+    const { childrenEver } = parent.record;
+    const node = this.draft.create(parent, operation.path, operation);
+    // A parent that was restored has counted it already.
+    if (childrenEver >= parent.children - (isBuiltIn(parent.path) ? 1 : 0)) parent.record.childrenEver = childrenEver;
+    return node;
+  }
+
+  private parentFor(path: Key, permission: number): Step {
+    if (!namesParent(path)) return ZnodeCode.badArguments;
+    return this.permitted(parentOf(path), permission);
+  }
+
+  private expect(
+    { path, version }: { readonly path: Key; readonly version: number },
+    permission: number,
+    counter: 'version' | 'aversion',
+  ): Step {
+    const node = isPath(path) ? this.permitted(path, permission) : ZnodeCode.badArguments;
+    if (typeof node === 'number') return node;
+    if (permission !== Permission.read && isSetApart(path)) return ZnodeCode.noAuth;
+    return version === ANY_VERSION || version === node.record[counter] ? node : ZnodeCode.badVersion;
+  }
+
+  private permitted(path: Key, permission: number): Step {
+    const node = this.draft.get(path);
+    if (!node) return ZnodeCode.noNode;
+    return permits(node.record.acl, permission, this.author.identities) ? node : ZnodeCode.noAuth;
+  }
+}
+
+/** Past 2³¹ ZooKeeper's numbers turn negative, which breaks its locks; these go on. Joined, since + would keep both halves in memory. */
+function numbered(prefix: Key, number: number): Key {
+  return [prefix, String(number).padStart(10, '0')].join('') as Key;
+}

@@ -1,0 +1,217 @@
+/**
+ * The keys as ZooKeeper's tree. A znode is a key that is a path, or an *implied* parent: one without a key, which is there while something is below it. A node has
+ * a record once a ZooKeeper client has written it or a child of it.
+ *
+ * Until the first session of the cluster there is no tree, and nothing here costs anything.
+ */
+import { present } from '../../../base/assert.js';
+import { clusterTime, type Key, NO_LEASE } from '../../../base/ids.js';
+import { prefixEnd } from '../../../base/ranges.js';
+import type { KeyVersion } from '../../model/key-version.js';
+import {
+  copyOfRecord,
+  EventType,
+  newRecord,
+  type Znode,
+  type ZnodeEvent,
+  type ZnodeRecord,
+} from '../../model/znode.js';
+import { type Acl, OPEN_ACL, READ_ONLY_ACL } from '../../model/znode-acl.js';
+import { isZnode, parentOf, ROOT, systemPaths } from '../../model/znode-path.js';
+import { CHILD_BYTES, PARENT_BYTES } from '../footprint.js';
+import type { Journal } from '../kv/journal.js';
+import type { KeyEntry } from '../kv/key-index.js';
+import type { KeySpace } from '../kv/key-space.js';
+import { EMPTY_VALUE } from '../kv/values.js';
+import { DeadlineHeap, type Timed } from '../leases/deadlines.js';
+import { ChildIndex } from './children.js';
+import { IndexSize } from './index-size.js';
+import { ZnodeRecords } from './records.js';
+import { type Clocks, stampChildCreated, stampChildDeleted, stampData } from './stamps.js';
+
+const noEvents: readonly ZnodeEvent[] = [];
+const systemRecord: ZnodeRecord = { ...newRecord(0, 0), acl: READ_ONLY_ACL };
+
+export class ZnodeTree {
+  readonly records: ZnodeRecords;
+  readonly children = new ChildIndex();
+  /** Read-only for others. */
+  isActive = false;
+  private readonly indexSize: IndexSize;
+  private events: ZnodeEvent[] = [];
+  /** Containers and TTL nodes without children. */
+  private readonly expiring = new Map<Key, Timed<Key>>();
+  private readonly deadlines = new DeadlineHeap<Timed<Key>>();
+
+  constructor(
+    private readonly keys: KeySpace,
+    journal: Journal,
+    private readonly clocks: () => Clocks,
+  ) {
+    this.records = new ZnodeRecords(journal);
+    this.indexSize = new IndexSize(keys);
+  }
+
+  get memoryBytes(): number {
+    return this.records.memoryBytes + this.children.memoryBytes;
+  }
+
+  /** The memory that activate() would take. */
+  get bytesToActivate(): number {
+    return this.isActive ? 0 : this.indexSize.bytes;
+  }
+
+  /** The memory that the child index would take for a new key and the parents that it implies. */
+  bytesToIndex(key: Key): number {
+    if (!this.isActive || key === ROOT || !isZnode(key)) return 0;
+    let bytes = CHILD_BYTES;
+    for (let path = parentOf(key); path !== ROOT && this.children.of(path).size === 0; path = parentOf(path))
+      bytes += CHILD_BYTES + PARENT_BYTES + path.length;
+    return bytes;
+  }
+
+  /** The node that expires first. */
+  get next(): Timed<Key> | undefined {
+    return this.deadlines.first;
+  }
+
+  get(path: Key): Znode | undefined {
+    const entry = this.keys.index.get(path);
+    const children = this.children.of(path).size;
+    const record = this.records.get(path) ?? assumedRecord(path, entry, children);
+    return record && { record, owner: (record !== systemRecord && entry?.lease) || NO_LEASE, children };
+  }
+
+  dataOf(path: Key, { record }: Znode): Uint8Array | null {
+    if (record.isNull) return null;
+    const entry = this.keys.index.get(path);
+    return entry?.live && record !== systemRecord ? this.keys.newest(entry).value : EMPTY_VALUE;
+  }
+
+  /** A session begins. */
+  activate(): void {
+    if (this.isActive) return;
+    this.build();
+    this.records.set(ROOT, { ...newRecord(0, 0), childrenEver: this.children.of(ROOT).size - 1 });
+  }
+
+  finishLoad(): void {
+    if (this.records.size === 0) return;
+    this.build();
+    // Only a rescue leaves records without their nodes, or the root without its record.
+    if (!this.records.get(ROOT)) this.records.set(ROOT, newRecord(0, 0));
+    for (const path of this.records.paths()) {
+      if (this.exists(path)) this.schedule(path, this.records.get(path));
+      else this.records.delete(path);
+    }
+  }
+
+  private build(): void {
+    this.isActive = true;
+    this.keys.observer = this.onKeyChanged;
+    for (const path of systemPaths) this.children.add(path);
+    this.keys.index.scan(ROOT, prefixEnd(ROOT), (key, entry) => {
+      if (!entry.live || !isZnode(key)) return true;
+      for (let path = key; path !== ROOT && this.children.add(path); ) path = parentOf(path);
+      return true;
+    });
+  }
+
+  /** For a transaction, which sees to records, children and events itself. */
+  unobserved(changeKeys: () => void): void {
+    this.keys.observer = undefined;
+    changeKeys();
+    this.keys.observer = this.onKeyChanged;
+  }
+
+  emit(event: ZnodeEvent): void {
+    this.events.push(event);
+  }
+
+  /** Removes a node that has neither key nor children any more, and the parents that only it implied. */
+  prune(from: Key, zxid: number): void {
+    for (let path = from; !this.exists(path); path = parentOf(path)) {
+      this.emitOf(EventType.deleted, path);
+      this.records.delete(path);
+      this.children.delete(path);
+      this.stamp(parentOf(path), stampChildDeleted, zxid);
+    }
+  }
+
+  /** Deletes at most so many nodes whose time is up, and writes the records. @returns what has happened in the batch */
+  endBatch(mostExpiries: number): readonly ZnodeEvent[] {
+    if (!this.isActive) return noEvents;
+    const { keys } = this;
+    this.records.flush(this.schedule);
+    for (let left = mostExpiries; left > 0 && this.next && this.next.deadline <= this.clocks().clock; left--) {
+      keys.delete(this.next.id, present(keys.index.get(this.next.id), 'a node without children has a key'));
+      keys.commit();
+      this.records.flush(this.schedule);
+    }
+    const { events } = this;
+    this.events = [];
+    return events;
+  }
+
+  /** By another protocol, or by the end of a session. */
+  private readonly onKeyChanged = ({ key, deleted, version, modRevision }: KeyVersion): void => {
+    if (!isZnode(key)) return;
+    if (version > 1 || key === ROOT || this.children.of(key).size > 0) {
+      this.stamp(key, stampData, modRevision);
+      this.emitOf(EventType.dataChanged, key);
+    } else if (deleted) this.prune(key, modRevision);
+    else this.graft(key, modRevision);
+  };
+
+  private graft(path: Key, zxid: number): void {
+    const parent = parentOf(path);
+    if (!this.exists(parent)) this.graft(parent, zxid);
+    this.children.add(path);
+    this.stamp(parent, stampChildCreated, zxid);
+    this.emitOf(EventType.created, path);
+  }
+
+  private exists(path: Key): boolean {
+    return this.children.of(path).size > 0 || this.keys.index.get(path)?.live === true;
+  }
+
+  private stamp(path: Key, change: typeof stampData, zxid: number): void {
+    const before = this.records.get(path);
+    if (!before) return;
+    const record = copyOfRecord(before);
+    change(record, zxid, this.clocks());
+    this.records.set(path, record);
+  }
+
+  private emitOf(type: EventType, path: Key): void {
+    const parentAcl = type === EventType.dataChanged ? undefined : this.aclOf(parentOf(path));
+    this.emit({ type, path, acl: this.aclOf(path), parentAcl });
+  }
+
+  private aclOf(path: Key): Acl {
+    return this.records.get(path)?.acl ?? OPEN_ACL;
+  }
+
+  private readonly schedule = (path: Key, record: Readonly<ZnodeRecord> | undefined): void => {
+    const before = this.expiring.get(path);
+    if (before) {
+      this.deadlines.remove(before);
+      this.expiring.delete(path);
+    }
+    if (!record?.deadline || this.children.of(path).size > 0) return;
+    const timed = { id: path, deadline: clusterTime(record.deadline), slot: 0 };
+    this.expiring.set(path, timed);
+    this.deadlines.add(timed);
+  };
+}
+
+/** Of a node that only other protocols have written; undefined: there is no such node. */
+function assumedRecord(path: Key, entry: KeyEntry | undefined, children: number): ZnodeRecord | undefined {
+  if (systemPaths.includes(path)) return systemRecord;
+  if (children === 0 && !(entry?.live && isZnode(path))) return undefined;
+  const record = newRecord(entry?.createRevision ?? 0, 0);
+  record.mzxid = entry?.modRevision ?? 0;
+  record.version = entry?.live ? (entry.version - 1) | 0 : 0;
+  record.childrenEver = children;
+  return record;
+}

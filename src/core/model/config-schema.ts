@@ -1,0 +1,40 @@
+/** A JSON Schema is at `/quorate/schema/{namespace}/{pattern}`, as it was written. A pattern is a key, or a prefix and `*`. */
+
+import type { Key } from '../../base/ids.js';
+import { prefixRange } from '../../base/ranges.js';
+import { configKey } from './config-keys.js';
+import { type NamedGrant, need } from './grant.js';
+
+export const SCHEMA_ROOT = '/quorate/schema/';
+
+export interface SchemaName {
+  readonly namespace: string;
+  readonly pattern: string;
+}
+
+export function schemaKey(namespace: string, pattern: string): Key {
+  return `${SCHEMA_ROOT}${namespace}/${pattern}` as Key;
+}
+
+/** Undefined: the pattern is one key. */
+export function prefixOf(pattern: string): string | undefined {
+  return pattern.endsWith('*') ? pattern.slice(0, -1) : undefined;
+}
+
+export function covers(pattern: string, key: string): boolean {
+  const prefix = prefixOf(pattern);
+  return prefix === undefined ? key === pattern : key.startsWith(prefix);
+}
+
+/** Of the documents that it covers. */
+export function coveredKeys({ namespace, pattern }: SchemaName): { readonly key: Key; readonly end: Key } {
+  const prefix = prefixOf(pattern);
+  const key = configKey(namespace, prefix ?? pattern);
+  return prefix === undefined ? { key, end: `${key}\0` as Key } : prefixRange(key);
+}
+
+/** The right to all documents that it covers. */
+export function coveredBy(verb: 'read' | 'write', { namespace, pattern }: SchemaName): NamedGrant {
+  const prefix = prefixOf(pattern);
+  return prefix === undefined ? need.document(verb, namespace, pattern) : need.documents(verb, namespace, prefix);
+}

@@ -1,0 +1,76 @@
+/** A consumer: a program that says who it is when it reads documents, so that releases can choose it. */
+import { limits } from '../../base/limits.js';
+import {
+  checkAtMost,
+  checkInstanceId,
+  checkLabel,
+  checkNamespace,
+  checkNotNegative,
+  checkServiceName,
+  invalidField,
+  shown,
+} from './validate.js';
+
+/** Texts are empty where it has said nothing. */
+export interface Consumer {
+  readonly name: string;
+  /** `{namespace}/{service}`. */
+  readonly service: string;
+  readonly instance: string;
+  readonly zone: string;
+  readonly version: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** The releases that it has, and so stays in. */
+  readonly holds: readonly number[];
+  /** Distinguishes processes that share a name. Clients of 0.2.0 do not send it. */
+  readonly clientId?: string;
+}
+
+export type ConsumerInstance = Pick<Consumer, 'service' | 'instance'>;
+
+/** Tells it from the others, also after a restart. */
+export function consumerName({ name, service, instance }: Consumer): string {
+  return instance === '' ? name : `${service}/${instance}`;
+}
+
+/** @throws QuorateError INVALID_FIELD, INVALID_NAME */
+export function checkConsumer(consumer: Consumer | null | undefined): Consumer | undefined {
+  if (!consumer) return undefined;
+  const { name, service, instance, zone, version, holds } = consumer;
+  checkSize(consumer);
+  if (name === '' && instance === '') throw invalidField('consumer', 'must have a name, or a service and an instance');
+  if (service !== '' || instance !== '') checkService(service, 'consumer.service');
+  if (instance !== '') checkInstanceId(instance, 'consumer.instance');
+  checkLabel(name, 'consumer.name');
+  checkLabel(zone, 'consumer.zone');
+  checkLabel(version, 'consumer.version');
+  checkLabel(consumer.clientId ?? '', 'consumer.client_id');
+  for (const id of holds) checkNotNegative(id, 'consumer.holds');
+  return consumer;
+}
+
+/** @throws QuorateError INVALID_FIELD, INVALID_NAME */
+export function checkInstances(instances: readonly ConsumerInstance[]): void {
+  checkAtMost('instances', instances.length, 'entries', limits.consumerInstances);
+  for (const { service, instance } of instances) {
+    checkService(service, 'instances.service');
+    checkInstanceId(instance, 'instances.instance');
+  }
+}
+
+/** @throws QuorateError INVALID_FIELD, INVALID_NAME */
+export function checkService(path: string, field: string): void {
+  const slash = path.indexOf('/');
+  if (slash < 0) throw invalidField(field, `${shown(path)} must be namespace/service`);
+  checkNamespace(path.slice(0, slash), field);
+  checkServiceName(path.slice(slash + 1), field);
+}
+
+function checkSize({ name, service, instance, zone, version, labels, holds }: Consumer): void {
+  const entries = Object.entries(labels);
+  checkAtMost('consumer.labels', entries.length, 'entries', limits.consumerLabels);
+  checkAtMost('consumer.holds', holds.length, 'entries', limits.consumerHolds);
+  let bytes = Buffer.byteLength(name + service + instance + zone + version);
+  for (const [label, value] of entries) bytes += Buffer.byteLength(label + value);
+  checkAtMost('consumer', bytes, 'bytes', limits.consumerBytes);
+}

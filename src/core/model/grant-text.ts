@@ -1,0 +1,105 @@
+/** Grants as people write them: `config read prod/web/*`, `service register prod/api`, `key readwrite /app/*`, `key read a m`, `metrics`. */
+import { QuorateError } from '../../base/errors.js';
+import { type Key, keyOfText } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { prefixEnd, upperBound } from '../../base/ranges.js';
+import {
+  allNames,
+  type Grant,
+  type NamedGrant,
+  type NamedKind,
+  type Names,
+  type Need,
+  namesBelow,
+  plainKinds,
+  verbs,
+} from './grant.js';
+import { checkConfigKey, checkNamespace, checkServiceName, shown } from './validate.js';
+
+/** What parseGrant reads as the same again; printable ASCII. */
+export function grantText(grant: Need): string {
+  return 'verb' in grant ? `${grant.kind} ${grant.verb} ${namesText(grant)}` : grant.kind;
+}
+
+export function namesText({ key, end }: Names): string {
+  if (end === undefined) return escaped(key);
+  if (key === allNames.key && end === allNames.end) return '*';
+  return end === prefixEnd(key) ? `${escaped(key)}*` : `${escaped(key)} ${escaped(end)}`;
+}
+
+/** @throws QuorateError INVALID_FIELD, INVALID_NAME, INVALID_KEY */
+export function parseGrant(text: string): Grant {
+  if (text.length > limits.grantLength) throw refusal(text, `has more than ${limits.grantLength} characters`);
+  const [kind = '', verb, name, end, ...rest] = text.trim().split(/\s+/);
+  const plain = plainKinds.find((each) => each === kind);
+  if (plain) {
+    if (verb !== undefined) throw refusal(text, `must be "${plain}" alone`);
+    return { kind: plain };
+  }
+  if (!isNamedKind(kind))
+    throw refusal(text, `must begin with one of ${[...Object.keys(verbs), ...plainKinds].join(', ')}`);
+  if (verb === undefined || !isVerb(kind, verb))
+    throw refusal(text, `must go on with one of ${Object.keys(verbs[kind]).join(', ')}`);
+  if (name === undefined || rest.length > 0 || (end !== undefined && kind !== 'key'))
+    throw refusal(text, 'must end with one name, or a prefix and *');
+  return { kind, verb, ...(kind === 'key' ? keysIn(text, name, end) : namesIn(text, kind, name)) };
+}
+
+/** Reads what namesText writes; undefined: it is nothing of the kind. */
+export function parseNames(text: string): Names | undefined {
+  try {
+    const grant = parseGrant(`key read ${text}`);
+    return 'key' in grant ? grant : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function isNamedKind(word: string): word is NamedKind {
+  return Object.hasOwn(verbs, word);
+}
+
+function isVerb(kind: NamedKind, word: string): word is NamedGrant['verb'] {
+  return Object.hasOwn(verbs[kind], word);
+}
+
+/** A namespace alone, or a name that ends with a slash, stands for all that is below it. */
+function namesIn(text: string, kind: NamedKind, written: string): Names {
+  if (written === '*') return allNames;
+  const whole = /[/*]/.test(written) ? written : `${written}/`;
+  const name = whole.replace(/\*$/, '');
+  if (name.includes('*')) throw refusal(text, 'may have a * only at its end');
+  const [namespace = '', ...path] = name.split('/');
+  const below = path.join('/');
+  checkNamespace(namespace);
+  if (below !== '') (kind === 'config' ? checkConfigKey : checkServiceName)(below);
+  return /[/*]$/.test(whole) ? namesBelow(name) : { key: name as Key };
+}
+
+function keysIn(text: string, first: string, second: string | undefined): Names {
+  const isPrefix = second === undefined && first.endsWith('*');
+  const key = unescaped(text, isPrefix ? first.slice(0, -1) : first);
+  if (second === undefined) return isPrefix ? namesBelow(key) : { key };
+  const end = unescaped(text, second);
+  if (upperBound(key, end) <= key) throw refusal(text, 'names a range that ends before it begins');
+  return { key, end };
+}
+
+const special = /[^!-$&-)+-~]/;
+const everySpecial = new RegExp(special, 'g');
+
+function escaped(key: Key): string {
+  if (!special.test(key)) return key;
+  return key.replace(everySpecial, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0').toUpperCase()}`);
+}
+
+function unescaped(text: string, word: string): Key {
+  if (/\*|%(?![0-9a-f]{2})/i.test(word))
+    throw refusal(text, 'may have a * only at its end; within a key write %2A for *, %25 for % and %20 for a space');
+  const byteOf = (_all: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16));
+  return keyOfText(word).replace(/%([0-9a-f]{2})/gi, byteOf) as Key;
+}
+
+function refusal(text: string, rule: string): QuorateError {
+  return new QuorateError('INVALID_FIELD', `grant ${shown(text)} ${rule}`, { field: 'grant' });
+}

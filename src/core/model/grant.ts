@@ -1,0 +1,104 @@
+/** What a role or a token allows, and what a call needs: a kind, a verb, and names (docs/security.md). */
+import type { Key } from '../../base/ids.js';
+import { prefixRange, TO_THE_END } from '../../base/ranges.js';
+
+/** The verbs of each kind that has names, with what each of them allows. Keys are etcd's: who writes them may not read them for that. */
+export const verbs = {
+  config: {
+    read: ['read'],
+    write: ['read', 'write'],
+    secrets: ['read', 'secrets'],
+    approve: ['read', 'approve'],
+    override: ['read', 'write', 'override'],
+  },
+  service: { read: ['read'], register: ['read', 'register'], manage: ['read', 'register', 'manage'] },
+  key: { read: ['read'], write: ['write'], readwrite: ['read', 'write'] },
+} as const;
+
+export type NamedKind = keyof typeof verbs;
+export type VerbOf<Kind extends NamedKind> = keyof (typeof verbs)[Kind];
+
+/** Kinds without verbs and names. `admin` allows everything. */
+export const plainKinds = ['session', 'members', 'metrics', 'snapshot', 'audit', 'admin'] as const;
+export type PlainKind = (typeof plainKinds)[number];
+
+/** A range as in base/ranges.ts: of keys, or of `namespace/name` of documents or services. */
+export interface Names {
+  readonly key: Key;
+  readonly end?: Key | undefined;
+}
+
+export interface NamedGrant extends Names {
+  readonly kind: NamedKind;
+  readonly verb: VerbOf<'config'> | VerbOf<'service'> | VerbOf<'key'>;
+}
+
+export type Grant = NamedGrant | { readonly kind: PlainKind };
+
+/**
+ * `some`: one of the names is enough, for a list from which the others are left out. `status` and `lease` are granted by nobody: every user has them, and callers
+ * without a name have the first with any grant, the second with one that lets them write.
+ */
+export type Need =
+  | (NamedGrant & { readonly some?: true })
+  | { readonly kind: PlainKind | 'status' | 'lease' | 'leasedKeys' };
+
+export const allNames: Names = { key: '\0' as Key, end: TO_THE_END };
+
+export function namesBelow(prefix: string): Names {
+  return prefix === '' ? allNames : prefixRange(prefix as Key);
+}
+
+/** For showing: a key may have a megabyte, which takes long to escape. */
+export function cutNames({ key, end }: Names, most: number): Names {
+  return { key: key.slice(0, most) as Key, end: end?.slice(0, most) as Key | undefined };
+}
+
+export function allowedBy({ kind, verb }: NamedGrant): readonly string[] {
+  const ofKind: Readonly<Record<string, readonly string[]>> = verbs[kind];
+  return ofKind[verb] ?? [];
+}
+
+export const need = {
+  status: { kind: 'status' },
+  lease: { kind: 'lease' },
+  /** Only ever lacked: see core/machine/auth/lease-rights.ts. */
+  leasedKeys: { kind: 'leasedKeys' },
+  session: { kind: 'session' },
+  members: { kind: 'members' },
+  metrics: { kind: 'metrics' },
+  snapshot: { kind: 'snapshot' },
+  audit: { kind: 'audit' },
+  admin: { kind: 'admin' },
+
+  keys: (verb: VerbOf<'key'>, key: Key, end?: Key): NamedGrant => ({ kind: 'key', verb, key, end }),
+
+  document: (verb: VerbOf<'config'>, namespace: string, key: string): NamedGrant => ({
+    kind: 'config',
+    verb,
+    key: `${namespace}/${key}` as Key,
+    end: undefined,
+  }),
+
+  documents: (verb: VerbOf<'config'>, namespace: string, prefix: string): NamedGrant => ({
+    kind: 'config',
+    verb,
+    ...namesBelow(`${namespace}/${prefix}`),
+  }),
+
+  service: (verb: VerbOf<'service'>, namespace: string, service: string): NamedGrant => ({
+    kind: 'service',
+    verb,
+    key: `${namespace}/${service}` as Key,
+    end: undefined,
+  }),
+
+  /** @param namespace undefined: those of all namespaces */
+  services: (verb: VerbOf<'service'>, namespace?: string): NamedGrant => ({
+    kind: 'service',
+    verb,
+    ...namesBelow(namespace === undefined ? '' : `${namespace}/`),
+  }),
+
+  some: (grant: NamedGrant): Need => ({ ...grant, some: true }),
+} as const;

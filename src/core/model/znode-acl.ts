@@ -1,0 +1,85 @@
+/** ZooKeeper's access control lists. */
+import { isIPv4 } from 'node:net';
+import { limits } from '../../base/limits.js';
+
+export const Permission = { read: 1, write: 2, create: 4, delete: 8, admin: 16, all: 31 } as const;
+
+export interface Identity {
+  readonly scheme: string;
+  readonly id: string;
+}
+
+export interface AclEntry extends Identity {
+  readonly permissions: number;
+}
+
+export type Acl = readonly AclEntry[];
+
+export const OPEN_ACL: Acl = [{ permissions: Permission.all, scheme: 'world', id: 'anyone' }];
+export const READ_ONLY_ACL: Acl = [{ permissions: Permission.read, scheme: 'world', id: 'anyone' }];
+/** Of administrators: no ACL holds them back. */
+export const SUPER: Identity = { scheme: 'super', id: '' };
+
+/** @param permissions one of them is enough */
+export function permits(acl: Acl, permissions: number, identities: readonly Identity[]): boolean {
+  if (acl === OPEN_ACL || identities.some(({ scheme }) => scheme === SUPER.scheme)) return true;
+  return acl.some(
+    (entry) =>
+      (entry.permissions & permissions) !== 0 &&
+      (entry.scheme === 'world' || identities.some((identity) => matches(entry, identity))),
+  );
+}
+
+function matches(entry: Identity, { scheme, id }: Identity): boolean {
+  if (entry.scheme !== scheme) return false;
+  if (scheme !== 'ip') return entry.id === id;
+  const [network, caller] = [subnetOf(entry.id), subnetOf(id)];
+  if (!network || !caller) return false;
+  return network.bits === 0 || (network.address ^ caller.address) >>> (32 - network.bits) === 0;
+}
+
+function subnetOf(text: string): { address: number; bits: number } | undefined {
+  const [, host = '', bits = '32'] = /^([\d.]+)(?:\/(\d\d?))?$/.exec(text) ?? [];
+  if (!isIPv4(host) || Number(bits) > 32) return undefined;
+  return { address: host.split('.').reduce((sum, byte) => (sum << 8) | Number(byte), 0), bits: Number(bits) };
+}
+
+/**
+ * The ACL to store for one that a client has sent; undefined: it is invalid.
+ * @param own what the scheme `auth` stands for
+ */
+export function resolvedAcl(sent: Acl, own: readonly Identity[]): Acl | undefined {
+  if (isOpen(sent)) return OPEN_ACL;
+  if (!fitsLimits(sent)) return undefined;
+  const distinct = new Map(sent.map((entry) => [`${entry.permissions} ${entry.scheme} ${entry.id}`, entry]));
+  const acl = [...distinct.values()].flatMap((entry) =>
+    entry.scheme === 'auth' && own.length > 0 ? own.map((identity) => ({ ...entry, ...identity })) : [entry],
+  );
+  return fitsLimits(acl) && acl.every(isKnownIdentity) ? acl : undefined;
+}
+
+export function fitsLimits(acl: Acl): boolean {
+  if (acl.length === 0 || acl.length > limits.znodeAclEntries) return false;
+  return acl.every(({ scheme, id }) => scheme.length + id.length <= limits.znodeIdentityLength);
+}
+
+export function isKnownIdentity({ scheme, id }: Identity): boolean {
+  if (scheme === 'world') return id === 'anyone';
+  if (scheme === 'digest') return /^[^:]*:[^:]+$/.test(id);
+  if (scheme === 'ip') return subnetOf(id) !== undefined;
+  return scheme === 'user' && id !== '';
+}
+
+function isOpen(acl: Acl): boolean {
+  const only = acl.length === 1 ? acl[0] : undefined;
+  return only?.permissions === Permission.all && only.scheme === 'world' && only.id === 'anyone';
+}
+
+/** In the log and on disk the open ACL, which nearly all nodes have, is an empty list. */
+export function packedAcl(acl: Acl): AclEntry[] {
+  return isOpen(acl) ? [] : [...acl];
+}
+
+export function unpackedAcl(packed: Acl): Acl {
+  return packed.length === 0 ? OPEN_ACL : packed.map(({ permissions, scheme, id }) => ({ permissions, scheme, id }));
+}

@@ -1,0 +1,162 @@
+/** ZooKeeper's nodes: what is kept of one beside its key, and what can be done to it. Codes are those of the protocol. */
+import type { Key, LeaseId } from '../../base/ids.js';
+import { type Need, need } from './grant.js';
+import { type Acl, OPEN_ACL } from './znode-acl.js';
+
+export const ZnodeCode = {
+  ok: 0,
+  runtimeInconsistency: -2,
+  marshallingError: -5,
+  unimplemented: -6,
+  badArguments: -8,
+  noNode: -101,
+  noAuth: -102,
+  badVersion: -103,
+  noChildrenForEphemerals: -108,
+  nodeExists: -110,
+  notEmpty: -111,
+  invalidAcl: -114,
+  authFailed: -115,
+  noWatcher: -121,
+  reconfigDisabled: -123,
+  quotaExceeded: -125,
+} as const;
+export type ZnodeCode = (typeof ZnodeCode)[keyof typeof ZnodeCode];
+
+export const EventType = { created: 1, deleted: 2, dataChanged: 3, childrenChanged: 4 } as const;
+export type EventType = (typeof EventType)[keyof typeof EventType];
+
+export interface ZnodeEvent {
+  readonly type: EventType;
+  readonly path: Key;
+  /** Only who may read a node is told of it. */
+  readonly acl: Acl;
+  /** Undefined: the children of the parent are as they were. */
+  readonly parentAcl: Acl | undefined;
+}
+
+/** What an import carries over. Times are of the leader's wall clock. */
+export interface ZnodeHistory {
+  ctime: number;
+  mtime: number;
+  version: number;
+  aversion: number;
+  /** The number of the next sequential child. */
+  childrenEver: number;
+}
+
+export interface ZnodeRecord extends ZnodeHistory {
+  czxid: number;
+  mzxid: number;
+  pzxid: number;
+  acl: Acl;
+  /** Its data are null, which is not the same as empty. */
+  isNull: boolean;
+  isContainer: boolean;
+  ttlMs: number;
+  /** By the cluster clock: from then on it is deleted when it has no children. 0: never. */
+  deadline: number;
+}
+
+export function newRecord(zxid: number, wallMs: number): ZnodeRecord {
+  return {
+    czxid: zxid,
+    mzxid: zxid,
+    pzxid: zxid,
+    ctime: wallMs,
+    mtime: wallMs,
+    version: 0,
+    aversion: 0,
+    childrenEver: 0,
+    acl: OPEN_ACL,
+    isNull: false,
+    isContainer: false,
+    ttlMs: 0,
+    deadline: 0,
+  };
+}
+
+/** Field by field: V8 is slow to spread what was itself made by spreading, and each write copies the last copy. */
+export function copyOfRecord(record: Readonly<ZnodeRecord>): ZnodeRecord {
+  return {
+    czxid: record.czxid,
+    mzxid: record.mzxid,
+    pzxid: record.pzxid,
+    ctime: record.ctime,
+    mtime: record.mtime,
+    version: record.version,
+    aversion: record.aversion,
+    childrenEver: record.childrenEver,
+    acl: record.acl,
+    isNull: record.isNull,
+    isContainer: record.isContainer,
+    ttlMs: record.ttlMs,
+    deadline: record.deadline,
+  };
+}
+
+export interface Znode {
+  readonly record: Readonly<ZnodeRecord>;
+  /** The session of an ephemeral node. */
+  readonly owner: LeaseId;
+  readonly children: number;
+}
+
+export interface Stat {
+  readonly czxid: number;
+  readonly mzxid: number;
+  readonly ctime: number;
+  readonly mtime: number;
+  readonly version: number;
+  readonly cversion: number;
+  readonly aversion: number;
+  readonly owner: LeaseId;
+  readonly dataLength: number;
+  readonly children: number;
+  readonly pzxid: number;
+}
+
+export function statOf({ record, owner, children }: Znode, dataLength: number): Stat {
+  const { czxid, mzxid, ctime, mtime, version, aversion, pzxid } = record;
+  // Creations and deletions of children.
+  const cversion = (2 * record.childrenEver - children) | 0;
+  return { czxid, mzxid, ctime, mtime, version, cversion, aversion, owner, dataLength, children, pzxid };
+}
+
+export function historyOf({ ctime, mtime, version, aversion, cversion, children }: Stat): ZnodeHistory {
+  return { ctime, mtime, version, aversion, childrenEver: (cversion + children) >>> 1 };
+}
+
+export const ANY_VERSION = -1;
+
+/** Bits. */
+export const CreateFlag = { ephemeral: 1, sequential: 2, container: 4 } as const;
+
+interface Versioned {
+  readonly path: Key;
+  readonly version: number;
+}
+
+interface Content {
+  readonly path: Key;
+  readonly data: Uint8Array | null;
+  readonly acl: Acl;
+}
+
+export type ZnodeOperation =
+  | ({ readonly kind: 'create'; readonly flags: number; readonly ttlMs: number } & Content)
+  | ({ readonly kind: 'delete' | 'check' } & Versioned)
+  | ({ readonly kind: 'setData'; readonly data: Uint8Array | null } & Versioned)
+  | ({ readonly kind: 'setAcl'; readonly acl: Acl } & Versioned)
+  /** Of an import: makes or overwrites the node, whatever ACLs say. */
+  | ({ readonly kind: 'restore'; readonly history: Readonly<ZnodeHistory> } & Content)
+  /** The member has found it wrong. It keeps its place, as one before it in a multi may fail first. */
+  | { readonly kind: 'invalid'; readonly path: Key; readonly code: ZnodeCode };
+
+export function needOf(operation: ZnodeOperation): Need {
+  const { kind, path } = operation;
+  if (kind === 'restore') return need.admin;
+  if (kind === 'create' && operation.flags & CreateFlag.sequential)
+    return need.keys('write', `${path}0` as Key, `${path}:` as Key);
+  return need.keys(kind === 'check' ? 'read' : 'write', path);
+}

@@ -1,0 +1,227 @@
+/** Mounts every protocol on the client port. This half of a member needs no disk and no peers, so tests run it on a fake replica. */
+import type { Socket } from 'node:net';
+import { type ConfiguredLimits, callerLimits } from '../base/caller-limits.js';
+import { Complaints } from '../base/complaints.js';
+import type { Component } from '../base/components.js';
+import type { FatalError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
+import type { Log } from '../base/log.js';
+import type { EnabledProtocols } from '../base/optional-protocols.js';
+import type { Connections } from '../net/connections/connections.js';
+import { PortSecurity, type PortTls } from '../net/tls/port-security.js';
+import { serveConsole } from '../protocols/console/console.js';
+import { type ConsulSettings, serveConsul } from '../protocols/consul/consul.js';
+import { consulRecordRules } from '../protocols/consul/invalid-records.js';
+import { OwnPort } from '../protocols/consul/own-port.js';
+import {
+  rejectBelow,
+  rejectConsole,
+  rejectEtcdGateway,
+  rejectingEtcd,
+  rejectZooKeeper,
+} from '../protocols/disabled.js';
+import { type EtcdSettings, serveEtcd, serveEtcdGateway } from '../protocols/etcd/etcd.js';
+import { serveStatusPaths } from '../protocols/etcd/json/status-paths.js';
+import { addEtcdMetrics } from '../protocols/etcd/metrics.js';
+import { addPeerMetrics, type TrafficByPeer } from '../protocols/etcd/peer-metrics.js';
+import type { EurekaSettings } from '../protocols/eureka/eureka.js';
+import { lazyEureka } from '../protocols/eureka/lazy.js';
+import { prometheusPath, servePrometheus } from '../protocols/prometheus/prometheus.js';
+import { nativeServices, serveQuorate } from '../protocols/quorate/quorate.js';
+import { lazyZooKeeper } from '../protocols/zookeeper/lazy.js';
+import type { Alarms } from '../replica/monitor/alarms.js';
+import type { Replica } from '../replica/types.js';
+import type { Audit } from '../server/audit/audit.js';
+import { Authenticator } from '../server/auth/authenticator.js';
+import type { PasswordHasher } from '../server/auth/password-hasher.js';
+import { CallCounts } from '../server/call/call-counts.js';
+import { Calls } from '../server/call/calls.js';
+import { RecordScan } from '../server/call/record-scan.js';
+import { HealthService } from '../server/grpc/health-service.js';
+import { Readiness } from '../server/grpc/readiness.js';
+import { addReflection } from '../server/grpc/reflection.js';
+import type { HttpSide } from '../server/http/http-side.js';
+import { type SnapshotReport, serveMetrics } from '../server/http/metrics.js';
+import { answerInquiries } from '../server/inquiry/answers.js';
+import { ClusterSurvey } from '../server/inquiry/cluster-survey.js';
+import { Listener } from '../server/listener.js';
+import type { HealthChecks } from '../server/registry/checks/health-checks.js';
+import type { InstanceMirror } from '../server/registry/mirror.js';
+import { Keyring } from '../server/secrets/keyring.js';
+import { ClientPort } from './client-port.js';
+import { ProbePort } from './probe-port.js';
+
+export interface ApiOptions {
+  /** host:port of the client port. */
+  readonly address: string;
+  /** Other host names of the member. */
+  readonly hosts: readonly string[];
+  readonly replica: Replica;
+  readonly instances: InstanceMirror;
+  readonly connections: Connections;
+  readonly version: string;
+  /** Empty for a member that joined without a settings file. */
+  readonly clusterName: string;
+  readonly log: Log;
+  /** A request has met a failure that must stop the member, such as a damaged record. */
+  readonly onFatal: (error: FatalError) => void;
+  readonly limits?: ConfiguredLimits;
+  readonly tls?: PortTls | undefined;
+  /** All protocols are enabled by default. Do not pass the ports or peers of a disabled one. */
+  readonly enabled?: Partial<EnabledProtocols>;
+  readonly etcd?: EtcdSettings;
+  readonly consul?: ConsulSettings & {
+    /** host:port that the members of one host share. */
+    readonly address?: string | undefined;
+    /** From one IP address to that port. */
+    readonly connections?: number;
+  };
+  readonly eureka?: EurekaSettings;
+  /** host:port of a port for ZooKeeper's clients only. */
+  readonly zookeeper?: string | undefined;
+  /** host:port of a port without TLS for liveness probes and metrics. */
+  readonly probes?: string | undefined;
+  readonly checks?: Pick<HealthChecks, 'lastProbes'>;
+  /** By default nothing is recorded. */
+  readonly audit?: Audit;
+  /** The file of master keys. */
+  readonly keyFile?: string;
+  readonly snapshots?: SnapshotReport | undefined;
+  /** If given, the stored records are scanned at the start, and invalid ones raise an alarm here. */
+  readonly alarms?: Pick<Alarms, 'set'>;
+  readonly peers?: () => TrafficByPeer;
+  /** Only tests set it. */
+  readonly hasher?: PasswordHasher;
+}
+
+export interface Api {
+  readonly calls: Calls;
+  readonly port: ClientPort;
+  /** In the order in which they start. */
+  readonly components: readonly Component[];
+}
+
+/** What each protocol is mounted with. */
+interface Mount extends ApiOptions {
+  readonly calls: Calls;
+  readonly port: ClientPort;
+  readonly security: PortSecurity;
+  readonly readiness: Readiness;
+}
+
+export function assembleApi(options: ApiOptions): Api {
+  const { replica, log, tls, enabled } = options;
+  const calls = new Calls(
+    replica,
+    options.version,
+    log,
+    options.onFatal,
+    new Authenticator(replica, options.hasher),
+    options.audit,
+    new Keyring(replica, options.keyFile),
+    new CallCounts(options.etcd?.timesCalls),
+    callerLimits(options.limits),
+  );
+  const security = new PortSecurity({ port: 'client', tls, log });
+  const port: ClientPort = new ClientPort({
+    ...options,
+    calls,
+    security,
+    acceptZooKeeper: (socket, slot) => zookeeper.accept(socket, slot, true),
+  });
+  const mount = { ...options, calls, port, security, readiness: new Readiness(calls) };
+  const records = new RecordScan(calls, consulRecordRules, log, options.alarms);
+
+  serveQuorate(port.grpc, port.http, calls, { ...options, tls, records });
+  answerInquiries(calls, options.checks, enabled?.consul === false);
+  mountEtcd(mount);
+  mountConsole(mount);
+  const zookeeper = mountZooKeeper(mount);
+  const health = mountMonitoring(mount);
+  addReflection(port.grpc);
+  mountConsul(mount);
+  const eureka = mountEureka(mount);
+
+  return { calls, port, components: [eureka, port, health, options.alarms ? records : {}] };
+}
+
+function mountEtcd({ port, calls, etcd, enabled }: Mount): void {
+  if (enabled?.etcd === false) {
+    serveEtcd(rejectingEtcd(port.grpc), calls, etcd);
+    rejectEtcdGateway(port.http);
+  } else {
+    serveEtcd(port.grpc, calls, etcd);
+    serveEtcdGateway(port.http, calls, etcd);
+  }
+}
+
+function mountConsole({ port, log, enabled }: Mount): void {
+  if (enabled?.console === false) rejectConsole(port.http);
+  else serveConsole(port.http, log);
+}
+
+function mountConsul(mount: Mount): void {
+  const { port, calls, enabled, consul = { datacenter: 'dc1', namespace: 'default' } } = mount;
+  if (enabled?.consul === false) {
+    rejectBelow(port.http, '/v1/', 'consul');
+    return;
+  }
+  const { address, connections: mostConnections = limits.consulConnections } = consul;
+  const own = address === undefined ? undefined : new OwnPort({ ...mount, address, mostConnections });
+  if (own) port.add(own);
+  const survey = new ClusterSurvey(mount.replica, mount.clusterName);
+  serveConsul(own ? [port.http, own.side] : [port.http], calls, consul, survey, mount.log);
+}
+
+function mountEureka({ port, calls, instances, log, eureka, enabled }: Mount): Component {
+  if (enabled?.eureka !== false) return lazyEureka(port.http, calls, instances, log, eureka);
+  rejectBelow(port.http, '/eureka/', 'eureka');
+  return {};
+}
+
+function mountZooKeeper(mount: Mount): ReturnType<typeof lazyZooKeeper> {
+  const { port, calls, log, connections, security, readiness, enabled, zookeeper: address } = mount;
+  if (enabled?.zookeeper === false) {
+    const complaints = new Complaints(log);
+    return { accept: (socket: Socket) => rejectZooKeeper(socket, complaints) };
+  }
+  const zookeeper = lazyZooKeeper(calls, log, readiness.isReady);
+  if (address === undefined) return zookeeper;
+  const listener = new Listener(address, connections, (accepted, slot) =>
+    security.take(accepted, (socket, protocol) => {
+      if (protocol === 'zookeeper') zookeeper.accept(socket, slot, false);
+      else socket.destroy();
+    }),
+  );
+  port.add({
+    open: () => listener.open('zookeeper'),
+    close: () => listener.close(),
+    destroy: () => listener.destroy(),
+  });
+  return zookeeper;
+}
+
+/** Health endpoints, metrics, and Prometheus' service discovery. */
+function mountMonitoring(mount: Mount): Component {
+  const { port, calls, replica, connections, readiness, enabled, probes } = mount;
+  const metrics = (side: HttpSide): void =>
+    serveMetrics(side, calls, {
+      connections: () => port.listener.connections,
+      all: connections,
+      credentials: mount.tls?.credentials,
+      snapshots: mount.snapshots,
+      addOthers: (page) => {
+        addEtcdMetrics(page, replica, port.listener.traffic());
+        addPeerMetrics(page, mount.peers?.() ?? new Map());
+      },
+    });
+  metrics(port.http);
+  serveStatusPaths(port.http, calls, readiness.isReady);
+  if (enabled?.prometheus === false) rejectBelow(port.http, prometheusPath, 'prometheus');
+  else servePrometheus(port.http, calls);
+  if (probes !== undefined)
+    port.add(new ProbePort({ ...mount, address: probes, serveMetrics: metrics }, calls, readiness.isReady));
+  const health = new HealthService(nativeServices, readiness.poll, replica.faults.boundary('grpc-health'));
+  health.addTo(port.grpc);
+  return health;
+}

@@ -1,0 +1,272 @@
+/** The composition root: builds the components of a member, and puts them in order. */
+
+import { performance } from 'node:perf_hooks';
+import { setTimeout as pause } from 'node:timers/promises';
+import { getHeapStatistics } from 'node:v8';
+import { parseAddress } from '../base/address.js';
+import { present } from '../base/assert.js';
+import { type Component, every } from '../base/components.js';
+import { ExitCode, FatalError } from '../base/errors.js';
+import type { MemberId } from '../base/ids.js';
+import type { Log } from '../base/log.js';
+import { packageVersion } from '../base/package.js';
+import type { Release } from '../core/model/release.js';
+import { OtherHistory } from '../core/raft/accepted-loss.js';
+import type { Connections } from '../net/connections/connections.js';
+import { shareFiles } from '../net/connections/files.js';
+import type { MemberTls } from '../net/tls/member-tls.js';
+import { CheckSource } from '../protocols/consul/check-source.js';
+import { DnsServer } from '../protocols/dns/server.js';
+import { SharedDnsPort } from '../protocols/dns/shared-port.js';
+import { boundsFor } from '../replica/bounds.js';
+import { MemberReplica } from '../replica/replica.js';
+import { Ticker } from '../replica/ticker.js';
+import { GrpcTransport } from '../replica/transport/grpc.js';
+import { Audit } from '../server/audit/audit.js';
+import { ReleaseGuard } from '../server/config/canary/guard.js';
+import { noteMove } from '../server/config/canary/notice.js';
+import { HistoryRetention } from '../server/config/history-retention.js';
+import { ProposalSchedule } from '../server/config/proposal-schedule.js';
+import { censusOf } from '../server/inquiry/census.js';
+import { ConsulCheckers } from '../server/inquiry/consul-checkers.js';
+import { Inquirer } from '../server/inquiry/inquirer.js';
+import { HealthChecks } from '../server/registry/checks/health-checks.js';
+import { InstanceMirror } from '../server/registry/mirror.js';
+import { leftBehind, unrecoverable } from '../storage/lost-data.js';
+import { lastRunOf, markOutdated } from '../storage/outdated.js';
+import { answerParent } from './answer-parent.js';
+import { type Api, assembleApi } from './api.js';
+import type { Start } from './open-member.js';
+import { ResetListener } from './reset-listener.js';
+import { auditDirectoryOf } from './settings/audit-directory.js';
+import type { Holding } from './settings/holding.js';
+import { boundAddress } from './settings/listening.js';
+import type { MemberSettings, Settings } from './settings/settings.js';
+
+/** How long a stopping leader waits for its successor. */
+const handOverLimitMs = 2_500;
+/** How often a member checks that its files still exist: open files can be written long after they were deleted. */
+const filesCheckMs = 5_000;
+/** Ticks in a heartbeat interval: the resolution of all timers. */
+const heartbeatTicks = 4;
+
+const clock = { now: () => performance.now(), wall: Date.now };
+const { heap_size_limit: heapBytes } = getHeapStatistics();
+
+export interface MemberContext {
+  readonly settings: Settings;
+  readonly self: MemberSettings;
+  readonly log: Log;
+  readonly tls: MemberTls | undefined;
+  readonly holding: Holding;
+  /** The opened data directory. */
+  readonly start: Start;
+  /** Stops the member with an error. */
+  readonly fail: (error: unknown) => void;
+  readonly onRemoved: () => void;
+  readonly isRemoved: () => boolean;
+}
+
+/** Returns the components in the order in which they start. They stop in reverse. */
+export async function assemble(context: MemberContext): Promise<readonly Component[]> {
+  const { settings, self, log, start, fail } = context;
+  const { connections, probes } = shareFiles(log, { heapBytes, perAddress: settings.limits.connectionsPerAddress });
+  const { replica, transport } = await openReplica(context, connections);
+  const audit = new Audit(replica, log, { ...settings.audit, directory: auditDirectoryOf(settings, self) });
+  const backups = await backupSchedule(context, replica);
+  const instances = new InstanceMirror(replica);
+  const isConnected = (member: MemberId) => transport.isConnected(member);
+  const checks = new HealthChecks({ replica, instances, isConnected, log, probes, targets: settings.checks });
+  const checkers = new ConsulCheckers(replica);
+  const consulChecks = new CheckSource({ replica, instances, engine: checks, isEligible: checkers.includes, log });
+  const api = assembleApi({
+    ...apiSettings(context),
+    clusterName: settings.clusterId === replica.clusterId ? settings.clusterName : '',
+    replica,
+    instances,
+    connections,
+    checks,
+    audit,
+    snapshots: backups?.report,
+    alarms: replica.warnings,
+    peers: () => transport.traffic(),
+  });
+
+  return [
+    { stop: () => start.store.close() },
+    every(filesCheckMs, () => void start.store.check().then((repaired) => repaired && log.warn({}, repaired), fail)),
+    // The replica starts the transport.
+    { stop: () => transport.stop() },
+    // After the replica, so that a slow backup disk cannot delay the handover.
+    { stop: () => backups?.stop() },
+    replica,
+    audit,
+    ticks(context, replica, audit, api),
+    ...api.components,
+    // Before the ports close, so that requests in progress are answered under the new leader.
+    { stop: () => leave(context, replica, audit) },
+    ...dnsServers(context, replica, instances, connections, api),
+    new ResetListener(self.dataDirectory, api.calls, log),
+    checks,
+    settings.enabled.consul ? consulChecks : {},
+    { start: () => backups?.start() },
+    { start: () => answerParent(replica) },
+  ];
+}
+
+function tickMsOf({ raft }: Settings): number {
+  return raft.heartbeatMs / heartbeatTicks;
+}
+
+async function openReplica(
+  context: MemberContext,
+  connections: Connections,
+): Promise<{ readonly replica: MemberReplica; readonly transport: GrpcTransport }> {
+  const { settings, self, log, fail } = context;
+  const { identity, bootstraps, members, store, stored } = context.start;
+  const tickMs = tickMsOf(settings);
+  const transport = new GrpcTransport({
+    self: {
+      id: identity.memberId,
+      name: self.name,
+      peerAddress: self.peerAddress,
+      boundAddress: boundAddress(self.peerAddress, settings),
+      clientAddress: self.clientAddress,
+    },
+    peers: members
+      .filter(({ id }) => id !== identity.memberId)
+      .map(({ id, name, peerAddress }) => ({ id, name, address: peerAddress })),
+    clusterId: identity.clusterId,
+    incarnation: stored.incarnation,
+    standing: () => replica.standing,
+    lastRun: lastRunOf(stored),
+    onOutdated: (witness) => fail(markOutdated(self.dataDirectory, witness)),
+    onDuplicate: (sentence) => fail(new FatalError(sentence, ExitCode.SETTINGS)),
+    log,
+    connections,
+    tls: context.tls?.peers,
+  });
+  const replica = await MemberReplica.open({
+    identity,
+    members,
+    bootstraps,
+    incarnation: stored.incarnation,
+    store,
+    stored,
+    transport,
+    tickMs,
+    heartbeatTicks,
+    electionTicks: Math.round(settings.raft.electionMs / tickMs),
+    retentionMs: settings.retention.compactionMs,
+    keepLogBytes: settings.retention.logBytes,
+    ...context.holding,
+    comparesClocks: true,
+    bounds: boundsFor(heapBytes),
+    random: Math.random,
+    scheduler: { ...clock, defer: setImmediate, afterAnswers: process.nextTick },
+    log,
+    onFatal: (error) => fail(error instanceof OtherHistory ? leftBehind(self.dataDirectory, error.message) : error),
+    onHopeless: (others) => fail(unrecoverable(self.dataDirectory, stored.loss, others)),
+    onRemoved: context.onRemoved,
+  });
+  return { replica, transport };
+}
+
+function apiSettings({ settings, self, log, tls, fail }: MemberContext) {
+  const bound = (address: string | undefined) => address && boundAddress(address, settings);
+  const { limits, enabled, etcd, consul, eureka, keyFile } = settings;
+  return {
+    address: boundAddress(self.clientAddress, settings),
+    probes: bound(self.probesAddress),
+    zookeeper: bound(self.zookeeperAddress),
+    hosts: settings.http.hosts,
+    tls: tls?.clientPort,
+    version: packageVersion(),
+    onFatal: fail,
+    log,
+    limits,
+    enabled,
+    etcd,
+    consul,
+    eureka,
+    keyFile,
+  };
+}
+
+/** Drives Raft's timers and the leader's periodic tasks. */
+function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, { calls }: Api): Component {
+  const { settings, self, log, start, fail } = context;
+  const askClocks = async () => (await new Inquirer(replica, 'wallClock').askAll(null)).answers;
+  const onMoved = (release: Release) => noteMove(release, log, audit);
+  const tasks = [
+    new ReleaseGuard({ replica, census: censusOf(replica), clock, onMoved }),
+    new ProposalSchedule({ replica, audit, log, askClocks, alarms: replica.warnings }),
+    new HistoryRetention({ replica, audit, log, askClocks, retentionMs: settings.retention.deletedDocumentsMs }),
+  ];
+  const tickMs = tickMsOf(settings);
+  const ticker = new Ticker(tickMs, heartbeatTicks, performance.now());
+  return every(tickMs, () => {
+    for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
+    for (const task of tasks) if (task.isDue && !calls.stopping) void task.round();
+    const latest = replica.machine.originState(start.identity.memberId)?.incarnation ?? 0;
+    if (latest > start.stored.incarnation) fail(superseded(self, latest));
+  });
+}
+
+/** Most members have no schedule, and do not load its code. */
+async function backupSchedule({ settings, log }: MemberContext, replica: MemberReplica) {
+  if (!settings.snapshots) return undefined;
+  const { SnapshotSchedule } = await import('./backup/schedule.js');
+  return new SnapshotSchedule(settings.snapshots, replica, replica.warnings, log);
+}
+
+/** The member's own DNS port, and Consul's, which the members of one host share. */
+function dnsServers(
+  { self, settings, log }: MemberContext,
+  replica: MemberReplica,
+  instances: InstanceMirror,
+  connections: Connections,
+  { calls: { anonymous, audit } }: Api,
+): Component[] {
+  const { consul } = settings;
+  const addressOf = (text: string) => present(parseAddress(text), 'the settings are checked');
+  const nameServers = settings.members.flatMap(({ id, name, dnsAddress }) =>
+    id === self.id || dnsAddress === undefined ? [] : [{ name, address: addressOf(dnsAddress) }],
+  );
+  const common = {
+    nameServers,
+    replica,
+    instances,
+    ...settings.dns,
+    consul: { ...consul, enabled: settings.enabled.consul },
+    random: Math.random,
+    log,
+    connections,
+    anonymous,
+    audit,
+  };
+  return [
+    self.dnsAddress === undefined ? {} : new DnsServer({ ...common, address: addressOf(self.dnsAddress) }),
+    consul.dnsAddress === undefined ? {} : new SharedDnsPort({ ...common, address: addressOf(consul.dnsAddress) }, log),
+  ];
+}
+
+/** A leader hands over, so that the others need no election. A removed member can serve nobody, so its callers are sent away at once. */
+async function leave({ log, isRemoved }: MemberContext, replica: MemberReplica, audit: Audit): Promise<void> {
+  if (isRemoved()) return replica.stop();
+  await audit.beforeStop();
+  const hasSuccessor = replica.members.some(({ id, learner }) => !learner && id !== replica.memberId);
+  if (replica.status().role !== 'leader' || !hasSuccessor) return;
+  try {
+    // With slow disks the transfer may take longer than a stop should. The others then hold an election.
+    await Promise.race([replica.transferLeadership(undefined), pause(handOverLimitMs, undefined, { ref: false })]);
+  } catch (error) {
+    log.info({ why: error instanceof Error ? error.message : String(error) }, 'leadership is not handed over');
+  }
+}
+
+/** The cluster drops the writes of all but a member's latest incarnation, and a new data directory has only the clock to make one from. */
+function superseded({ name }: MemberSettings, incarnation: number): FatalError {
+  const sentence = `the cluster knows a run of ${name} from ${new Date(incarnation).toISOString()}, later than this start, and takes no writes from this one: set the clock of this machine and start it again; if the clock is right, start it after that time, or use "quorate cluster replace"`;
+  return new FatalError(sentence, ExitCode.SETTINGS);
+}

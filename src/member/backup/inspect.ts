@@ -1,0 +1,111 @@
+/** What is in a snapshot. */
+
+import type { Key } from '../../base/ids.js';
+import { CHILD_BYTES, memoryOf, memoryOfZnode } from '../../core/machine/footprint.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
+import { decodeImageRecord, decodeMachineState, type MachineState } from '../../storage/records.js';
+import { GENERATION_BYTES, Kind } from '../../storage/schema.js';
+import type { SnapshotMetadata } from '../../storage/snapshot-layout.js';
+import { DecodeError } from '../../wire/proto/decode-error.js';
+import { imageRecords, type RawRecord } from './image-records.js';
+import { unusable } from './snapshot-error.js';
+import { SnapshotFile } from './snapshot-file.js';
+
+export interface SnapshotSummary {
+  /** Undefined: saved by etcdctl. */
+  readonly metadata: SnapshotMetadata | undefined;
+  readonly state: MachineState;
+  /** Keys that live at its revision. */
+  readonly keys: number;
+  /** Versions of keys, older ones and tombstones too. */
+  readonly versions: number;
+  readonly leases: number;
+  /** What a member needs to hold it, as the machine reckons it. */
+  readonly memoryBytes: number;
+  /** Of the file. */
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+type Verified = Omit<SnapshotSummary, 'keys' | 'memoryBytes'> & { readonly znodeBytes: number };
+type OnVersion = (version: Pick<KeyVersion, 'key' | 'deleted'>) => void;
+
+/** Verifies a file and counts its keys, which takes memory for each. @throws FatalError */
+export async function inspectSnapshot(path: string): Promise<SnapshotSummary> {
+  const live = new Set<Key>();
+  // They come in the order of revisions.
+  const onVersion: OnVersion = ({ key, deleted }) => (deleted ? live.delete(key) : live.add(key));
+  const { znodeBytes, ...verified } = await verifySnapshot(path, { onVersion });
+  return { ...verified, keys: live.size, memoryBytes: memoryFor(live, verified) + znodeBytes };
+}
+
+/**
+ * Reads a whole file, verifies its hash and decodes each of its records, in constant memory.
+ * @throws FatalError
+ */
+export async function verifySnapshot(
+  path: string,
+  { onVersion, signal }: { readonly onVersion?: OnVersion; readonly signal?: AbortSignal },
+): Promise<Verified> {
+  const file = await SnapshotFile.verified(path, signal);
+  const count = new Count(onVersion);
+  try {
+    for await (const records of imageRecords(file.image())) {
+      signal?.throwIfAborted();
+      for (const record of records) count.add(record);
+    }
+    const { bytes, metadata, sha256 } = file;
+    return { metadata, ...count.result, bytes, sha256 };
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw unusable(
+      path,
+      `cannot be understood (${error.message}): a newer version of Quorate may have saved it`,
+      error,
+    );
+  }
+}
+
+const generation = Buffer.alloc(GENERATION_BYTES);
+
+class Count {
+  private state: MachineState | undefined;
+  private versions = 0;
+  private leases = 0;
+  private znodeBytes = 0;
+
+  constructor(private readonly onVersion: OnVersion | undefined) {}
+
+  add({ key, value }: RawRecord): void {
+    if (key.length === 1 && key[0] === Kind.state) {
+      this.state = decodeMachineState(value);
+      return;
+    }
+    const record = decodeImageRecord(Buffer.concat([generation, key]), value);
+    if (record.kind === 'lease') this.leases++;
+    if (record.kind === 'znode' && record.record)
+      this.znodeBytes += CHILD_BYTES + memoryOfZnode(record.path, record.record.acl);
+    if (record.kind !== 'version') return;
+    this.versions++;
+    this.onVersion?.(record.version);
+  }
+
+  get result(): Pick<Verified, 'state' | 'versions' | 'leases' | 'znodeBytes'> {
+    const { state, versions, leases, znodeBytes } = this;
+    if (!state) throw new DecodeError('it does not say where the state stands');
+    if (state.versions !== versions) throw new DecodeError(`it has ${versions} versions, not ${state.versions}`);
+    return { state, versions, leases, znodeBytes };
+  }
+}
+
+function memoryFor(live: ReadonlySet<Key>, { versions, leases }: Pick<Verified, 'versions' | 'leases'>): number {
+  let characters = 0;
+  let instances = 0;
+  for (const key of live) {
+    characters += key.length;
+    if (key.startsWith(REGISTRY_ROOT)) instances++;
+  }
+  const { size: keys } = live;
+  return memoryOf({ keys, live: keys, characters, older: versions - keys, leases, leased: instances, instances });
+}

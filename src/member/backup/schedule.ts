@@ -1,0 +1,135 @@
+/** A member saves snapshots by itself. An old one is removed only after a new one was read back from the disk. */
+import { stat } from 'node:fs/promises';
+import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { QuorateError } from '../../base/errors.js';
+import type { Log } from '../../base/log.js';
+import { packageVersion } from '../../base/package.js';
+import type { Alarms } from '../../replica/monitor/alarms.js';
+import type { Replica } from '../../replica/types.js';
+import type { Image } from '../../storage/store.js';
+import type { SnapshotSettings } from '../settings/settings.js';
+import { SnapshotFolder } from './folder.js';
+import { verifySnapshot } from './inspect.js';
+import { writeVerified } from './write.js';
+
+/** After a failure, unless the next one is due sooner. */
+const retryMs = 60_000;
+/** For a member to be up to date; longer than an election, or the start of a cluster. */
+const catchUpMs = 30_000;
+const catchUpPauseMs = 200;
+
+type Source = Pick<
+  Replica,
+  'clusterId' | 'memberId' | 'memberName' | 'differsFromMajority' | 'readBarrier' | 'openImage'
+>;
+
+export class SnapshotSchedule {
+  /** For the metrics. */
+  readonly report = { saved: 0, failed: 0, lastAtMs: 0, lastBytes: 0 };
+  private readonly folder: SnapshotFolder;
+  private readonly stopping = new AbortController();
+  private running: Promise<void> | undefined;
+  private failingSince: number | undefined;
+
+  constructor(
+    private readonly settings: SnapshotSettings,
+    private readonly replica: Source,
+    private readonly alarms: Alarms,
+    private readonly log: Log,
+  ) {
+    this.folder = new SnapshotFolder(path.join(settings.directory, replica.memberName), replica.clusterId);
+  }
+
+  start(): void {
+    this.running = this.run();
+  }
+
+  /** Gives up the snapshot that is being written. */
+  async stop(): Promise<void> {
+    this.stopping.abort();
+    await this.running;
+  }
+
+  private async run(): Promise<void> {
+    const { signal } = this.stopping;
+    while (!signal.aborted) await pause(await this.turn(), undefined, { signal }).catch(() => {});
+  }
+
+  /** Saves a snapshot if one is due; the folder says when, so restarts change nothing. Returns the time until the next turn. */
+  async turn(): Promise<number> {
+    const { folder, settings } = this;
+    try {
+      await folder.prepare();
+      const [newest] = await folder.list(Date.now());
+      if (newest) this.note(newest.at, (await stat(newest.file)).size);
+      if (!newest || Date.now() >= newest.at + settings.everyMs) await this.save();
+      await folder.prune(settings.keep, Date.now());
+      this.failingSince = undefined;
+      this.alarms.set('snapshot', []);
+      return Math.min(settings.everyMs, Math.max(0, this.report.lastAtMs + settings.everyMs - Date.now()));
+    } catch (error) {
+      if (!this.stopping.signal.aborted) this.onFailure(error);
+      return Math.min(retryMs, settings.everyMs);
+    }
+  }
+
+  private async save(): Promise<void> {
+    const { signal } = this.stopping;
+    const image = await this.currentImage();
+    try {
+      const at = Date.now();
+      const file = this.folder.fileAt(at);
+      const { clusterId } = this.replica;
+      const metadata = { clusterId, savedAt: new Date(at).toISOString(), version: packageVersion() };
+      const verify = (written: string) => verifySnapshot(written, { signal });
+      const { bytes, state } = await writeVerified(file, chunksOf(image, signal), metadata, verify);
+      this.report.saved++;
+      this.note(at, bytes);
+      this.log.info({ file, revision: state.revision, bytes, ms: Date.now() - at }, 'snapshot saved and verified');
+    } finally {
+      await image.close();
+    }
+  }
+
+  /** A member that is cut off, or holds wrong data, would replace good snapshots with ones that only look new. */
+  private async currentImage(): Promise<Image> {
+    const { replica, stopping } = this;
+    if (replica.differsFromMajority) throw new Error('its data differ from those of the others');
+    const deadline = performance.now() + catchUpMs;
+    while (performance.now() < deadline) {
+      const behind = await new Promise((resolve) => replica.readBarrier(deadline, resolve));
+      const image = behind ? undefined : await replica.openImage().catch(unlessStarting);
+      if (image) return image;
+      await pause(catchUpPauseMs, undefined, { signal: stopping.signal });
+    }
+    throw new Error('no leader confirms that it is up to date');
+  }
+
+  private note(at: number, bytes: number): void {
+    this.report.lastAtMs = at;
+    this.report.lastBytes = bytes;
+  }
+
+  private onFailure(error: unknown): void {
+    const { memberId: member, memberName } = this.replica;
+    const why = error instanceof Error ? error.message : String(error);
+    const message = `scheduled snapshots of ${memberName} fail: ${why}. Put that right; it tries again within a minute`;
+    this.report.failed++;
+    this.failingSince ??= Date.now();
+    this.alarms.set('snapshot', [{ kind: 'snapshot', member, since: this.failingSince, message }]);
+  }
+}
+
+function unlessStarting(error: unknown): undefined {
+  if (error instanceof QuorateError && error.reason === 'MEMBER_STARTING') return undefined;
+  throw error;
+}
+
+async function* chunksOf(image: Image, signal: AbortSignal): AsyncGenerator<Uint8Array, string> {
+  for await (const chunk of image.chunks('file')) {
+    signal.throwIfAborted();
+    yield chunk;
+  }
+  return image.hash();
+}

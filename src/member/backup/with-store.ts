@@ -1,0 +1,24 @@
+import type { FatalError } from '../../base/errors.js';
+import { LevelStore } from '../../storage/leveldb.js';
+import type { Identity, Store } from '../../storage/store.js';
+
+/** Works on a new data directory and closes it. @throws FatalError when it cannot be written */
+export async function withStore<T>(
+  directory: string,
+  identity: Identity,
+  work: (store: Store) => Promise<T>,
+): Promise<T> {
+  let failed: (error: FatalError) => void = () => {};
+  const failure = new Promise<never>((_resolve, reject) => {
+    failed = reject;
+  });
+  failure.catch(() => {});
+  // No member has run here. Should one of this identity have run elsewhere, the directory counts as older than that run (replica/transport/runs.ts).
+  const store = new LevelStore(directory, { onFatal: failed, now: () => 0 });
+  const worked = store.open(identity).then(() => work(store));
+  try {
+    return await Promise.race([worked, failure]);
+  } finally {
+    await store.close().catch(() => undefined);
+  }
+}

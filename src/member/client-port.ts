@@ -1,0 +1,108 @@
+import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Component } from '../base/components.js';
+import { limits } from '../base/limits.js';
+import type { Connections, Slot } from '../net/connections/connections.js';
+import { GrpcServer } from '../net/grpc/server.js';
+import type { PortSecurity } from '../net/tls/port-security.js';
+import { type Calls, stoppingError } from '../server/call/calls.js';
+import { grpcMemory } from '../server/grpc/grpc-memory.js';
+import { HttpSide } from '../server/http/http-side.js';
+import { PageGuard } from '../server/http/page-guard.js';
+import { Listener } from '../server/listener.js';
+
+export interface ClientPortOptions {
+  /** host:port; port 0 lets the system choose. */
+  readonly address: string;
+  /** Other host names of the member. Web pages from these hosts may call it. */
+  readonly hosts: readonly string[];
+  readonly calls: Calls;
+  readonly connections: Connections;
+  readonly security: PortSecurity;
+  readonly acceptZooKeeper: (socket: Socket, slot: Slot) => void;
+}
+
+/** Another port for clients, which is opened and drained together with the client port. */
+export interface ExtraPort {
+  open(): void | Promise<void>;
+  /** Stops accepting connections. */
+  close(): void;
+  /** Ends the connections that remain. */
+  destroy(): void;
+}
+
+/** Detects clients that have vanished without closing their connections. */
+const keepaliveTimeMs = 30_000;
+const keepaliveTimeoutMs = 10_000;
+const slowPeerMs = 300_000;
+/** After the last response: time for its bytes to leave, and for clients to close their connections. */
+const lingerMs = 200;
+const pollMs = 10;
+
+/** Accepts HTTP/2, HTTP/1.1 and ZooKeeper's protocol on one address. The protocols add their handlers to `grpc` and `http`. */
+export class ClientPort implements Component {
+  readonly grpc: GrpcServer;
+  readonly http: HttpSide;
+  readonly listener: Listener;
+  private readonly calls: Calls;
+  private readonly ports: ExtraPort[];
+
+  constructor({ address, hosts, calls, connections, security, acceptZooKeeper }: ClientPortOptions) {
+    this.calls = calls;
+    this.grpc = new GrpcServer({
+      messageBytes: limits.clientMessageBytes,
+      memoryOf: (socket) => grpcMemory(calls.budgets, socket),
+      windowBytes: limits.clientWindowBytes,
+      streams: limits.streamsPerConnection,
+      keepaliveTimeMs,
+      keepaliveTimeoutMs,
+      slowPeerMs,
+      onBug: (thrown) => void calls.errorOf(thrown, 'a call of gRPC'),
+    });
+    this.http = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback), calls);
+    this.listener = new Listener(address, connections, (accepted, slot) =>
+      security.take(accepted, (socket, protocol) => {
+        if (protocol === 'http2')
+          this.grpc.accept(
+            socket,
+            (connection) => slot.ask(connection),
+            () => slot.rejection(),
+          );
+        else if (protocol === 'http1') this.http.accept(socket, slot);
+        else acceptZooKeeper(socket, slot);
+      }),
+    );
+    this.ports = [this.listener];
+  }
+
+  add(port: ExtraPort): void {
+    this.ports.push(port);
+  }
+
+  /** @throws FatalError PORT if an address is taken or does not belong to this host */
+  async start(): Promise<void> {
+    this.calls.start();
+    for (const port of this.ports) await port.open();
+  }
+
+  /** New calls and open streams get MEMBER_STOPPING at once, and unary calls in progress at the end of the grace period. */
+  async stop(graceMs: number): Promise<void> {
+    const { calls } = this;
+    calls.stop();
+    for (const port of this.ports) port.close();
+    calls.stopStreams(stoppingError());
+    this.grpc.drain();
+    this.http.close();
+    await until(() => calls.open.size === 0, graceMs);
+    for (const call of calls.open.all()) call.stop(stoppingError());
+    await until(() => this.listener.connections === 0, lingerMs);
+    for (const port of this.ports) port.destroy();
+    this.grpc.destroy();
+  }
+}
+
+/** Waits for a condition, for at most `ms`. */
+async function until(condition: () => boolean, ms: number): Promise<void> {
+  const end = performance.now() + ms;
+  while (!condition() && performance.now() < end) await sleep(pollMs);
+}

@@ -1,0 +1,100 @@
+/** Runs one member until a signal, its removal from the cluster, or a fatal failure. */
+
+import { getHeapStatistics } from 'node:v8';
+import { startInOrder, stopInReverse } from '../base/components.js';
+import { ExitCode, FatalError } from '../base/errors.js';
+import type { Log } from '../base/log.js';
+import { openMemberTls } from '../net/tls/member-tls.js';
+import type { Verified } from '../storage/leveldb-files/open-files.js';
+import { refuseOutdated } from '../storage/outdated.js';
+import { assemble } from './assemble.js';
+import { type Joining, openJoining, openOwn } from './open-member.js';
+import { notifyReady } from './service-manager.js';
+import { holdingOf } from './settings/holding.js';
+import type { MemberSettings, Settings } from './settings/settings.js';
+
+/** How long a graceful stop waits for running calls. */
+const stopGraceMs = 2_500;
+/** A stop that takes longer than this has met a disk that does not answer. Docker kills after ten seconds. */
+const stopLimitMs = 8_500;
+
+/** One running member. */
+export class Member {
+  private readonly failure: Promise<never>;
+  private fail: (error: unknown) => void = () => {};
+  private readonly removal: Promise<'removed'>;
+  private onRemoved: () => void = () => {};
+  private isRemoved = false;
+  /** From now on a signal stops the components in order. Before, there is nothing to stop. */
+  hasBegun = false;
+
+  constructor(
+    private readonly settings: Settings,
+    private readonly self: MemberSettings,
+    private readonly joining: Joining | undefined,
+    private readonly log: Log,
+    private readonly files: Promise<Verified>,
+    /** The signal that is to stop it. */
+    private readonly stop: Promise<string>,
+  ) {
+    this.failure = new Promise((_resolve, reject) => {
+      this.fail = reject;
+    });
+    this.removal = new Promise((resolve) => {
+      this.onRemoved = () => {
+        this.isRemoved = true;
+        resolve('removed');
+      };
+    });
+    // Whoever waits for the member hears of it; nobody may be waiting yet.
+    this.failure.catch(() => {});
+    // An exception that no error boundary (base/faults.ts) has caught may have left any state inconsistent, so the member stops.
+    process.on('uncaughtException', (error) => this.fail(error));
+    process.on('unhandledRejection', (reason) => this.fail(reason));
+  }
+
+  async run(): Promise<ExitCode> {
+    const { settings, self, log, fail, onRemoved } = this;
+    const holding = holdingOf(settings.quotaBytes, getHeapStatistics().heap_size_limit);
+    const tls = settings.tls && openMemberTls(settings.tls, settings.clusterName, self.name, log);
+    refuseOutdated(self.dataDirectory);
+    const opening = { onFatal: fail, verified: this.files };
+    const start = await (this.joining
+      ? openJoining(this.joining, self, opening)
+      : openOwn(settings, self, opening, log));
+    if (!start) return this.logRemoval();
+    if (start.stored.loss) log.warn({}, `data directory ${self.dataDirectory}: ${start.stored.loss.what}`);
+    const isRemoved = () => this.isRemoved;
+    const components = await assemble({ settings, self, log, tls, holding, start, fail, onRemoved, isRemoved });
+
+    this.hasBegun = true;
+    await startInOrder(components);
+    log.info({ client: self.clientAddress, peer: self.peerAddress, pid: process.pid }, 'member is up');
+    // Without waiting for a leader: after a power cut, the first host would time out waiting for the second.
+    void notifyReady(`member ${self.name} at ${self.clientAddress}`, log);
+
+    // A failure skips the orderly stop, because the state cannot be trusted. The process exits.
+    const signal = await Promise.race([this.stop, this.removal, this.failure]);
+    if (signal === 'removed') this.logRemoval();
+    else log.info({ signal }, 'stopping');
+    const late = setTimeout(() => fail(stuck(self)), stopLimitMs);
+    await Promise.race([stopInReverse(components, stopGraceMs), this.failure]);
+    clearTimeout(late);
+    log.info({}, 'stopped');
+    return ExitCode.OK;
+  }
+
+  private logRemoval(): ExitCode {
+    const { name, dataDirectory } = this.self;
+    this.log.info(
+      {},
+      `${name} was removed from the cluster, so it stops; its data directory ${dataDirectory} is of no more use`,
+    );
+    return ExitCode.OK;
+  }
+}
+
+function stuck({ dataDirectory }: MemberSettings): FatalError {
+  const sentence = `the disk of data directory ${dataDirectory} does not finish its writes: stopping without them; what was acknowledged is on a quorum`;
+  return new FatalError(sentence, ExitCode.DISK);
+}

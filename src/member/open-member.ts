@@ -1,0 +1,102 @@
+/** Opens a member's data directory, and finds out who the member is: by its settings, by that directory, or by asking the cluster. */
+
+import { present } from '../base/assert.js';
+import { ExitCode, FatalError } from '../base/errors.js';
+import type { ClusterId, MemberId } from '../base/ids.js';
+import type { Log } from '../base/log.js';
+import type { MemberInfo } from '../replica/types.js';
+import { LevelStore } from '../storage/leveldb.js';
+import type { Verified } from '../storage/leveldb-files/open-files.js';
+import { openStore } from '../storage/member-store.js';
+import type { Identity, StoredState } from '../storage/store.js';
+import type { Newcomer } from './settings/join.js';
+import type { MemberSettings, Settings } from './settings/settings.js';
+
+/** A member that joins a running cluster. */
+export interface Joining {
+  readonly newcomer: Newcomer;
+  /** There is no cluster yet: what it is told is that it founds one alone. */
+  readonly founds?: boolean;
+  /** Asks the cluster. `known`: the id in its data directory. Undefined: it was removed. @throws FatalError */
+  ask(known: MemberId | undefined): Promise<Welcome | undefined>;
+}
+
+/** What a newcomer is told by the cluster. */
+export interface Welcome {
+  readonly clusterId: number;
+  readonly memberId: number;
+  readonly members: readonly {
+    readonly id: number;
+    readonly name: string;
+    readonly clientAddress: string;
+    readonly peerAddress: string;
+  }[];
+}
+
+/** What a member has to know before it can run. */
+export interface Start {
+  readonly identity: Identity;
+  /** `members` are those that found the cluster. */
+  readonly bootstraps: boolean;
+  readonly members: readonly MemberInfo[];
+  readonly store: LevelStore;
+  readonly stored: StoredState;
+}
+
+interface Opening {
+  readonly onFatal: (error: FatalError) => void;
+  readonly verified: Promise<Verified>;
+}
+
+/** The member of the settings. */
+export async function openOwn(settings: Settings, self: MemberSettings, opening: Opening, log: Log): Promise<Start> {
+  const identity = { clusterId: settings.clusterId, memberId: self.id, memberName: self.name };
+  const { store, stored } = await openStore(self.dataDirectory, identity, {
+    ...opening,
+    hasOthers: settings.members.length > 1,
+    log,
+  });
+  const members = settings.members.map(({ id, name, clientAddress, peerAddress }) => ({
+    id,
+    name,
+    clientAddress,
+    peerAddress,
+  }));
+  return { identity, bootstraps: true, members, store, stored };
+}
+
+/** The member that its data directory, or else the cluster, says it is. Undefined: it was removed. */
+export async function openJoining(
+  joining: Joining,
+  self: MemberSettings,
+  opening: Opening,
+): Promise<Start | undefined> {
+  const { name, dataDirectory } = self;
+  const store = new LevelStore(dataDirectory, opening);
+  let identity: Identity | undefined;
+  let welcome: Welcome | undefined;
+  const stored = await store.open(async (found) => {
+    if (found && found.memberName !== name)
+      throw new FatalError(
+        `data directory ${dataDirectory} belongs to member ${found.memberName}, not to ${name}: give this member its own directory`,
+        ExitCode.DATA,
+      );
+    identity = found;
+    if (identity) return identity;
+    welcome = present(await joining.ask(undefined), 'a newcomer is not removed');
+    const { clusterId, memberId } = welcome;
+    identity = { clusterId: clusterId as ClusterId, memberId: memberId as MemberId, memberName: name };
+    return identity;
+  });
+  const known = present(identity, 'an open store has an identity');
+  const knowsMembers = stored.machine?.membership.records !== undefined || stored.laterMemberships.length > 0;
+  if (!knowsMembers && !welcome) {
+    welcome = await joining.ask(known.memberId);
+    if (!welcome) {
+      await store.close();
+      return undefined;
+    }
+  }
+  const members = (welcome?.members ?? []).map((member) => ({ ...member, id: member.id as MemberId }));
+  return { identity: known, bootstraps: joining.founds === true && !knowsMembers, members, store, stored };
+}

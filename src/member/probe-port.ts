@@ -1,0 +1,42 @@
+import type { Connections } from '../net/connections/connections.js';
+import { serveProbes } from '../protocols/etcd/json/status-paths.js';
+import type { Calls } from '../server/call/calls.js';
+import { HttpSide } from '../server/http/http-side.js';
+import { PageGuard } from '../server/http/page-guard.js';
+import { Listener } from '../server/listener.js';
+
+export interface ProbePortOptions {
+  /** host:port */
+  readonly address: string;
+  /** Names by which it is reached beside its address. */
+  readonly hosts: readonly string[];
+  readonly connections: Connections;
+  /** Adds `/metrics`. */
+  readonly serveMetrics: (side: HttpSide) => void;
+}
+
+/** A port without TLS for what looks whether the member is well, and often has no certificate: `/livez`, `/readyz` and `/metrics`, and nothing else. */
+export class ProbePort {
+  private readonly side: HttpSide;
+  private readonly listener: Listener;
+
+  constructor({ address, hosts, connections, serveMetrics }: ProbePortOptions, calls: Calls, isServing: () => boolean) {
+    this.side = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback), calls);
+    serveProbes(this.side, calls, isServing);
+    serveMetrics(this.side);
+    this.listener = new Listener(address, connections, (socket, slot) => this.side.accept(socket, slot));
+  }
+
+  /** @throws FatalError PORT */
+  open(): Promise<void> {
+    return this.listener.open();
+  }
+
+  /** Probes are answered until the member has drained its other ports. */
+  close(): void {}
+
+  destroy(): void {
+    this.side.close();
+    this.listener.destroy();
+  }
+}

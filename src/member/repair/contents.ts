@@ -1,0 +1,216 @@
+/** What the records of a data directory say, as far as they can be read: the readable ones are all visited once. */
+import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
+import type { LeaseState } from '../../core/machine/types.js';
+import type { Entry, HardState, SnapshotMeta } from '../../core/raft/types.js';
+import {
+  checkedValue,
+  decodeEntry,
+  decodeHardState,
+  decodeIdentity,
+  decodeImageRecord,
+  decodeLogStart,
+  decodeMachineState,
+  type MachineState,
+} from '../../storage/records.js';
+import { describe, GENERATION_BYTES, generationKey, indexOf, Kind, keys, Prefix } from '../../storage/schema.js';
+import type { Identity, ImageRecord } from '../../storage/store.js';
+import { DecodeError } from '../../wire/proto/decode-error.js';
+import * as wire from '../../wire/proto/gen/internal.js';
+import { HalfDocuments } from './documents.js';
+import type { ReadableFiles } from './readable-files.js';
+
+const FIRST_REVISION = 1;
+
+/** From the first to the last one. */
+export interface Span {
+  readonly first: number;
+  readonly last: number;
+}
+
+export interface Contents {
+  readonly identity: (Identity & { readonly format: number }) | undefined;
+  readonly hardState: HardState | undefined;
+  /** Of log and machine, the one that counts. */
+  readonly generation: number;
+  /** Where the log begins. */
+  readonly start: SnapshotMeta | undefined;
+  readonly log: LogContents;
+  readonly machine: MachineContents;
+  /** Records that do not fit their checksums, though the files around them are whole. */
+  readonly damaged: readonly string[];
+}
+
+/** Reads records one after the other; what is damaged is named in `damaged`. */
+export async function forEachRecord(
+  files: ReadableFiles,
+  from: Buffer,
+  to: Buffer,
+  damaged: string[],
+  visit: (key: Buffer, value: Buffer) => void | Promise<void>,
+): Promise<void> {
+  const records = files.scan(from, to);
+  for (;;) {
+    const page = await records.next();
+    if (page.length === 0) return;
+    for (const [key, stored] of page) {
+      try {
+        await visit(key, checkedValue(key, stored));
+      } catch (error) {
+        if (!(error instanceof DecodeError)) throw error;
+        damaged.push(describe(key));
+      }
+    }
+  }
+}
+
+export async function readContents(files: ReadableFiles): Promise<Contents> {
+  const damaged: string[] = [];
+  const singles = new Map<string, Buffer>();
+  await forEachRecord(files, Buffer.of(Prefix.start), Buffer.of(0xff), damaged, (key, value) => {
+    singles.set(key.toString('latin1'), Buffer.from(value));
+  });
+  const single = <T>(key: Buffer, decode: (value: Buffer) => T): T | undefined => {
+    const value = singles.get(key.toString('latin1'));
+    return value && decode(value);
+  };
+  const starts = [...singles.keys()]
+    .map((key) => Buffer.from(key, 'latin1'))
+    .filter(([first]) => first === Prefix.start);
+  // An image that was being installed has no start yet.
+  const newest = starts.at(-1)?.readUInt32BE(1) ?? 1;
+  const generation = single(keys.generation, (value) => wire.Generation.decode(value).number) ?? newest;
+  const log = new LogContents();
+  const machine = new MachineContents();
+  const ofGeneration = (prefix: number): [Buffer, Buffer] => [
+    generationKey(prefix, generation),
+    generationKey(prefix, generation + 1),
+  ];
+  const start = single(generationKey(Prefix.start, generation), decodeLogStart);
+  const entries: string[] = [];
+  await forEachRecord(files, ...ofGeneration(Prefix.log), entries, (key, value) => {
+    if ((indexOf(key) ?? 0) > (start?.index ?? 0)) log.add(decodeEntry(key, value));
+  });
+  log.missing = Math.max(log.missing, entries.length);
+  await forEachRecord(files, ...ofGeneration(Prefix.machine), damaged, (key, value) => machine.add(key, value));
+  machine.end();
+  return {
+    identity: single(keys.identity, decodeIdentity),
+    hardState: single(keys.hardState, decodeHardState),
+    generation,
+    start,
+    log,
+    machine,
+    damaged: [...entries, ...damaged],
+  };
+}
+
+/** The entries that are there. */
+export class LogContents {
+  /** 0: none. */
+  first = 0;
+  last = 0;
+  lastTerm = 0;
+  /** Entries that are missing between those. */
+  missing = 0;
+
+  add({ index, term }: Entry): void {
+    if (this.first === 0) this.first = index;
+    else this.missing += index - this.last - 1;
+    this.last = index;
+    this.lastTerm = term;
+  }
+}
+
+/** The machine's records that are there. */
+export class MachineContents {
+  state: MachineState | undefined;
+  versions = 0;
+  /** Of the newest version. */
+  revision = 0;
+  /** Revisions of which nothing is there, though no compaction has passed them. */
+  readonly missing: Span[] = [];
+  readonly leases = new Map<LeaseId, LeaseState>();
+  /** Of each key that lives, the lease that it hangs on. */
+  readonly live = new Map<Key, LeaseId>();
+  readonly documents = new HalfDocuments();
+  /** What other records say of where the machine stood at least. */
+  appliedIndex = 0;
+  clock = 0;
+
+  /** The state is that of the newest records. */
+  get isCurrent(): boolean {
+    return this.state !== undefined && this.state.revision >= this.revision;
+  }
+
+  get isWhole(): boolean {
+    return this.isCurrent && this.missing.length === 0 && this.versions >= (this.state?.versions ?? 0);
+  }
+
+  /** The state comes first, and the versions in the order of their revisions last. @throws DecodeError */
+  add(key: Buffer, value: Buffer): void {
+    if (key.length === GENERATION_BYTES + 1 && key[GENERATION_BYTES] === Kind.state) {
+      this.state = decodeMachineState(value);
+      return;
+    }
+    this.addRecord(decodeImageRecord(key, value));
+  }
+
+  private addRecord(record: ImageRecord): void {
+    switch (record.kind) {
+      case 'lease':
+        if (!record.lease) return;
+        this.leases.set(record.id, record.lease);
+        this.clock = Math.max(this.clock, record.lease.deadline - record.lease.ttlMs);
+        return;
+      case 'request':
+        if (record.record) this.stoodAt(record.record.index, record.record.appliedAt);
+        return;
+      case 'bulk':
+        if (record.state) this.stoodAt(record.state.index, record.state.appliedAt);
+        return;
+      case 'version': {
+        const { key, modRevision, deleted, lease } = record.version;
+        this.versions++;
+        this.documents.add(record.version);
+        this.reached(modRevision);
+        if (deleted) this.live.delete(key);
+        else this.live.set(key, lease);
+        return;
+      }
+      default:
+    }
+  }
+
+  /** An older state may not know of the last compaction. */
+  end(): void {
+    if (this.isCurrent && this.state) this.missAfter(this.state.revision + 1);
+    else this.missing.length = 0;
+  }
+
+  private stoodAt(index: number, clock: number): void {
+    this.appliedIndex = Math.max(this.appliedIndex, index);
+    this.clock = Math.max(this.clock, clock);
+  }
+
+  private reached(revision: number): void {
+    this.missAfter(revision);
+    this.revision = revision;
+  }
+
+  private missAfter(next: number): void {
+    const last = Math.max(this.revision, this.state?.compactedRevision ?? 0, FIRST_REVISION);
+    if (next > last + 1) this.missing.push({ first: last + 1, last: next - 1 });
+  }
+
+  /** Leases on which keys hang, and of which there is no record. */
+  get lostLeases(): ReadonlyMap<LeaseId, readonly Key[]> {
+    const lost = new Map<LeaseId, Key[]>();
+    for (const [key, lease] of this.live) {
+      if (lease === NO_LEASE || this.leases.has(lease)) continue;
+      const keysOfLease = lost.get(lease);
+      if (keysOfLease) keysOfLease.push(key);
+      else lost.set(lease, [key]);
+    }
+    return lost;
+  }
+}

@@ -1,0 +1,62 @@
+/** Reads data directories that no member writes to. */
+import type { Stats } from 'node:fs';
+import { readdir, readFile, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { ExitCode, FatalError } from '../../base/errors.js';
+import { fileFailure } from '../backup/snapshot-error.js';
+
+/**
+ * @throws FatalError when a member runs there: half of what is read would be of another moment than the rest. It is known by its lock, where the system lists
+ * locks, and else by what it writes.
+ */
+export async function readUnused<T>(directory: string, read: () => Promise<T>): Promise<T> {
+  const before = await listing(directory);
+  const holder = await lockHolder(path.join(directory, 'LOCK'));
+  if (holder !== undefined) throw inUse(directory, ` (process ${holder})`);
+  const found = await read().catch(async (error: unknown) => {
+    if ((await listing(directory)) !== before) throw inUse(directory, '');
+    throw error;
+  });
+  if ((await listing(directory)) !== before) throw inUse(directory, '');
+  return found;
+}
+
+function inUse(directory: string, process: string): FatalError {
+  return new FatalError(
+    `data directory ${directory} is in use by a member that runs${process}: "quorate status" shows how it is and "quorate snapshot save" saves all that it has; stop it to read its files`,
+    ExitCode.DATA,
+  );
+}
+
+/** Names, sizes and times of all files. */
+async function listing(directory: string): Promise<string> {
+  const names = await readdir(directory).catch((error: unknown) => {
+    throw fileFailure(directory, 'read', error);
+  });
+  const files = names.sort().map(async (name) => {
+    const found = await stat(path.join(directory, name)).catch(() => undefined);
+    return `${name} ${found?.size} ${found?.mtimeMs}`;
+  });
+  return (await Promise.all(files)).join('\n');
+}
+
+/** Linux tells who holds locks; asking for one would change it. */
+async function lockHolder(file: string): Promise<string | undefined> {
+  const lock = await stat(file).catch(() => undefined);
+  const locks = await readFile('/proc/locks', 'utf8').catch(() => '');
+  for (const line of locks.split('\n')) {
+    const [, , , , holder = '', place = ''] = line.trim().split(/\s+/);
+    if (lock && place.endsWith(`:${lock.ino}`) && (await hasOpen(holder, lock))) return holder;
+  }
+  return undefined;
+}
+
+/** The list names files by number only, and other disks have such a one, too. */
+async function hasOpen(process: string, { ino, dev }: Stats): Promise<boolean> {
+  const folder = `/proc/${process}/fd`;
+  for (const name of await readdir(folder).catch(() => [])) {
+    const open = await stat(path.join(folder, name)).catch(() => undefined);
+    if (open?.ino === ino && open.dev === dev) return true;
+  }
+  return false;
+}

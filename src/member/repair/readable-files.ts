@@ -1,0 +1,180 @@
+/**
+ * What can be read of a data directory's database, whatever state it is in. Nothing is opened by LevelDB, which would write and delete. All tables and logs count,
+ * those too that the manifest does not name: the newest record of a key hides the others, and a record of ours that comes back though it was deleted
+ * does no harm (contents.ts).
+ */
+import { readdir, readFile, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { FoundRecords, type OpenTable } from '../../storage/leveldb-files/found-records.js';
+import { type LogRecord, LogRun } from '../../storage/leveldb-files/log-run.js';
+import { type Manifest, readManifest } from '../../storage/leveldb-files/manifest.js';
+import { examine } from '../../storage/leveldb-files/mend.js';
+import { compareKeys } from '../../storage/leveldb-files/run.js';
+import { SecondNames } from '../../storage/leveldb-files/second-names.js';
+import type { BlockHandle } from '../../storage/leveldb-files/table.js';
+import { UnreadableFile } from '../../storage/leveldb-files/unreadable.js';
+import { Prefix } from '../../storage/schema.js';
+import { type SalvagedLog, salvageLog } from './salvage-log.js';
+import { salvageTable } from './salvage-table.js';
+
+/** One of the files that make up the database, or should. */
+export interface FileState {
+  readonly name: string;
+  readonly bytes: number;
+  /** Undefined: whole. */
+  readonly problem: string | undefined;
+}
+
+interface Table {
+  readonly file: string;
+  readonly smallest: Buffer;
+  readonly largest: Buffer;
+  readonly blocks: readonly BlockHandle[];
+}
+
+/** Has second names of the logs, by which a deleted one can still be read. */
+const LINKS = SecondNames.folder;
+
+export class ReadableFiles {
+  constructor(
+    readonly files: readonly FileState[],
+    private readonly tables: readonly Table[],
+    private readonly records: LogRecord[],
+    /** The newest log ends with something that cannot be read: what was being written when the member was killed, or damage. */
+    private readonly isTorn: boolean,
+  ) {}
+
+  static read(directory: string): Promise<ReadableFiles> {
+    return new Reader(directory).read();
+  }
+
+  /** There is at least one table or log. */
+  get isDatabase(): boolean {
+    return this.files.some(({ name, bytes }) => bytes > 0 || /\.(?:ldb|log)$/.test(name)) || this.records.length > 0;
+  }
+
+  get isWhole(): boolean {
+    return !this.isTorn && this.files.every(({ problem }) => problem === undefined);
+  }
+
+  /** Nothing was written after what can be read: the last entry is in a write-ahead log, and those are whole. */
+  get isEndKnown(): boolean {
+    return (
+      !this.isTorn &&
+      this.files.every(({ name, problem }) => problem === undefined || name.endsWith('.ldb')) &&
+      this.records.some(({ key }) => key[0] === Prefix.log)
+    );
+  }
+
+  /** Records with from ≤ key < to in order, the newest of each key. */
+  scan(from: Buffer, to: Buffer): FoundRecords {
+    const tables = this.tables
+      .filter(({ smallest, largest }) => compareKeys(largest, from) >= 0 && compareKeys(smallest, to) < 0)
+      .sort((a, b) => compareKeys(b.smallest, a.smallest))
+      .map(({ file, smallest, blocks }): OpenTable => {
+        return { smallest, blocks, handle: { readFile: () => readFile(file), close: async () => {} } };
+      });
+    return new FoundRecords(tables, new LogRun(this.records), from, to);
+  }
+}
+
+class Reader {
+  private readonly files: FileState[] = [];
+  private readonly tables: Table[] = [];
+  private readonly records: LogRecord[] = [];
+  private isTorn = false;
+
+  constructor(private readonly directory: string) {}
+
+  async read(): Promise<ReadableFiles> {
+    const names = await readdir(this.directory);
+    const manifest = await this.readManifest();
+    await this.readTables(names, manifest);
+    await this.readLogs(names, manifest);
+    return new ReadableFiles(this.files, this.tables, this.records, this.isTorn);
+  }
+
+  /** Undefined: nothing tells which files there should be. */
+  private async readManifest(): Promise<Manifest | undefined> {
+    try {
+      // What a member that starts would do: it puts right what it can.
+      const { manifest, prefix } = await examine(this.directory);
+      if (prefix.loss !== undefined) this.add('the newest writes', prefix.loss);
+      return manifest.manifest;
+    } catch (error) {
+      if (!(error instanceof UnreadableFile)) throw error;
+    }
+    try {
+      const manifest = await readManifest(this.directory);
+      if (manifest) return manifest;
+      this.add('CURRENT', 'missing, or damaged');
+    } catch (error) {
+      if (!(error instanceof UnreadableFile)) throw error;
+      this.add('MANIFEST', 'missing, or damaged');
+    }
+    return undefined;
+  }
+
+  private async readTables(names: readonly string[], manifest: Manifest | undefined): Promise<void> {
+    const found = numbered(names, /^(\d+)\.ldb$/);
+    for (const number of manifest?.tables.keys() ?? [])
+      if (!found.has(number)) this.add(`${String(number).padStart(6, '0')}.ldb`, 'missing');
+    for (const [number, name] of found) {
+      const file = path.join(this.directory, name);
+      const { blocks, range, lostBytes } = await salvageTable(file);
+      if (range) this.tables.push({ file, blocks, ...range });
+      // Others are left over from a crash.
+      if (manifest && !manifest.tables.has(number)) continue;
+      await this.addFile(name, lostBytes > 0 ? `${lostBytes} bytes of records cannot be read` : undefined);
+    }
+  }
+
+  private async readLogs(names: readonly string[], manifest: Manifest | undefined): Promise<void> {
+    const second = await readdir(path.join(this.directory, LINKS)).catch(() => []);
+    const found = [...numbered(names, /^(\d+)\.log$/), ...numbered(second, /^(\d+)$/, `${LINKS}/`)];
+    let next: number | undefined;
+    // The database always has one to write to, and a member writes to it when it starts.
+    if (manifest && !found.some(([number]) => manifest.isLive(number))) this.add('the newest .log', 'missing');
+    for (const number of [...new Set(found.map(([each]) => each))].sort((a, b) => a - b)) {
+      const { name, log } = await this.longest(found.filter(([each]) => each === number).map(([, each]) => each));
+      for (const record of log.records) this.records.push(record);
+      this.isTorn = log.torn;
+      if (manifest && !manifest.isLive(number)) continue;
+      const before = next === undefined ? 0 : Math.max(0, log.from - next);
+      if (log.records.length > 0) next = log.to;
+      await this.addFile(name, problemOf(log, before));
+    }
+  }
+
+  /** One log under two names, or two of which one was put in the place of the other. */
+  private async longest(names: readonly string[]): Promise<{ readonly name: string; readonly log: SalvagedLog }> {
+    const logs = await Promise.all(
+      names.map(async (name) => ({ name, log: await salvageLog(path.join(this.directory, name)) })),
+    );
+    return logs.reduce((best, each) => (each.log.records.length > best.log.records.length ? each : best));
+  }
+
+  private add(name: string, problem: string): void {
+    this.files.push({ name, bytes: 0, problem });
+  }
+
+  private async addFile(name: string, problem: string | undefined): Promise<void> {
+    const { size } = await stat(path.join(this.directory, name));
+    this.files.push({ name, bytes: size, problem });
+  }
+}
+
+function problemOf({ records, lost }: SalvagedLog, before: number): string | undefined {
+  const missing = lost + before;
+  if (missing > 0) return `${missing} records are missing`;
+  return records.length === 0 ? 'nothing in it can be read' : undefined;
+}
+
+/** Names by the number in them, the smallest first. */
+function numbered(names: readonly string[], pattern: RegExp, folder = ''): ReadonlyMap<number, string> {
+  const found = names.flatMap((name): [number, string][] => {
+    const digits = pattern.exec(name)?.[1];
+    return digits === undefined ? [] : [[Number(digits), `${folder}${name}`]];
+  });
+  return new Map(found.sort(([a], [b]) => a - b));
+}

@@ -1,0 +1,75 @@
+/** Applies entries of the log to a machine, as the member would have done. */
+import { type ClusterTime, index, type Term } from '../../base/ids.js';
+import type { Batch, Run } from '../../core/machine/batch.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { Entry, Membership, SnapshotMeta } from '../../core/raft/types.js';
+import { decodeBatch } from '../../replica/codec/batch-codec.js';
+import type { AppliedWrites, Store } from '../../storage/store.js';
+import { membershipCodec } from '../../wire/proto/membership.js';
+
+/** Applied before their writes go to the store. */
+const ENTRIES_AT_ONCE = 64;
+
+export class Replay {
+  /** Entries that were missing among those that were applied. */
+  missing = 0;
+  private waiting: AppliedWrites[] = [];
+
+  private membership: Membership;
+  private term: Term;
+
+  /** @param start where the machine stands */
+  constructor(
+    private readonly machine: Machine,
+    private readonly store: Store,
+    { membership, term }: Pick<SnapshotMeta, 'membership' | 'term'>,
+  ) {
+    this.membership = membership;
+    this.term = term;
+  }
+
+  /** The next entry that there is. @throws DecodeError when it cannot be understood, and nothing was applied */
+  async apply(entry: Entry): Promise<void> {
+    const batch = decodeBatch(entry);
+    const membership = entry.kind === 'membership' ? membershipCodec.decode(entry.data) : this.membership;
+    for (let at = this.machine.appliedIndex + 1; at < entry.index; at++) {
+      this.missing++;
+      await this.applyBatch({ ...batch, index: index(at), clock: 0 as ClusterTime, runs: [] });
+    }
+    if (this.missing > 0) for (const run of batch.runs) this.passGap(run);
+    this.membership = membership;
+    await this.applyBatch(batch);
+  }
+
+  /** Applies commands that are in no log. */
+  async applyOwn(run: Run, wallMs: number): Promise<void> {
+    const { appliedIndex, clock } = this.machine;
+    await this.applyBatch({ index: index(appliedIndex + 1), term: this.term, clock, wallMs, runs: [run] });
+  }
+
+  async end(): Promise<void> {
+    const applied = this.waiting;
+    this.waiting = [];
+    if (applied.length === 0) return;
+    await new Promise<void>((done) => {
+      this.store.write({ entries: [], hardState: undefined, syncHardState: false, applied }, done);
+    });
+    this.machine.persisted(this.machine.appliedIndex);
+  }
+
+  private async applyBatch(batch: Batch): Promise<void> {
+    const { writes, meta } = this.machine.apply(batch, () => false);
+    this.term = batch.term;
+    this.waiting.push({ writes, meta, membership: this.membership });
+    if (this.waiting.length >= ENTRIES_AT_ONCE) await this.end();
+  }
+
+  /** The machine does not take commands before which others are missing: a member would send them again. */
+  private passGap({ member, incarnation, firstSequence }: Run): void {
+    const known = this.machine.originState(member);
+    const last = known?.incarnation === incarnation ? known.lastSequence : 0;
+    if (known && known.incarnation > incarnation) return;
+    if (firstSequence > last + 1)
+      this.machine.load({ kind: 'origin', member, state: { incarnation, lastSequence: firstSequence - 1 } });
+  }
+}

@@ -1,0 +1,96 @@
+/** Saves what can be read of a data directory in a snapshot file, from which a new cluster can be made. */
+import { createHash } from 'node:crypto';
+import { mkdir, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { asBuffer } from '../../base/bytes.js';
+import { ExitCode, FatalError } from '../../base/errors.js';
+import { type ClusterId, type Key, type MemberId, revision } from '../../base/ids.js';
+import { decodeMachineState, encodeMachineState } from '../../storage/records.js';
+import { Kind } from '../../storage/schema.js';
+import type { Identity, Image } from '../../storage/store.js';
+import { framed, imageRecords, type RawRecord } from '../backup/image-records.js';
+import type { SnapshotSummary } from '../backup/inspect.js';
+import { fileFailure } from '../backup/snapshot-error.js';
+import { withStore } from '../backup/with-store.js';
+import { writeSnapshot } from '../backup/write.js';
+import type { Contents } from './contents.js';
+import { readUnused } from './in-use.js';
+import { readDirectory } from './read-directory.js';
+import type { ReadableFiles } from './readable-files.js';
+import { type Rebuilt, rebuild } from './rebuild.js';
+
+/**
+ * Where something is or may be missing, revisions go on so much later: a client that knows a revision which is lost must not take what gets its number for what it
+ * knew.
+ */
+export const SKIPPED_REVISIONS = 1_000_000_000;
+
+const NOBODY: Identity = { clusterId: 1 as ClusterId, memberId: 1 as MemberId, memberName: 'unknown' };
+
+export interface Rescued extends Rebuilt {
+  readonly files: ReadableFiles['files'];
+  readonly contents: Contents;
+  readonly summary: SnapshotSummary;
+}
+
+/** @throws FatalError: no file was made */
+export async function rescue(directory: string, file: string, version: string): Promise<Rescued> {
+  const scratch = path.join(path.dirname(file), `.${path.basename(file)}.rescue-${process.pid}`);
+  return readUnused(directory, async () => {
+    const { files, contents } = await readDirectory(directory);
+    if (contents.log.last === 0 && contents.machine.versions === 0)
+      throw new FatalError(`data directory ${directory}: there is nothing in it that can be read`, ExitCode.DATA);
+    await mkdir(scratch, { mode: 0o700 }).catch((error: unknown) => {
+      throw fileFailure(file, 'write', error);
+    });
+    try {
+      return await withStore(path.join(scratch, 'db'), contents.identity ?? NOBODY, async (store) => {
+        const now = new Date();
+        const rebuilt = await rebuild(files, contents, store, now.getTime());
+        const image = await store.openImage();
+        try {
+          const metadata = { clusterId: contents.identity?.clusterId ?? 0, savedAt: now.toISOString(), version };
+          const summary = await writeSnapshot(file, chunksOf(image, rebuilt.isComplete), metadata);
+          return { ...rebuilt, files: files.files, contents, summary };
+        } finally {
+          await image.close();
+        }
+      });
+    } finally {
+      await rm(scratch, { recursive: true, force: true });
+    }
+  });
+}
+
+async function* chunksOf(image: Image, isComplete: boolean): AsyncGenerator<Uint8Array, string> {
+  const hash = createHash('sha256');
+  for await (const records of imageRecords(buffers(image.chunks('file')))) {
+    const bytes = Buffer.concat((isComplete ? records : records.flatMap(begunAnew)).map(framed));
+    hash.update(bytes);
+    yield bytes;
+  }
+  return hash.digest('hex');
+}
+
+async function* buffers(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  for await (const chunk of chunks) yield asBuffer(chunk);
+}
+
+/**
+ * History is not read across what is missing: all of it is compacted. Requests are not remembered: one whose effect is lost would be answered as done when it is
+ * repeated.
+ */
+function begunAnew(record: RawRecord): RawRecord[] {
+  const [kind] = record.key;
+  if (kind === Kind.request || kind === Kind.bulk) return [];
+  if (kind !== Kind.state) return [record];
+  const state = decodeMachineState(record.value);
+  const next = revision(state.revision + SKIPPED_REVISIONS);
+  const value = encodeMachineState({
+    ...state,
+    revision: next,
+    compactedRevision: next,
+    compactionCursor: '' as Key,
+  });
+  return [{ key: record.key, value }];
+}

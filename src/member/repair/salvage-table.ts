@@ -1,0 +1,126 @@
+/** Finds out which blocks of a table can be read, also when its index cannot. */
+import { readFile } from 'node:fs/promises';
+import { intactValue } from '../../storage/checksum.js';
+import { Bytes } from '../../storage/leveldb-files/bytes.js';
+import { crc32c, unmask } from '../../storage/leveldb-files/crc32c.js';
+import { KEY_TRAILER_BYTES } from '../../storage/leveldb-files/manifest.js';
+import {
+  BLOCK_TRAILER_BYTES,
+  type BlockHandle,
+  recordBlocks,
+  UNCOMPRESSED,
+} from '../../storage/leveldb-files/table.js';
+import { TableRun } from '../../storage/leveldb-files/table-run.js';
+import { UnreadableFile } from '../../storage/leveldb-files/unreadable.js';
+import { Prefix } from '../../storage/schema.js';
+
+const RECORDS_PER_RESTART = 16;
+const prefixes: ReadonlySet<number> = new Set(Object.values(Prefix));
+
+export interface SalvagedTable {
+  readonly blocks: readonly BlockHandle[];
+  /** First and last key of those; undefined: none can be read. */
+  readonly range: { readonly smallest: Buffer; readonly largest: Buffer } | undefined;
+  /** Bytes that should hold records and cannot be read. */
+  readonly lostBytes: number;
+}
+
+export async function salvageTable(file: string): Promise<SalvagedTable> {
+  const table = await readFile(file);
+  const named = namedBlocks(table);
+  const blocks = named?.filter((block) => isSound(table, block)) ?? findBlocks(table);
+  const all = named ? bytesOf(named) : table.length;
+  return { blocks, range: rangeOf(table, blocks), lostBytes: named ? all - bytesOf(blocks) : lostIn(table, blocks) };
+}
+
+function bytesOf(blocks: readonly BlockHandle[]): number {
+  return blocks.reduce((sum, { size }) => sum + size, 0);
+}
+
+/** Without an index nothing tells where the records end: what follows the last block is index and footer, or missing. */
+function lostIn(table: Buffer, blocks: readonly BlockHandle[]): number {
+  const last = blocks.at(-1);
+  if (!last) return table.length;
+  return last.offset + last.size - bytesOf(blocks) - BLOCK_TRAILER_BYTES * (blocks.length - 1);
+}
+
+/** What the index says; undefined: it is damaged, because blocks lie one after the other. */
+function namedBlocks(table: Buffer): readonly BlockHandle[] | undefined {
+  try {
+    const blocks = recordBlocks(table);
+    let at = 0;
+    for (const { offset, size } of blocks) {
+      if (offset !== at) return undefined;
+      at += size + BLOCK_TRAILER_BYTES;
+    }
+    return blocks.length > 0 && at <= table.length ? blocks : undefined;
+  } catch (error) {
+    if (error instanceof UnreadableFile || error instanceof RangeError) return undefined;
+    throw error;
+  }
+}
+
+function isSound(table: Buffer, { offset, size }: BlockHandle): boolean {
+  const type = offset + size;
+  return table[type] === UNCOMPRESSED && crc32c(table, offset, type + 1) === unmask(table.readUInt32LE(type + 1));
+}
+
+/** Goes through the file by what blocks look like. */
+function findBlocks(table: Buffer): BlockHandle[] {
+  const blocks: BlockHandle[] = [];
+  for (let at = 0; at < table.length; ) {
+    const block = blockAt(table, at);
+    if (block && holdsRecords(table, block)) blocks.push(block);
+    at += block ? block.size + BLOCK_TRAILER_BYTES : 1;
+  }
+  return blocks;
+}
+
+/** The block that begins there: records, then the restart points, one for every 16 records, and their number. */
+function blockAt(table: Buffer, offset: number): BlockHandle | undefined {
+  let end = recordEnd(table, offset, true);
+  for (let records = 1; end !== undefined; records++) {
+    const restarts = Math.ceil(records / RECORDS_PER_RESTART);
+    const size = end + 4 * restarts + 4 - offset;
+    if (offset + size + BLOCK_TRAILER_BYTES > table.length) return undefined;
+    if (table.readUInt32LE(offset + size - 4) === restarts && isSound(table, { offset, size })) return { offset, size };
+    end = recordEnd(table, end, false);
+  }
+  return undefined;
+}
+
+/** The first record of a block shares nothing with the one before it, and its key is one of ours. Undefined: this is no record. */
+function recordEnd(table: Buffer, at: number, isFirst: boolean): number | undefined {
+  if (isFirst && table[at] !== 0) return undefined;
+  try {
+    const record = new Bytes(table.subarray(at));
+    record.varint();
+    const keyBytes = record.varint();
+    const valueBytes = record.varint();
+    const key = record.take(keyBytes);
+    if (isFirst && (keyBytes <= KEY_TRAILER_BYTES || !prefixes.has(key[0] ?? 0))) return undefined;
+    record.skip(valueBytes);
+    return at + record.position;
+  } catch (error) {
+    if (error instanceof UnreadableFile) return undefined;
+    throw error;
+  }
+}
+
+/** Every value of ours has a checksum of its own; those of an index have none. */
+function holdsRecords(table: Buffer, block: BlockHandle): boolean {
+  const run = new TableRun(table, [block]);
+  while (run.next()) if (!run.deleted) return intactValue(run.key, run.value) !== undefined;
+  return true;
+}
+
+function rangeOf(table: Buffer, blocks: readonly BlockHandle[]): SalvagedTable['range'] {
+  const first = blocks[0];
+  const last = blocks.at(-1);
+  if (!first || !last) return undefined;
+  const begin = new TableRun(table, [first]);
+  begin.next();
+  const end = new TableRun(table, [last]);
+  while (end.next());
+  return { smallest: begin.key, largest: end.key };
+}

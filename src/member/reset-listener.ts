@@ -1,0 +1,110 @@
+/** The way back in for who is locked out. Whoever can open its socket could as well change the member's files. */
+import { once } from 'node:events';
+import { mkdir, rm } from 'node:fs/promises';
+import { createServer, type Server, type Socket } from 'node:net';
+import { QuorateError } from '../base/errors.js';
+import { MEMBER } from '../base/ids.js';
+import { limits } from '../base/limits.js';
+import type { Log } from '../base/log.js';
+import { asError } from '../core/machine/failure.js';
+import { checkAuthName } from '../core/model/validate.js';
+import type { OutcomeCallback } from '../replica/types.js';
+import { newSigningKey } from '../server/auth/sessions.js';
+import type { Calls } from '../server/call/calls.js';
+import { readMessage, resetFolder, withSocketPath } from './reset-socket.js';
+
+const quorumMs = 10_000;
+const idleMs = 60_000;
+const mostConnections = 4;
+
+/** Listens while users are on. */
+export class ResetListener {
+  private server: Server | undefined;
+  private isWanted: boolean | undefined;
+  private changes = Promise.resolve();
+
+  /** @param dataDirectory its lock is held, so a socket that is found there is that of a dead process */
+  constructor(
+    private readonly dataDirectory: string,
+    private readonly calls: Calls,
+    private readonly log: Log,
+  ) {}
+
+  /** Never fails: a member runs without the socket, too. */
+  start(): Promise<void> {
+    this.calls.replica.rightsListeners.add(this.follow);
+    this.follow();
+    return this.changes;
+  }
+
+  stop(): Promise<void> {
+    this.calls.replica.rightsListeners.delete(this.follow);
+    this.want(false);
+    return this.changes;
+  }
+
+  private readonly follow = (): void => this.want(this.calls.replica.machine.auth.enabled);
+
+  private want(isWanted: boolean): void {
+    if (isWanted === this.isWanted) return;
+    this.isWanted = isWanted;
+    this.changes = this.changes.then(() => (isWanted ? this.open() : this.close())).catch(this.onError);
+  }
+
+  private readonly onError = ({ message }: Error): void => {
+    this.log.warn({ why: message }, '"quorate auth reset" does not work at this member');
+  };
+
+  private async open(): Promise<void> {
+    if (process.platform === 'win32') throw new Error('Node.js has no unix sockets on Windows');
+    await this.close();
+    await mkdir(resetFolder(this.dataDirectory), { mode: 0o700 });
+    const server = createServer({ allowHalfOpen: true }, (socket) => void this.serve(socket));
+    server.maxConnections = mostConnections;
+    this.server = server;
+    await withSocketPath(this.dataDirectory, (socket) => once(server.listen(socket), 'listening'));
+    server.on('error', this.onError);
+  }
+
+  private async close(): Promise<void> {
+    this.server?.close();
+    this.server = undefined;
+    await rm(resetFolder(this.dataDirectory), { recursive: true, force: true });
+  }
+
+  private async serve(socket: Socket): Promise<void> {
+    socket.setTimeout(idleMs, () => socket.destroy());
+    const { user = '', password = '' } = await readMessage(socket);
+    try {
+      await this.reset(checkAuthName(user, 'user'), password);
+      socket.end(JSON.stringify({ member: this.calls.replica.memberName }));
+    } catch (thrown) {
+      const { reason, message } = this.calls.errorOf(thrown, 'auth reset');
+      socket.end(JSON.stringify({ reason, message }));
+    }
+  }
+
+  private async reset(user: string, password: string): Promise<void> {
+    const { replica, authenticator, audit } = this.calls;
+    if (password === '' || password.length > limits.passwordLength)
+      throw new QuorateError('INVALID_FIELD', `password must have 1 to ${limits.passwordLength} characters`);
+    const admin = { user, passwordHash: await authenticator.hasher.hash(password) };
+    const deadline = performance.now() + quorumMs;
+    // A member that is behind would turn users on again.
+    const unread = await new Promise<QuorateError | undefined>((resolve) => replica.readBarrier(deadline, resolve));
+    if (unread) throw unread;
+    if (!replica.machine.auth.enabled) throw new QuorateError('USERS_OFF', 'users are off: nobody is locked out');
+    this.log.warn(
+      { user },
+      '"quorate auth reset" on this machine: the user is to get a new password and the role root',
+    );
+    const change = { action: 'enable', signingKey: newSigningKey(), admin } as const;
+    const [error, outcome] = await new Promise<Parameters<OutcomeCallback>>((resolve) =>
+      replica.submit({ kind: 'changeAuth', change }, '', deadline, (...told) => resolve(told), undefined, MEMBER),
+    );
+    const refusal = outcome?.result.kind === 'error' ? asError(outcome.result) : undefined;
+    const what = { action: 'auth reset', name: user };
+    audit.note({ via: 'local' }, what, error ? 'unknown' : (refusal?.reason ?? 'ok'), outcome?.revision);
+    if (error ?? refusal) throw error ?? refusal;
+  }
+}

@@ -1,0 +1,389 @@
+/** The shape of cluster.yml. Texts complete the sentence "<file>:<line>:<column>: <field> …". */
+import { isIP } from 'node:net';
+import * as z from 'zod';
+import { type Address, formatAddress, isHost, isLoopback, isUnspecified, parseAddress } from '../../base/address.js';
+import { present } from '../../base/assert.js';
+import { durationHelp, formatDuration, parseDuration } from '../../base/duration.js';
+import { limits } from '../../base/limits.js';
+import { memberPlaceholder } from '../../net/tls/member-names.js';
+import { parseSize, sizeHelp } from './size.js';
+
+type Issues = Pick<z.RefinementCtx, 'addIssue'>;
+
+/** A section with exactly these fields. */
+function section<Shape extends z.ZodRawShape>(shape: Shape) {
+  const known = Object.keys(shape).join(', ');
+  return z.strictObject(shape, {
+    error(issue) {
+      if (issue.code === 'unrecognized_keys') return `is not a known field; the fields here are: ${known}`;
+      return issue.input === undefined ? undefined : `must be a section with the fields: ${known}`;
+    },
+  });
+}
+
+const name = z
+  .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be a text; put it in quotes') })
+  .regex(
+    /^[A-Za-z0-9][A-Za-z0-9._-]*$/,
+    'must begin with an ASCII letter or digit (a to z, A to Z, 0 to 9) and go on with those, ".", "_" or "-"',
+  )
+  .max(limits.nameLength, `must not be longer than ${limits.nameLength} characters`);
+
+const address = z
+  .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be host:port, such as 127.0.0.1:7101') })
+  .transform((text, context): Address => {
+    const parsed = parseAddress(text);
+    if (parsed && !isUnspecified(parsed.host)) return parsed;
+    context.addIssue({
+      code: 'custom',
+      message: parsed
+        ? `must name one host that the others can connect to, not ${text}`
+        : `must be host:port with a port from 1 to 65535, such as 127.0.0.1:7101, not "${text}"`,
+    });
+    return z.NEVER;
+  });
+
+/** All members of a machine share it, and nothing there is encrypted. */
+const loopbackAddress = address.refine(
+  ({ host }) => isLoopback(host),
+  'must be a loopback address, such as 127.0.0.1:8500: programs elsewhere use the client addresses',
+);
+
+function duration(least: string, most: string) {
+  return durationText().transform((text, context) => durationWithin(text, least, most, context));
+}
+
+function durationOrOff(least: string, most: string) {
+  return durationText(' or off').transform((text, context) =>
+    text === 'off' ? text : durationWithin(text, least, most, context, ' or off'),
+  );
+}
+
+function durationText(also = '') {
+  return z.string({
+    error: (issue) => (issue.input === undefined ? undefined : `must be a duration: ${durationHelp}${also}`),
+  });
+}
+
+function durationWithin(text: string, least: string, most: string, context: Issues, also = ''): number {
+  const ms = parseDuration(text);
+  const leastMs = present(parseDuration(least), 'the bound is a duration');
+  const mostMs = present(parseDuration(most), 'the bound is a duration');
+  if (ms !== undefined && ms >= leastMs && ms <= mostMs) return ms;
+  const message =
+    ms === undefined
+      ? `must be a duration (${durationHelp}${also}), not "${text}"`
+      : `must be between ${least} and ${most}${also}, not ${text}`;
+  context.addIssue({ code: 'custom', message });
+  return z.NEVER;
+}
+
+function size(least: string, most: string) {
+  return z
+    .string({ error: (issue) => (issue.input === undefined ? undefined : `must be a size: ${sizeHelp}`) })
+    .transform((text, context) => {
+      const bytes = parseSize(text);
+      const fits =
+        bytes !== undefined &&
+        bytes >= present(parseSize(least), 'the bound is a size') &&
+        bytes <= present(parseSize(most), 'the bound is a size');
+      if (fits) return bytes;
+      const message =
+        bytes === undefined
+          ? `must be a size (${sizeHelp}), not "${text}"`
+          : `must be between ${least} and ${most}, not ${text}`;
+      context.addIssue({ code: 'custom', message });
+      return z.NEVER;
+    });
+}
+
+function sizeOrAuto(least: string, most: string) {
+  return z.union([z.literal('auto'), size(least, most)], {
+    error: (issue) =>
+      issue.input === undefined
+        ? undefined
+        : `must be auto, or between ${least} and ${most}: a number and its unit, such as ${least}`,
+  });
+}
+
+function count(least: number) {
+  return z.int({ error: 'must be a whole number' }).min(least, `must be at least ${least}`);
+}
+
+function choice<const Options extends readonly [string, ...string[]]>(options: Options) {
+  return z.enum(options, {
+    error: (issue) => (issue.input === undefined ? undefined : `must be one of: ${options.join(', ')}`),
+  });
+}
+
+const members = z
+  .array(
+    section({
+      name,
+      client: address,
+      peer: address,
+      dns: address.optional(),
+      probes: address.optional(),
+      zookeeper: address.optional(),
+    }),
+    {
+      error: (issue) => (issue.input === undefined ? undefined : 'must be a list of members'),
+    },
+  )
+  .min(1, 'must list at least one member')
+  .max(7, 'must not list more than 7 members');
+
+const raft = section({
+  heartbeat: duration('10ms', '10s').default(200),
+  election: duration('50ms', '60s').default(1_000),
+});
+
+const retention = section({
+  compaction: durationOrOff('1m', '3650d').default(3_600_000),
+  deletedDocuments: durationOrOff('1m', '3650d').default('off'),
+  log: size('1MiB', '64GiB').default(limits.logKeepBytes),
+});
+
+const http = section({
+  hosts: z
+    .array(
+      z
+        .string({ error: 'must be a host name; put it in quotes' })
+        .refine(isHost, 'must be a host name without scheme and port, such as quorate.example.com'),
+      { error: (issue) => (issue.input === undefined ? undefined : 'must be a list of host names') },
+    )
+    .default([]),
+});
+
+const file = (what: string) =>
+  z
+    .string({ error: (issue) => (issue.input === undefined ? undefined : `must be the path of ${what}`) })
+    .min(1, `must be the path of ${what}`);
+
+/** An address, or all that begin alike: 10.0.0.0/8. */
+const addresses = z.string({ error: 'must be an address; put it in quotes' }).refine((text) => {
+  const [host = '', bits, ...more] = text.split('/');
+  const longest = { 4: 32, 6: 128 }[isIP(host)] ?? -1;
+  return longest > 0 && more.length === 0 && (bits === undefined || (/^\d+$/.test(bits) && Number(bits) <= longest));
+}, 'must be an IP address or a network, such as 10.0.0.7 or 10.0.0.0/8');
+
+const addressList = z.array(addresses, {
+  error: (issue) => (issue.input === undefined ? undefined : 'must be a list of addresses'),
+});
+
+const portsHelp = 'must be a port from 1 to 65535 or a range of ports, such as 443 or 8000-8999';
+const portRange = z.union([z.int(), z.string()], { error: portsHelp }).transform((value, context) => {
+  const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(String(value)) ?? [];
+  const [first, last] = [Number(from), Number(to)];
+  if (first >= 1 && first <= last && last <= 65_535) return [first, last] as const;
+  context.addIssue({ code: 'custom', message: portsHelp });
+  return z.NEVER;
+});
+
+/** Where health checks may connect. */
+const checks = section({
+  allow: addressList.optional(),
+  deny: addressList.optional(),
+  ports: z.array(portRange, { error: 'must be a list of ports' }).optional(),
+});
+
+const tls = section({
+  cert: file('a certificate').default(`certs/${memberPlaceholder}.crt`),
+  key: file('a key').default(`certs/${memberPlaceholder}.key`),
+  ca: file('the certificate of the CA').default('certs/ca.crt'),
+  clients: choice(['none', 'optional', 'required']).default('none'),
+  plain: addressList.optional(),
+  members: choice(['accept', 'prefer', 'require']).default('require'),
+  names: z
+    .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be a text') })
+    .refine(
+      (text) => text.split(memberPlaceholder).length === 2,
+      `must have ${memberPlaceholder} in it once, such as "${memberPlaceholder}.quorate.example.com"`,
+    )
+    .optional(),
+});
+
+const dns = section({
+  namespace: name.default('default'),
+  ttl: duration('0s', '5s')
+    .refine((ms) => ms % 1_000 === 0, 'must be whole seconds')
+    .default(1_000),
+});
+
+const originHelp = 'must be an origin as browsers send it, such as https://admin.example.com or http://localhost:3000';
+const origin = z
+  .string({ error: originHelp })
+  .refine((text) => !text.includes('*'), 'must name one origin: with "*" any web page could write to the cluster')
+  .refine((text) => /^https?:/.test(text) && URL.canParse(text) && new URL(text).origin === text, originHelp);
+
+const enabled = z.boolean({ error: 'must be true or false' }).default(true);
+
+const etcd = section({
+  enabled,
+  progress: duration('100ms', '1d').default(limits.etcdProgressMs),
+  origins: z.array(origin, { error: 'must be a list of origins' }).default([]),
+  metrics: z.enum(['basic', 'extensive'], { error: 'must be basic or extensive' }).default('basic'),
+});
+
+const consul = section({
+  enabled,
+  address: loopbackAddress.optional(),
+  dns: loopbackAddress.optional(),
+  datacenter: z
+    .string({ error: 'must be a text' })
+    .regex(/^[a-z0-9_-]{1,63}$/, 'must have 1 to 63 characters a-z, 0-9, - and _')
+    .default('dc1'),
+  namespace: name.default('default'),
+  connections: count(1).default(limits.consulConnections),
+});
+
+/** The sentence does not repeat it: it may hold a password. */
+const serviceUrl = z.url({
+  protocol: /^https?$/,
+  error: 'must be the service URL of an Eureka server, such as http://eureka.example.com:8761/eureka/',
+});
+
+const eureka = section({
+  enabled,
+  namespace: name.default('default'),
+  peers: z
+    .array(
+      serviceUrl.refine((url) => !/,\s*https?:/.test(url), 'must be one URL: give each server an entry of its own'),
+      { error: 'must be a list of service URLs' },
+    )
+    .default([]),
+});
+
+const audit = section({
+  mode: choice(['auto', 'always', 'off']).default('auto'),
+  reads: z.boolean({ error: 'must be true or false' }).default(false),
+  directory: file('a directory').optional(),
+  size: size('64KiB', '256MiB').prefault('64MiB'),
+  files: count(2).max(limits.auditFiles, `must be at most ${limits.auditFiles}`).default(10),
+});
+
+const snapshots = section({
+  directory: file('a directory'),
+  every: duration('1s', '7d').default(3_600_000),
+  keep: count(1).default(24),
+});
+
+/** The defaults are in base/caller-limits.ts and net/connections/connections.ts: they depend on the process. */
+const callerLimits = section({
+  requestBuffers: sizeOrAuto('8MiB', '64GiB').default('auto'),
+  responseBuffers: sizeOrAuto('8MiB', '4096GiB').default('auto'),
+  gatewayResponse: sizeOrAuto('2MiB', '256MiB').default('auto'),
+  requestElements: count(5_000).optional(),
+  watchMemory: sizeOrAuto('1MiB', '4096GiB').default('auto'),
+  connectionsPerAddress: z
+    .union([z.literal('auto'), count(1)], { error: 'must be auto, or a whole number of at least 1' })
+    .default('auto'),
+  consulRecord: size('4KiB', '512KiB').optional(),
+});
+
+export const defaultKeyFile = 'secrets.keys';
+
+const secrets = section({ keys: file('a file').default(defaultKeyFile) });
+
+const log = section({
+  level: choice(['debug', 'info', 'warn', 'error']).default('info'),
+  format: choice(['auto', 'json', 'pretty']).default('auto'),
+});
+
+/** The whole file, resolved but for identities and paths. */
+export const settingsSchema = section({
+  cluster: name,
+  members,
+  data: z
+    .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be the path of a directory') })
+    .min(1, 'must be the path of a directory')
+    .default('data'),
+  insecure: z
+    .boolean({ error: (issue) => (issue.input === undefined ? undefined : 'must be true or false') })
+    .default(false),
+  tls: tls.optional(),
+  quota: sizeOrAuto('1MiB', '4096GiB').default('auto'),
+  limits: callerLimits.prefault({}),
+  raft: raft.prefault({}),
+  retention: retention.prefault({}),
+  http: http.prefault({}),
+  checks: checks.optional(),
+  dns: dns.prefault({}),
+  etcd: etcd.prefault({}),
+  consul: consul.prefault({}),
+  eureka: eureka.prefault({}),
+  zookeeper: section({ enabled }).prefault({}),
+  prometheus: section({ enabled }).prefault({}),
+  console: section({ enabled }).prefault({}),
+  log: log.prefault({}),
+  audit: audit.prefault({}),
+  secrets: secrets.prefault({}),
+  snapshots: snapshots.optional(),
+}).superRefine((settings, context) => {
+  checkNames(settings.members, context);
+  checkAddresses(settings.members, settings.insecure || settings.tls !== undefined, context);
+  checkTls(settings, context);
+  checkTimers(settings.raft, context);
+});
+export type SettingsFile = z.output<typeof settingsSchema>;
+
+function checkNames(members: SettingsFile['members'], context: Issues): void {
+  const seen = new Set<string>();
+  members.forEach((member, i) => {
+    // Names become directories, and some file systems do not tell N1 from n1.
+    const folded = member.name.toLowerCase();
+    if (seen.has(folded)) {
+      context.addIssue({
+        code: 'custom',
+        path: ['members', i, 'name'],
+        message: `is "${member.name}", which another member is called already; names must differ in more than case`,
+      });
+    }
+    seen.add(folded);
+  });
+}
+
+function checkAddresses(members: SettingsFile['members'], mayBeReached: boolean, context: Issues): void {
+  const seen = new Map<string, string>();
+  members.forEach((member, i) => {
+    for (const port of ['client', 'peer', 'dns', 'probes', 'zookeeper'] as const) {
+      const path = ['members', i, port];
+      const address = member[port];
+      if (!address) continue;
+      const text = formatAddress(address);
+      const same = text.toLowerCase().replace(/^localhost:/, '127.0.0.1:');
+      const owner = seen.get(same);
+      if (owner !== undefined) {
+        context.addIssue({ code: 'custom', path, message: `is ${text}, which is ${owner} already` });
+      }
+      seen.set(same, `the ${port} address of ${member.name}`);
+      // Probes may look from elsewhere: there is nothing there to protect.
+      if (!mayBeReached && port !== 'probes' && !isLoopback(address.host)) {
+        context.addIssue({
+          code: 'custom',
+          path,
+          message: `is ${text}, which other machines can reach, and there are no certificates: make them with "quorate certs ca" and "quorate certs member ${member.name} ${address.host}" and set "tls: {}", use a loopback address, or set "insecure: true" if the network is trusted`,
+        });
+      }
+    }
+  });
+}
+
+function checkTls({ tls, insecure }: Pick<SettingsFile, 'tls' | 'insecure'>, context: Issues): void {
+  if (tls?.clients !== 'required' || tls.plain !== undefined || !insecure) return;
+  context.addIssue({
+    code: 'custom',
+    path: ['insecure'],
+    message:
+      'is true, which lets programs in without TLS, and tls.clients asks all of them for a certificate: choose one',
+  });
+}
+
+function checkTimers(raft: SettingsFile['raft'], context: Issues): void {
+  if (raft.heartbeat * 3 < raft.election) return;
+  context.addIssue({
+    code: 'custom',
+    path: ['raft', 'heartbeat'],
+    message: `is ${formatDuration(raft.heartbeat)}, which must be less than a third of raft.election (${formatDuration(raft.election)}), so that two lost heartbeats do not depose a leader`,
+  });
+}

@@ -1,0 +1,321 @@
+/** cluster.yml as the parts want it: checked, with every default filled in. */
+
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { type Document, LineCounter, parseDocument, visit } from 'yaml';
+import type { z } from 'zod';
+import { formatAddress } from '../../base/address.js';
+import type { ConfiguredLimits } from '../../base/caller-limits.js';
+import { ExitCode, FatalError } from '../../base/errors.js';
+import type { ClusterId, MemberId } from '../../base/ids.js';
+import type { EnabledProtocols } from '../../base/optional-protocols.js';
+import { isInUse, type PeoplePath, readPeoplePath } from '../../base/people-path.js';
+import { readPeopleText } from '../../base/people-text.js';
+import type { TlsSettings } from '../../net/tls/member-tls.js';
+import { credentialFile, credentialsFrom } from './credential-files.js';
+import { clusterIdOf, memberIdOf } from './identity.js';
+import { at, positionOf } from './position.js';
+import { type SettingsFile, settingsSchema } from './schema.js';
+
+export interface MemberSettings {
+  readonly id: MemberId;
+  readonly name: string;
+  /** "host:port" where clients connect. */
+  readonly clientAddress: string;
+  /** "host:port" where the other members connect. */
+  readonly peerAddress: string;
+  /** "host:port" where it answers DNS queries; undefined: nowhere. */
+  readonly dnsAddress?: string | undefined;
+  /** "host:port" of a port without TLS that tells how it is; undefined: there is none. */
+  readonly probesAddress?: string | undefined;
+  /** "host:port" of a port for ZooKeeper's clients alone; undefined: there is none. */
+  readonly zookeeperAddress?: string | undefined;
+  /** Absolute path of this member's own data directory. */
+  readonly dataDirectory: string;
+}
+
+export interface SnapshotSettings {
+  /** Absolute path of the directory that holds one for each member. */
+  readonly directory: string;
+  readonly everyMs: number;
+  readonly keep: number;
+}
+
+export interface Settings {
+  /** Absolute path of the file. */
+  readonly file: string;
+  readonly clusterName: string;
+  readonly clusterId: ClusterId;
+  /** Absolute path of the directory that holds the data directories. */
+  readonly directory: string;
+  readonly members: readonly MemberSettings[];
+  /** IP address on which the ports for clients, members and probes are bound; undefined: on the hosts of their addresses. */
+  readonly listenHost?: string;
+  /** The operator accepts addresses that other machines can reach although nothing is encrypted. */
+  readonly insecure: boolean;
+  /** Undefined: nothing is encrypted. */
+  readonly tls: (TlsSettings & { readonly caFile?: string }) | undefined;
+  /** Bytes of data that a member takes (core/machine/footprint.ts); undefined: as many as V8's heap has room for. */
+  readonly quotaBytes: number | undefined;
+  readonly limits: ConfiguredLimits & {
+    /** Undefined: a share of the connections that the process has file descriptors for. */
+    readonly connectionsPerAddress: number | undefined;
+  };
+  readonly raft: {
+    readonly heartbeatMs: number;
+    /** Election timeouts are drawn from [electionMs, 2 × electionMs). */
+    readonly electionMs: number;
+  };
+  readonly retention: {
+    /** Age after which old revisions are compacted; undefined: never by itself. */
+    readonly compactionMs: number | undefined;
+    /** Age after which the history of a deleted document is purged; undefined: never by itself. */
+    readonly deletedDocumentsMs: number | undefined;
+    /** Most bytes of log that are kept for members that lack it. */
+    readonly logBytes: number;
+  };
+  readonly http: {
+    /** Names under which members are reached beside their addresses, and whose web pages may call them. */
+    readonly hosts: readonly string[];
+  };
+  readonly dns: {
+    /** Namespace of the services in names that have none. */
+    readonly namespace: string;
+    /** How long resolvers may keep an answer, whole seconds. */
+    readonly ttlSeconds: number;
+  };
+  readonly enabled: EnabledProtocols;
+  readonly etcd: {
+    /** How long a watch with progress_notify is silent. */
+    readonly progressMs: number;
+    /** Of the web pages that may call the JSON gateway. */
+    readonly origins: readonly string[];
+    /** For the metrics, those of the native API too. */
+    readonly timesCalls: boolean;
+  };
+  readonly consul: {
+    /** "host:port" that the members of a machine share for Consul's clients, and the same for DNS; undefined: there is none. */
+    readonly address: string | undefined;
+    readonly dnsAddress: string | undefined;
+    readonly datacenter: string;
+    /** Of its services. */
+    readonly namespace: string;
+    /** That one address may have open there. */
+    readonly connections: number;
+  };
+  /** Where health checks may connect. Undefined: anywhere. */
+  readonly checks?: SettingsFile['checks'];
+  readonly eureka: Omit<SettingsFile['eureka'], 'enabled'>;
+  readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
+    /** Absolute path of the directory that holds one for each member; undefined: each has it in its data directory. */
+    readonly directory: string | undefined;
+    readonly fileBytes: number;
+  };
+  /** Undefined: none are scheduled. */
+  readonly snapshots: SnapshotSettings | undefined;
+  /** Absolute path of the file of master keys, which need not exist. */
+  readonly keyFile: string;
+  readonly log: SettingsFile['log'];
+  /** What a member should say about them when it starts. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * Reads and checks a settings file.
+ * @param assumed fields that the file may leave out
+ * @throws FatalError SETTINGS: one sentence with file, line, column and field
+ */
+export function loadSettings(file: string, assumed?: object): Settings {
+  const { text, problem } = readPeopleText(readBytes(file));
+  return parseSettings(text, file, problem, assumed);
+}
+
+/**
+ * Checks the text of a settings file.
+ * @param file its path, for messages and for the data directory that is relative to it
+ * @param problem what kept some of it from being read, as readPeopleText() says it
+ * @throws FatalError SETTINGS
+ */
+export function parseSettings(text: string, file: string, problem?: string, assumed?: object): Settings {
+  const lines = new LineCounter();
+  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
+  if (problem !== undefined) refuseGarbled(document, lines, file, problem);
+  const broken = document.errors[0] ?? document.warnings[0];
+  if (broken) {
+    const { line, column } = at(lines, broken.pos[0]);
+    throw refused(`${file}:${line}:${column}: not valid YAML: ${broken.message}`);
+  }
+  const contents = contentsOf(document, lines, file);
+  const isSection = typeof contents === 'object' && !Array.isArray(contents);
+  const parsed = settingsSchema.safeParse(isSection ? { ...assumed, ...contents } : contents, {
+    error: (issue) => (issue.input === undefined ? 'is missing' : undefined),
+  });
+  if (!parsed.success) throw refused(firstComplaint(parsed.error, document, lines, file));
+  const { data, audit, snapshots, secrets } = parsed.data;
+  secrets.keys = pathAt(['secrets', 'keys'], secrets.keys, document, lines, file).path;
+  if (snapshots)
+    snapshots.directory = pathAt(['snapshots', 'directory'], snapshots.directory, document, lines, file).path;
+  audit.directory &&= pathAt(['audit', 'directory'], audit.directory, document, lines, file).path;
+  return resolved(parsed.data, path.resolve(file), pathAt(['data'], data, document, lines, file));
+}
+
+function pathAt(field: string[], written: string, document: Document, lines: LineCounter, file: string): PeoplePath {
+  try {
+    return readPeoplePath(written, path.dirname(path.resolve(file)));
+  } catch (error) {
+    const { line, column } = positionOf(document, lines, field, false);
+    throw refused(
+      `${file}:${line}:${column}: ${nameOf(field)} ${error instanceof Error ? error.message : String(error)}`,
+      error,
+    );
+  }
+}
+
+/** Comments may be garbled, and a folder of a garbled name that holds data already: version 0.1.0 made it. */
+function refuseGarbled(document: Document, lines: LineCounter, file: string, problem: string): void {
+  const folder = path.dirname(path.resolve(file));
+  visit(document, {
+    Scalar(_key, { value, range }) {
+      if (typeof value !== 'string' || !(value.includes('\0') || value.includes('\uFFFD'))) return;
+      if (isInUse(path.resolve(folder, value))) return;
+      const { line, column } = at(lines, range?.[0] ?? 0);
+      throw refused(`${file}:${line}:${column}: the file ${problem}`);
+    },
+  });
+}
+
+function readBytes(file: string): Uint8Array {
+  try {
+    return readFileSync(file);
+  } catch (error) {
+    const reason = (error as NodeJS.ErrnoException).code ?? String(error);
+    const what = reason === 'ENOENT' ? 'does not exist' : `cannot be read (${reason})`;
+    throw refused(`${file}: this settings file ${what}; name another one with --settings`, error);
+  }
+}
+
+function contentsOf(document: Document, lines: LineCounter, file: string): unknown {
+  try {
+    // An empty file is a section without fields.
+    return document.toJS() ?? {};
+  } catch (error) {
+    let offset = 0;
+    visit(document, {
+      Alias(_key, alias) {
+        if (alias.resolve(document)) return undefined;
+        offset = alias.range?.[0] ?? 0;
+        return visit.BREAK;
+      },
+    });
+    const { line, column } = at(lines, offset);
+    const reason = error instanceof Error ? error.message : String(error);
+    throw refused(`${file}:${line}:${column}: not valid YAML: ${reason}`, error);
+  }
+}
+
+/** The complaint that stands first in the file. */
+function firstComplaint(error: z.ZodError, document: Document, lines: LineCounter, file: string): string {
+  const complaints = error.issues.map((issue) => {
+    const unknown = issue.code === 'unrecognized_keys';
+    const field = unknown ? [...issue.path, issue.keys[0] ?? ''] : issue.path;
+    return { field, message: issue.message, ...positionOf(document, lines, field, unknown) };
+  });
+  complaints.sort((a, b) => a.line - b.line || a.column - b.column);
+  const [first] = complaints;
+  if (!first) return `${file}: not valid`;
+  const field = first.field.length === 0 ? 'the file' : nameOf(first.field);
+  return `${file}:${first.line}:${first.column}: ${field} ${first.message}`;
+}
+
+/** "members[1].peer" */
+function nameOf(field: readonly PropertyKey[]): string {
+  return field
+    .map((step, i) => (typeof step === 'number' ? `[${step}]` : `${i > 0 ? '.' : ''}${String(step)}`))
+    .join('');
+}
+
+function refused(sentence: string, cause?: unknown): FatalError {
+  return new FatalError(sentence, ExitCode.SETTINGS, { cause });
+}
+
+function resolvedTls(
+  { cert, key, ca, ...tls }: NonNullable<SettingsFile['tls']>,
+  insecure: boolean,
+  directory: string,
+): Settings['tls'] {
+  const credentialsOf = (member: string) => credentialsFrom({ cert, key, ca }, directory, member);
+  return { ...tls, insecure, credentialsOf, caFile: credentialFile(ca, directory, '') };
+}
+
+function unlessAuto(value: number | 'auto'): number | undefined {
+  return value === 'auto' ? undefined : value;
+}
+
+function resolved(settings: SettingsFile, file: string, { path: data, note }: PeoplePath): Settings {
+  const { limits, snapshots } = settings;
+  const { enabled: isConsulEnabled, ...consul } = settings.consul;
+  const { enabled: isEurekaEnabled, ...eureka } = settings.eureka;
+  const { size, directory, ...audit } = settings.audit;
+  return {
+    file,
+    clusterName: settings.cluster,
+    directory: data,
+    clusterId: clusterIdOf(settings.cluster),
+    members: settings.members.map(({ name, client, peer, dns, probes, zookeeper }) => ({
+      id: memberIdOf(settings.cluster, name),
+      name,
+      clientAddress: formatAddress(client),
+      peerAddress: formatAddress(peer),
+      dnsAddress: dns && formatAddress(dns),
+      probesAddress: probes && formatAddress(probes),
+      zookeeperAddress: zookeeper && formatAddress(zookeeper),
+      dataDirectory: path.join(data, name),
+    })),
+    insecure: settings.insecure,
+    tls: settings.tls && resolvedTls(settings.tls, settings.insecure, path.dirname(file)),
+    quotaBytes: unlessAuto(settings.quota),
+    limits: {
+      requestBufferBytes: unlessAuto(limits.requestBuffers),
+      responseBufferBytes: unlessAuto(limits.responseBuffers),
+      gatewayResponseBytes: unlessAuto(limits.gatewayResponse),
+      requestElements: limits.requestElements,
+      watchMemoryBytes: unlessAuto(limits.watchMemory),
+      connectionsPerAddress: unlessAuto(limits.connectionsPerAddress),
+      consulRecordBytes: limits.consulRecord,
+    },
+    raft: { heartbeatMs: settings.raft.heartbeat, electionMs: settings.raft.election },
+    retention: {
+      compactionMs: settings.retention.compaction === 'off' ? undefined : settings.retention.compaction,
+      deletedDocumentsMs:
+        settings.retention.deletedDocuments === 'off' ? undefined : settings.retention.deletedDocuments,
+      logBytes: settings.retention.log,
+    },
+    http: settings.http,
+    checks: settings.checks,
+    dns: { namespace: settings.dns.namespace, ttlSeconds: settings.dns.ttl / 1_000 },
+    enabled: {
+      etcd: settings.etcd.enabled,
+      consul: isConsulEnabled,
+      zookeeper: settings.zookeeper.enabled,
+      eureka: isEurekaEnabled,
+      prometheus: settings.prometheus.enabled,
+      console: settings.console.enabled,
+    },
+    etcd: {
+      progressMs: settings.etcd.progress,
+      origins: settings.etcd.origins,
+      timesCalls: settings.etcd.metrics === 'extensive',
+    },
+    consul: {
+      ...consul,
+      address: consul.address && formatAddress(consul.address),
+      dnsAddress: consul.dns && formatAddress(consul.dns),
+    },
+    eureka,
+    audit: { ...audit, directory, fileBytes: size },
+    snapshots: snapshots && { directory: snapshots.directory, everyMs: snapshots.every, keep: snapshots.keep },
+    keyFile: settings.secrets.keys,
+    log: settings.log,
+    notes: note === undefined ? [] : [`the data directory ${note}`],
+  };
+}

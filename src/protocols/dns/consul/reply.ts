@@ -1,0 +1,194 @@
+import { membersService, type NodeRecord } from '../../../core/model/agent-record.js';
+import { hexOf } from '../addresses.js';
+import { draw } from '../draw.js';
+import { type Host, hostOf } from '../endpoints.js';
+import { isHostName } from '../host-name.js';
+import { Type } from '../query.js';
+import { isSrvPort, srvWeight } from '../srv.js';
+import type { AddressRecord, Resource, SoaRecord, SrvRecord } from '../writer.js';
+import { type Reply, type ReplyContext, ZoneReply } from '../zone-reply.js';
+import type { ConsulDirectory, ConsulEndpoint } from './directory.js';
+import { type ConsulMeaning, consulMeaning, consulZone } from './names.js';
+
+export interface ConsulKnowledge {
+  readonly directory: ConsulDirectory;
+  readonly datacenter: string;
+  /** Undefined: there is no such node, or it is hidden. */
+  readonly nodeOf: (name: string) => Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined;
+  /** The instances of the service `consul`. Empty if it is hidden. */
+  readonly members: () => readonly ConsulEndpoint[];
+}
+
+/** Nobody is to keep an answer, as from Consul. */
+const ttl = 0;
+const priority = 1;
+/** The longest chain of CNAME records that is followed, as in Consul. */
+const maxAliases = 3;
+/** Bounds the work for one SRV query. Resolvers look up the remaining targets themselves. */
+const maxResolvedTargets = 16;
+
+/** @param most records that could fit at all */
+export function replyOfConsul(
+  name: string,
+  type: number,
+  meaning: ConsulMeaning,
+  consul: ConsulKnowledge,
+  knowledge: ReplyContext,
+  most: number,
+): Reply {
+  return new Answering(name, type, consul, knowledge, most).to(meaning);
+}
+
+class Answering {
+  private readonly reply = new ZoneReply(() => this.soa());
+
+  constructor(
+    private readonly name: string,
+    private readonly type: number,
+    private readonly consul: ConsulKnowledge,
+    private readonly knowledge: ReplyContext,
+    private readonly most: number,
+    /** The lower-case names whose CNAME records led to this name. */
+    private readonly aliases: readonly string[] = [],
+  ) {}
+
+  to(meaning: ConsulMeaning): Reply {
+    switch (meaning.kind) {
+      case 'zone':
+        return this.reply.answer(this.isAsked(Type.SOA) ? [this.soa()] : []);
+      case 'nothing':
+        return this.reply.nothing();
+      case 'address':
+        return this.ofHosts([{ kind: meaning.family === 4 ? 'ipv4' : 'ipv6', text: meaning.text }]);
+      case 'node':
+        return this.ofNode(meaning.node);
+      case 'reverse':
+        return this.ofReverse(meaning.address);
+      case 'service':
+        return this.ofService(this.endpointsOf(meaning.service, meaning.tag));
+    }
+  }
+
+  private endpointsOf(service: string, tag: string | undefined): readonly ConsulEndpoint[] {
+    const found = this.consul.directory.find(service, tag, this.knowledge.filter);
+    const members = service === membersService && tag === undefined ? this.consul.members() : [];
+    return [...found, ...members].map((endpoint) => this.withoutSelfReference(endpoint));
+  }
+
+  /** A service whose address is the queried name itself is reached at its node, as in Consul. */
+  private withoutSelfReference(endpoint: ConsulEndpoint): ConsulEndpoint {
+    const { host, node } = endpoint;
+    if (host?.kind !== 'name' || node === undefined || host.text.toLowerCase() !== this.name.toLowerCase())
+      return endpoint;
+    return { ...endpoint, hasOwnAddress: false, host: hostOf(this.consul.nodeOf(node)?.address ?? '') };
+  }
+
+  private ofNode(asked: string): Reply {
+    const { nodeOf, directory } = this.consul;
+    const node = nodeOf(asked) ?? nodeOf(directory.nodeNamed(asked) ?? asked);
+    const host = node && hostOf(node.address);
+    if (!node || !host) return this.reply.nothing();
+    const meta = Object.entries(node.meta ?? {});
+    const texts = meta.map(
+      ([key, value]): Resource => ({ type: 'TXT', name: this.name, ttl, data: `${key}=${value}` }),
+    );
+    return this.type === Type.TXT ? this.reply.answer(texts) : this.ofHosts([host], texts);
+  }
+
+  private ofReverse(address: string): Reply {
+    const names = this.consul.directory.servicesAt(address, this.knowledge.filter);
+    if (names.length === 0) return this.reply.nothing();
+    const { datacenter } = this.consul;
+    const nameOf = (service: string) => `${service}.service.${datacenter}.${consulZone}`;
+    const targets = this.isAsked(Type.PTR) ? names.map(nameOf).filter(isHostName) : [];
+    return this.reply.answer(targets.map((data) => ({ type: 'PTR', name: this.name, ttl, data })));
+  }
+
+  private ofService(endpoints: readonly ConsulEndpoint[]): Reply {
+    // No healthy one is as good as none.
+    if (endpoints.length === 0) return this.reply.nothing();
+    if (this.type === Type.SRV) return this.srv(endpoints);
+    const hosts = new Map(endpoints.flatMap(({ host }) => (host ? [[host.text, host] as const] : [])));
+    return this.ofHosts([...hosts.values()]);
+  }
+
+  /** Addresses of the kind that is asked for; who asks for neither kind gets what there is. */
+  private ofHosts(hosts: readonly Host[], beside: readonly Resource[] = []): Reply {
+    const kinds = this.type === Type.A ? ['ipv4'] : this.type === Type.AAAA ? ['ipv6'] : ['ipv4', 'ipv6'];
+    const addresses = hosts.filter(({ kind }) => kinds.includes(kind));
+    if (addresses.length > 0) {
+      const drawn = draw(addresses, this.most, this.knowledge.random);
+      const records = drawn.map((host) => addressRecord(this.name, host));
+      return this.reply.answer(
+        [...records, ...(this.type === Type.ANY ? beside : [])],
+        [],
+        addresses.length > this.most,
+      );
+    }
+    const names = hosts.filter(({ kind }) => kind === 'name');
+    const [alias] = draw(names, 1, this.knowledge.random);
+    if (!alias) return this.reply.empty();
+    const record: Resource = { type: 'CNAME', name: this.name, ttl, data: alias.text };
+    const target = this.type === Type.CNAME ? undefined : this.resolve(alias.text);
+    return this.reply.answer([record, ...(target?.answers ?? [])], [], target?.isPart);
+  }
+
+  /**
+   * Looks up the addresses of another name in this zone: stub resolvers do not follow a CNAME themselves. Returns
+   * undefined for a name outside the zone, a loop, or a chain that is too long.
+   */
+  private resolve(name: string): Pick<Reply, 'answers' | 'isPart'> | undefined {
+    const aliases = [...this.aliases, this.name.toLowerCase()];
+    if (aliases.length > maxAliases || aliases.includes(name.toLowerCase())) return undefined;
+    const meaning = consulMeaning(name, this.consul.datacenter);
+    if (!meaning) return undefined;
+    const type = this.type === Type.A || this.type === Type.AAAA ? this.type : Type.ANY;
+    const reply = new Answering(name, type, this.consul, this.knowledge, this.most, aliases).to(meaning);
+    return { ...reply, answers: reply.answers.filter((record) => ['A', 'AAAA', 'CNAME'].includes(record.type)) };
+  }
+
+  private srv(endpoints: readonly ConsulEndpoint[]): Reply {
+    const answers = new Map<string, SrvRecord>();
+    const additionals = new Map<string, readonly Resource[]>();
+    let resolved = 0;
+    for (const endpoint of draw(endpoints, this.most, this.knowledge.random)) {
+      const { host, port } = endpoint;
+      if (!host || !isSrvPort(port)) continue;
+      const weight = srvWeight(endpoint.weight);
+      const target = this.targetOf(endpoint, host);
+      const data = { priority, weight, port, target };
+      answers.set(`${port} ${weight} ${target}`, { type: 'SRV', name: this.name, ttl, data });
+      if (host.kind !== 'name') additionals.set(target, [addressRecord(target, host)]);
+      else if (!additionals.has(target) && resolved++ < maxResolvedTargets)
+        additionals.set(target, this.resolve(target)?.answers ?? []);
+    }
+    return this.reply.answer([...answers.values()], [...additionals.values()].flat(), endpoints.length > this.most);
+  }
+
+  private targetOf({ hasOwnAddress, node }: ConsulEndpoint, host: Host): string {
+    const { datacenter } = this.consul;
+    const nodeName = `${node}.node.${datacenter}.${consulZone}`;
+    // A node may have any name. If DNS cannot represent it, the instance is still reachable by its address.
+    if (!hasOwnAddress && node !== undefined && isHostName(nodeName)) return nodeName;
+    return host.kind === 'name' ? host.text : `${hexOf({ ...host, kind: host.kind })}.addr.${datacenter}.${consulZone}`;
+  }
+
+  private isAsked(type: number): boolean {
+    return this.type === type || this.type === Type.ANY;
+  }
+
+  private soa(): SoaRecord {
+    const { serial } = this.knowledge;
+    const data = {
+      mname: `ns.${consulZone}`,
+      rname: `hostmaster.${consulZone}`,
+      serial,
+      seconds: [3_600, 600, 86_400, 0],
+    } as const;
+    return { type: 'SOA', name: consulZone, ttl, data };
+  }
+}
+
+function addressRecord(name: string, { kind, text }: Host): AddressRecord {
+  return { type: kind === 'ipv4' ? 'A' : 'AAAA', name, ttl, data: text };
+}

@@ -1,0 +1,122 @@
+/** The instances of one service as DNS tells of them. */
+
+import { isIP } from 'node:net';
+import { domainToASCII } from 'node:url';
+import type { Key } from '../../base/ids.js';
+import { type Need, need } from '../../core/model/grant.js';
+import { isUsable } from '../../core/model/instance.js';
+import type { Instance } from '../../wire/proto/gen/quorate.js';
+import { isHostName } from './host-name.js';
+import { srvWeight } from './srv.js';
+
+/** Where an instance can be reached. */
+export interface Host {
+  readonly kind: 'ipv4' | 'ipv6' | 'name';
+  readonly text: string;
+}
+
+export interface Endpoint {
+  /** Undefined: DNS has no words for its address. */
+  readonly host: Host | undefined;
+  /** 0: it has none. */
+  readonly port: number;
+  readonly ports: Readonly<Record<string, number>>;
+  readonly weight: number;
+  readonly usable: boolean;
+}
+
+export function endpointOf(instance: Instance): Endpoint {
+  const { address, port, ports, weight } = instance;
+  return { host: hostOf(address), port, ports, weight: srvWeight(weight), usable: isUsable(instance) };
+}
+
+/** Returns undefined if DNS cannot represent the address. An internationalized name becomes Punycode. */
+export function hostOf(address: string): Host | undefined {
+  const text = address.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
+  if (isIP(text) === 4) return { kind: 'ipv4', text };
+  // An address with a zone, such as fe80::1%eth0, means something on one machine only.
+  if (isIP(text) === 6) return text.includes('%') ? undefined : { kind: 'ipv6', text };
+  const name = /^\p{ASCII}*$/u.test(text) ? text : domainToASCII(text);
+  return isHostName(name) ? { kind: 'name', text: name } : undefined;
+}
+
+/** 0: it has none. */
+export type PortOf = (endpoint: Endpoint) => number;
+
+export function portNamed(name: string): PortOf {
+  return ({ ports }) => (Object.hasOwn(ports, name) ? (ports[name] ?? 0) : 0);
+}
+
+function mainPort({ port }: Endpoint): number {
+  return port;
+}
+
+/** Hosts of the usable instances, each once. */
+export interface Hosts {
+  readonly ipv4: readonly string[];
+  readonly ipv6: readonly string[];
+  readonly names: readonly string[];
+}
+
+export class Endpoints {
+  /** To be told of it. */
+  readonly need: Need;
+  private readonly all = new Map<Key, Endpoint>();
+  private found: Hosts | undefined;
+
+  constructor(
+    readonly namespace: string,
+    readonly service: string,
+  ) {
+    this.need = need.service('read', namespace, service);
+  }
+
+  get size(): number {
+    return this.all.size;
+  }
+
+  set(key: Key, endpoint: Endpoint): void {
+    this.all.set(key, endpoint);
+    this.found = undefined;
+  }
+
+  delete(key: Key): void {
+    this.all.delete(key);
+    this.found = undefined;
+  }
+
+  get hosts(): Hosts {
+    this.found ??= this.find();
+    return this.found;
+  }
+
+  usable(): Endpoint[] {
+    return [...this.all.values()].filter(({ usable }) => usable);
+  }
+
+  /** Whether an instance, usable or not, has a port of this name (in lower case). */
+  hasPort(name: string): boolean {
+    for (const { ports } of this.all.values()) if (Object.hasOwn(ports, name)) return true;
+    return false;
+  }
+
+  /**
+   * Which port of each instance is the service's own: the main one, or else the only one that they have. Undefined: nothing tells which of several it is, or
+   * there is none.
+   */
+  get ownPort(): PortOf | undefined {
+    const names = new Set<string>();
+    for (const { port, ports } of this.all.values()) {
+      if (port > 0) return mainPort;
+      for (const name of Object.keys(ports)) names.add(name);
+    }
+    const [only] = names;
+    return only !== undefined && names.size === 1 ? portNamed(only) : undefined;
+  }
+
+  private find(): Hosts {
+    const sets = { ipv4: new Set<string>(), ipv6: new Set<string>(), name: new Set<string>() };
+    for (const { host, usable } of this.all.values()) if (usable && host) sets[host.kind].add(host.text);
+    return { ipv4: [...sets.ipv4], ipv6: [...sets.ipv6], names: [...sets.name] };
+  }
+}

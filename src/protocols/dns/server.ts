@@ -1,0 +1,209 @@
+/**
+ * Answers DNS queries about the services of the cluster, over UDP and TCP on one port. A question is no call of src/server: it is answered in the turn in which it
+ * came, from what is kept for it, so there is nothing that could wait, be cancelled or be told to stop; and nobody says in DNS who they are: all get what the role `dns` may read.
+ */
+
+import { createSocket, type Socket } from 'node:dgram';
+import { lookup } from 'node:dns/promises';
+import { type AddressInfo, createServer, type Server } from 'node:net';
+import type { Address } from '../../base/address.js';
+import { formatAddress, parseAddress } from '../../base/address.js';
+import type { Boundary } from '../../base/faults.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import { portError } from '../../base/port-error.js';
+import type { Random } from '../../base/random.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import { membersService, type NodeRecord, nodeKey, nodeRecordOf } from '../../core/model/agent-record.js';
+import { need } from '../../core/model/grant.js';
+import { ReadFilter } from '../../core/model/read-filter.js';
+import { AddressCounts, addressShare } from '../../net/connections/address-counts.js';
+import { Connections } from '../../net/connections/connections.js';
+import { SerialConnection } from '../../net/connections/serial-connection.js';
+import type { Replica } from '../../replica/types.js';
+import { actionOfNeed } from '../../server/audit/actions.js';
+import type { Audit } from '../../server/audit/audit.js';
+import type { AnonymousCallers } from '../../server/auth/anonymous-callers.js';
+import { plainAddress } from '../../server/auth/origin.js';
+import { InstanceMirror } from '../../server/registry/mirror.js';
+import { memberEndpoints } from './consul/members.js';
+import type { Host } from './endpoints.js';
+import { RegistryFollower } from './follower.js';
+import { answerTo, failureAnswer, isNameError, type Way } from './message.js';
+import { hostOfMember, type NameServer, nameServerHosts } from './name-servers.js';
+import { TcpConversation } from './tcp.js';
+import { answerDatagrams } from './udp.js';
+
+export interface DnsServerOptions {
+  readonly address: Address;
+  /** Other members that answer DNS queries. */
+  readonly nameServers: readonly NameServer[];
+  readonly replica: Replica;
+  /** That of the member; by default one of its own. */
+  readonly instances?: InstanceMirror;
+  /** Of services in names that have none. */
+  readonly namespace: string;
+  /** What the names of the zone `consul` say; its nodes are those of agents, and the members. */
+  readonly consul: { readonly datacenter: string; readonly namespace: string; readonly enabled?: boolean };
+  /** How long resolvers may keep an answer. */
+  readonly ttlSeconds: number;
+  readonly random: Random;
+  readonly log: Log;
+  /** Of the whole process; by default as many as come. */
+  readonly connections?: Connections;
+  /** Where questions are counted. */
+  readonly anonymous?: AnonymousCallers;
+  /** Hears of questions for what is hidden. */
+  readonly audit?: Pick<Audit, 'note'>;
+}
+
+export class DnsServer {
+  private readonly follower: RegistryFollower;
+  private readonly boundary: Boundary;
+  private readonly tcp: Server;
+  private udp: Socket | undefined;
+  /** Name servers while the members are these. */
+  private hosts: { readonly membersHash: number; readonly list: readonly Host[] } | undefined;
+  private readonly conversations = new Set<TcpConversation>();
+
+  constructor(private readonly options: DnsServerOptions) {
+    const { replica, instances = new InstanceMirror(replica), connections = Connections.unbounded() } = options;
+    this.follower = new RegistryFollower(replica, instances, options.namespace, options.consul.namespace);
+    this.boundary = replica.faults.boundary('dns', options.log);
+    const callers = new AddressCounts();
+    this.tcp = createServer((socket) => {
+      if (!callers.admit(socket, limits.dnsConnections * addressShare)) {
+        socket.destroy();
+        return;
+      }
+      const connection = new SerialConnection(connections.enter(socket), () => void socket.destroy());
+      const conversation = new TcpConversation(socket, (query) => {
+        const answer = connection.begin() ? this.answer(query, 'tcp', socket.remoteAddress) : undefined;
+        connection.end();
+        return answer;
+      });
+      this.conversations.add(conversation);
+      socket.on('close', () => this.conversations.delete(conversation));
+    });
+    this.tcp.maxConnections = limits.dnsConnections;
+  }
+
+  /** The port that is bound. */
+  get port(): number {
+    return (this.tcp.address() as AddressInfo).port;
+  }
+
+  /** Binds the address and answers, with SERVFAIL until this member is up to date, and while a majority holds something else. @throws FatalError PORT */
+  async start(): Promise<void> {
+    const { address } = this.options;
+    try {
+      const { address: host, family } = await lookup(address.host);
+      await listen(this.tcp, host, address.port);
+      const udp = createSocket(family === 6 ? 'udp6' : 'udp4');
+      this.udp = udp;
+      await bind(udp, host, this.port);
+      answerDatagrams(udp, (query, from) => this.answer(query, 'udp', from));
+      for (const server of [this.tcp, udp]) server.on('error', (error) => this.onError(error));
+    } catch (error) {
+      this.close();
+      throw portError('dns', formatAddress(address), error as NodeJS.ErrnoException);
+    }
+    this.follower.start();
+  }
+
+  /** Resolvers turn to another member. */
+  stop(): void {
+    this.follower.stop();
+    this.close();
+  }
+
+  private close(): void {
+    if (this.tcp.listening) this.tcp.close();
+    for (const conversation of this.conversations) conversation.close();
+    this.udp?.close();
+    this.udp = undefined;
+  }
+
+  private answer(query: Buffer, way: Way, from: string | undefined): Buffer | undefined {
+    let answer: Buffer | undefined;
+    const attempt = (respond: () => Buffer | undefined): boolean =>
+      this.boundary.guard('a query', () => {
+        answer = respond();
+      });
+    if (!attempt(() => this.resolve(query, way, from))) attempt(() => failureAnswer(query));
+    return answer;
+  }
+
+  private resolve(query: Buffer, way: Way, from: string | undefined): Buffer | undefined {
+    const { ttlSeconds, random, replica, anonymous, audit } = this.options;
+    const filter = new ReadFilter(replica.machine.auth.dnsRights);
+    const answer = answerTo(query, way, {
+      filter,
+      directory: replica.differsFromMajority ? undefined : this.follower.directory,
+      consul:
+        this.options.consul.enabled === false
+          ? undefined
+          : {
+              directory: this.follower.consul,
+              datacenter: this.options.consul.datacenter,
+              nodeOf: (name) => this.nodeOf(name, filter),
+              members: () => memberEndpoints(replica, this.options.consul.namespace, filter),
+            },
+      ttlSeconds,
+      random,
+      serial: replica.machine.revision % 2 ** 32,
+      nameServers: () => this.nameServers(),
+    });
+    if (!answer) return undefined;
+    const address = plainAddress(from);
+    anonymous?.count(address, 'dns');
+    if (filter.lacked && isNameError(answer)) {
+      const who = { via: 'anonymous', from: address, protocol: 'dns', call: 'dns' } as const;
+      audit?.note(who, actionOfNeed(filter.lacked), 'PERMISSION_DENIED');
+    }
+    return answer;
+  }
+
+  private nodeOf(name: string, filter: ReadFilter): Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined {
+    const { machine, members } = this.options.replica;
+    const version = current(machine, nodeKey(name));
+    if (version && this.follower.consul.showsNode(name, filter)) return nodeRecordOf(version);
+    const member = members.find((each) => each.name.toLowerCase() === name);
+    const address = member && parseAddress(member.clientAddress);
+    const toRead = need.service('read', this.options.consul.namespace, membersService);
+    return address && filter.shows(toRead) ? { name, address: hostOfMember(address.host)?.text ?? '' } : undefined;
+  }
+
+  private nameServers(): readonly Host[] {
+    const { address, nameServers, replica } = this.options;
+    const { membersHash, members } = replica;
+    if (this.hosts?.membersHash !== membersHash)
+      this.hosts = { membersHash, list: nameServerHosts(address, nameServers, members) };
+    return this.hosts.list;
+  }
+
+  /** Such as too many open files: the one query is lost, the port stays. */
+  private onError(error: Error): void {
+    this.options.log.warn({ err: error }, 'the DNS port lost a query');
+  }
+}
+
+function listen(server: Server, host: string, port: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    server.once('error', reject);
+    server.listen({ host, port }, () => {
+      server.off('error', reject);
+      resolve();
+    });
+  });
+}
+
+function bind(socket: Socket, address: string, port: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    socket.once('error', reject);
+    socket.bind({ address, port, exclusive: true }, () => {
+      socket.off('error', reject);
+      resolve();
+    });
+  });
+}

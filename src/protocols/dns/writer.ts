@@ -1,0 +1,208 @@
+/** Writes answers: records one after the other, for as long as there is room. */
+import { assert } from '../../base/assert.js';
+import { hexOf } from './addresses.js';
+import { isHostName } from './host-name.js';
+import { Class, type Edns, headerBytes, type Question, Type } from './query.js';
+
+interface Owned {
+  readonly name: string;
+  /** Seconds for which resolvers may keep it. */
+  readonly ttl: number;
+}
+export type AddressRecord = Owned & { readonly type: 'A' | 'AAAA'; readonly data: string };
+export type HostRecord = Owned & { readonly type: 'NS' | 'CNAME' | 'PTR'; readonly data: string };
+export type TextRecord = Owned & { readonly type: 'TXT'; readonly data: string };
+export type SrvRecord = Owned & {
+  readonly type: 'SRV';
+  readonly data: {
+    readonly priority?: number;
+    readonly weight: number;
+    readonly port: number;
+    readonly target: string;
+  };
+};
+export type SoaRecord = Owned & {
+  readonly type: 'SOA';
+  readonly data: {
+    readonly mname: string;
+    readonly rname: string;
+    readonly serial: number;
+    /** Refresh, retry, expire, minimum. */
+    readonly seconds: readonly [number, number, number, number];
+  };
+};
+export type Resource = AddressRecord | HostRecord | TextRecord | SrvRecord | SoaRecord;
+
+/** The longest message (RFC 1035 §4.2.2), and the longest record after it, which turns out not to fit. */
+export const mostMessageBytes = 65_535;
+const mostRecordBytes = 1_024;
+const mostTextBytes = 765;
+/** Of EDNS in an answer, which has no options. */
+const ednsBytes = 11;
+/** How far into a message a pointer can lead. */
+const mostPointer = 0x3fff;
+
+/** All answers are made here, one at a time, and copied when their length is known. */
+const bytes = Buffer.allocUnsafe(mostMessageBytes + mostRecordBytes);
+
+export interface Head {
+  readonly id: number;
+  readonly question: Question | undefined;
+  /** What the answer says of EDNS, with the upper bits of its rcode. */
+  readonly edns: (Edns & { readonly rcode: number }) | undefined;
+}
+
+export class MessageWriter {
+  private at = headerBytes;
+  private readonly end: number;
+  private isFull = false;
+  /** Where names are that later ones may point to. */
+  private readonly names = new Map<string, number>();
+
+  /** @param most bytes of the message */
+  constructor(
+    private readonly head: Head,
+    most: number,
+  ) {
+    const { question, edns } = head;
+    this.end = most - (edns ? ednsBytes : 0);
+    if (!question) return;
+    this.names.set(question.name, this.at);
+    this.at += question.bytes.copy(bytes, this.at);
+  }
+
+  /** Writes as many of the records as there is room for, and gives their number. After one that had none there is room for nothing. */
+  write(records: readonly Resource[]): number {
+    let written = 0;
+    for (const record of records) {
+      if (this.isFull) break;
+      const before = this.at;
+      this.record(record);
+      this.isFull = this.at > this.end;
+      if (this.isFull) this.at = before;
+      else written++;
+    }
+    return written;
+  }
+
+  /** @param counts records of the three sections, EDNS not counted */
+  finish(flags: number, counts: readonly [number, number, number]): Buffer {
+    const { id, question, edns } = this.head;
+    const [answers, authorities, additionals] = counts;
+    if (edns) {
+      bytes[this.at++] = 0;
+      this.uint16(Type.OPT);
+      this.uint16(edns.udpBytes);
+      bytes[this.at++] = edns.rcode;
+      bytes[this.at++] = edns.version;
+      this.uint16(edns.dnssecOk ? 0x8000 : 0);
+      this.uint16(0);
+    }
+    const length = this.at;
+    this.at = 0;
+    this.uint16(id);
+    this.uint16(flags);
+    this.uint16(question ? 1 : 0);
+    this.uint16(answers);
+    this.uint16(authorities);
+    this.uint16(additionals + (edns ? 1 : 0));
+    return Buffer.from(bytes.subarray(0, length));
+  }
+
+  private record(record: Resource): void {
+    this.name(record.name);
+    this.uint16(Type[record.type]);
+    this.uint16(Class.IN);
+    this.uint32(record.ttl);
+    const lengthAt = this.at;
+    this.at += 2;
+    this.data(record);
+    bytes.writeUInt16BE(this.at - lengthAt - 2, lengthAt);
+  }
+
+  private data(record: Resource): void {
+    switch (record.type) {
+      case 'A':
+        for (const byte of record.data.split('.')) bytes[this.at++] = Number(byte);
+        return;
+      case 'AAAA':
+        this.at += bytes.write(hexOf({ kind: 'ipv6', text: record.data }), this.at, 'hex');
+        return;
+      case 'NS':
+      case 'CNAME':
+      case 'PTR':
+        this.name(record.data);
+        return;
+      case 'TXT':
+        this.text(record.data);
+        return;
+      case 'SRV':
+        this.uint16(record.data.priority ?? 0);
+        this.uint16(record.data.weight);
+        this.uint16(record.data.port);
+        // Must be whole (RFC 2782).
+        this.labels(record.data.target);
+        return;
+      case 'SOA':
+        this.name(record.data.mname);
+        this.name(record.data.rname);
+        this.uint32(record.data.serial);
+        for (const seconds of record.data.seconds) this.uint32(seconds);
+    }
+  }
+
+  /** A name, or its beginning and where the rest of it is already (RFC 1035 §4.1.4). */
+  private name(name: string): void {
+    // The question may hold any bytes, and is only ever pointed to.
+    if (!this.names.has(name)) assertHostName(name);
+    let rest = name;
+    while (rest !== '') {
+      const known = this.names.get(rest);
+      if (known !== undefined) {
+        this.uint16(0xc000 | known);
+        return;
+      }
+      if (this.at <= mostPointer) this.names.set(rest, this.at);
+      rest = this.label(rest);
+    }
+    bytes[this.at++] = 0;
+  }
+
+  /** In pieces of 255 bytes (RFC 1035 §3.3.14), and no more than a record may have here. */
+  private text(text: string): void {
+    const all = Buffer.from(text).subarray(0, mostTextBytes);
+    for (let from = 0; from === 0 || from < all.length; from += 255) {
+      const piece = all.subarray(from, from + 255);
+      bytes[this.at++] = piece.length;
+      this.at += piece.copy(bytes, this.at);
+    }
+  }
+
+  private labels(name: string): void {
+    assertHostName(name);
+    for (let rest = name; rest !== ''; rest = this.label(rest));
+    bytes[this.at++] = 0;
+  }
+
+  /** Writes the first label and gives what follows it. */
+  private label(name: string): string {
+    const dot = name.indexOf('.');
+    const length = dot < 0 ? name.length : dot;
+    bytes[this.at++] = length;
+    this.at += bytes.write(name, this.at, length, 'latin1');
+    return dot < 0 ? '' : name.slice(dot + 1);
+  }
+
+  private uint16(value: number): void {
+    this.at = bytes.writeUInt16BE(value, this.at);
+  }
+
+  private uint32(value: number): void {
+    this.at = bytes.writeUInt32BE(value, this.at);
+  }
+}
+
+/** Failing the query is better than sending a malformed packet. */
+function assertHostName(name: string): void {
+  assert(isHostName(name), 'a name in a DNS record is a valid host name');
+}

@@ -1,0 +1,154 @@
+/** The data of a log entry: runs of commands under one stamp of the cluster clock. */
+import { asBuffer } from '../../base/bytes.js';
+import type { ClusterTime, MemberId, Principal } from '../../base/ids.js';
+import type { Batch, Request, Run } from '../../core/machine/batch.js';
+import type { Entry } from '../../core/raft/types.js';
+import { Batch as BatchMessage, Level } from '../../wire/proto/gen/internal.js';
+import { Reader, reading } from '../../wire/proto/reader.js';
+import { fieldSize, sectionSize } from '../../wire/proto/varint.js';
+import { BYTES, FIXED64, WireWriter } from '../../wire/proto/wire-writer.js';
+import { decodeCommand } from './command-codec.js';
+import { principalTag } from './principal-codec.js';
+import { putTag, REQUEST_ID, readPut } from './put-codec.js';
+import { readTxn, txnTag } from './txn-codec.js';
+
+/** Consecutive encoded commands of one origin on their way into the log. */
+export interface EncodedRun {
+  readonly member: MemberId;
+  readonly incarnation: number;
+  readonly firstSequence: number;
+  readonly commands: readonly Uint8Array[];
+}
+
+/** Fields of Batch, and of a run. */
+const field = { clock: 1, run: 2, wall: 3 } as const;
+const ofRun = { member: 1, incarnation: 2, firstSequence: 3, command: 4 } as const;
+const fixed64Bytes = 9;
+
+/** The bytes of the message Batch, by hand: the commands are many, and only copied. */
+export function encodeBatch(clock: ClusterTime, wallMs: number, runs: readonly EncodedRun[]): Uint8Array {
+  const lengths = runs.map(runLength);
+  let total = 2 * fixed64Bytes;
+  for (const length of lengths) total += sectionSize(length);
+  const writer = new WireWriter(total);
+  writer.fixed64Field(field.clock, clock);
+  for (const [n, run] of runs.entries()) {
+    writer.section(field.run, lengths[n] ?? 0);
+    writeRun(writer, run);
+  }
+  writer.fixed64Field(field.wall, wallMs);
+  return writer.written;
+}
+
+function runLength({ member, incarnation, firstSequence, commands }: EncodedRun): number {
+  let length = fieldSize(member) + fieldSize(incarnation) + fieldSize(firstSequence);
+  for (const command of commands) length += sectionSize(command.length);
+  return length;
+}
+
+function writeRun(writer: WireWriter, { member, incarnation, firstSequence, commands }: EncodedRun): void {
+  writer.numberField(ofRun.member, member);
+  writer.numberField(ofRun.incarnation, incarnation);
+  writer.numberField(ofRun.firstSequence, firstSequence);
+  for (const command of commands) {
+    writer.section(ofRun.command, command.length);
+    writer.bytes(command);
+  }
+}
+
+const noCommands = { clock: 0 as ClusterTime, wallMs: 0, runs: [] };
+
+/** Decodes a committed entry for the machine. Those without commands (no-op, membership, level) leave the clock. */
+export function decodeBatch(entry: Entry): Batch {
+  const { index, term, data } = entry;
+  if (entry.kind === 'level') return { ...noCommands, index, term, level: Level.decode(data).level };
+  if (entry.kind !== 'commands') return { ...noCommands, index, term };
+  return reading('batch', () => {
+    const bytes = asBuffer(data);
+    const reader = new Reader(bytes);
+    const runs: Run[] = [];
+    let clock = 0;
+    let wallMs = 0;
+    while (reader.pos < reader.len) {
+      const tag = reader.uint32();
+      if (tag === clockTag) clock = reader.fixed64();
+      else if (tag === wallTag) wallMs = reader.fixed64();
+      else if (tag === runTag) runs.push(readRun(reader, bytes));
+      else reader.skipType(tag & 7);
+    }
+    return { index, term, clock: clock as ClusterTime, wallMs, runs };
+  });
+}
+
+function readRun(reader: Reader, bytes: Buffer): Run {
+  let member = 0;
+  let incarnation = 0;
+  let firstSequence = 0;
+  const requests: Request[] = [];
+  for (const end = reader.enter(); reader.isBefore(end); ) {
+    const tag = reader.uint32();
+    switch (tag) {
+      case memberTag:
+        member = reader.uint64();
+        break;
+      case incarnationTag:
+        incarnation = reader.uint64();
+        break;
+      case sequenceTag:
+        firstSequence = reader.uint64();
+        break;
+      case commandTag:
+        requests.push(readRequest(reader, bytes));
+        break;
+      default:
+        reader.skipType(tag & 7);
+    }
+  }
+  return { member: member as MemberId, incarnation, firstSequence, requests };
+}
+
+function readRequest(reader: Reader, bytes: Buffer): Request {
+  const end = reader.enter();
+  const start = reader.pos;
+  const kind = end > start ? reader.uint32() : 0;
+  if (kind !== putTag && kind !== txnTag) {
+    reader.pos = end;
+    return decodeCommand(bytes.subarray(start, end));
+  }
+  const command = kind === putTag ? readPut(reader) : readTxn(reader);
+  let requestId = '';
+  let principal: Principal | undefined;
+  while (reader.isBefore(end)) {
+    const tag = reader.uint32();
+    if (tag === requestIdTag) requestId = reader.string();
+    else if (tag === principalTag) principal = reader.uint64() as Principal;
+    else reader.skipType(tag & 7);
+  }
+  return { command, requestId, principal };
+}
+
+const requestIdTag = (REQUEST_ID << 3) | BYTES;
+const clockTag = (field.clock << 3) | FIXED64;
+const runTag = (field.run << 3) | BYTES;
+const wallTag = (field.wall << 3) | FIXED64;
+const memberTag = ofRun.member << 3;
+const incarnationTag = ofRun.incarnation << 3;
+const sequenceTag = ofRun.firstSequence << 3;
+const commandTag = (ofRun.command << 3) | BYTES;
+
+/** Who is in an entry up to which sequence, and its stamp: what a new leader reads from entries that are not applied yet. */
+export function inspectBatch(entry: Entry): {
+  clock: ClusterTime;
+  origins: { member: MemberId; incarnation: number; lastSequence: number }[];
+} {
+  if (entry.kind !== 'commands') return { clock: 0 as ClusterTime, origins: [] };
+  const message = BatchMessage.decode(entry.data);
+  return {
+    clock: message.clock as ClusterTime,
+    origins: message.runs.map(({ member, incarnation, firstSequence, commands }) => ({
+      member: member as MemberId,
+      incarnation,
+      lastSequence: firstSequence + commands.length - 1,
+    })),
+  };
+}

@@ -1,0 +1,33 @@
+/** Commands to and from the bytes in the log (proto/quorate/internal/command.proto). */
+import { asBuffer } from '../../base/bytes.js';
+import { ANONYMOUS, type Principal } from '../../base/ids.js';
+import type { Request } from '../../core/machine/batch.js';
+import { type Command, commandFromMessage, commandToMessage } from '../../core/machine/commands/all.js';
+import * as wire from '../../wire/proto/gen/internal.js';
+import { decodeBulk, encodeBulk, isBulk } from './bulk-codec.js';
+import { withPrincipal } from './principal-codec.js';
+import { encodePut } from './put-codec.js';
+import { emptyTxn, encodeTxn } from './txn-codec.js';
+
+/** A command that does nothing: takes the place of one whose caller has gone, so that the sequence has no gap. */
+export const voidCommand: Uint8Array = Buffer.alloc(0);
+const nothing: Request = { command: emptyTxn, requestId: '' };
+
+export function encodeCommand(command: Command, requestId: string, principal = ANONYMOUS): Uint8Array {
+  if (command.kind === 'put') return encodePut(command, requestId, principal);
+  if (command.kind === 'txn') return encodeTxn(command, requestId, principal);
+  if (command.kind === 'bulk') return withPrincipal(encodeBulk(command), principal);
+  const message = commandToMessage(command);
+  if (requestId !== '') message.requestId = requestId;
+  if (principal !== ANONYMOUS) message.principal = principal;
+  return wire.Command.encode(message);
+}
+
+/** @throws DecodeError: the log holds bytes that no member wrote */
+export function decodeCommand(bytes: Uint8Array): Request {
+  if (bytes.length === 0) return nothing;
+  if (isBulk(bytes)) return decodeBulk(asBuffer(bytes));
+  const message = wire.Command.decode(bytes);
+  const principal = (message.principal as Principal) || undefined;
+  return { command: commandFromMessage(message) ?? nothing.command, requestId: message.requestId, principal };
+}

@@ -1,0 +1,288 @@
+/**
+ * Members compare what they hold. The leader names an entry of the log, every member answers with its chain hash after that entry once it has got there, and
+ * what the leader makes of it (differences.ts) goes to all of them with the next question. Members of version 0.1.0 pass over the question: they are compared
+ * once they are of a later one.
+ *
+ * The entry is the last one in the log, so nobody has gone past it yet: each can read its disk as it is right after that entry.
+ */
+import type { Index, MemberId, Term } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { RaftStatus } from '../../core/raft/types.js';
+import { type ContentsStateIn, ContentsQuery as Query, ContentsState as State } from '../../wire/proto/gen/internal.js';
+import { replicaBounds } from '../bounds.js';
+import type { ReplicaOptions } from '../options.js';
+import type { Persister } from '../persister.js';
+import type { ContentsMessage } from '../transport/transport.js';
+import type { MemberInfo } from '../types.js';
+import { type Difference, type Held, judge, type Slice } from './differences.js';
+import { DiskPass } from './disk-pass.js';
+
+/** A question of this member, which leads. */
+interface Round {
+  readonly term: Term;
+  readonly token: number;
+  readonly index: Index;
+  readonly slice: Slice | undefined;
+  readonly began: number;
+  /** What the others were told with it. */
+  readonly differences: readonly Difference[];
+  readonly heard: Set<MemberId>;
+  /** Who knew; the others ask for another round. */
+  readonly held: Map<MemberId, Held>;
+  /** What those have on disk who could read it, and the furthest that one of them went; undefined: to the end. */
+  readonly stored: Map<MemberId, Held>;
+  to: Uint8Array | undefined;
+  judged: boolean;
+}
+
+/** A question to this member, also one of its own. */
+interface Asked {
+  readonly leader: MemberId;
+  readonly term: Term;
+  readonly token: number;
+  readonly index: Index;
+  readonly slice: Slice | undefined;
+}
+
+export class Contents {
+  private differences: readonly Difference[] = [];
+  /** The last entry after which this member was seen to hold the same as the others. */
+  private agreedIndex = 0 as Index;
+  private round: Round | undefined;
+  private tokens = 0;
+  /** The last question, and whether it waits for its answer. */
+  private asked: Asked | undefined;
+  private waits = false;
+  private readonly agreed = new Map<MemberId, Index>();
+  private readonly pass: DiskPass;
+
+  /**
+   * @param members in whose list everybody is who holds anything
+   * @param raft as it is now
+   * @param persister writes the machine to the store
+   * @param onDifferences hears when another thing is known of who differs
+   */
+  constructor(
+    private readonly options: Pick<
+      ReplicaOptions,
+      'identity' | 'store' | 'transport' | 'scheduler' | 'bounds' | 'onFatal'
+    >,
+    private readonly members: { readonly list: readonly Pick<MemberInfo, 'id'>[] },
+    private readonly raft: () => RaftStatus,
+    private readonly persister: Pick<Persister, 'endAt'>,
+    private readonly onDifferences: (differences: readonly Difference[]) => void,
+  ) {
+    this.pass = new DiskPass(this.bounds.comparePauseMs, options.scheduler.now());
+  }
+
+  private get self(): MemberId {
+    return this.options.identity.memberId;
+  }
+  private get bounds() {
+    return this.options.bounds ?? replicaBounds;
+  }
+
+  /** A majority holds something else than this member. */
+  get differsFromMajority(): boolean {
+    return this.differences.some(({ member, side }) => member === this.self && side === 0);
+  }
+
+  /** @param leads this member does */
+  tick(leads: boolean): void {
+    if (leads) this.lead();
+    else this.round = undefined;
+    if (this.waits) this.answer();
+  }
+
+  /** The store holds the machine as it is after this entry, and nothing else is being written. */
+  onPersisted(index: Index): void {
+    if (this.waits && this.asked?.index === index) this.answer();
+  }
+
+  /** It may have been started again since it was told and asked anything. */
+  onConnected(peer: MemberId): void {
+    const { round } = this;
+    if (round?.judged) this.round = undefined;
+    round?.heard.delete(peer);
+    round?.held.delete(peer);
+    round?.stored.delete(peer);
+  }
+
+  onMessage({ from, token, answer, data }: ContentsMessage): void {
+    if (answer) this.onState(from, token, data);
+    else this.onQuery(from, token, data);
+  }
+
+  // ---- the leader ----
+
+  private lead(): void {
+    const now = this.options.scheduler.now();
+    const { round } = this;
+    if (round && now - round.began < limits.compareMs) return;
+    const { term, lastIndex } = this.raft();
+    if (round?.term === term) {
+      const age = now - round.began;
+      const complete = this.isComplete(round);
+      if (!round.judged && (complete || age >= limits.comparePatienceMs)) this.judge(round);
+      const isTold = this.differences === round.differences;
+      if (!complete && isTold && age < limits.compareGivenUpMs) return;
+      if (isTold && !this.hasNews(round, lastIndex)) return;
+    }
+    if (lastIndex > 0) this.ask(term, lastIndex);
+  }
+
+  private ask(term: Term, index: Index): void {
+    const { self, differences } = this;
+    const { transport, scheduler } = this.options;
+    const token = ++this.tokens;
+    const began = scheduler.now();
+    const slice = this.nextSlice(began);
+    const heard = { heard: new Set<MemberId>(), held: new Map<MemberId, Held>(), stored: new Map<MemberId, Held>() };
+    this.round = { term, token, index, slice, began, differences, ...heard, to: slice?.from, judged: false };
+    for (const to of this.peers) {
+      const told = differences.map(({ foundAt, ...difference }) => ({ ...difference, foundAtMs: foundAt }));
+      const data = Query.encode({ term, index, slice, agreedIndex: this.agreed.get(to) ?? 0, differences: told });
+      transport.send({ kind: 'contents', from: self, to, token, answer: false, data });
+    }
+    this.expect({ leader: self, term, token, index, slice });
+  }
+
+  private onState(from: MemberId, token: number, data: Uint8Array): void {
+    const { round } = this;
+    const { term, chainHash, agreedIndex, slice } = State.decode(data);
+    if (!round || round.token !== token || round.term !== term || term !== this.raft().term) return;
+    round.heard.add(from);
+    if (chainHash !== '') round.held.set(from, { hash: chainHash, agreedIndex: agreedIndex as Index });
+    if (slice) {
+      round.stored.set(from, { hash: `${slice.hash} ${slice.to.toString('hex')}`, agreedIndex: agreedIndex as Index });
+      // What is missing here or there lies before the furthest end.
+      if (slice.to.length === 0) round.to = undefined;
+      else if (round.to && Buffer.compare(slice.to, round.to) > 0) round.to = slice.to;
+    }
+    if (round.judged || this.isComplete(round)) this.judge(round);
+  }
+
+  private judge(round: Round): void {
+    round.judged = true;
+    const members = new Set(this.members.list.map(({ id }) => id));
+    const known = this.differences.filter(({ member }) => members.has(member));
+    const { index, held } = round;
+    const comparison = { index, membership: this.raft().membership, wall: this.options.scheduler.wall() };
+    const before = known.filter(({ slice }) => !slice);
+    const applied = judge({ ...comparison, held }, before);
+    for (const member of applied.right) this.agreed.set(member, index);
+    if (applied.right.includes(this.self)) this.agreedIndex = index;
+    const storedBefore = known.filter(({ slice }) => slice);
+    const stored = this.judgeDisks(round, comparison, storedBefore);
+    const isSame =
+      applied.differences === before && stored === storedBefore && known.length === this.differences.length;
+    this.take(isSame ? this.differences : [...applied.differences, ...stored]);
+  }
+
+  private judgeDisks(
+    { slice, stored, to, held }: Round,
+    comparison: Omit<Parameters<typeof judge>[0], 'held'>,
+    known: readonly Difference[],
+  ): readonly Difference[] {
+    if (!slice || stored.size === 0) return known;
+    const compared = { from: slice.from, to: to ?? slice.to };
+    const { differences } = judge({ ...comparison, held: stored, slice: compared }, known);
+    // Who could not read it is asked again, about the same records.
+    if (differences.length === 0 && stored.size === held.size) this.pass.passed(to, this.options.scheduler.now());
+    return differences;
+  }
+
+  /** Everybody has answered who can. */
+  private isComplete({ heard }: Round): boolean {
+    return heard.has(this.self) && this.peers.every((id) => heard.has(id) || !this.options.transport.isConnected(id));
+  }
+
+  private hasNews({ index, held }: Round, lastIndex: Index): boolean {
+    return (
+      lastIndex > index ||
+      this.nextSlice(this.options.scheduler.now()) !== undefined ||
+      this.peers.some((id) => !held.has(id) && this.options.transport.isConnected(id))
+    );
+  }
+
+  /** A member that is alone has nobody to compare its disk with, nor to catch up from if a record is damaged that nobody may ever read. */
+  private nextSlice(now: number): Slice | undefined {
+    return this.peers.length > 0 ? this.pass.next(now, this.differences) : undefined;
+  }
+
+  private get peers(): MemberId[] {
+    return this.members.list.flatMap(({ id }) => (id === this.self ? [] : id));
+  }
+
+  // ---- every member ----
+
+  private onQuery(leader: MemberId, token: number, data: Uint8Array): void {
+    const { term: ofLeader, index, slice, agreedIndex, differences } = Query.decode(data);
+    const term = ofLeader as Term;
+    const { asked } = this;
+    // Of a leader that was deposed, or it came late, or twice.
+    if (term < this.raft().term || (asked && (term < asked.term || (term === asked.term && token <= asked.token))))
+      return;
+    if (agreedIndex > this.agreedIndex) this.agreedIndex = agreedIndex as Index;
+    this.take(
+      differences.map((told) => ({
+        member: told.member as MemberId,
+        side: told.side,
+        agreedIndex: told.agreedIndex as Index,
+        index: told.index as Index,
+        foundAt: told.foundAtMs,
+        ...(told.slice && { slice: told.slice }),
+      })),
+    );
+    this.expect({ leader, term, token, index: index as Index, slice: slice ?? undefined });
+  }
+
+  private expect(asked: Asked): void {
+    this.asked = asked;
+    this.waits = true;
+    this.persister.endAt = asked.slice && asked.index;
+    this.answer();
+  }
+
+  /** Says what this member holds, if it has got there. */
+  private answer(): void {
+    const { asked } = this;
+    const { store, onFatal } = this.options;
+    if (!asked || asked.index > store.chainIndex) return;
+    this.waits = false;
+    this.persister.endAt = undefined;
+    const { term, index, slice } = asked;
+    const state = { term, chainHash: store.chainAt(index) ?? '', agreedIndex: this.agreedIndex };
+    if (!slice || index !== store.chainIndex) this.say(asked, state);
+    else
+      this.read(index, slice).then(
+        (read) => this.say(asked, { ...state, slice: read }),
+        (error: unknown) => onFatal(error),
+      );
+  }
+
+  /** Undefined: the disk has gone on meanwhile. */
+  private async read(index: Index, { from, to }: Slice): Promise<ContentsStateIn['slice']> {
+    const image = await this.options.store.openImage();
+    try {
+      if (image.start.index !== index) return undefined;
+      const { hash, to: end } = await image.hashSlice(from, to, to.length > 0 ? Infinity : this.bounds.compareBytes);
+      return { hash, ...(end && { to: Buffer.from(end) }) };
+    } finally {
+      await image.close();
+    }
+  }
+
+  private say({ leader: to, token }: Asked, state: ContentsStateIn): void {
+    const { self } = this;
+    const data = State.encode(state);
+    if (to === self) this.onState(self, token, data);
+    else this.options.transport.send({ kind: 'contents', from: self, to, token, answer: true, data });
+  }
+
+  private take(differences: readonly Difference[]): void {
+    if (differences === this.differences || (differences.length === 0 && this.differences.length === 0)) return;
+    this.differences = differences;
+    this.onDifferences(differences);
+  }
+}

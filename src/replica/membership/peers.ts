@@ -1,0 +1,155 @@
+/** Membership as a replica lives it: callers who want it changed, what the leader makes of that, and whom to talk to. */
+import type { QuorateError } from '../../base/errors.js';
+import type { MemberId } from '../../base/ids.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { Raft } from '../../core/raft/raft.js';
+import type { Entry, Membership } from '../../core/raft/types.js';
+import { membershipCodec } from '../../wire/proto/membership.js';
+import type { ReplicaOptions } from '../options.js';
+import type { ChangeMessage } from '../transport/transport.js';
+import type { MemberChange, MemberInfo } from '../types.js';
+import {
+  type Answer,
+  type Change,
+  decide,
+  decodeAnswer,
+  decodeRequest,
+  encodeAnswer,
+  encodeRequest,
+  madeSo,
+} from './change-request.js';
+import { type Applied, Changes } from './changes.js';
+import { Members } from './members.js';
+import { Upgrade } from './upgrade.js';
+
+export class Peers {
+  private readonly members: Members;
+  private readonly changes: Changes;
+  /** What their versions know, and what the cluster makes of it. */
+  readonly upgrade: Upgrade;
+
+  constructor(
+    private readonly options: ReplicaOptions,
+    effective: Membership,
+  ) {
+    const { identity, stored, members, bootstraps, electionTicks, tickMs } = options;
+    this.members = new Members(identity.memberId, stored.machine?.membership, members, bootstraps !== false);
+    this.members.setEffective(effective);
+    this.changes = new Changes(electionTicks * tickMs);
+    this.upgrade = new Upgrade(options, (id) => this.nameOf(id));
+  }
+
+  get list(): readonly MemberInfo[] {
+    return this.members.list;
+  }
+
+  get hash(): number {
+    return this.members.hash;
+  }
+
+  /** As of the applied index. */
+  get applied(): Membership {
+    return this.members.applied;
+  }
+
+  /** Callers wait for a change. */
+  get isBusy(): boolean {
+    return !this.changes.isEmpty;
+  }
+
+  nameOf(id: MemberId): string | undefined {
+    return this.list.find((member) => member.id === id)?.name;
+  }
+
+  /** Whether one of the others can be reached. */
+  get hasConnectedPeer(): boolean {
+    const { identity, transport } = this.options;
+    return this.list.some(({ id }) => id !== identity.memberId && transport.isConnected(id));
+  }
+
+  /** A caller wants a change. Resolves when it is applied here. */
+  add(change: MemberChange, deadline: number, now: number): Promise<MemberId> {
+    return this.changes.add(change, ({ membership }) => madeSo(change, membership), deadline, now);
+  }
+
+  /** A caller wants the highest level that a member knows. */
+  raiseLevel(raft: Raft, machine: Machine, deadline: number, now: number): Promise<number> {
+    const wanted = Math.max(machine.level, this.upgrade.highest(raft));
+    const made = ({ level }: Applied): number | undefined => (level >= wanted ? level : undefined);
+    return this.changes.add({ kind: 'raiseLevel', level: wanted }, made, deadline, now);
+  }
+
+  /** Asks the leader, which may be this member, for what callers wait for. */
+  ask(raft: Raft, machine: Machine, now: number): void {
+    const { leader, id: from } = raft.status();
+    if (leader === undefined || !this.isBusy) return;
+    const { transport } = this.options;
+    for (const { token, change } of this.changes.due(now)) {
+      const own = this.decide(raft, machine, change);
+      // What keeps the level down is known to all, and one that leads may be of a version that does not answer.
+      if (leader === from || own.refused === 'levelNotKnown') this.changes.onAnswer(token, own, now);
+      else transport.send({ kind: 'change', from, to: leader, token, answer: false, data: encodeRequest(change) });
+    }
+    const { appliedIndex: index, level } = machine;
+    this.changes.onApplied({ index, membership: this.applied, level });
+  }
+
+  /** Another member asks for a change, or answers. */
+  onMessage(raft: Raft, machine: Machine, { from, to, token, answer, data }: ChangeMessage, now: number): void {
+    if (answer) {
+      this.changes.onAnswer(token, decodeAnswer(data), now);
+      return;
+    }
+    const change = decodeRequest(data);
+    if (!change) return;
+    const reply = encodeAnswer(this.decide(raft, machine, change));
+    this.options.transport.send({ kind: 'change', from: to, to: from, token, answer: true, data: reply });
+  }
+
+  private decide(raft: Raft, machine: Machine, change: Change): Answer {
+    if (change.kind === 'raiseLevel') return this.upgrade.decide(raft, machine, change.level);
+    return decide(raft, this.options.identity.clusterId, change);
+  }
+
+  /** A new leader: what the old one said may be void. */
+  onLeader(): void {
+    this.changes.askAgain();
+  }
+
+  /** The first leader of all writes into the log who the members are. */
+  bootstrap(raft: Raft): void {
+    const records = this.members.toBootstrap();
+    if (records) raft.changeMembership({ kind: 'bootstrap', records });
+  }
+
+  /** The newest membership in the log. */
+  setEffective(membership: Membership): void {
+    if (this.members.setEffective(membership)) this.spread();
+  }
+
+  /** A membership was reached by the applied index, in an entry or an image. */
+  setApplied(membership: Membership): void {
+    this.members.applied = membership;
+    this.spread();
+  }
+
+  /** The entry is about to be applied. */
+  onEntry(entry: Entry): void {
+    if (entry.kind === 'membership') this.members.applied = membershipCodec.decode(entry.data);
+  }
+
+  /** Tells the transport whom to talk to, and the shell if this member is none any more. */
+  spread(): void {
+    const { peers, applied, isRemoved } = this.members;
+    if (peers) this.options.transport.setPeers(peers, applied.removed ?? []);
+    if (isRemoved) this.options.onRemoved?.();
+  }
+
+  expire(now: number): void {
+    this.changes.expire(now);
+  }
+
+  failAll(error: QuorateError): void {
+    this.changes.failAll(error);
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Members compare their wall clocks, only to raise the alarm `clock`: elections and leases never read them. Each asks the others for the time; an answer was
+ * true at some moment of its round trip, so a slow line or a paused process makes a reading vague, and never wrong.
+ */
+import type { MemberId } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import { WallClock } from '../../wire/proto/gen/internal.js';
+import type { ReplicaOptions } from '../options.js';
+import type { ClockMessage, Transport } from '../transport/transport.js';
+import type { MemberInfo } from '../types.js';
+import type { Alarm, Alarms } from './alarms.js';
+
+interface Surroundings {
+  readonly transport: Pick<Transport, 'send' | 'standingOf'>;
+  readonly scheduler: Pick<ReplicaOptions['scheduler'], 'now' | 'wall'>;
+}
+
+/** Readings that took longer are too vague. */
+const longestTripMs = 5_000;
+const bothWaysMs = 500;
+
+export class WallClocks {
+  /** The wall clock of each peer less this member's monotonic one, which nobody sets. */
+  private readonly offsets = new Map<MemberId, number>();
+  private readonly asked = new Map<MemberId, number>();
+  private nextRound = 0;
+
+  constructor(
+    private readonly self: MemberId,
+    private readonly around: Surroundings,
+    private readonly members: { readonly list: readonly Pick<MemberInfo, 'id' | 'name'>[] },
+    private readonly alarms: Alarms,
+  ) {}
+
+  tick(now: number): void {
+    if (now < this.nextRound) return;
+    this.nextRound = now + limits.clockCheckMs;
+    // With what there is, should somebody not have answered.
+    this.judge();
+    this.asked.clear();
+    for (const { id } of this.members.list) this.ask(id);
+  }
+
+  /** Not at once: the answer comes on the peer's own stream, which may open a moment later. */
+  onConnected(now: number): void {
+    this.nextRound = Math.min(this.nextRound, now + bothWaysMs);
+  }
+
+  private ask(to: MemberId): void {
+    const { transport, scheduler } = this.around;
+    // Version 0.1.0 does not know the question.
+    if ((transport.standingOf(to)?.knows ?? since.first) === since.first) {
+      this.offsets.delete(to);
+      return;
+    }
+    const token = Math.floor(scheduler.now());
+    this.asked.set(to, token);
+    transport.send({ kind: 'clock', from: this.self, to, token, answer: false, data: new Uint8Array() });
+  }
+
+  onMessage({ from, token, answer, data }: ClockMessage): void {
+    const { transport, scheduler } = this.around;
+    const now = scheduler.now();
+    if (!answer) {
+      const time = WallClock.encode({ wallMs: Math.floor(scheduler.wall()) });
+      transport.send({ kind: 'clock', from: this.self, to: from, token, answer: true, data: time });
+    } else if (token === this.asked.get(from) && now - token <= longestTripMs) {
+      this.offsets.set(from, WallClock.decode(data).wallMs - (token + now) / 2);
+      this.asked.delete(from);
+      if (this.asked.size === 0) this.judge();
+    }
+  }
+
+  /** A clock is off unless more than half of them agree with it. */
+  private judge(): void {
+    const { scheduler } = this.around;
+    this.offsets.set(this.self, scheduler.wall() - scheduler.now());
+    const clocks = this.members.list.flatMap(({ id, name }) => {
+      const offset = this.offsets.get(id);
+      return offset === undefined ? [] : { id, name, offset };
+    });
+    const alarms = clocks.flatMap(({ id: member, name, offset }): Alarm[] => {
+      const apart = clocks.filter((other) => Math.abs(offset - other.offset) > limits.clockSkewMs);
+      const [other] = apart;
+      if (!other || 2 * apart.length < clocks.length) return [];
+      const known = this.alarms.list.find((alarm) => alarm.kind === 'clock' && alarm.member === member);
+      const message = sentence(name, other.name, offset - other.offset);
+      return [{ kind: 'clock', member, since: known?.since ?? scheduler.wall(), message }];
+    });
+    this.alarms.set('clock', alarms);
+  }
+}
+
+function sentence(name: string, other: string, aheadMs: number): string {
+  const how = `${Math.round(Math.abs(aheadMs) / 60_000)} min ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
+  return `the clock of ${name} is ${how} that of ${other}: synchronize it (timedatectl set-ntp true). Elections and leases are not affected, but tokens and certificates end by it`;
+}

@@ -1,0 +1,214 @@
+/** The real transport: one stream of gRPC from every member to every other, and one more for each image on its way. */
+import { parseAddress } from '../../base/address.js';
+import { assert } from '../../base/assert.js';
+import type { ClusterId, MemberId, Term } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import type { Log } from '../../base/log.js';
+import type { SnapshotMeta } from '../../core/raft/types.js';
+import { Connections } from '../../net/connections/connections.js';
+import type { PeerTls } from '../../net/tls/member-tls.js';
+import { snapshotChannel } from './channel.js';
+import { type Handshake, handshakeMetadata } from './handshake.js';
+import { type LinkEvents, PeerLink } from './peer-link.js';
+import { PeerServer, type Self } from './peer-server.js';
+import { counted, PeerTraffic } from './peer-traffic.js';
+import { isOutdated, type Run } from './runs.js';
+import { SnapshotStreamError, streamSnapshot } from './snapshot-stream.js';
+import type { PeerAddress, PeerMessage, Standing, Transport, TransportHandlers } from './transport.js';
+
+export interface GrpcTransportOptions {
+  readonly self: Self;
+  /** The other members. */
+  readonly peers: readonly PeerAddress[];
+  readonly clusterId: ClusterId;
+  /** Must grow with every start of this member. */
+  readonly incarnation: number;
+  /** Asked at every handshake. */
+  readonly standing: () => Standing;
+  /** Where this member's previous run ended, by its data directory; undefined: it claims nothing. */
+  readonly lastRun?: Run | undefined;
+  /** A peer has seen more of it than that. Nothing is sent any more, and the member should stop. */
+  readonly onOutdated?: (witness: string) => void;
+  /** Another process is this member, and was there first: this one should stop. */
+  readonly onDuplicate?: (sentence: string) => void;
+  readonly log: Log;
+  /** Of the whole process; by default as many as come. */
+  readonly connections?: Connections;
+  /** Undefined: nothing is encrypted, and nobody proves who they are. */
+  readonly tls?: PeerTls | undefined;
+}
+
+export class GrpcTransport implements Transport {
+  private readonly links = new Map<MemberId, PeerLink>();
+  private readonly stopping = new AbortController();
+  private server: PeerServer | undefined;
+  private wasAccepted = false;
+  private listening = false;
+  private handlers: TransportHandlers | undefined;
+  private readonly peerNames = new Map<MemberId, string>();
+  private readonly removed = new Set<MemberId>();
+  /** Peers that called and that setPeers has not named yet. */
+  private readonly guests = new Set<MemberId>();
+
+  private level: number = since.first;
+
+  constructor(private readonly options: GrpcTransportOptions) {}
+
+  async start(handlers: TransportHandlers): Promise<void> {
+    assert(!this.server, 'a transport is started once');
+    const { self, peers, clusterId, standing, log, connections = Connections.unbounded(), tls } = this.options;
+    const { peerNames, removed } = this;
+    this.handlers = handlers;
+    const onCaller = ({ from, address }: Handshake) => this.links.get(from)?.onCall(address);
+    const onUnknown = (caller: Handshake, name: string | undefined) => this.welcome(caller, name);
+    const isGuest = (peer: MemberId) => this.guests.has(peer);
+    const level = () => this.level;
+    const known = { self, clusterId, peerNames, removed, standing, level };
+    const onForward = (peer: MemberId) => this.links.get(peer)?.notices.onForward();
+    const trafficOf = (peer: MemberId) => this.links.get(peer)?.traffic ?? new PeerTraffic();
+    const options = { ...known, log, connections, tls, onCaller, onForward, onUnknown, isGuest, trafficOf };
+    this.server = new PeerServer(options, handlers);
+    if (this.links.size === 0) this.setPeers(peers, []);
+    await this.server.start();
+    if (this.stopping.signal.aborted) return;
+    this.listening = true;
+    for (const link of this.links.values()) link.connect();
+  }
+
+  setPeers(peers: readonly PeerAddress[], removed: readonly MemberId[]): void {
+    if (this.stopping.signal.aborted) return;
+    for (const id of removed) this.removed.add(id);
+    for (const id of [...this.links.keys()]) {
+      const named = peers.some((peer) => peer.id === id);
+      const stays = named || (this.guests.has(id) && !this.removed.has(id));
+      if (!stays) this.forget(id);
+    }
+    for (const peer of peers) {
+      this.guests.delete(peer.id);
+      const link = this.links.get(peer.id);
+      if (link) {
+        this.peerNames.set(peer.id, peer.name);
+        link.moveTo(peer);
+      } else if (!this.removed.has(peer.id)) this.link(peer);
+    }
+  }
+
+  /** A member that we have not heard of calls. Returns whether it may: it has taken part in the cluster and says where it is. */
+  private welcome({ from, founded, address }: Handshake, name: string | undefined): boolean {
+    if (!founded || !parseAddress(address) || this.stopping.signal.aborted) return false;
+    this.guests.add(from);
+    this.link({ id: from, name: name ?? from.toString(16), isNameless: name === undefined, address });
+    return true;
+  }
+
+  private link(peer: PeerAddress): void {
+    const { handlers } = this;
+    this.peerNames.set(peer.id, peer.name);
+    assert(handlers, 'the transport is started');
+    const { log } = this.options;
+    const events = this.eventsOf(peer, handlers);
+    const link = new PeerLink(peer, () => this.handshakeWith(peer.id), events, Math.random, log, this.ownTls);
+    this.links.set(peer.id, link);
+    if (this.listening) link.connect();
+  }
+
+  private eventsOf({ name }: PeerAddress, handlers: TransportHandlers): LinkEvents {
+    const { lastRun, onOutdated, onDuplicate } = this.options;
+    return {
+      onConnected: (peer, standing) => handlers.onConnected(peer, standing),
+      onDisconnected: (peer, refused) => handlers.onDisconnected(peer, refused),
+      onRemoved: () => handlers.onRemoved?.(),
+      onFirstAccepted: (seen) => {
+        this.wasAccepted = true;
+        if (!lastRun || !seen || !isOutdated(lastRun, seen)) return true;
+        void this.stop();
+        onOutdated?.(name);
+        return false;
+      },
+      onDuplicate: (sentence) => {
+        // Else this may be the first, and the second was only quicker at a peer that has just started.
+        if (!this.wasAccepted) onDuplicate?.(sentence);
+      },
+    };
+  }
+
+  private forget(id: MemberId): void {
+    this.links.get(id)?.stop();
+    this.links.delete(id);
+    this.peerNames.delete(id);
+    this.guests.delete(id);
+    this.server?.drop(id);
+  }
+
+  send(message: PeerMessage): void {
+    this.links.get(message.to)?.send(message);
+  }
+
+  flush(): void {
+    for (const link of this.links.values()) link.flush();
+  }
+
+  async sendSnapshot(
+    to: MemberId,
+    term: Term,
+    meta: SnapshotMeta,
+    chunks: AsyncIterable<Uint8Array>,
+    sha256: () => Promise<string>,
+  ): Promise<boolean> {
+    const peer = this.links.get(to);
+    if (!peer || this.stopping.signal.aborted) return false;
+    const metadata = handshakeMetadata(this.handshakeWith(to));
+    const sent = counted(chunks, (bytes) => {
+      peer.traffic.sentBytes += bytes;
+    });
+    try {
+      const image = { term, meta, chunks: sent, sha256 };
+      const channel = snapshotChannel(peer, this.ownTls, this.options.log);
+      return await streamSnapshot(channel, metadata, image, this.stopping.signal);
+    } catch (error) {
+      if (!(error instanceof SnapshotStreamError)) throw error;
+      peer.traffic.sendFailures++;
+      if (!this.stopping.signal.aborted) {
+        const fields = { peer: peer.name, error: error.message };
+        this.options.log.warn(fields, `snapshot to ${peer.name} failed: ${error.message}`);
+      }
+      return false;
+    }
+  }
+
+  /** How we call others; undefined: without TLS. */
+  private get ownTls(): PeerTls | undefined {
+    const { tls } = this.options;
+    return tls?.mode === 'accept' ? undefined : tls;
+  }
+
+  setLevel(level: number): void {
+    this.level = level;
+    this.server?.dropOlder(level);
+    for (const link of this.links.values()) link.dropOlder(level);
+  }
+
+  standingOf(peer: MemberId): Standing | undefined {
+    return this.links.get(peer)?.standing;
+  }
+
+  isConnected(peer: MemberId): boolean {
+    return this.links.get(peer)?.connected ?? false;
+  }
+
+  traffic(): ReadonlyMap<MemberId, PeerTraffic> {
+    return new Map([...this.links].map(([id, link]) => [id, link.traffic]));
+  }
+
+  async stop(): Promise<void> {
+    this.stopping.abort();
+    for (const link of this.links.values()) link.stop();
+    await this.server?.stop();
+  }
+
+  private handshakeWith(to: MemberId): Handshake {
+    const { self, clusterId, incarnation, standing, lastRun } = this.options;
+    const address = self.peerAddress;
+    return { level: this.level, clusterId, from: self.id, to, incarnation, ...standing(), address, lastRun };
+  }
+}

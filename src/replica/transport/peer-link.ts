@@ -1,0 +1,298 @@
+import type { Socket } from 'node:net';
+import { type Address, parseAddress } from '../../base/address.js';
+import { present } from '../../base/assert.js';
+import { Complaints } from '../../base/complaints.js';
+import type { MemberId } from '../../base/ids.js';
+import type { Log } from '../../base/log.js';
+import type { Random } from '../../base/random.js';
+import type { CallEnd } from '../../net/grpc/call-headers.js';
+import { ClientStream } from '../../net/grpc/client-stream.js';
+import { ABORTED, FAILED_PRECONDITION, UNAUTHENTICATED, UNIMPLEMENTED } from '../../net/grpc/status.js';
+import type { PeerTls } from '../../net/tls/member-tls.js';
+import { peerService as service } from '../../wire/proto/gen/internal.js';
+import { sessionOptions } from './channel.js';
+import { CommitNotices } from './commit-notices.js';
+import { dial } from './dial.js';
+import {
+  type Handshake,
+  handshakeMetadata,
+  parseLastRun,
+  parseStanding,
+  saysDuplicate,
+  saysRemoved,
+  tooOld,
+} from './handshake.js';
+import { Outbox } from './outbox.js';
+import { encrypt } from './peer-tls.js';
+import { PeerTraffic } from './peer-traffic.js';
+import type { Run } from './runs.js';
+import type { PeerAddress, PeerMessage, Standing } from './transport.js';
+
+const DIAL_TIMEOUT_MS = 1_000;
+const HANDSHAKE_TIMEOUT_MS = 3_000;
+const FIRST_DELAY_MS = 50;
+/** After a stream broke: a process that is being killed may still accept a connection or two before its port is closed. */
+const FIRST_DELAY_AFTER_LOSS_MS = 2;
+const LONGEST_DELAY_MS = 1_000;
+/** How a stream ends that is not wanted. */
+const refusals: ReadonlySet<number> = new Set([ABORTED, FAILED_PRECONDITION, UNAUTHENTICATED]);
+
+export interface LinkEvents {
+  onConnected(peer: MemberId, standing: Standing): void;
+  /** Once when the stream broke, and once more with `refused` if its process turns out to be gone only later. */
+  onDisconnected(peer: MemberId, refused: boolean): void;
+  onRemoved?(): void;
+  /** The peer accepts us for the first time, and has seen this run of ours before. Returns whether we may speak. */
+  onFirstAccepted(seen: Run | undefined): boolean;
+  /** The peer is connected to another process that is this member. */
+  onDuplicate(sentence: string): void;
+}
+
+/**
+ * Our stream to one peer, kept open: a connection, then a stream on it, and again with growing pauses while either fails. A peer that calls says where it is: when
+ * nobody answers where it should be, it is looked for there, too, so that one that has moved is found whichever side hears of it first.
+ */
+export class PeerLink {
+  readonly traffic = new PeerTraffic();
+  readonly notices = new CommitNotices((message) => {
+    if (this.outbox) this.outbox.send(message);
+    else this.traffic.sendFailures++;
+  });
+  private stopped = false;
+  private call: ClientStream | undefined;
+  private outbox: Outbox | undefined;
+  private peerStanding: Standing | undefined;
+  private cancelDial: (() => void) | undefined;
+  private retryTimer: NodeJS.Timeout | undefined;
+  private handshakeTimer: NodeJS.Timeout | undefined;
+  private delayMs = FIRST_DELAY_MS;
+  /** What onDisconnected has been told since the stream broke. */
+  private loss: 'none' | 'untold' | 'told' | 'gone' = 'none';
+  private readonly complaints: Complaints;
+  /** Where the next try goes, or where the stream is open. */
+  private at: string;
+  /** Where the peer said that it is, when that is somewhere else than it should be. */
+  private said: string | undefined;
+
+  constructor(
+    private peer: PeerAddress,
+    private readonly handshake: () => Handshake,
+    private readonly events: LinkEvents,
+    private readonly random: Random,
+    private readonly log: Log,
+    private readonly tls?: PeerTls,
+  ) {
+    this.complaints = new Complaints(log);
+    this.at = peer.address;
+  }
+
+  get name(): string {
+    return this.peer.name;
+  }
+
+  /** Undefined: nobody has said it. */
+  get knownName(): string | undefined {
+    return this.peer.isNameless ? undefined : this.peer.name;
+  }
+
+  /** Where it was reached last, or is looked for next. */
+  get address(): string {
+    return this.at;
+  }
+
+  get connected(): boolean {
+    return this.outbox !== undefined;
+  }
+
+  /** What it said when the stream was opened; undefined: there is none. */
+  get standing(): Standing | undefined {
+    return this.connected ? this.peerStanding : undefined;
+  }
+
+  /** Dropped unless the stream is open. */
+  send(message: PeerMessage): void {
+    this.notices.send(message);
+  }
+
+  /** Hands what was sent to the system. */
+  flush(): void {
+    this.outbox?.flush();
+  }
+
+  /** The level of the cluster has risen: a peer that knows less is not talked to. */
+  dropOlder(level: number): void {
+    const { standing } = this;
+    if (standing && standing.knows < level) this.leaveOlder(standing.knows, level);
+  }
+
+  /** From now on this is where the peer should be. A stream that is open goes on. */
+  moveTo(peer: PeerAddress): void {
+    const moved = peer.address !== this.peer.address;
+    this.peer = peer;
+    if (!moved || this.connected || this.stopped) return;
+    this.cancelDial?.();
+    this.cancelDial = undefined;
+    this.closeStream();
+    this.at = peer.address;
+    this.delayMs = FIRST_DELAY_MS;
+    this.connect();
+  }
+
+  /** The peer has called from `address`, or does not say where it is. */
+  onCall(address: string): void {
+    if (address !== this.said && parseAddress(address)) {
+      this.said = address;
+      if (!this.call && !this.cancelDial) this.at = address;
+    }
+    this.connect();
+  }
+
+  /** Begins, or goes on at once instead of waiting for the next try. */
+  connect(): void {
+    if (this.stopped || this.call || this.cancelDial) return;
+    clearTimeout(this.retryTimer);
+    const address: Address = present(parseAddress(this.at), `${this.at} is a peer address`);
+    this.cancelDial = dial(address, DIAL_TIMEOUT_MS, (result) => {
+      this.cancelDial = undefined;
+      this.tellLoss(result === 'refused');
+      if (result === 'refused' || result === 'failed') this.retryLater();
+      else if (this.tls) this.encrypt(result, this.tls);
+      else this.open(result);
+    });
+  }
+
+  private encrypt(socket: Socket, tls: PeerTls): void {
+    const { name } = this.peer;
+    this.cancelDial = encrypt(socket, this.knownName, tls, HANDSHAKE_TIMEOUT_MS, (result) => {
+      this.cancelDial = undefined;
+      if (!(result instanceof Error)) {
+        this.complaints.settle('tls');
+        this.open(result);
+        return;
+      }
+      const fields = { peer: name, address: this.at };
+      this.complaints.tell(
+        'tls',
+        fields,
+        `cannot connect to ${name} at ${this.at}: ${result.message}`,
+        String(result.cause),
+      );
+      this.retryLater();
+    });
+  }
+
+  stop(): void {
+    this.stopped = true;
+    this.notices.stop();
+    clearTimeout(this.retryTimer);
+    this.cancelDial?.();
+    this.closeStream();
+  }
+
+  private open(socket: Socket): void {
+    const { path } = service.exchange;
+    const metadata = handshakeMetadata(this.handshake());
+    const call = new ClientStream(
+      socket,
+      { ...sessionOptions(this.log), path, authority: this.at, metadata },
+      {
+        onAccepted: (answer) => this.onAccepted(call, parseStanding(answer), parseLastRun(answer)),
+        onSent: () => this.outbox?.flush(),
+        onEnded: (end) => this.onEnded(end),
+        onRoundTrip: (ms) => this.traffic.roundTrips.record(ms),
+      },
+    );
+    this.call = call;
+    this.handshakeTimer = setTimeout(() => this.onEnded(undefined), HANDSHAKE_TIMEOUT_MS);
+  }
+
+  private onAccepted(call: ClientStream, standing: Standing, seen: Run | undefined): void {
+    clearTimeout(this.handshakeTimer);
+    if (!this.peerStanding && !this.events.onFirstAccepted(seen)) return;
+    const { level } = this.handshake();
+    if (standing.knows < level) {
+      this.leaveOlder(standing.knows, level);
+      return;
+    }
+    this.peerStanding = standing;
+    this.loss = 'none';
+    this.complaints.settle('refused');
+    this.complaints.settle('older');
+    this.outbox = new Outbox(call, (message, why) => this.onDropped(message, why), this.traffic);
+    this.log.debug({ peer: this.peer.name, address: this.at }, `connected to ${this.peer.name}`);
+    this.events.onConnected(this.peer.id, standing);
+  }
+
+  private onDropped({ kind }: PeerMessage, why: string): void {
+    const { name } = this.peer;
+    this.traffic.sendFailures++;
+    this.complaints.tell('dropped', { peer: name, kind }, `message to ${name} dropped: it ${why}`);
+  }
+
+  /** @param end undefined: there was no answer in time */
+  private onEnded(end: CallEnd | undefined): void {
+    const wasOpen = this.connected;
+    this.closeStream();
+    if (wasOpen) {
+      const fields = { peer: this.peer.name, reason: end?.details };
+      this.log.debug(fields, `lost the stream to ${this.peer.name}`);
+      this.loss = 'untold';
+      this.delayMs = FIRST_DELAY_AFTER_LOSS_MS;
+    }
+    if (end && saysRemoved(end.metadata)) this.events.onRemoved?.();
+    if (end && saysDuplicate(end.metadata)) this.events.onDuplicate(end.details);
+    const isOtherPort = end?.code === UNIMPLEMENTED;
+    const unwanted = end !== undefined && (isOtherPort || refusals.has(end.code));
+    if (unwanted) {
+      const fields = { peer: this.peer.name, address: this.at };
+      const why = isOtherPort ? 'this is no port for members; is it the client address of the member?' : end.details;
+      this.complaints.tell('refused', fields, `${this.peer.name} at ${this.at} refuses us: ${why}`, String(end.code));
+      this.delayMs = LONGEST_DELAY_MS;
+    }
+    if (wasOpen && !unwanted) {
+      this.connect();
+    } else {
+      this.tellLoss(false);
+      this.retryLater();
+    }
+  }
+
+  /** It may be another version when it is back. */
+  private leaveOlder(knows: number, level: number): void {
+    const { name } = this.peer;
+    this.complaints.tell(
+      'older',
+      { peer: name, address: this.at },
+      `not talking to ${name}: ${tooOld(name, knows, level)}`,
+    );
+    if (this.connected) this.loss = 'untold';
+    this.closeStream();
+    this.delayMs = LONGEST_DELAY_MS;
+    this.tellLoss(false);
+    this.retryLater();
+  }
+
+  private tellLoss(refused: boolean): void {
+    const known = this.loss;
+    if (known === 'none' || known === 'gone' || (known === 'told' && !refused)) return;
+    this.loss = refused ? 'gone' : 'told';
+    this.events.onDisconnected(this.peer.id, refused);
+  }
+
+  /** Pauses double up to a second; each is spread over its upper half, so that members do not retry in step. */
+  private retryLater(): void {
+    if (this.stopped) return;
+    this.at = this.at === this.peer.address ? (this.said ?? this.at) : this.peer.address;
+    const delay = this.delayMs * (0.5 + this.random() / 2);
+    this.delayMs = Math.min(this.delayMs * 2, LONGEST_DELAY_MS);
+    this.retryTimer = setTimeout(() => this.connect(), delay);
+  }
+
+  private closeStream(): void {
+    clearTimeout(this.handshakeTimer);
+    this.outbox?.close();
+    this.outbox = undefined;
+    this.call?.cancel();
+    this.call = undefined;
+  }
+}

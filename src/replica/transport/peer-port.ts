@@ -1,0 +1,41 @@
+import { createServer, type Socket } from 'node:net';
+import type { Address } from '../../base/address.js';
+import { formatAddress } from '../../base/address.js';
+import { portError } from '../../base/port-error.js';
+import type { Connections, Slot } from '../../net/connections/connections.js';
+
+/** Listens and keeps track of its connections, so that all of them can be cut at once. */
+export class PeerPort {
+  private readonly sockets = new Set<Socket>();
+  private readonly server = createServer({ noDelay: true }, (socket) => {
+    this.sockets.add(socket);
+    socket.once('close', () => this.sockets.delete(socket));
+    // A connection that fails concerns nobody but the streams on it, which are told by the layer above.
+    socket.on('error', () => undefined);
+    this.onConnection(socket, this.all.enter(socket, true));
+  });
+
+  constructor(
+    private readonly all: Connections,
+    private readonly onConnection: (socket: Socket, slot: Slot) => void,
+  ) {}
+
+  /** @throws FatalError PORT */
+  async listen(address: Address): Promise<void> {
+    await new Promise<void>((resolve, reject) => {
+      this.server.once('error', (error) => reject(portError('peer', formatAddress(address), error)));
+      this.server.listen({ host: address.host, port: address.port }, resolve);
+    });
+    // Later failures (too many open files) refuse single connections; those who wanted them try again.
+    this.server.on('error', (error) => this.all.onPortError(error));
+  }
+
+  /** Closes the port and every connection without waiting for the other sides. */
+  async close(): Promise<void> {
+    const closed = new Promise<void>((resolve) => {
+      this.server.close(() => resolve());
+    });
+    for (const socket of this.sockets) socket.destroy();
+    await closed;
+  }
+}

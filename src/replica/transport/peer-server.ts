@@ -1,0 +1,298 @@
+/** The peer port: takes the streams that other members open to us. */
+import { TLSSocket } from 'node:tls';
+import { parseAddress } from '../../base/address.js';
+import { present } from '../../base/assert.js';
+import { Complaints } from '../../base/complaints.js';
+import type { ClusterId, MemberId } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import type { Connections } from '../../net/connections/connections.js';
+import type { Requests, StreamCall } from '../../net/grpc/call.js';
+import { GrpcServer } from '../../net/grpc/server.js';
+import { ABORTED, FAILED_PRECONDITION, OK, UNAVAILABLE, UNIMPLEMENTED } from '../../net/grpc/status.js';
+import type { PeerTls } from '../../net/tls/member-tls.js';
+import { PortSecurity } from '../../net/tls/port-security.js';
+import { DecodeError } from '../../wire/proto/decode-error.js';
+import { peerService as service } from '../../wire/proto/gen/internal.js';
+import { sessionOptions } from './channel.js';
+import {
+  duplicateMetadata,
+  forMembers,
+  type Handshake,
+  lastRunMetadata,
+  parseHandshake,
+  refusalOf,
+  removedMetadata,
+  standingMetadata,
+  tooOld,
+} from './handshake.js';
+import { IncomingRecords } from './incoming-records.js';
+import { decodeEnvelope } from './messages.js';
+import { PeerPort } from './peer-port.js';
+import { peerPortTls } from './peer-tls.js';
+import { counted, type PeerTraffic } from './peer-traffic.js';
+import { PeerRuns } from './runs.js';
+import { incomingSnapshot } from './snapshot-stream.js';
+import type { PeerMessage, Standing, TransportHandlers } from './transport.js';
+
+/** This member. */
+export interface Self {
+  readonly id: MemberId;
+  readonly name: string;
+  readonly peerAddress: string;
+  /** Where it listens, if not at `peerAddress`. */
+  readonly boundAddress?: string;
+  /** Where programs should have gone that come to the port for members. */
+  readonly clientAddress?: string;
+}
+
+export interface PeerServerOptions {
+  readonly self: Self;
+  readonly clusterId: ClusterId;
+  /** The other members, at any time. */
+  readonly peerNames: ReadonlyMap<MemberId, string>;
+  readonly removed: ReadonlySet<MemberId>;
+  readonly standing: () => Standing;
+  /** Of the cluster, at any time. */
+  readonly level: () => number;
+  readonly log: Log;
+  readonly connections: Connections;
+  readonly tls: PeerTls | undefined;
+  /** A peer has opened its stream to us, so it is there. */
+  readonly onCaller: (caller: Handshake) => void;
+  /** Somebody calls who is in the cluster and not among the peers. Returns whether it is one from now on. `name`: as its certificate says. */
+  readonly onUnknown: (caller: Handshake, name: string | undefined) => boolean;
+  /** A peer has passed writes on. */
+  readonly onForward: (peer: MemberId) => void;
+  /** A peer that only itself has told of. */
+  readonly isGuest: (peer: MemberId) => boolean;
+  readonly trafficOf: (peer: MemberId) => PeerTraffic;
+}
+
+interface Incoming extends Handshake {
+  readonly traffic: PeerTraffic;
+  close(why: string): void;
+}
+
+const noReply = Buffer.alloc(0);
+/** A peer has one stream, and another for each image. */
+const streamsPerConnection = 16;
+/** Messages of fewer bytes are copied: what came with them would cost more. */
+const smallBytes = 4 * 1024;
+/** For a caller who is not listened to any more. */
+const deaf: Requests = { onMessage() {}, onEnd() {} };
+
+export class PeerServer {
+  private readonly server: GrpcServer;
+  private readonly port: PeerPort;
+  private readonly complaints: Complaints;
+  /** Whom the certificates are for that were shown, by connection. */
+  private readonly certified = new WeakMap<object, readonly string[]>();
+  /** The one open Exchange stream of each peer. */
+  private readonly incoming = new Map<MemberId, Incoming>();
+  private readonly runs = new PeerRuns();
+  private stopped = false;
+
+  constructor(
+    private readonly options: PeerServerOptions,
+    private readonly handlers: TransportHandlers,
+  ) {
+    this.complaints = new Complaints(options.log);
+    const { tls, log } = options;
+    const security = new PortSecurity({ port: 'peer', tls: tls && peerPortTls(tls), log });
+    this.port = new PeerPort(options.connections, (accepted, slot) =>
+      security.take(accepted, (socket) =>
+        this.server.accept(socket, (connection) => {
+          if (tls && socket instanceof TLSSocket)
+            this.certified.set(socket, tls.names.in(socket.getPeerX509Certificate()?.subjectAltName));
+          return slot.ask(connection);
+        }),
+      ),
+    );
+    this.server = new GrpcServer({
+      ...sessionOptions(options.log),
+      messageBytes: limits.peerMessageBytes,
+      // Only members are listened to.
+      streams: streamsPerConnection,
+    });
+    this.server.register(service.exchange.path, { kind: 'bidi', onCall: (call) => this.onExchange(call) });
+    this.server.register(service.installSnapshot.path, {
+      kind: 'bidi',
+      onCall: (call) => this.onInstallSnapshot(call),
+    });
+    this.server.registerOthers({ kind: 'bidi', onCall: (call) => this.onStranger(call) });
+  }
+
+  /** @throws FatalError PORT */
+  async start(): Promise<void> {
+    const { peerAddress, boundAddress = peerAddress } = this.options.self;
+    await this.port.listen(present(parseAddress(boundAddress), `${boundAddress} is a peer address`));
+  }
+
+  /** Closes the port and every stream at once. */
+  async stop(): Promise<void> {
+    this.stopped = true;
+    this.server.destroy();
+    await this.port.close();
+  }
+
+  /** Ends the stream of a member that is no peer any more; it hears whether it was removed when it tries again. */
+  drop(peer: MemberId): void {
+    this.incoming.get(peer)?.close('not a peer any more');
+  }
+
+  /** The level of the cluster has risen. */
+  dropOlder(level: number): void {
+    for (const [from, { knows, close }] of this.incoming)
+      if (knows < level) close(tooOld(this.nameOf(from), knows, level));
+  }
+
+  /** A program that was given the wrong address. */
+  private onStranger(call: StreamCall): Requests {
+    const { clientAddress } = this.options.self;
+    const elsewhere = clientAddress === undefined ? '' : `; programs connect to ${clientAddress}`;
+    call.end({ code: UNIMPLEMENTED, details: `${forMembers}${elsewhere}` });
+    return deaf;
+  }
+
+  private onExchange(call: StreamCall): Requests {
+    const handshake = this.accept(call);
+    if (!handshake) return deaf;
+    const { from, incarnation, address } = handshake;
+    const older = this.incoming.get(from);
+    if (older && older.incarnation !== incarnation && older.address !== address) {
+      const peer = this.nameOf(from);
+      const sentence = `${peer} is running at ${older.address}, and a second ${peer} was started at ${address}: give that one a name of its own and an empty data directory, and let it join. To move ${peer}, stop it first`;
+      this.refuse(call, 'duplicate', { peer }, sentence, duplicateMetadata);
+      return deaf;
+    }
+    if (older && older.incarnation > incarnation) {
+      const sentence = 'a newer run of this member is connected already';
+      this.refuse(call, 'incarnation', { peer: this.nameOf(from) }, sentence);
+      return deaf;
+    }
+    older?.close('a newer stream of this member has come');
+    const close = (why: string) => call.end({ code: ABORTED, details: why });
+    const stream: Incoming = { ...handshake, traffic: this.options.trafficOf(from), close };
+    this.incoming.set(from, stream);
+    const onOver = (): void => {
+      if (this.incoming.get(from) === stream) this.incoming.delete(from);
+    };
+    call.onOver({ onOver });
+    this.runs.onCall(from, handshake);
+    const lastRun = lastRunMetadata(this.runs.before(from, incarnation));
+    call.accept({ ...standingMetadata(this.options.standing()), ...lastRun });
+    this.options.onCaller(handshake);
+    return {
+      onMessage: (bytes) => this.onEnvelope(bytes, from, stream),
+      onPart: () => this.handlers.onSending?.(from),
+      onEnd: () => answer(call, noReply),
+    };
+  }
+
+  private onEnvelope(bytes: Buffer, from: MemberId, stream: Incoming): void {
+    if (this.stopped) return;
+    stream.traffic.receivedBytes += bytes.length;
+    for (const message of this.decoded(kept(bytes), from, stream)) {
+      this.runs.onMessage(message, stream);
+      if (message.kind === 'forward') this.options.onForward(from);
+      // Whom a member may ask to write knows it: it leads, and has the entry by which it was added.
+      const wants = message.kind === 'forward' || message.kind === 'change';
+      if (!wants || !this.options.isGuest(from)) this.handlers.onMessage(message);
+    }
+  }
+
+  /** All messages of the envelope, or none when it is damaged; then the stream is closed. */
+  private decoded(bytes: Buffer, from: MemberId, stream: Incoming): readonly PeerMessage[] {
+    try {
+      return decodeEnvelope(bytes, from, this.options.self.id);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      const peer = this.nameOf(from);
+      this.complaints.tell('garbled', { peer, error: error.message }, `${peer} sent something that is no envelope`);
+      stream.traffic.receiveFailures++;
+      stream.close(`not an envelope: ${error.message}`);
+      return [];
+    }
+  }
+
+  private onInstallSnapshot(call: StreamCall): Requests {
+    const handshake = this.accept(call);
+    if (!handshake) return deaf;
+    const records = new IncomingRecords(call);
+    const traffic = this.options.trafficOf(handshake.from);
+    void this.install(records, handshake.from, traffic).then(
+      (installed) => answer(call, service.installSnapshot.response.encode({ installed })),
+      (error: unknown) => {
+        traffic.receiveFailures++;
+        const reason = error instanceof Error ? error.message : String(error);
+        const peer = this.nameOf(handshake.from);
+        if (!this.stopped) this.options.log.warn({ peer, error: reason }, `snapshot from ${peer} failed: ${reason}`);
+        call.end({ code: ABORTED, details: reason });
+      },
+    );
+    return records;
+  }
+
+  private async install(records: IncomingRecords, from: MemberId, traffic: PeerTraffic): Promise<boolean> {
+    const snapshot = await incomingSnapshot(records, from);
+    if (!snapshot) throw new DecodeError('a snapshot begins with its start record');
+    const chunks = counted(snapshot.chunks, (bytes) => {
+      traffic.receivedBytes += bytes;
+    });
+    return this.handlers.onSnapshot({ ...snapshot, chunks });
+  }
+
+  /** The caller's handshake, or undefined when it was refused. */
+  private accept(call: StreamCall): Handshake | undefined {
+    const { self, clusterId, peerNames, removed, onUnknown, level, standing } = this.options;
+    const handshake = parseHandshake(call.metadata);
+    const certified = this.certified.get(call.socket);
+    const refusal = refusalOf(handshake, {
+      clusterId,
+      id: self.id,
+      isCertified: (id) => certified === undefined || certified.includes(peerNames.get(id) ?? certified[0] ?? ''),
+      level: level(),
+      knows: standing().knows,
+      isPeer: (id) => peerNames.has(id) || (handshake !== undefined && onUnknown(handshake, certified?.[0])),
+      isRemoved: (id) => removed.has(id),
+      nameOf: (id) => this.nameOf(id),
+    });
+    if (!refusal && !this.stopped) return handshake;
+    if (handshake && refusal?.cause === 'removed') {
+      call.end({ code: FAILED_PRECONDITION, details: refusal.sentence, metadata: removedMetadata });
+      this.handlers.onDisconnected(handshake.from, true);
+    } else if (refusal) this.refuse(call, refusal.cause, { caller: call.caller }, refusal.sentence);
+    else call.end({ code: UNAVAILABLE, details: 'stopping' });
+    return undefined;
+  }
+
+  private refuse(
+    call: StreamCall,
+    cause: string,
+    fields: Record<string, unknown>,
+    sentence: string,
+    metadata = {},
+  ): void {
+    this.complaints.tell(cause, fields, `refused a peer connection: ${sentence}`);
+    call.end({ code: FAILED_PRECONDITION, details: sentence, metadata });
+  }
+
+  private nameOf(id: MemberId): string {
+    const { self, peerNames } = this.options;
+    return id === self.id ? self.name : (peerNames.get(id) ?? id.toString(16));
+  }
+}
+
+function answer(call: StreamCall, message: Buffer): void {
+  call.send(message);
+  call.end({ code: OK, details: '' });
+}
+
+/**
+ * The same bytes, in memory that holds little else: Raft keeps views of them for as long as its log is in memory, and they came as a view of all that was
+ * read from the socket with them.
+ */
+function kept(bytes: Buffer): Buffer {
+  return bytes.length < smallBytes || bytes.buffer.byteLength > 2 * bytes.length ? Buffer.from(bytes) : bytes;
+}

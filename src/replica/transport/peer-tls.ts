@@ -1,0 +1,73 @@
+/** How members encrypt what they say to each other, and prove who they are: each side shows a certificate that names it. */
+import type { Socket } from 'node:net';
+import { type ConnectionOptions, connect, type PeerCertificate, type TLSSocket } from 'node:tls';
+import type { MemberNames } from '../../net/tls/member-names.js';
+import type { PeerTls } from '../../net/tls/member-tls.js';
+import type { PortTls } from '../../net/tls/port-security.js';
+import { untrustedMember } from '../../net/tls/words.js';
+
+const minVersion = 'TLSv1.3';
+
+/** What the peer port takes. */
+export function peerPortTls({ credentials, names, mode }: PeerTls): PortTls {
+  return {
+    credentials,
+    minVersion,
+    certificates: 'required',
+    refuses: (altNames) =>
+      names.in(altNames).length > 0
+        ? undefined
+        : `shows a certificate that is not a member's: that would have ${names.wanted('its name')}`,
+    takesPlain: () => mode !== 'require',
+  };
+}
+
+/** TLS options for a connection to a member. Members are identified by their certificates, not by their addresses. */
+export function peerClientTls(member: string | undefined, { credentials, names }: PeerTls): ConnectionOptions {
+  return {
+    ...credentials.current,
+    minVersion,
+    ALPNProtocols: ['h2'],
+    // Even if NODE_TLS_REJECT_UNAUTHORIZED turns verification off.
+    rejectUnauthorized: true,
+    checkServerIdentity: (_host, certificate) => wrongMember(certificate, member, names),
+  };
+}
+
+/** Encrypts a connection to a member. Calls `done` once, later, unless the returned function was called before. */
+export function encrypt(
+  socket: Socket,
+  member: string | undefined,
+  tls: PeerTls,
+  timeoutMs: number,
+  done: (result: TLSSocket | Error) => void,
+): () => void {
+  const secure = connect({ socket, ...peerClientTls(member, tls) });
+  let settled = false;
+  const settle = (result: TLSSocket | Error | undefined) => {
+    if (settled) return;
+    settled = true;
+    clearTimeout(timer);
+    if (result !== secure) secure.destroy();
+    if (result) done(result);
+  };
+  const timer = setTimeout(() => settle(new Error('it does not answer to TLS')), timeoutMs);
+  secure.once('secureConnect', () => settle(secure));
+  secure.on('error', (error: NodeJS.ErrnoException) =>
+    settle(new Error(untrustedMember(error, secure.getPeerX509Certificate()), { cause: error.code ?? 'name' })),
+  );
+  secure.once('close', () => settle(new Error('it ended the connection during the TLS handshake')));
+  return () => settle(undefined);
+}
+
+/** @param member undefined: any member will do */
+function wrongMember(
+  { subjectaltname }: PeerCertificate,
+  member: string | undefined,
+  names: MemberNames,
+): Error | undefined {
+  const found = names.in(subjectaltname);
+  if (member === undefined ? found.length > 0 : found.includes(member)) return undefined;
+  const shown = found.length === 0 ? 'its certificate names no member' : `its certificate is for ${found.join(', ')}`;
+  return new Error(`${shown}, and should have ${names.wanted(member ?? 'its name')}`);
+}

@@ -1,0 +1,228 @@
+/** What the audit says of commands and needs. Fields are picked one by one, so that no value, hash or secret gets in. */
+
+import { unreachable } from '../../base/assert.js';
+import { keyOfText, type LeaseId, type MemberId } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { RESERVED_ROOT } from '../../base/ranges.js';
+import type { SingleCommand } from '../../core/machine/commands/all.js';
+import type { AuthChange } from '../../core/machine/commands/change-auth.js';
+import type { ReleaseMoveCommand } from '../../core/machine/commands/release-move.js';
+import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
+import type { Operation, Result, TxnCommand } from '../../core/machine/types.js';
+import { cutNames, type Grant, type Names, type Need } from '../../core/model/grant.js';
+import { grantText, namesText } from '../../core/model/grant-text.js';
+import type { ZnodeOperation } from '../../core/model/znode.js';
+import type { MemberChange, MemberInfo } from '../../replica/types.js';
+import type { Action } from './entry.js';
+
+/** @param result undefined: it was not applied, or nobody knows; then all that it might have done */
+export function actionsOf(command: SingleCommand, result?: Result): readonly Action[] {
+  switch (command.kind) {
+    case 'put':
+      return [onNames('key put', command)];
+    case 'deleteRange':
+      return [onNames('key delete', command)];
+    case 'txn':
+      return command.ownsRecords ? ofRecords(command, result) : ofTxn(command, result);
+    case 'compact':
+      return [{ action: 'compact', detail: `to revision ${command.revision || 'now'}` }];
+    case 'leaseGrant':
+      return [onLease('lease grant', result?.kind === 'leaseGrant' ? result.id : command.id)];
+    case 'leaseRevoke':
+      return [onLease('lease revoke', command.id)];
+    case 'leaseKeepAlive':
+      return command.ids.map((id) => onLease('lease renew', id));
+    case 'configPublish':
+      return command.changes.map(({ namespace, key, content }) =>
+        on(content === 'delete' ? 'config delete' : 'config put', `${namespace}/${key}`),
+      );
+    case 'configRollback':
+      return [on('config rollback', `${command.namespace}/${command.key}`, `to version ${command.toVersion}`)];
+    case 'putSchema':
+      return [
+        {
+          action: command.text === undefined ? 'schema delete' : 'schema put',
+          name: `${command.namespace}/${command.pattern}`,
+        },
+      ];
+    case 'putNamespace':
+      return [on('config namespace', command.namespace, JSON.stringify(command.change))];
+    case 'releaseBegin':
+      return command.changes.map(({ namespace, key }) => on('config release', `${namespace}/${key}`));
+    case 'releaseMove':
+      return [onRelease(command)];
+    case 'propose': {
+      const { override } = command.terms;
+      return command.changes.map(({ namespace, key }) =>
+        on(override ? 'config override' : 'config propose', `${namespace}/${key}`, override || undefined),
+      );
+    }
+    case 'proposalMove':
+      return command.names.map((name) => on(`config ${command.move}`, name, `proposal ${command.id}`));
+    case 'znodeSession':
+      return [];
+    case 'znodeWrite':
+      return command.transactions.flat().flatMap((operation) => onZnode(operation));
+    case 'register':
+    case 'deregister':
+      return [onService(command.kind, command, command.instance)];
+    case 'setStatus':
+      return [onService('status', command, `${command.instance} ${command.status}`)];
+    case 'setHealth':
+      return [onService('health', command, `${command.instance} ${command.health}`)];
+    case 'putService':
+      return [onService('settings', command)];
+    case 'changeAuth':
+      return ofAuth(command.change);
+    case 'configForget':
+      return [on('config forget', `${command.namespace}/${command.key}`, `version ${command.version}`)];
+    case 'configPurge':
+      return command.documents.map(({ key, version }) =>
+        on('config purge', `${command.namespace}/${key}`, `up to version ${version}`),
+      );
+    case 'secretKeys':
+      return ofSecretKeys(command);
+    case 'releaseJudge':
+    case 'auditHeads':
+      return [];
+    default:
+      return unreachable(command);
+  }
+}
+
+export function actionOfNeed(need: Need): Action {
+  return 'verb' in need ? onNames(`${need.kind} ${need.verb}`, need) : { action: need.kind };
+}
+
+/** @param need as the metadata of a denial have it */
+export function actionOfNeedText(need: string): Action {
+  const [, action = 'call', name] = /^(\w+(?: \w+)?)(?: (.+))?$/.exec(need) ?? [];
+  return { action, name };
+}
+
+export function actionOfMemberChange(change: MemberChange, members: readonly MemberInfo[]): Action {
+  if (change.kind === 'add') {
+    const instead = change.replaces === undefined ? '' : ` in place of ${memberName(change.replaces, members)}`;
+    return on('member add', change.name || change.peerAddress, change.peerAddress + instead);
+  }
+  const name = memberName(change.id, members);
+  return change.kind === 'describe' ? on('member update', name, change.peerAddress) : on(`member ${change.kind}`, name);
+}
+
+export function memberName(id: MemberId, members: readonly MemberInfo[]): string {
+  return members.find((member) => member.id === id)?.name || String(id);
+}
+
+const znodeActions: Partial<Record<ZnodeOperation['kind'], string>> = {
+  create: 'key put',
+  setData: 'key put',
+  restore: 'key put',
+  delete: 'key delete',
+  setAcl: 'key acl',
+};
+
+/** @param key of a sequential node, with its number */
+export function onZnode({ kind, path }: ZnodeOperation, key = path): readonly Action[] {
+  const action = znodeActions[kind];
+  return action === undefined ? [] : [onNames(action, { key })];
+}
+
+export function onLease(action: string, id: LeaseId): Action {
+  return { action, name: id || undefined };
+}
+
+export function onNames(action: string, names: Names): Action {
+  const { key, end } = names;
+  const most = limits.auditNameLength;
+  if (key.length <= most && (end?.length ?? 0) <= most) return { action, name: namesText(names), detail: undefined };
+  const name = namesText(cutNames(names, most));
+  return { action, name, detail: 'the name is cut' };
+}
+
+function on(action: string, name: string, detail?: string): Action {
+  const named = onNames(action, { key: keyOfText(name) });
+  return detail === undefined ? named : { ...named, detail: detail.slice(0, limits.auditNameLength) };
+}
+
+function onService(verb: string, { namespace, service }: { namespace: string; service: string }, detail?: string) {
+  return on(`service ${verb}`, `${namespace}/${service}`, detail);
+}
+
+function ofTxn({ success, failure }: TxnCommand, result: Result | undefined): readonly Action[] {
+  if (result?.kind !== 'txn') return [...success, ...failure].flatMap((operation) => ofOperation(operation));
+  return (result.succeeded ? success : failure).flatMap((operation, at) =>
+    ofOperation(operation, result.responses[at]),
+  );
+}
+
+function ofOperation(operation: Operation, result?: Result): readonly Action[] {
+  return operation.kind === 'range' ? [] : actionsOf(operation, result);
+}
+
+/** Reserved keys tell people nothing, and may hold the id of a session: the needs stand for them. A txn that has not succeeded is made anew. */
+function ofRecords({ success, registry, needs = [] }: TxnCommand, result: Result | undefined): readonly Action[] {
+  if ((success.length === 0 && !registry?.instances.length) || (result?.kind === 'txn' && !result.succeeded)) return [];
+  const ofKeys = success.flatMap((each) =>
+    'key' in each && !each.key.startsWith(RESERVED_ROOT) ? ofOperation(each) : [],
+  );
+  const writing = needs.filter(
+    (need) => !('verb' in need) || (need.verb !== 'read' && (need.kind !== 'key' || ofKeys.length === 0)),
+  );
+  const once = new Map(writing.map((need) => [grantText(need), need]));
+  const all = [...ofKeys, ...[...once.values()].map(actionOfNeed)];
+  return all.length > 0 ? all : [{ action: 'write' }];
+}
+
+export function onRelease({ namespace, id, move }: Pick<ReleaseMoveCommand, 'namespace' | 'id' | 'move'>): Action {
+  return on(`config ${move.toLowerCase()}`, `${namespace}/`, `release ${id}`);
+}
+
+function ofSecretKeys(command: SecretKeysCommand): readonly Action[] {
+  if (command.action === 'use') return [on('secrets use', command.master.name)];
+  return (command.action === 'add' ? [command.key] : command.keys).map(({ namespace, number, master }) =>
+    on(`secrets ${command.action}`, namespace, `data key ${number}, wrapped by ${master.name}`),
+  );
+}
+
+function ofAuth(change: AuthChange): readonly Action[] {
+  switch (change.action) {
+    case 'enable':
+      return [change.admin ? on('auth enable', change.admin.user) : { action: 'auth enable' }];
+    case 'disable':
+      return [{ action: 'auth disable' }];
+    case 'setSigningKey':
+      return [{ action: 'auth key' }];
+    case 'addUser':
+      return [on('user add', change.user), ...(change.roles ?? []).map((role) => on('user grant', change.user, role))];
+    case 'setPassword':
+      return [on('user password', change.user)];
+    case 'setPerson':
+      return [on('user person', change.user, change.person)];
+    case 'deleteUser':
+      return [on('user delete', change.user)];
+    case 'grantRole':
+      return [on('user grant', change.user, change.role)];
+    case 'revokeRole':
+      return [on('user revoke', change.user, change.role)];
+    case 'addRole':
+      return [on('role add', change.role), ...ofGrants('role grant', change.role, change.grants)];
+    case 'addGrants':
+      return ofGrants('role grant', change.role, change.grants);
+    case 'revokeGrants':
+      return ofGrants('role revoke', change.role, change.grants);
+    case 'deleteRole':
+      return [on('role delete', change.role)];
+    case 'addToken': {
+      const name = `${change.user}/${change.name}`;
+      return [on('token add', name), ...ofGrants('token grant', name, change.grants)];
+    }
+    case 'revokeToken':
+      return [on('token revoke', `${change.user}/${change.name}`)];
+    default:
+      return unreachable(change);
+  }
+}
+
+function ofGrants(action: string, name: string, grants: readonly Grant[]): readonly Action[] {
+  return grants.map((grant) => on(action, name, grantText(grant)));
+}

@@ -1,0 +1,149 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { QuorateError } from '../../base/errors.js';
+import type { Boundary } from '../../base/faults.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import { Serial } from '../../base/serial.js';
+import type { Replica } from '../../replica/types.js';
+import type { ListAuditRequest } from '../../wire/proto/gen/quorate.js';
+import { AuditDirectory, type FileSettings } from './directory.js';
+import { type Action, Actor, type AuditOutcome, entryText, type Who } from './entry.js';
+import { Heads } from './heads.js';
+import { LineBuffer } from './line-buffer.js';
+import { listPage, type Page } from './list.js';
+import { Refusals } from './refusals.js';
+import { type VerifiedFile, verifyNext } from './verify.js';
+import { AuditWriter } from './writer.js';
+
+export interface AuditSettings extends FileSettings {
+  /** `auto`: while users are on. */
+  readonly mode: 'auto' | 'always' | 'off';
+  readonly reads: boolean;
+}
+
+const off: AuditSettings = { mode: 'off', reads: false, directory: '', fileBytes: 0, files: 0 };
+const committing = 'committing the head';
+const minuteMs = 60_000;
+const commitAtStopMs = 500;
+const closeMs = 1_000;
+
+/** The audit of one member: what its callers have changed, and what they were refused (docs/audit.md). */
+export class Audit {
+  readonly lines: LineBuffer;
+  readonly refusals = new Refusals((text) => this.lines.add(text));
+  private readonly directory: AuditDirectory;
+  private readonly writer: AuditWriter;
+  private readonly heads: Heads;
+  private readonly readers = new Serial();
+  private readonly boundary: Boundary;
+  private timer: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly replica: Replica,
+    private readonly log: Log,
+    readonly settings = off,
+  ) {
+    this.boundary = replica.faults.boundary('audit', log);
+    this.directory = new AuditDirectory(settings);
+    this.writer = new AuditWriter(this.directory, () => void this.commit());
+    this.lines = new LineBuffer(this.writer, this.actor({ via: 'member' }), log);
+    this.heads = new Heads(replica, this.directory, this.writer, this.lines);
+  }
+
+  get isOn(): boolean {
+    const { mode } = this.settings;
+    return mode === 'auto' ? this.replica.machine.auth.enabled : mode === 'always';
+  }
+
+  actor(who: Who): Actor {
+    return new Actor(this.replica.memberName, who);
+  }
+
+  /** For what is no call of the client port, such as a question to DNS. Nothing happens while the audit is off. */
+  note(who: Who, what: Action, outcome: AuditOutcome, revision?: number): void {
+    if (this.isOn) this.record(this.actor(who), what, outcome, revision);
+  }
+
+  /** For who has asked isOn when the action began. */
+  record(actor: Actor, what: Action, outcome: AuditOutcome, revision?: number): void {
+    if (outcome === 'ok' || outcome === 'unknown') this.lines.add(entryText(actor, what, outcome, revision));
+    else this.refusals.add(actor, what, outcome);
+  }
+
+  /** See listPage. */
+  list(request: ListAuditRequest, scanBytes?: number): Promise<Page> {
+    return this.read(async () => {
+      await this.lines.flush();
+      return listPage(this.directory, request, scanBytes);
+    });
+  }
+
+  /** See verifyNext. The member must have passed a read barrier. */
+  verifyNext(after: string, sinceMs: number): Promise<VerifiedFile | undefined> {
+    return this.read(async () => {
+      const names = await this.directory.names();
+      await this.heads.commit();
+      return verifyNext(this.directory, names, this.heads, after, sinceMs);
+    });
+  }
+
+  start(): void {
+    if (this.settings.mode === 'off') return;
+    // Without a leader yet, the first minute does it.
+    void this.boundary.round(committing, () => this.heads.commit().catch(rethrowBugs));
+    this.timer = setInterval(() => {
+      this.boundary.retry('summarizing denied requests', () => this.refusals.endMinute());
+      void this.commit();
+    }, minuteMs).unref();
+  }
+
+  /** When all members are stopped together, no quorum is left by the time of stop(). */
+  async beforeStop(): Promise<void> {
+    this.refusals.flush();
+    await within(commitAtStopMs, this.commit());
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.timer);
+    this.refusals.flush();
+    const closed = this.lines.afterLines(() => this.writer.close());
+    await within(
+      closeMs,
+      closed.catch((error: unknown) => this.log.warn({ why: String(error) }, 'the audit file is not closed')),
+    );
+    await within(commitAtStopMs, this.commit());
+  }
+
+  private async commit(): Promise<void> {
+    if (this.settings.mode === 'off') return;
+    await this.boundary.round(committing, () => this.heads.commit().catch(this.onCommitFailed));
+  }
+
+  private readonly onCommitFailed = (error: unknown): void => {
+    rethrowBugs(error);
+    if (error instanceof QuorateError && error.reason === 'MEMBER_STOPPING') return;
+    this.log.warn(
+      { why: String(error) },
+      'the head of the audit is not committed; its newest lines are not protected yet',
+    );
+  };
+
+  private async read<T>(step: () => Promise<T>): Promise<T> {
+    if (this.readers.size >= limits.auditReaders)
+      throw new QuorateError('OVERLOADED', 'too many callers read the audit');
+    this.refusals.flush();
+    return this.readers.run(step).catch((error: NodeJS.ErrnoException) => {
+      throw error.syscall ? new QuorateError('AUDIT_UNREADABLE', `the audit cannot be read: ${error.message}`) : error;
+    });
+  }
+}
+
+/** A lost quorum or a failing disk is to be expected. Anything else is a bug. */
+function rethrowBugs(error: unknown): void {
+  if (!(error instanceof QuorateError || (error instanceof Error && 'syscall' in error))) throw error;
+}
+
+/** Neither a stuck disk nor a lost quorum holds up a stop. */
+function within(ms: number, work: Promise<void>): Promise<void> {
+  return Promise.race([work, pause(ms, undefined, { ref: false })]);
+}

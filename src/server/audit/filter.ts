@@ -1,0 +1,67 @@
+/** Which lines are asked for. Files may have been changed by anybody, so nothing about a line is taken for granted. */
+import { QuorateError } from '../../base/errors.js';
+import type { Key } from '../../base/ids.js';
+import { upperBound } from '../../base/ranges.js';
+import type { Names } from '../../core/model/grant.js';
+import { parseNames } from '../../core/model/grant-text.js';
+import type { AuditEntry, ListAuditRequest } from '../../wire/proto/gen/quorate.js';
+
+/** Undefined: it is a seal, or damaged. */
+export function entryOf(line: string): AuditEntry | undefined {
+  if (!line.startsWith('{"time":"')) return undefined;
+  let fields: Readonly<Record<string, unknown>>;
+  try {
+    fields = JSON.parse(line);
+  } catch {
+    return undefined;
+  }
+  const atMs = Date.parse(text(fields.time));
+  if (!(atMs > 0)) return undefined;
+  return {
+    atMs,
+    member: text(fields.member),
+    user: text(fields.user),
+    via: text(fields.via),
+    token: text(fields.token),
+    from: text(fields.from),
+    protocol: text(fields.protocol),
+    call: text(fields.call),
+    action: text(fields.action),
+    name: text(fields.name),
+    detail: text(fields.detail),
+    outcome: text(fields.outcome),
+    revision: whole(fields.revision),
+    count: whole(fields.count) || 1,
+  };
+}
+
+/** @throws QuorateError INVALID_FIELD */
+export function filterOf({ who, what, refused, logins, sinceMs }: ListAuditRequest): (entry: AuditEntry) => boolean {
+  const wanted = what === '' ? undefined : parseNames(what);
+  if (what !== '' && !wanted)
+    throw new QuorateError(
+      'INVALID_FIELD',
+      'what must be a name, or a prefix and *; within it write %2A for *, %25 for % and %20 for a space',
+      { field: 'what' },
+    );
+  return ({ atMs, user, via, action, outcome, name }) =>
+    atMs >= sinceMs &&
+    (logins || action !== 'login' || outcome !== 'ok') &&
+    (who === '' || who === (user || via)) &&
+    (!refused || (outcome !== 'ok' && outcome !== 'unknown')) &&
+    (!wanted || overlaps(wanted, name));
+}
+
+/** Who asks for a key is told of the delete of a range that it lay in. */
+function overlaps(wanted: Names, name: string): boolean {
+  const { key, end } = (/[%* ]/.test(name) ? parseNames(name) : undefined) ?? { key: name as Key, end: undefined };
+  return key < upperBound(wanted.key, wanted.end) && wanted.key < upperBound(key, end);
+}
+
+function text(value: unknown): string {
+  return typeof value === 'string' ? value : '';
+}
+
+function whole(value: unknown): number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value > 0 ? value : 0;
+}

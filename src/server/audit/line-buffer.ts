@@ -1,0 +1,99 @@
+import { Complaints } from '../../base/complaints.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import { Serial } from '../../base/serial.js';
+import { type Action, type Actor, entryText, TimeField } from './entry.js';
+import type { AuditWriter } from './writer.js';
+
+/** Text becomes bytes while it is young: the collector would copy its many small parts. */
+const pieceBytes = 32 * 1_024;
+const blockBytes = 1_024 * 1_024;
+
+/** Gathers lines into blocks for the writer. Nobody waits for the disk: what it does not take is dropped, counted, and told of in a later line. */
+export class LineBuffer {
+  /** Lines since the start. */
+  written = 0;
+  lost = 0;
+  private readonly time = new TimeField();
+  /** A disk that is stuck holds one thread of Node's pool, and not those that LevelDB needs. */
+  private readonly disk = new Serial();
+  private readonly complaints: Complaints;
+  private text = '';
+  private pieces: Buffer[] = [];
+  private bytes = 0;
+  private lines = 0;
+  private timer: NodeJS.Timeout | undefined;
+  private lostTold = 0;
+  private lostSinceMs = 0;
+
+  constructor(
+    private readonly writer: Pick<AuditWriter, 'append'>,
+    private readonly self: Actor,
+    log: Log,
+  ) {
+    this.complaints = new Complaints(log);
+  }
+
+  /** @param entry see entryText */
+  add(entry: string): void {
+    if (this.bytes >= limits.auditBufferBytes) {
+      this.lose(1, 'the disk does not keep up');
+      return;
+    }
+    this.text += this.time.at(Date.now()) + entry;
+    if (this.lines++ === 0) this.timer = setTimeout(() => this.flush(), limits.auditBlockMs).unref();
+    if (this.text.length < pieceBytes) return;
+    this.endPiece();
+    if (this.bytes >= blockBytes) void this.flush();
+  }
+
+  /** What the member says of its audit. */
+  addOwn(what: Action): void {
+    this.add(entryText(this.self, what, 'ok'));
+  }
+
+  /** Until all lines so far are written or lost. */
+  flush(): Promise<void> {
+    return this.disk.runShared(() => this.write());
+  }
+
+  /** Runs a step of the writer after all lines so far, and beside no other. */
+  afterLines<T>(step: () => Promise<T>): Promise<T> {
+    void this.flush();
+    return this.disk.run(step);
+  }
+
+  private endPiece(): void {
+    this.pieces.push(Buffer.from(this.text, 'latin1'));
+    this.bytes += this.text.length;
+    this.text = '';
+  }
+
+  private async write(): Promise<void> {
+    clearTimeout(this.timer);
+    const { pieces, lines } = this;
+    const untold = this.lost - this.lostTold;
+    if (lines + untold === 0) return;
+    if (untold > 0) {
+      const detail = `${untold} lines were lost since ${new Date(this.lostSinceMs).toISOString()}`;
+      this.text += this.time.at(Date.now()) + entryText(this.self, { action: 'audit gap', detail }, 'unknown');
+    }
+    this.endPiece();
+    this.pieces = [];
+    this.bytes = 0;
+    this.lines = 0;
+    try {
+      await this.writer.append(pieces, lines + Math.sign(untold));
+      this.written += lines;
+      this.lostTold += untold;
+    } catch (error) {
+      this.lose(lines, String(error));
+    }
+  }
+
+  private lose(lines: number, why: string): void {
+    if (this.lost === this.lostTold) this.lostSinceMs = Date.now() - limits.auditBlockMs;
+    this.lost += lines;
+    this.complaints.tell('lost', { why, lost: this.lost }, 'lines of the audit are lost; the member goes on');
+  }
+}

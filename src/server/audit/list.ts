@@ -1,0 +1,79 @@
+/** Reads a member's audit from its end, a page at a time. */
+import { open } from 'node:fs/promises';
+import { QuorateError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import type { AuditEntry, ListAuditRequest } from '../../wire/proto/gen/quorate.js';
+import { chunkBytes, NEWLINE } from './chain.js';
+import { type AuditDirectory, begunAtMs, ifMissing } from './directory.js';
+import { entryOf, filterOf } from './filter.js';
+
+export interface Page {
+  readonly entries: AuditEntry[];
+  /** For each entry the token of a page that begins with it. */
+  readonly tokens: string[];
+  readonly nextPageToken: string;
+}
+
+/** @throws QuorateError INVALID_FIELD, INVALID_PAGE_TOKEN */
+export async function listPage(
+  directory: AuditDirectory,
+  request: ListAuditRequest,
+  scanBytes: number = limits.auditScanBytes,
+): Promise<Page> {
+  const matches = filterOf(request);
+  const from = placeOf(request.pageToken);
+  const most = Math.min(request.limit || limits.auditPageEntries, limits.auditPageEntries);
+  const entries: AuditEntry[] = [];
+  const tokens: string[] = [];
+  let [read, taken] = [0, 0];
+  for (const file of (await directory.names()).reverse()) {
+    if (from && file > from.file) continue;
+    for await (const { text, start } of backwards(directory.pathOf(file), file === from?.file ? from.end : undefined)) {
+      let end = start + text.length;
+      let newestMs = 0;
+      for (const line of text.split('\n').reverse()) {
+        if (entries.length === most || taken >= limits.auditPageBytes || read >= scanBytes)
+          return { entries, tokens, nextPageToken: `${file}:${end}` };
+        end -= line.length + 1;
+        read += line.length + 1;
+        const entry = entryOf(line);
+        newestMs = Math.max(newestMs, entry?.atMs ?? 0);
+        if (!entry || !matches(entry)) continue;
+        entries.push(entry);
+        tokens.push(`${file}:${end + line.length + 1}`);
+        taken += line.length;
+      }
+      if (newestMs > 0 && newestMs < request.sinceMs) return { entries, tokens, nextPageToken: '' };
+    }
+  }
+  return { entries, tokens, nextPageToken: '' };
+}
+
+function placeOf(token: string): { readonly file: string; readonly end: number } | undefined {
+  if (token === '') return undefined;
+  const [, file = '', end] = /^(.{1,40}):(\d{1,15})$/.exec(token) ?? [];
+  if (!(begunAtMs(file) > 0))
+    throw new QuorateError('INVALID_PAGE_TOKEN', 'page_token is none that this call has given');
+  return { file, end: Number(end) };
+}
+
+/** Whole lines, a chunk at a time; none if rotation has just removed the file. */
+async function* backwards(
+  file: string,
+  before = Number.POSITIVE_INFINITY,
+): AsyncGenerator<{ text: string; start: number }> {
+  const handle = await open(file).catch(ifMissing);
+  if (!handle) return;
+  try {
+    const buffer = Buffer.allocUnsafe(chunkBytes);
+    for (let end = Math.min(before, (await handle.stat()).size); end > 0; ) {
+      const start = Math.max(0, end - chunkBytes);
+      const { bytesRead } = await handle.read(buffer, 0, end - start, start);
+      const skipped = start === 0 ? 0 : Math.max(0, buffer.subarray(0, bytesRead).indexOf(NEWLINE));
+      end = start + skipped;
+      yield { text: buffer.toString('latin1', skipped, bytesRead), start: end };
+    }
+  } finally {
+    await handle.close();
+  }
+}

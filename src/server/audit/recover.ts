@@ -1,0 +1,29 @@
+import { open } from 'node:fs/promises';
+import type { AuditHead } from '../../core/model/audit-head.js';
+import { blocksOf } from './chain.js';
+
+/**
+ * Closes a file that an earlier run has left open. Its head moves on over the blocks that follow from the committed one, and what a crash has torn after them
+ * is cut off. Any other damage stays as it is, for verify to find.
+ */
+export async function recoverFile(file: string, committed: AuditHead): Promise<AuditHead> {
+  let head = { ...committed, closed: true };
+  let isPast = committed.hash === '';
+  let isTorn = false;
+  for await (const { lines, bytes, hash, fits, hasZeros } of blocksOf(file)) {
+    if (!isPast) isPast = hash === committed.hash && bytes === committed.bytes;
+    else if (fits && hash !== undefined) head = { ...head, lines, bytes, hash };
+    else {
+      isTorn = hash === undefined || hasZeros;
+      break;
+    }
+  }
+  const handle = await open(file, 'r+');
+  try {
+    if (isTorn) await handle.truncate(head.bytes);
+    await handle.datasync();
+  } finally {
+    await handle.close();
+  }
+  return head;
+}

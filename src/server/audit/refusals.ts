@@ -1,0 +1,83 @@
+import { limits } from '../../base/limits.js';
+import { RecentMap } from '../../base/recent-map.js';
+import { type Action, Actor, type AuditOutcome, entryText } from './entry.js';
+
+interface Folded {
+  readonly actor: Actor;
+  readonly what: Action;
+  readonly outcome: AuditOutcome;
+  /** Not written yet. */
+  count: number;
+}
+
+/** A token bucket of lines. */
+interface Budget {
+  lines: number;
+  /** Lines of this minute that count for one address, once `lines` is spent. */
+  addresses: number;
+}
+
+/**
+ * Anybody can be refused as often as they like, so refusals must not turn the history out of the files. Repeats are counted, and so is all that exceeds a budget.
+ * Each user has one, and so has DNS, whose senders can be forged; all other strangers share one.
+ */
+export class Refusals {
+  private readonly folded = new Map<string, Folded>();
+  private readonly budgets = new RecentMap<string, Budget>(limits.users);
+
+  constructor(private readonly write: (text: string) => void) {}
+
+  add(actor: Actor, { action, name, detail }: Action, outcome: AuditOutcome): void {
+    const most = limits.auditRefusedNameLength;
+    const what = { action, name: name?.slice(0, most), detail: detail?.slice(0, most) };
+    const text = entryText(actor, what, outcome);
+    if (this.countRepeat(text)) return;
+    const { via, from, protocol } = actor.who;
+    const user = via === 'invalid' ? undefined : actor.who.user;
+    const budget = this.budgetOf(user === undefined ? String(protocol === 'dns') : `user ${user}`);
+    if (budget.lines > 0) {
+      budget.lines--;
+      if (this.folded.size < limits.auditFolded) this.folded.set(text, { actor, what, outcome, count: 0 });
+      this.write(text);
+      return;
+    }
+    const keyOf = (address: string | undefined) => `${address} ${outcome} ${via} ${user}`;
+    if (this.countRepeat(keyOf(from))) return;
+    const address = budget.addresses++ < limits.auditFloodAddresses ? from : 'others';
+    if (this.countRepeat(keyOf(address))) return;
+    const many = new Actor(actor.member, { user, via, from: address });
+    this.folded.set(keyOf(address), { actor: many, what: { action: 'various' }, outcome, count: 1 });
+  }
+
+  /** Writes what was counted. */
+  flush(): void {
+    for (const each of this.folded.values()) {
+      if (each.count > 0) this.write(entryText(each.actor, each.what, each.outcome, 0, each.count));
+      each.count = 0;
+    }
+  }
+
+  endMinute(): void {
+    this.flush();
+    this.folded.clear();
+    for (const [whose, budget] of this.budgets) {
+      budget.lines += limits.auditRefusalsPerMinute;
+      budget.addresses = 0;
+      if (budget.lines >= limits.auditRefusalBurst) this.budgets.delete(whose);
+    }
+  }
+
+  private countRepeat(key: string): boolean {
+    const known = this.folded.get(key);
+    if (known) known.count++;
+    return known !== undefined;
+  }
+
+  private budgetOf(whose: string): Budget {
+    const known = this.budgets.get(whose);
+    if (known) return known;
+    const budget = { lines: limits.auditRefusalBurst, addresses: 0 };
+    this.budgets.set(whose, budget);
+    return budget;
+  }
+}

@@ -1,0 +1,72 @@
+/** Compares a member's files with their seals, and with the heads that the cluster keeps. */
+import { limits } from '../../base/limits.js';
+import type { AuditHead } from '../../core/model/audit-head.js';
+import { type Block, blocksOf } from './chain.js';
+import { type AuditDirectory, begunAtMs, ifMissing } from './directory.js';
+import type { Heads } from './heads.js';
+
+export interface Finding {
+  /** See AuditFinding in proto/quorate/v1/audit.proto. */
+  readonly kind: 'changed' | 'cut' | 'added' | 'rewritten' | 'missing' | 'unknown';
+  readonly firstLine: number;
+  readonly lastLine: number;
+}
+
+export interface VerifiedFile {
+  readonly file: string;
+  readonly begunAtMs: number;
+  readonly lines: number;
+  readonly findings: readonly Finding[];
+}
+
+/**
+ * Verifies the first file whose name is after `after`; undefined: there is none.
+ * @param names on the disk, from before the heads were committed: a file that was begun since has none
+ * @param sinceMs files are left out whose successor was begun before
+ */
+export async function verifyNext(
+  directory: AuditDirectory,
+  names: readonly string[],
+  heads: Heads,
+  after: string,
+  sinceMs: number,
+): Promise<VerifiedFile | undefined> {
+  const { committed } = heads;
+  const known = [...committed.keys()];
+  const first = known.findLast((name) => begunAtMs(name) <= sinceMs) ?? '';
+  for (const file of [...new Set([...names, ...known])].sort()) {
+    if (file <= after || file < first) continue;
+    const head = committed.get(file);
+    const findings = head && (await findingsIn(directory.pathOf(file), head).catch(ifMissing));
+    if (!findings && file < heads.oldestKept) continue;
+    const lines = head?.lines ?? 0;
+    const whole = { kind: head ? 'missing' : 'unknown', firstLine: Math.min(1, lines), lastLine: lines } as const;
+    return { file, begunAtMs: begunAtMs(file), lines, findings: findings ?? [whole] };
+  }
+  return undefined;
+}
+
+async function findingsIn(file: string, head: AuditHead): Promise<readonly Finding[]> {
+  const findings: Finding[] = [];
+  const add = (kind: Finding['kind'], firstLine: number, lastLine: number): void => {
+    const last = findings.at(-1);
+    const joins = last?.kind === kind && (last.lastLine + 1 === firstLine || findings.length >= limits.auditFindings);
+    if (joins) findings.pop();
+    findings.push({ kind, firstLine: joins ? last.firstLine : firstLine, lastLine });
+  };
+  let isPast = head.hash === '';
+  let last: Block | undefined;
+  for await (const block of blocksOf(file)) {
+    // The member is still writing there.
+    if (isPast && !head.closed) break;
+    if (isPast) add('added', block.firstLine, block.lines);
+    else if (!block.fits && block.hash !== undefined) add('changed', block.firstLine, block.lines);
+    isPast ||= block.hash === head.hash;
+    last = block;
+  }
+  if (isPast) return findings;
+  const sealed = last?.hash === undefined ? (last?.firstLine ?? 1) - 1 : last.lines;
+  if (sealed < head.lines) add('cut', sealed + 1, head.lines);
+  else add('rewritten', 1, sealed);
+  return findings;
+}

@@ -1,0 +1,137 @@
+/** Who is calling: by password, session, token or certificate. */
+
+import { timingSafeEqual } from 'node:crypto';
+import { AssertionFailure } from '../../base/assert.js';
+import { QuorateError } from '../../base/errors.js';
+import { ANONYMOUS, MEMBER, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { Serial } from '../../base/serial.js';
+import { tokenHash } from '../../base/token-secret.js';
+import type { AuthTable } from '../../core/machine/auth/table.js';
+import type { Replica } from '../../replica/types.js';
+import type { Origin, Proof } from './origin.js';
+import { PasswordHasher } from './password-hasher.js';
+import { type Attempt, Passwords } from './passwords.js';
+import { newSigningKey, readSession, type Session, signSession } from './sessions.js';
+
+export class Authenticator {
+  private readonly passwords: Passwords;
+  private readonly newPasswords = new Serial();
+
+  constructor(
+    private readonly replica: Pick<Replica, 'machine' | 'readBarrier' | 'submit'>,
+    readonly hasher = new PasswordHasher(),
+  ) {
+    this.passwords = new Passwords(
+      { user: (name) => this.auth.users.get(name), catchUp: () => this.catchUp() },
+      hasher,
+    );
+  }
+
+  private get auth(): AuthTable {
+    return this.replica.machine.auth;
+  }
+
+  /** Who has sent these very headers before, if nothing has changed since: gRPC makes one object of those that are sent with the same bytes. */
+  recall({ proven }: Origin, headers: object, nowMs: number): Principal | undefined {
+    const holds = proven?.headers === headers && proven.revision === this.auth.revision;
+    return holds && proven.untilMs > nowMs ? proven.principal : undefined;
+  }
+
+  /**
+   * @param credential `Basic …`, `Bearer …`, or a token or session alone; undefined: the certificate counts
+   * @returns a promise where a password has to be checked; see Passwords.check for how that fails
+   */
+  identify(origin: Origin, headers: object, credential: string | undefined): Principal | Promise<Principal> {
+    const { auth } = this;
+    if (credential === undefined) {
+      const name = origin.certificateName;
+      return (name === undefined ? undefined : auth.users.get(name)?.id) ?? ANONYMOUS;
+    }
+    const { proven } = origin;
+    if (proven && this.stillProves(proven, credential)) {
+      proven.headers = headers;
+      proven.revision = auth.revision;
+      return proven.principal;
+    }
+    // Or guesses on this connection would be compared with it, and not have to wait.
+    origin.proven = undefined;
+    const { revision } = auth;
+    const remember = (session: Session): Principal => {
+      origin.proven = { credential, signingKey: auth.signingKey, headers, revision, ...session };
+      return session.principal;
+    };
+    const attempt = basicOf(credential, origin.address);
+    if (attempt) {
+      if (!auth.enabled && !auth.users.get(attempt.name)) return UNKNOWN_CALLER;
+      return this.passwords.check(attempt).then((principal) => remember(sessionOf(principal)));
+    }
+    const session = this.bearerOf(credential.replace(/^Bearer +/i, ''));
+    return session && session.untilMs > Date.now() ? remember(session) : UNKNOWN_CALLER;
+  }
+
+  /** Gives a session for a password. @throws QuorateError see Passwords.check */
+  async login(attempt: Attempt): Promise<Session & { readonly token: string }> {
+    const session = sessionOf(await this.passwords.check(attempt));
+    return { ...session, token: signSession(session, this.auth.signingKey ?? (await this.makeSigningKey())) };
+  }
+
+  /** Every user may change their password at will, so a login waits behind one such hash at most. @throws QuorateError OVERLOADED */
+  hashNewPassword(password: string): Promise<string> {
+    if (this.newPasswords.size >= limits.waitingPasswords)
+      throw new QuorateError('OVERLOADED', 'too many passwords are set at once');
+    return this.newPasswords.run(() => this.hasher.hash(password));
+  }
+
+  /** What another member has just acknowledged may be on its way here. One that is cut off goes by what it has. */
+  catchUp(): Promise<void> {
+    return new Promise((resolve) => {
+      this.replica.readBarrier(performance.now() + limits.rightsCatchUpMs, () => resolve());
+    });
+  }
+
+  private stillProves(proven: Proof, credential: string): boolean {
+    const { auth } = this;
+    const now = Date.now();
+    if (!isSameSecret(proven.credential, credential) || proven.signingKey !== auth.signingKey) return false;
+    return proven.untilMs > now && auth.rightsOf(proven.principal, now) !== undefined;
+  }
+
+  private bearerOf(secret: string): Session | undefined {
+    const token = this.auth.tokens.get(tokenHash(secret));
+    return token ? { principal: token.id, untilMs: token.expiresAtMs } : readSession(secret, this.auth.signingKey);
+  }
+
+  /** A cluster that was restored from a snapshot has none. */
+  private makeSigningKey(): Promise<string> {
+    const change = { action: 'setSigningKey', signingKey: newSigningKey() } as const;
+    return new Promise((resolve, reject) => {
+      const done = (error: QuorateError | undefined): void => {
+        const { signingKey } = this.auth;
+        if (signingKey !== undefined) resolve(signingKey);
+        else reject(error ?? new AssertionFailure('a key that was set is there'));
+      };
+      const deadline = performance.now() + limits.defaultDeadlineMs;
+      this.replica.submit({ kind: 'changeAuth', change }, '', deadline, done, undefined, MEMBER);
+    });
+  }
+}
+
+function sessionOf(principal: Principal): Session {
+  return { principal, untilMs: Date.now() + limits.sessionMs };
+}
+
+/** RFC 7617. Undefined: it is of another scheme. */
+export function basicOf(credential: string, address: string): Attempt | undefined {
+  const encoded = /^Basic +(.*)/i.exec(credential)?.[1];
+  if (encoded === undefined) return undefined;
+  const [name = '', ...rest] = Buffer.from(encoded, 'base64').toString().split(':');
+  return { name, password: rest.join(':'), address };
+}
+
+/** Compares in constant time, because callers behind a proxy share a connection. */
+function isSameSecret(a: string, b: string): boolean {
+  const left = Buffer.from(a);
+  const right = Buffer.from(b);
+  return left.length === right.length && timingSafeEqual(left, right);
+}

@@ -1,0 +1,27 @@
+/** What a login gives: `qs_PRINCIPAL.END.SIGNATURE`. Every member can check it, and none has to keep it. */
+import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
+import type { Principal } from '../../base/ids.js';
+
+export interface Session {
+  readonly principal: Principal;
+  /** Milliseconds since 1970. */
+  readonly untilMs: number;
+}
+
+export function newSigningKey(): string {
+  return randomBytes(32).toString('base64url');
+}
+
+export function signSession({ principal, untilMs }: Session, key: string): string {
+  const said = `qs_${principal}.${untilMs}`;
+  return `${said}.${createHmac('sha256', key).update(said).digest('base64url')}`;
+}
+
+/** Undefined: it is none, or not signed with this key. */
+export function readSession(text: string, key: string | undefined): Session | undefined {
+  const said = /^qs_(\d{1,15})\.(\d{1,15})\./.exec(text);
+  if (!said || key === undefined) return undefined;
+  const session = { principal: Number(said[1]) as Principal, untilMs: Number(said[2]) };
+  const [shown, right] = [Buffer.from(text), Buffer.from(signSession(session, key))];
+  return shown.length === right.length && timingSafeEqual(shown, right) ? session : undefined;
+}

@@ -1,0 +1,32 @@
+/**
+ * Lets a handler be an async function. The promises here never settle once the call has ended (the client left, the deadline passed, the member is stopping),
+ * so a handler stops at the next one that it awaits, and cannot write for a call that is over.
+ */
+import type { Command } from '../../core/machine/commands/all.js';
+import type { Outcome } from '../../core/machine/types.js';
+import type { Call } from './call.js';
+import { atLevel } from './level.js';
+
+/**
+ * Keeps the call open while the handler runs, and fails it if the handler rejects. Check permissions before calling this: a lagging member catches up and
+ * retries a denied call only if the denial was thrown synchronously.
+ */
+export function runAsync<Answer>(call: Call<Answer>, handler: () => Promise<void>): void {
+  call.wait({ cancel() {} });
+  handler().catch((thrown: unknown) => call.fail(thrown));
+}
+
+/** Resolves when reads are linearizable. The caller's permissions are checked again. */
+export function readBarrier<Answer>(call: Call<Answer>): Promise<void> {
+  return new Promise((resolve) => call.over || call.readAt(undefined, () => resolve()));
+}
+
+/** See atLevel. */
+export function waitForLevel<Answer>(call: Call<Answer>, level: number): Promise<void> {
+  return new Promise((resolve) => call.over || atLevel(call, level, resolve));
+}
+
+/** See Call.execute. The command is queued before this returns. */
+export function execute<Answer>(call: Call<Answer>, command: Command, requestId: string): Promise<Outcome> {
+  return new Promise((resolve) => call.over || call.execute(command, requestId, resolve));
+}

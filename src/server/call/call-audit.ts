@@ -1,0 +1,201 @@
+/** What one call tells the audit. */
+
+import { isDenial, isProvisional, QuorateError, type Reason } from '../../base/errors.js';
+import { ANONYMOUS, type LeaseId, type Principal } from '../../base/ids.js';
+import type { Holder } from '../../core/machine/auth/table.js';
+import type { Command, SingleCommand } from '../../core/machine/commands/all.js';
+import type { BulkCommand } from '../../core/machine/commands/bulk.js';
+import { NOT_ALLOWED } from '../../core/machine/commands/lease-keep-alive.js';
+import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.js';
+import type { BulkResult, Outcome, ZnodeOutcome } from '../../core/machine/types.js';
+import type { Need } from '../../core/model/grant.js';
+import { ZnodeCode } from '../../core/model/znode.js';
+import { decodeCommand } from '../../replica/codec/command-codec.js';
+import type { OutcomeCallback } from '../../replica/types.js';
+import { actionOfNeed, actionOfNeedText, actionsOf, onLease, onZnode } from '../audit/actions.js';
+import type { Action, Actor, AuditOutcome, Who } from '../audit/entry.js';
+import type { Origin } from '../auth/origin.js';
+import { AuditedWrite, type WriteListener } from './audited-write.js';
+import type { Calls } from './calls.js';
+import { protocolOf } from './protocol-of.js';
+import type { Failure } from './status.js';
+
+/** Of the last caller on each connection, by path. */
+const actors = new WeakMap<Origin, { readonly principal: Principal; readonly byPath: Map<string, Actor> }>();
+
+export class CallAudit implements WriteListener {
+  /** That was kept out of the log: it is what the denial is about. */
+  refused: Command | undefined;
+  private readonly actor: Actor;
+  private isRead = true;
+  /** The denial that ends the call has its line. */
+  private isDenied = false;
+
+  constructor(
+    private readonly calls: Calls,
+    origin: Origin,
+    private readonly principal: Principal,
+    holder: Holder | undefined,
+    path: string,
+  ) {
+    let known = actors.get(origin);
+    if (known?.principal !== principal) {
+      known = { principal, byPath: new Map() };
+      actors.set(origin, known);
+    }
+    let actor = known.byPath.get(path);
+    if (!actor) {
+      const who = whoIs(holder, principal);
+      actor = calls.audit.actor({ ...who, from: origin.address, protocol: protocolOf(path), call: path });
+      known.byPath.set(path, actor);
+    }
+    this.actor = actor;
+  }
+
+  private record(what: Action, outcome: AuditOutcome, revision?: number): void {
+    this.calls.audit.record(this.actor, what, outcome, revision);
+  }
+
+  /** Records what becomes of a command. */
+  follow(command: Command | Uint8Array, done: OutcomeCallback): AuditedWrite {
+    this.isRead = false;
+    return new AuditedWrite(this, command, this.calls.audit.isOn, done);
+  }
+
+  onWritten(command: Command | Uint8Array, outcome: Outcome, wasOn: boolean): void {
+    if (wasOn || this.calls.audit.isOn) this.onOutcome(unpacked(command), outcome);
+  }
+
+  onNoOutcome(command: Command | Uint8Array, error: unknown, wasOn: boolean): void {
+    if (wasOn || this.calls.audit.isOn || turnsUsersOn(command)) this.onFailure(unpacked(command), outcomeOf(error));
+  }
+
+  /** The same for what is done without a command. @param what gets undefined if it has failed */
+  followPromise<T>(promise: Promise<T>, what: (value: T | undefined) => Action): void {
+    this.isRead = false;
+    promise.then(
+      (value) => this.record(what(value), 'ok', this.calls.replica.machine.revision),
+      (thrown: unknown) => this.record(what(undefined), outcomeOf(thrown)),
+    );
+  }
+
+  /** @param name is left out unless there is such a user: people type passwords there */
+  onLogin(name: string, outcome: 'ok' | Reason): void {
+    const user = this.calls.replica.machine.auth.users.get(name)?.name;
+    const { user: _user, token: _token, ...where } = this.actor.who;
+    this.isDenied = outcome !== 'ok';
+    this.calls.audit.note(
+      { user, ...where, via: this.isDenied ? 'invalid' : 'password' },
+      { action: 'login' },
+      outcome,
+    );
+  }
+
+  onRefusedRenewal(lease: LeaseId, endsCall: boolean): void {
+    this.isDenied ||= endsCall;
+    this.record(onLease('lease renew', lease), 'PERMISSION_DENIED');
+  }
+
+  /** The call is answered, or its stream begins. */
+  onAnswer(needs: readonly Need[], failure?: Reason): void {
+    if (this.isRead) this.onRead(needs, failure);
+    this.isRead = false;
+  }
+
+  onRead(needs: readonly Need[], failure?: Reason): void {
+    if (!this.calls.audit.settings.reads) return;
+    for (const need of needs) this.record(actionOfNeed(need), failure ?? 'ok', this.calls.replica.machine.revision);
+  }
+
+  /** The call ends with a denial. */
+  onDenied(denial: Failure, needs: readonly Need[]): void {
+    if (this.isDenied) return;
+    this.isDenied = true;
+    if (!this.refused || !this.onFailure(this.refused, denial.reason)) this.onDenial(denial, needs);
+  }
+
+  onDenial({ reason, metadata }: Failure, [first]: readonly Need[]): void {
+    if (metadata.need !== undefined) this.record(actionOfNeedText(metadata.need), reason);
+    else this.record(first ? actionOfNeed(first) : { action: 'call' }, reason);
+  }
+
+  private onOutcome(command: Command, { result, revision }: Outcome): void {
+    if (result.kind === 'error') {
+      if (isProvisional(result.reason)) return;
+      if (this.onFailure(command, result.reason) && isDenial(result.reason)) this.isDenied = true;
+    } else if (command.kind === 'bulk') {
+      if (result.kind === 'bulk') this.onBulk(command, result);
+    } else if (command.kind === 'znodeWrite') {
+      if (result.kind === 'znodeWrite') this.onZnodes(command, result.outcomes);
+    } else if (result.kind === 'leaseKeepAlive') {
+      const refused = actionsOf(command).filter((_what, at) => result.ttlsMs[at] === NOT_ALLOWED);
+      for (const what of refused) this.record(what, 'PERMISSION_DENIED');
+    } else for (const what of actionsOf(command, result)) this.record(what, 'ok', revision);
+  }
+
+  /** The result has the last revision, from which the others are counted back. A delete may have made none, so those before it may be said too high. */
+  private onBulk({ operations }: BulkCommand, result: BulkResult): void {
+    const reasons = new Map(result.refusals.map(({ position, error }) => [position, error.reason]));
+    const counts = operations.map(({ kind }, at) => kind !== 'deleteRange' && !reasons.has(at));
+    let revision = result.revision - counts.filter(Boolean).length;
+    operations.forEach((operation, at) => {
+      if (counts[at]) revision++;
+      if (operation.kind === 'error') this.record({ action: 'write' }, operation.reason);
+      else for (const what of actionsOf(operation)) this.record(what, reasons.get(at) ?? 'ok', revision);
+    });
+  }
+
+  /** Of failures only those by an ACL: the others are how recipes work, like a txn whose compare fails. */
+  private onZnodes({ transactions }: ZnodeWriteCommand, outcomes: readonly ZnodeOutcome[]): void {
+    for (const [at, { code, position, written, revision }] of outcomes.entries()) {
+      const actions = transactions[at]?.map((operation, i) => onZnode(operation, written[i]?.path)) ?? [];
+      if (code === ZnodeCode.ok) for (const what of actions.flat()) this.record(what, 'ok', revision);
+      if (code === ZnodeCode.noAuth) for (const what of actions[position] ?? []) this.record(what, 'PERMISSION_DENIED');
+    }
+  }
+
+  /** @returns whether there was anything to say */
+  private onFailure(command: Command, outcome: AuditOutcome): boolean {
+    const { audit, replica } = this.calls;
+    let isSaid = false;
+    for (const each of partsOf(command)) {
+      if (each.kind === 'leaseKeepAlive' && outcome === 'unknown') continue;
+      // Or one could fill the files without any right, by hanging up.
+      const isRefused = outcome !== 'unknown' || replica.machine.denialOf(each, this.principal, Date.now());
+      if (isRefused && !audit.isOn) continue;
+      for (const what of actionsOf(each)) {
+        if (isRefused) audit.refusals.add(this.actor, what, outcome);
+        else this.record(what, outcome);
+        isSaid = true;
+      }
+    }
+    return isSaid;
+  }
+}
+
+export function turnsUsersOn(command: Command | Uint8Array): boolean {
+  return 'kind' in command && command.kind === 'changeAuth' && command.change.action === 'enable';
+}
+
+/** Not before it is needed: the collector would copy the operations of all packets that are under way. */
+function unpacked(command: Command | Uint8Array): Command {
+  return command instanceof Uint8Array ? decodeCommand(command).command : command;
+}
+
+function partsOf(command: Command): readonly SingleCommand[] {
+  return command.kind === 'bulk' ? command.operations.filter((operation) => operation.kind !== 'error') : [command];
+}
+
+/** After these it may have been done all the same. */
+const inDoubt: readonly Reason[] = ['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING'];
+
+function outcomeOf(thrown: unknown): AuditOutcome {
+  return thrown instanceof QuorateError && !inDoubt.includes(thrown.reason) ? thrown.reason : 'unknown';
+}
+
+function whoIs(holder: Holder | undefined, principal: Principal): Who {
+  if (!holder) return { via: principal === ANONYMOUS ? 'anonymous' : 'invalid' };
+  const { user, token } = holder;
+  if (token) return { user: user.name, via: 'token', token: token.name };
+  return { user: user.name, via: principal === user.id ? 'certificate' : 'password' };
+}

@@ -1,0 +1,311 @@
+import type { Socket } from 'node:net';
+import { isDenial, QuorateError } from '../../base/errors.js';
+import { ANONYMOUS, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
+import { denied, invalidToken } from '../../core/machine/auth/refusals.js';
+import type { AuthTable, Holder } from '../../core/machine/auth/table.js';
+import type { Command } from '../../core/machine/commands/all.js';
+import { asError } from '../../core/machine/failure.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { ErrorResult } from '../../core/machine/types.js';
+import { type Need, need } from '../../core/model/grant.js';
+import { grantText } from '../../core/model/grant-text.js';
+import { Rights } from '../../core/model/rights.js';
+import type { Metadata } from '../../net/grpc/call.js';
+import type { OutcomeCallback, Waiting } from '../../replica/types.js';
+import type { CommandQueue } from '../../replica/writes/command-queue.js';
+import { basicOf } from '../auth/authenticator.js';
+import { type Origin, originOf } from '../auth/origin.js';
+import type { Session } from '../auth/sessions.js';
+import { CallAudit, turnsUsersOn } from './call-audit.js';
+import type { Calls } from './calls.js';
+import { leasesUsedBy, memberChecksLeaseOwners, mustRejectLease } from './foreign-leases.js';
+import type { Failure } from './status.js';
+
+/** Marks a request whose command, or each of whose parts, states its own required permissions. */
+const byCommand: readonly Need[] = [];
+/** Required if the handler states nothing. */
+const adminOnly: readonly Need[] = [need.admin];
+
+/** The request that is being admitted. */
+export interface Suspendable {
+  /** Runs the step when the promise is fulfilled, unless the request is over by then. An exception in the step ends the request. */
+  after<T>(promise: Promise<T>, step: (value: T) => void): void;
+}
+
+/**
+ * Authenticates, authorizes and audits one request.
+ *
+ * A handler states its required permissions **before it does anything else**, by require() or by the command that it replicates. If
+ * they are denied, the member catches up and runs the handler once more, because the grant or token may just have been created at
+ * another member. The permissions are checked again after each read barrier, and for streams whenever grants change.
+ */
+export class Caller {
+  principal = ANONYMOUS;
+  readonly origin: Origin;
+  private required: readonly Need[] | undefined;
+  /** `required` without duplicates and without `provisional`; undefined until it is needed. */
+  private exact: readonly Need[] | undefined;
+  private provisional: Need | undefined;
+  private toList: Need | undefined;
+  /** The last check that passed: most reads have the same permissions after their barrier. */
+  private allowed: readonly Need[] | undefined;
+  private allowedBy: Rights | undefined;
+  private loginFailure: QuorateError | undefined;
+  /** The handler is on the stack, so an exception becomes the response. */
+  private isStarting = false;
+  private isSecondStart = false;
+  /** As at the start: the user or token may be gone when the audit entry is written. */
+  private holder: Holder | undefined;
+  private audited: CallAudit | undefined;
+  /** The revision of the user table in which the caller was looked up. */
+  private identifiedAt = 0;
+
+  /**
+   * @param path of the method or route, without any part that the caller chooses
+   * @param token takes precedence over the credentials in the headers
+   */
+  constructor(
+    private readonly calls: Calls,
+    socket: Socket,
+    readonly path: string,
+    private readonly headers?: Metadata,
+    private readonly token?: string,
+  ) {
+    this.origin = originOf(socket);
+  }
+
+  // ---- authentication ----
+
+  /** Identifies the caller, and runs the handler. */
+  admit(request: Suspendable, handler: () => void, hasCaughtUp = false): void {
+    this.identifiedAt = this.auth.revision;
+    const found = this.auth.users.size === 0 ? ANONYMOUS : this.identify();
+    if (typeof found === 'number') {
+      this.start(request, found, handler, hasCaughtUp);
+      return;
+    }
+    const settled = found.catch((thrown: unknown) => {
+      this.loginFailure = this.calls.errorOf(thrown, this.path);
+      this.audit?.onLogin(basicOf(this.credential ?? '', this.origin.address)?.name ?? '', this.loginFailure.reason);
+      return UNKNOWN_CALLER;
+    });
+    request.after(settled, (principal) => this.start(request, principal, handler, hasCaughtUp));
+  }
+
+  /** See Authenticator.login. */
+  login(name: string, password: string): Promise<Session & { readonly token: string }> {
+    const session = this.calls.authenticator.login({ name, password, address: this.origin.address });
+    session.then(
+      () => this.audit?.onLogin(name, 'ok'),
+      (thrown: unknown) => this.audit?.onLogin(name, thrown instanceof QuorateError ? thrown.reason : 'BUG'),
+    );
+    return session;
+  }
+
+  get userName(): string | undefined {
+    return this.holder?.user.name;
+  }
+
+  /** The same for all of a user's passwords and tokens. */
+  get userId(): Principal | undefined {
+    return this.holder?.user.id;
+  }
+
+  get isAnonymous(): boolean {
+    return this.principal === ANONYMOUS || this.principal === UNKNOWN_CALLER;
+  }
+
+  /** The caller has credentials that this member did not know and may know by now. A lagging member may not even have known that authentication is enabled. */
+  get mayBeKnownNow(): boolean {
+    const { auth } = this;
+    if (auth.revision === this.identifiedAt || !auth.enabled || !this.isAnonymous || this.loginFailure) return false;
+    return (this.credential ?? this.origin.certificateName) !== undefined;
+  }
+
+  /** See Authenticator.identify. etcd's clients send the header `token`. */
+  private get credential(): string | undefined {
+    const { token, headers } = this;
+    return token ?? ((headers?.get('token')[0] ?? headers?.get('authorization')[0])?.toString() || undefined);
+  }
+
+  private identify(): Principal | Promise<Principal> {
+    const { authenticator, tickedAtMs } = this.calls;
+    const cacheKey = this.headers ?? this;
+    return (
+      authenticator.recall(this.origin, cacheKey, tickedAtMs) ??
+      authenticator.identify(this.origin, cacheKey, this.credential)
+    );
+  }
+
+  private start(request: Suspendable, principal: Principal, handler: () => void, hasCaughtUp: boolean): void {
+    this.principal = principal;
+    this.isStarting = true;
+    this.audited = undefined;
+    this.holder = this.isAnonymous ? undefined : this.auth.holderOf(principal);
+    this.isSecondStart = hasCaughtUp;
+    try {
+      handler();
+    } catch (thrown) {
+      const isDenied = thrown instanceof QuorateError && isDenial(thrown.reason);
+      if (!isDenied || hasCaughtUp || this.loginFailure) throw thrown;
+      this.required = undefined;
+      this.exact = undefined;
+      request.after(this.calls.authenticator.catchUp(), () => this.admit(request, handler, true));
+    } finally {
+      this.isStarting = false;
+      const isPublic = this.required?.length === 0 && this.required !== byCommand;
+      if (this.isAnonymous && !isPublic && !hasCaughtUp) this.calls.anonymous.count(this.origin.address, this.path);
+    }
+  }
+
+  // ---- authorization ----
+
+  /** The caller's current permissions; all of them while authentication is disabled. */
+  get rights(): Rights {
+    return this.auth.enabled ? (this.lookUpRights() ?? Rights.none) : Rights.all;
+  }
+
+  /** The permissions that were required so far, each once, however often a txn was planned. */
+  get needs(): readonly Need[] {
+    if (!this.required || this.required.length < 2) return this.required ?? adminOnly;
+    this.exact ??= distinct(this.required, this.provisional);
+    return this.exact;
+  }
+
+  /** Without arguments, the request is public. @throws QuorateError see denialOf */
+  require(needs: readonly Need[]): void {
+    this.exact = this.required ? undefined : needs;
+    this.required = this.required ? [...this.required, ...needs] : needs;
+    this.check(needs);
+  }
+
+  /** Rejects strangers before any record is read. The permissions that are required later must imply this one, and replace it. */
+  requireAtLeast(provisional: Need): void {
+    this.provisional = provisional;
+    this.require([provisional]);
+  }
+
+  /** For lists that are filtered rather than forbidden. Only invalid credentials are rejected; the handler must return an empty list to a caller that lacks the permission. */
+  requireOrFilter(toList: Need): void {
+    this.toList = toList;
+    this.require([toList]);
+  }
+
+  /** For a stream that anyone may open, and whose parts are checked with denialOf. The member first catches up if it does not know the caller. */
+  requireByParts(): void {
+    this.required ??= byCommand;
+    if (!this.isSecondStart) this.check([need.status]);
+  }
+
+  /** Returns LOGIN_REQUIRED, LOGIN_FAILED, LOGIN_DELAYED, INVALID_TOKEN or PERMISSION_DENIED, or undefined if the caller has these permissions now. */
+  denialOf(needs: readonly Need[] = this.needs): QuorateError | undefined {
+    if (!this.auth.enabled || needs.length === 0) return undefined;
+    const rights = this.lookUpRights();
+    if (!rights) return this.loginFailure ?? asError(invalidToken);
+    if (needs === this.allowed && rights === this.allowedBy) return undefined;
+    for (const each of needs)
+      if (each !== this.toList && !rights.allows(each)) return asError(denied(this.auth, this.principal, each));
+    this.allowed = needs;
+    this.allowedBy = rights;
+    return undefined;
+  }
+
+  /** @throws QuorateError see denialOf */
+  check(needs = this.needs): void {
+    const denial = this.denialOf(needs);
+    if (denial) throw denial;
+  }
+
+  /** Called before any response. A handler that has required nothing is for administrators only. */
+  checkResponse(): void {
+    if (!this.required) this.check();
+    // A list that is empty for lack of permission is audited as a denial, so that operators can find the missing grant.
+    if (this.toList && !this.rights.allows(this.toList))
+      this.noteDenial(asError(denied(this.auth, this.principal, this.toList)));
+    else if (this.calls.audit.settings.reads) this.audit?.onAnswer(this.needs);
+  }
+
+  /** The state machine decides when it applies the command. This check only keeps commands that it would reject out of the log. */
+  checkCommand(command: Command, requestId: string): void {
+    this.required ??= byCommand;
+    const { machine } = this;
+    if (!machine.auth.enabled) return;
+    const denial =
+      (this.isStarting ? machine.denialOf(command, this.principal, this.wallMs) : undefined) ??
+      this.foreignLeaseDenial(command);
+    if (!denial || machine.remembers(requestId, this.principal)) return;
+    if (this.audit) this.audit.refused = command;
+    throw this.loginFailure ?? asError(denial);
+  }
+
+  /** Checks a command, and replicates it in the caller's name, with an audit entry. See Replica.submit. */
+  submit(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback, queue: CommandQueue): Waiting {
+    this.checkCommand(command, requestId);
+    const write = this.auditOfWrite(turnsUsersOn(command))?.follow(command, done);
+    const onOutcome = write?.onOutcome ?? done;
+    const waiting = this.calls.replica.submit(command, requestId, deadlineMs, onOutcome, queue, this.principal);
+    return write?.submitted(waiting) ?? waiting;
+  }
+
+  private foreignLeaseDenial(command: Command): ErrorResult | undefined {
+    const { machine } = this;
+    if (!memberChecksLeaseOwners(machine)) return undefined;
+    const isRejected = leasesUsedBy(command).some((id) => mustRejectLease(machine, id, this.principal));
+    return isRejected ? denied(machine.auth, this.principal, need.admin) : undefined;
+  }
+
+  private lookUpRights(): Rights | undefined {
+    return this.auth.rightsOf(this.principal, this.wallMs);
+  }
+
+  /** Only tokens expire, and reading the clock costs more than the rest of a check. */
+  private get wallMs(): number {
+    return this.holder?.token ? Date.now() : 0;
+  }
+
+  // ---- audit ----
+
+  /** Undefined while the audit log is off. */
+  get audit(): CallAudit | undefined {
+    return this.calls.audit.isOn ? this.openAudit() : undefined;
+  }
+
+  /** Once there are users or roles, the audit log may be on by the time that a write is applied. */
+  auditOfWrite(enablesAuth = false): CallAudit | undefined {
+    const { users, roles } = this.auth;
+    const mayComeOn = (enablesAuth || users.size + roles.size > 0) && this.calls.audit.settings.mode !== 'off';
+    return mayComeOn ? this.openAudit() : this.audit;
+  }
+
+  /** Audits a denial that does not end the request, such as that of one watch of a stream. */
+  noteDenial(denial: Failure): void {
+    this.audit?.onDenial(denial, this.required ?? []);
+  }
+
+  /** Audits the failure that ends the request. */
+  noteFailure(failure: Failure): void {
+    const needs = this.required ?? [];
+    if (!isDenial(failure.reason)) this.audit?.onAnswer(needs, failure.reason);
+    else if (!this.loginFailure) this.audit?.onDenied(failure, needs);
+  }
+
+  private openAudit(): CallAudit {
+    this.audited ??= new CallAudit(this.calls, this.origin, this.principal, this.holder, this.path);
+    return this.audited;
+  }
+
+  get machine(): Machine {
+    return this.calls.replica.machine;
+  }
+
+  private get auth(): AuthTable {
+    return this.machine.auth;
+  }
+}
+
+/** Leaves out `provisional`, unless nothing else was required. */
+function distinct(needs: readonly Need[], provisional: Need | undefined): readonly Need[] {
+  const exact = needs.filter((each) => each !== provisional);
+  if (exact.length === 0) return needs;
+  return [...new Map(exact.map((each) => [`${'some' in each} ${grantText(each)}`, each])).values()];
+}

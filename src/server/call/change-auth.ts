@@ -1,0 +1,54 @@
+/** How protocols change users, roles and tokens. */
+import { QuorateError } from '../../base/errors.js';
+import type { Revision } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import type { AuthChange } from '../../core/machine/commands/change-auth.js';
+import type { VerbOf } from '../../core/model/grant.js';
+import type { Call } from './call.js';
+import { atLevel } from './level.js';
+
+export function changeAuth<Answer>(
+  call: Call<Answer>,
+  change: AuthChange,
+  requestId: string,
+  answer: (revision: Revision) => Answer,
+): void {
+  atLevel(call, levelFor(change), () =>
+    call.apply({ kind: 'changeAuth', change }, requestId, 'changeAuth', (_result, revision) =>
+      call.reply(answer(revision)),
+    ),
+  );
+}
+
+/** To a member that does not know a verb it allows nothing, so that one would refuse the writes that the others apply. */
+const levelOfVerb: Readonly<Record<VerbOf<'config'>, number>> = {
+  read: since.users,
+  write: since.users,
+  approve: since.proposals,
+  override: since.proposals,
+  secrets: since.secrets,
+};
+
+function levelFor(change: AuthChange): number {
+  if (change.action === 'setPerson') return since.proposals;
+  const grants = 'grants' in change ? change.grants : [];
+  const used = Object.entries(levelOfVerb).filter(([verb]) =>
+    grants.some((grant) => grant.kind === 'config' && grant.verb === verb),
+  );
+  return Math.max(since.users, ...used.map(([, level]) => level));
+}
+
+/** Hashing is costly: require first what the caller needs. @param password undefined: there is none, nor a hash */
+export function withPasswordHash<Answer>(
+  call: Call<Answer>,
+  password: string | undefined,
+  step: (hash: string | undefined) => void,
+): void {
+  if (password === undefined) step(undefined);
+  else if (password.length <= limits.passwordLength) call.after(call.authenticator.hashNewPassword(password), step);
+  else
+    throw new QuorateError('INVALID_FIELD', `password must have at most ${limits.passwordLength} characters`, {
+      field: 'password',
+    });
+}

@@ -1,0 +1,31 @@
+/** Protects other users' leases in a cluster below the feature level at which the state machine does so. */
+import type { LeaseId, Principal } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import type { Command } from '../../core/machine/commands/all.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { Operation } from '../../core/machine/types.js';
+
+export function memberChecksLeaseOwners({ auth, level }: Machine): boolean {
+  return auth.enabled && level < since.leaseOwners;
+}
+
+/** Whether this member must reject the caller's use of a lease, because the state machine would not. */
+export function mustRejectLease(machine: Machine, id: LeaseId, principal: Principal): boolean {
+  if (!memberChecksLeaseOwners(machine) || !machine.isForeignLease(id, principal)) return false;
+  return machine.auth.rightsOf(principal, Date.now())?.isAdmin === false;
+}
+
+/** The leases that a command revokes or attaches keys to. */
+export function leasesUsedBy(command: Command | Operation): readonly LeaseId[] {
+  switch (command.kind) {
+    case 'leaseRevoke':
+      return [command.id];
+    case 'put':
+    case 'register':
+      return [command.lease];
+    case 'txn':
+      return [...command.success, ...command.failure].flatMap(leasesUsedBy);
+    default:
+      return [];
+  }
+}

@@ -1,0 +1,29 @@
+import { QuorateError } from '../../base/errors.js';
+import { asItIs, type Call } from './call.js';
+
+/** A new cluster finds out in its first seconds what all members know. */
+const patienceMs = 5_000;
+const pollMs = 50;
+
+export function levelNotKnown(): QuorateError {
+  return new QuorateError(
+    'LEVEL_NOT_KNOWN',
+    'this request requires a higher feature level: update all members, then run "quorate cluster upgrade"',
+  );
+}
+
+/** Runs the step once the cluster has the level; what it throws is the answer. */
+export function atLevel<Answer>(
+  call: Call<Answer>,
+  level: number,
+  step: () => void,
+  end = call.waitAtMost(patienceMs),
+): void {
+  if (call.machine.level >= level) {
+    step();
+    return;
+  }
+  if (performance.now() >= end) throw levelNotKnown();
+  const timer = setTimeout(() => call.readAt(asItIs, () => atLevel(call, level, step, end)), pollMs);
+  call.wait({ cancel: () => clearTimeout(timer) });
+}

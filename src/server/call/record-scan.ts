@@ -1,0 +1,188 @@
+/**
+ * Finds stored records that this version would not accept. An older version may have stored anything; readers work around
+ * such records, and this scan tells the operator about them.
+ */
+
+import { QuorateError } from '../../base/errors.js';
+import type { Boundary } from '../../base/faults.js';
+import type { Key, Revision } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import { SharedWork } from '../../base/shared-work.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import type { KeyVersion } from '../../core/model/key-version.js';
+import type { Alarms } from '../../replica/monitor/alarms.js';
+import { type InTurns, keysBelow, walkKeys } from '../paging/walk.js';
+import { type Calls, stoppingError } from './calls.js';
+import type { RecordTxn } from './record-txn.js';
+
+/** What a protocol knows about its records. */
+export interface RecordRules {
+  readonly prefixes: readonly string[];
+  /** Returns why the record is invalid, or undefined if it is valid. Never throws. */
+  problemOf(version: KeyVersion): string | undefined;
+  /** Whether an invalid record cannot work. Otherwise readers convert or ignore the invalid field. Never throws. */
+  isUnusable(version: KeyVersion): boolean;
+  /** Deletes the record and the records that belong to it. */
+  remove(txn: RecordTxn, key: Key): void;
+}
+
+export interface InvalidRecord {
+  readonly key: Key;
+  readonly problem: string;
+  readonly unusable: boolean;
+}
+
+/** How often the invalid records are checked for having been replaced or deleted. */
+const recheckMs = 1_000;
+/** Each may be a read from disk. */
+const recordsPerStep = 50;
+
+export class RecordScan {
+  private readonly invalid = new Map<Key, InvalidRecord & { readonly revision: Revision }>();
+  private readonly scans = new SharedWork(() => this.scan());
+  private readonly boundary: Boundary;
+  /** Records that have not changed since this revision have been checked. */
+  private checkedUpTo = 0;
+  private hasCaughtUp = false;
+  private alarmSince: number | undefined;
+  private timer: NodeJS.Timeout | undefined;
+  private isBusy = false;
+
+  constructor(
+    private readonly calls: Calls,
+    private readonly rules: RecordRules,
+    private readonly log: Log,
+    private readonly alarms: Pick<Alarms, 'set'> | undefined,
+  ) {
+    this.boundary = calls.replica.faults.boundary('record-scan', log);
+  }
+
+  /**
+   * Scans once this member has caught up. One scan is enough: only older versions store invalid records, and the last
+   * member of a rolling upgrade starts after all of those have stopped.
+   */
+  start(): void {
+    this.timer = setInterval(() => void this.tick(), recheckMs).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.timer);
+  }
+
+  /** The invalid records in this member's current state: the unusable ones first, then in key order. */
+  async list(): Promise<InvalidRecord[]> {
+    await this.scans.result();
+    return [...this.invalid.values()].sort(
+      (a, b) => Number(b.unusable) - Number(a.unusable) || (a.key < b.key ? -1 : 1),
+    );
+  }
+
+  /** Deletes a record if it is invalid. Returns false if it is valid or does not exist. */
+  remove(txn: RecordTxn, key: Key): boolean {
+    const version = this.rules.prefixes.some((prefix) => key.startsWith(prefix)) ? txn.get(key) : undefined;
+    if (!version || this.rules.problemOf(version) === undefined) return false;
+    this.rules.remove(txn, key);
+    return true;
+  }
+
+  private async tick(): Promise<void> {
+    if (this.isBusy || (this.hasCaughtUp && this.invalid.size === 0)) return;
+    this.isBusy = true;
+    await this.boundary.round('stored records', () =>
+      (this.hasCaughtUp ? this.recheck() : this.catchUpAndScan()).catch(ignoreExpected),
+    );
+    this.isBusy = false;
+  }
+
+  private async catchUpAndScan(): Promise<void> {
+    const deadline = performance.now() + limits.watchBarrierMs;
+    const failure = await new Promise((resolve) => this.calls.replica.readBarrier(deadline, resolve));
+    if (failure) return;
+    await this.scans.result();
+    this.hasCaughtUp = true;
+  }
+
+  private async scan(): Promise<void> {
+    const { revision } = this.calls.replica.machine;
+    for (const prefix of this.rules.prefixes) await this.checkAll(await this.changedKeys(prefix));
+    this.checkedUpTo = revision;
+    await this.recheck();
+  }
+
+  private async recheck(): Promise<void> {
+    const { machine } = this.calls.replica;
+    const changed = [...this.invalid.values()].filter(
+      ({ key, revision }) => machine.lastChange({ key, end: undefined }) !== revision,
+    );
+    await this.checkAll(changed.map(({ key }) => key));
+    this.updateAlarm();
+  }
+
+  private changedKeys(prefix: string): Promise<Key[]> {
+    const changed: Key[] = [];
+    return new Promise((resolve, reject) =>
+      walkKeys(
+        this.inTurns(reject),
+        keysBelow(prefix),
+        (key, machine) => {
+          if (machine.lastChange({ key, end: undefined }) > this.checkedUpTo) changed.push(key);
+          return true;
+        },
+        () => resolve(changed),
+      ),
+    );
+  }
+
+  private checkAll(keys: Key[]): Promise<void> {
+    return new Promise((resolve, reject) =>
+      this.inTurns(reject).inTurns((machine) => {
+        for (const key of keys.splice(-recordsPerStep)) this.check(key, current(machine, key));
+        if (keys.length === 0) resolve();
+        return keys.length === 0;
+      }),
+    );
+  }
+
+  private check(key: Key, version: KeyVersion | undefined): void {
+    const problem = version && this.rules.problemOf(version);
+    if (!version || problem === undefined) {
+      this.invalid.delete(key);
+      return;
+    }
+    if (!this.invalid.has(key)) this.log.warn({ key, problem }, 'a stored record is invalid');
+    this.invalid.set(key, { key, problem, unusable: this.rules.isUnusable(version), revision: version.modRevision });
+  }
+
+  private inTurns(onError: (error: unknown) => void): InTurns {
+    const { longWork, replica } = this.calls;
+    return {
+      inTurns: (step) =>
+        longWork.add(() => {
+          try {
+            // The store closes soon after the calls have stopped.
+            if (this.calls.stopping) throw stoppingError();
+            return step(replica.machine);
+          } catch (error) {
+            onError(error);
+            return true;
+          }
+        }),
+    };
+  }
+
+  private updateAlarm(): void {
+    const hasUnusable = [...this.invalid.values()].some(({ unusable }) => unusable);
+    this.alarmSince = hasUnusable ? (this.alarmSince ?? Date.now()) : undefined;
+    const { alarmSince: since } = this;
+    const message =
+      'the cluster holds unusable records that an older version stored. An administrator can list them with "quorate doctor", then register them again correctly or delete them with "quorate cluster invalid-records --delete"';
+    const member = this.calls.replica.memberId;
+    this.alarms?.set('record', since === undefined ? [] : [{ kind: 'record', member, since, message }]);
+  }
+}
+
+/** A member that is stopping has no need to finish the scan. */
+function ignoreExpected(error: unknown): void {
+  if (!(error instanceof QuorateError)) throw error;
+}

@@ -1,0 +1,82 @@
+import type { Command } from '../../core/machine/commands/all.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { SingleCall } from '../../net/grpc/call.js';
+import { CANCELLED, OK } from '../../net/grpc/status.js';
+import type { ReadOptions, ResponseHeaderIn } from '../../wire/proto/gen/quorate.js';
+import type { Message } from '../../wire/proto/schema.js';
+import { checkAnswerSize } from './answer-size.js';
+import { Call, type ResultKind, type ResultOf } from './call.js';
+import type { CountedCall, MethodCounts } from './call-counts.js';
+import type { Calls } from './calls.js';
+import type { Dialect } from './dialect.js';
+import { headerOf } from './header.js';
+import { checkReadOptions } from './read-options.js';
+import type { Failure } from './status.js';
+
+/** A call that is answered with a message. */
+export class UnaryCall<Res extends object> extends Call<Res> {
+  private readonly counted: CountedCall | undefined;
+
+  constructor(
+    calls: Calls,
+    private readonly dialect: Dialect,
+    private readonly call: SingleCall,
+    path: string,
+    private readonly response: Pick<Message<Res, object>, 'encode'>,
+    counts?: MethodCounts,
+  ) {
+    super(calls, call, path, dialect.waitMs);
+    this.counted = counts?.onStart();
+  }
+
+  /** Replicates a command and answers with what `answer` makes of its result. */
+  submit<Kind extends ResultKind>(
+    command: Command,
+    requestId: string,
+    kind: Kind,
+    answer: (result: ResultOf<Kind>, header: ResponseHeaderIn, machine: Machine) => Res,
+  ): void {
+    this.apply(command, requestId, kind, (result, revision, machine) =>
+      this.reply(answer(result, headerOf(this.replica, revision), machine)),
+    );
+  }
+
+  /** Calls `read` once this member's state is as fresh as the options ask for; what it throws is the answer. */
+  read(options: ReadOptions | null, read: (machine: Machine) => void): void {
+    this.readAt(checkReadOptions(options), read);
+  }
+
+  /** Answers with bytes that are such a response. */
+  replyEncoded(bytes: Buffer): void {
+    if (this.over) return;
+    try {
+      this.caller.checkResponse();
+      this.respond(bytes);
+    } catch (thrown) {
+      this.fail(thrown);
+    }
+  }
+
+  override onOver(): void {
+    if (!this.over) this.counted?.onEnd(CANCELLED);
+    super.onOver();
+  }
+
+  protected send(response: Res): void {
+    this.respond(this.response.encode(response));
+  }
+
+  protected sendFailure(failure: Failure): void {
+    const status = this.dialect.statusOf(this.dialect.refusalFor?.(failure, this) ?? failure);
+    this.counted?.onEnd(status.code);
+    this.call.respond(status);
+  }
+
+  private respond(bytes: Buffer): void {
+    checkAnswerSize(bytes.length, this.dialect.answerBytes);
+    this.reserveAnswer(bytes.length);
+    this.finish();
+    this.counted?.onEnd(OK);
+    this.call.respond(null, bytes);
+  }
+}

@@ -1,0 +1,165 @@
+/** The leader's part in running releases: it counts their consumers and proposes the numbers. What follows from them is the machine's to decide. */
+
+import type { Boundary } from '../../../base/faults.js';
+import { MEMBER } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import { JUDGED_GAP_MS } from '../../../core/machine/bounds.js';
+import type { ReleaseJudgeCommand } from '../../../core/machine/commands/release-judge.js';
+import type { Outcome } from '../../../core/machine/types.js';
+import type { Evidence } from '../../../core/model/canary-analysis.js';
+import {
+  currentLimit,
+  currentStep,
+  NO_PLACE,
+  pinnedPlaces,
+  type Release,
+  type Selection,
+} from '../../../core/model/release.js';
+import { needsRefill, select } from '../../../core/model/rollout.js';
+import type { Replica } from '../../../replica/types.js';
+import { CommandQueue } from '../../../replica/writes/command-queue.js';
+import type { Census, Followers } from './census.js';
+import { forEachFollower, groupsOf, Tally } from './evidence.js';
+import { isComplete, selectStep } from './plan.js';
+
+export interface ReleaseGuardOptions {
+  readonly replica: Pick<Replica, 'machine' | 'submit' | 'leadsSinceMs' | 'faults'>;
+  readonly census: Census;
+  /** Milliseconds of a clock that never goes back, and since 1970. */
+  readonly clock: { now(): number; wall(): number };
+  /** A judgement of this member has moved the release. */
+  onMoved?(release: Release): void;
+  /** Only tests set them. */
+  readonly times?: Readonly<Record<'judgeEveryMs' | 'youngLeaderMs', number>>;
+}
+
+/** Each asks all members. */
+const releasesAtOnce = 16;
+
+export class ReleaseGuard {
+  /** A bad release may be what overloads the cluster. */
+  private readonly queue = new CommandQueue(true);
+  private readonly times: NonNullable<ReleaseGuardOptions['times']>;
+  private readonly boundary: Boundary;
+  /** The pinned places that were absent in the last round, by the release as it was then. */
+  private readonly absent = new WeakMap<Release, ReadonlySet<number>>();
+  /** Since when a canary has been missing without a trace, by the release as it was then. */
+  private readonly missingSince = new WeakMap<Release, number>();
+  private dueAt = 0;
+
+  constructor(private readonly options: ReleaseGuardOptions) {
+    this.times = options.times ?? limits;
+    this.boundary = options.replica.faults.boundary('canary-analysis');
+  }
+
+  get isDue(): boolean {
+    const { replica, clock } = this.options;
+    return replica.machine.releases.openCount > 0 && replica.leadsSinceMs !== undefined && clock.now() >= this.dueAt;
+  }
+
+  /** Analyses every running release once. Never rejects, and fails closed: a release that cannot be analysed does not advance. */
+  async round(): Promise<void> {
+    this.dueAt = Number.POSITIVE_INFINITY;
+    await this.boundary.round('listing releases', () => this.lookAtAll());
+    this.dueAt = this.options.clock.now() + this.times.judgeEveryMs;
+  }
+
+  private async lookAtAll(): Promise<void> {
+    const running = this.options.replica.machine.releases.open().filter(({ state }) => state === 'RUNNING');
+    const waiting = running.values();
+    const work = async (): Promise<void> => {
+      for (const release of waiting)
+        await this.boundary.round(`release ${release.id} of ${release.namespace}`, () => this.look(release));
+    };
+    await Promise.all(Array.from({ length: releasesAtOnce }, work));
+  }
+
+  private async look(release: Release): Promise<void> {
+    const { replica, census } = this.options;
+    const { namespace, id, movedAt, guard, pinned } = release;
+    const step = currentStep(release);
+    const last = replica.machine.releases.judgementOf(release);
+    const found = await census.followers(namespace, id, pinned && step);
+    const tally = new Tally(release, this.doubt(found.silent));
+    await forEachFollower(found.followers, (follower) => tally.add(replica.machine, follower));
+    const { evidence } = tally;
+    const more = await (pinned ? this.refill(release, found, evidence) : this.higherLimit(release, evidence));
+    const refill = more && { ...more, hasCanaries: pinned && evidence.chosen.consumers > 0 };
+    const command = { kind: 'releaseJudge', namespace, id, movedAt, round: last?.round ?? 0, ...refill } as const;
+    if (guard) {
+      const mayEnd = (last?.goodMs ?? 0) + JUDGED_GAP_MS >= (release.steps[step]?.forMs ?? 0);
+      const next = mayEnd ? await selectStep(replica, census, release, step + 1) : undefined;
+      await this.propose({ ...command, evidence, nextLimit: next?.limit, nextPins: next?.pins });
+    } else if (refill) await this.propose(command);
+  }
+
+  /** After an election consumers move, and health checks change hands. */
+  private doubt(silent: readonly string[]): string {
+    const { replica, clock } = this.options;
+    if (silent.length > 0) return `no answer from ${silent.join(', ')}`;
+    const now = clock.wall();
+    // The wall clock may have been set back since.
+    const ageMs = Math.abs(now - (replica.leadsSinceMs ?? now));
+    return ageMs < this.times.youngLeaderMs ? 'the leader is new' : '';
+  }
+
+  /** Brings a step back to its size after canaries have left, or consumers have been added. */
+  private async refill(release: Release, found: Followers, evidence: Evidence): Promise<Selection | undefined> {
+    const index = currentStep(release);
+    const step = release.steps[index];
+    const pinned = pinnedPlaces(release, index);
+    const wasAbsent = this.absent.get(release);
+    this.absent.delete(release);
+    // While consumers move between members, too few canaries may be seen.
+    const isEmpty = pinned.size === 0 && currentLimit(release) === NO_PLACE;
+    if (!step || (!isEmpty && this.doubt(found.silent) !== '')) return undefined;
+    if (evidence.chosen.consumers > 0 && isFull(release)) return undefined;
+    const groups = await groupsOf(this.options.replica.machine, release, found.followers);
+    if (!needsRefill(step, groups)) return undefined;
+    const selection = select(step, groups, pinned, isComplete(found));
+    const removed = selection.pins?.removed ?? [];
+    if (this.mayHaveCrashed(release, removed, found)) return undefined;
+    this.absent.set(release, new Set(removed));
+    // A canary gets one round to restart under its name.
+    return removed.length === 0 || removed.some((place) => wasAbsent?.has(place)) ? selection : undefined;
+  }
+
+  /**
+   * Only the member that served a canary knows how it ended, and forgets that in a restart. A canary of which no member
+   * knows anything keeps its place like one that crashed, or a bad release would move on to the next consumer.
+   */
+  private mayHaveCrashed(release: Release, absent: readonly number[], { knownPlaces }: Followers): boolean {
+    if (!knownPlaces || absent.every((place) => knownPlaces.has(place))) return false;
+    const now = this.options.clock.now();
+    const since = this.missingSince.get(release) ?? now;
+    this.missingSince.set(release, since);
+    return now - since < limits.endedWatchMs;
+  }
+
+  /** For a release that is not `pinned`, if its step found nobody or all of its consumers have been replaced. */
+  private async higherLimit(release: Release, { chosen, doubt }: Evidence): Promise<Selection | undefined> {
+    const before = currentLimit(release);
+    if (before !== NO_PLACE && (chosen.consumers > 0 || doubt !== '')) return undefined;
+    const selection = await selectStep(this.options.replica, this.options.census, release, currentStep(release));
+    return selection.limit > before ? selection : undefined;
+  }
+
+  /** However that ends, the next round counts anew. */
+  private async propose(command: ReleaseJudgeCommand): Promise<void> {
+    const { replica, clock } = this.options;
+    if (replica.leadsSinceMs === undefined) return;
+    const deadline = clock.now() + this.times.judgeEveryMs;
+    const outcome = await new Promise<Outcome | undefined>((resolve) => {
+      replica.submit(command, '', deadline, (_error, found) => resolve(found), this.queue, MEMBER);
+    });
+    if (outcome?.result.kind !== 'configPublish') return;
+    const release = replica.machine.releases.get(command.namespace, command.id);
+    if (release?.movedAt === outcome.revision && release.movedAt > command.movedAt) this.options.onMoved?.(release);
+  }
+}
+
+/** Every refill grows the record, which is rewritten with each move. */
+function isFull({ admissions }: Release): boolean {
+  const places = admissions.reduce((sum, { pins }) => sum + (pins ? pins.added.length + pins.removed.length : 0), 0);
+  return admissions.length >= limits.releaseAdmissions || places >= limits.releasePins;
+}

@@ -1,0 +1,21 @@
+/** What the guard does to a release goes into the leader's log and audit: no caller is there to be told. */
+
+import { revision } from '../../../base/ids.js';
+import type { Log } from '../../../base/log.js';
+import { withoutQuote } from '../../../core/model/canary-analysis.js';
+import type { Release } from '../../../core/model/release.js';
+import { onRelease } from '../../audit/actions.js';
+import type { Audit } from '../../audit/audit.js';
+
+const notices = {
+  RUNNING: { move: 'NEXT', level: 'info', text: 'goes to more consumers' },
+  FOR_ALL: { move: 'FINISH', level: 'info', text: 'is for all' },
+  WAITING: { move: 'HOLD', level: 'warn', text: 'waits for a person' },
+  TAKEN_BACK: { move: 'BACK', level: 'warn', text: 'was taken back' },
+} as const;
+
+export function noteMove({ namespace, id, state, why, movedAt }: Release, log: Log, audit: Pick<Audit, 'note'>): void {
+  const { move, level, text } = notices[state];
+  log[level]({ namespace, release: id, state }, `release ${id} ${text}: ${withoutQuote(why)}`);
+  audit.note({ via: 'member' }, onRelease({ namespace, id, move }), 'ok', revision(movedAt));
+}

@@ -1,0 +1,155 @@
+/** Selects the canaries of a release's steps among the consumers that there are. */
+import { hash, randomUUID } from 'node:crypto';
+import { present } from '../../../base/assert.js';
+import { QuorateError } from '../../../base/errors.js';
+import { since } from '../../../base/levels.js';
+import type { Machine } from '../../../core/machine/machine.js';
+import type { DocumentName } from '../../../core/model/config-keys.js';
+import type { ConsumerInstance } from '../../../core/model/consumer.js';
+import {
+  type Admission,
+  NO_PLACE,
+  pinnedPlaces,
+  type Release,
+  type Selection,
+  type Step,
+} from '../../../core/model/release.js';
+import { limitFor, type ReleasePlan, type Rollout, select } from '../../../core/model/rollout.js';
+import type { Census, Coverage, Follower, PlanningCensus } from './census.js';
+import { forEachFollower, groupsOf, instanceOf, leastStepMs } from './evidence.js';
+
+/** A member's machine is replaced when it installs a snapshot, so it is looked up each time. */
+type Host = { readonly machine: Machine };
+
+export interface Planned {
+  readonly plan: ReleasePlan;
+  /** The first step reaches so many of so many processes. */
+  readonly chosen: number;
+  readonly of: number;
+  readonly silent: string[];
+  /** The documents whose consumers were counted. */
+  readonly keys: readonly string[];
+  /** Each step's selection, if the consumers stay as they are. Empty below level `canaryAccuracy`. */
+  readonly steps: readonly PlannedStep[];
+}
+
+export interface PlannedStep {
+  readonly audience: readonly Follower[];
+  /** The part of the audience that gets the release with this step. */
+  readonly added: readonly Follower[];
+  /** Processes of the audience that have the release after this step, and all of them. */
+  readonly chosen: number;
+  readonly of: number;
+}
+
+/** @throws QuorateError INVALID_FIELD for a step that is over before a health check can fail */
+export async function planRelease(
+  host: Host,
+  census: PlanningCensus,
+  documents: readonly DocumentName[],
+  { steps, guard }: Rollout,
+): Promise<Planned> {
+  const { namespace } = present(documents[0], 'a release has a document');
+  const keys = keysWithDependents(host.machine, namespace, documents);
+  if (host.machine.level < since.canaryAccuracy) return planByLimits(host, census, namespace, keys, { steps, guard });
+  const salt = saltOf(host.machine, namespace, documents);
+  const draft = { id: host.machine.revision + 1, pinned: true } as const;
+  const ask = async (step: Step) => ({ step, ...(await census.candidates({ namespace, keys, salt, step })) });
+  const found = await Promise.all(steps.map(ask));
+  const admissions: Admission[] = [];
+  const planned: PlannedStep[] = [];
+  const reached = new Set<string>();
+  const isReached = (follower: Follower) => processesOf([follower]).some((process) => reached.has(process));
+  for (const [index, { step, followers, ...coverage }] of found.entries()) {
+    if (guard)
+      await forEachFollower(followers, (each) =>
+        checkLength(host.machine, step, [each, ...(each.instances ?? [])], index),
+      );
+    const audience = followers.map((each) => (isReached(each) ? { ...each, enteredAt: draft.id } : each));
+    const groups = await groupsOf(host.machine, draft, audience);
+    const selection = select(step, groups, pinnedPlaces({ steps, admissions }, index), isComplete(coverage));
+    admissions.push({ ...selection, step: index, revision: draft.id });
+    const pins = new Set(selection.pins?.added);
+    const added = followers.filter(
+      (each) => each.place !== undefined && !isReached(each) && (each.place <= selection.limit || pins.has(each.place)),
+    );
+    for (const process of processesOf(added)) reached.add(process);
+    const all = processesOf(followers);
+    planned.push({
+      audience: followers,
+      added,
+      chosen: all.filter((each) => reached.has(each)).length,
+      of: all.length,
+    });
+  }
+  const { limit, pins } = present(admissions[0], 'a release has a step');
+  const { chosen, of } = present(planned[0], 'a release has a step');
+  const silent = [...new Set(found.flatMap((each) => each.silent))];
+  return { plan: { steps, guard, salt, limit, pins }, chosen, of, silent, keys, steps: planned };
+}
+
+function processesOf(followers: readonly Follower[]): string[] {
+  return followers.flatMap(({ name, processes = [] }) => processes.map((process) => `${process} ${name}`));
+}
+
+/** Differs from one version of the documents to the next, but not between a preview and the release that follows it. */
+function saltOf(machine: Machine, namespace: string, documents: readonly DocumentName[]): string {
+  const versions = documents.map(({ key }) => `${key} ${machine.configHistory(namespace, key, 0, 1)[0]?.version ?? 0}`);
+  return hash('sha256', JSON.stringify([namespace, versions.sort()])).slice(0, 32);
+}
+
+/** While the cluster has members that know no pins. */
+async function planByLimits(
+  host: Host,
+  census: Census,
+  namespace: string,
+  keys: readonly string[],
+  rollout: Rollout,
+): Promise<Planned> {
+  const salt = randomUUID();
+  const ask = async (step: Step) => ({ step, ...(await census.places({ namespace, keys, salt, step })) });
+  const found = await Promise.all((rollout.guard ? rollout.steps : rollout.steps.slice(0, 1)).map(ask));
+  if (rollout.guard) for (const [i, { step, samples }] of found.entries()) checkLength(host.machine, step, samples, i);
+  const { step, places, tooMany, silent } = present(found[0], 'a release has a step');
+  const limit = limitFor(step, places, tooMany);
+  const chosen = places.filter((place) => place <= limit).length;
+  return { plan: { ...rollout, salt, limit }, chosen, of: places.length, silent, keys, steps: [] };
+}
+
+/** @param index of the step, from 0; after the last one nobody needs to be selected */
+export async function selectStep(host: Host, census: Census, release: Release, index: number): Promise<Selection> {
+  const { namespace, id, salt, versions } = release;
+  const step = release.steps[index];
+  if (!step) return { limit: NO_PLACE };
+  if (!release.pinned) {
+    const { places, tooMany } = await census.places({ namespace, keys: versions.map(({ key }) => key), salt, step });
+    return { limit: limitFor(step, places, tooMany) };
+  }
+  const { followers, ...coverage } = await census.followers(namespace, id, index);
+  const groups = await groupsOf(host.machine, release, followers);
+  return select(step, groups, pinnedPlaces(release, index), isComplete(coverage));
+}
+
+export function isComplete({ tooMany, silent }: Coverage): boolean {
+  return !tooMany && silent.length === 0;
+}
+
+/** The consumers of a layer are those of what builds on it. */
+function keysWithDependents({ rules }: Machine, namespace: string, documents: readonly DocumentName[]): string[] {
+  const keys = new Set(documents.map(({ key }) => key));
+  for (const key of keys)
+    for (const dependent of rules.dependentsOf({ namespace, key }))
+      if (dependent.namespace === namespace) keys.add(dependent.key);
+  return [...keys];
+}
+
+function checkLength(machine: Machine, { forMs }: Step, samples: readonly ConsumerInstance[], index: number): void {
+  const field = `steps[${index}]`;
+  for (const sample of samples) {
+    const instance = instanceOf(machine, sample);
+    const leastMs = instance ? leastStepMs(machine, instance) : 0;
+    if (forMs >= leastMs) continue;
+    const text = `${field} of ${forMs / 1_000} s is over before a check of ${sample.service} can fail: ${leastMs / 1_000} s at least`;
+    throw new QuorateError('INVALID_FIELD', text, { field });
+  }
+}

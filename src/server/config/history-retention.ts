@@ -1,0 +1,87 @@
+/** The leader purges documents that have been deleted for longer than `retention.deletedDocuments`. */
+
+import { QuorateError } from '../../base/errors.js';
+import type { Boundary } from '../../base/faults.js';
+import { MEMBER } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import type { Replica } from '../../replica/types.js';
+import { actionsOf } from '../audit/actions.js';
+import type { Audit } from '../audit/audit.js';
+import { type AskClocks, majorityTime } from './majority-time.js';
+import { type PurgeHost, purge } from './purge.js';
+
+export interface HistoryRetentionOptions {
+  readonly replica: Pick<Replica, 'machine' | 'members' | 'submit' | 'leadsSinceMs' | 'faults'>;
+  readonly audit: Pick<Audit, 'note'>;
+  readonly log: Log;
+  readonly askClocks: AskClocks;
+  /** Undefined: nothing is purged. */
+  readonly retentionMs: number | undefined;
+}
+
+/** A round reads the last version of every deleted document, so long retentions are checked less often. */
+const roundsPerRetention = 10;
+const maxPauseMs = 600_000;
+
+export class HistoryRetention {
+  private dueAt = 0;
+  private readonly boundary: Boundary;
+
+  constructor(private readonly options: HistoryRetentionOptions) {
+    this.boundary = options.replica.faults.boundary('history-retention');
+  }
+
+  get isDue(): boolean {
+    const { replica, retentionMs } = this.options;
+    if (retentionMs === undefined || replica.leadsSinceMs === undefined) return false;
+    return replica.machine.level >= since.stableHistory && performance.now() >= this.dueAt;
+  }
+
+  /** Never rejects. Whatever fails is retried in a later round. */
+  async round(): Promise<void> {
+    const { retentionMs } = this.options;
+    if (retentionMs === undefined) return;
+    let pauseMs = Math.min(retentionMs / roundsPerRetention, maxPauseMs);
+    this.dueAt = Number.POSITIVE_INFINITY;
+    await this.boundary.round('purging deleted documents', async () => {
+      if (await this.purgeExpired(retentionMs)) pauseMs = 0;
+    });
+    this.dueAt = performance.now() + pauseMs;
+  }
+
+  /** Returns true if more documents are waiting. */
+  private async purgeExpired(retentionMs: number): Promise<boolean> {
+    const { replica, askClocks, log } = this.options;
+    // A purge cannot be undone, so one wrong clock must not cause it.
+    const nowMs = await majorityTime(replica, askClocks);
+    if (nowMs === undefined) return false;
+    try {
+      const request = { selects: () => true, deletedByMs: nowMs - retentionMs, dryRun: false };
+      const { documents, versions, more } = await purge(this.host(), request);
+      if (documents > 0) log.info({ documents, versions }, 'purged the history of deleted documents');
+      return more;
+    } catch (error) {
+      if (!(error instanceof QuorateError)) throw error;
+      log.warn({ reason: error.reason }, `could not purge deleted documents; will retry: ${error.message}`);
+      return false;
+    }
+  }
+
+  private host(): PurgeHost {
+    const { replica, audit } = this.options;
+    return {
+      machine: () => replica.machine,
+      isCancelled: () => replica.leadsSinceMs === undefined,
+      submit(command, done) {
+        const onOutcome: typeof done = (error, outcome) => {
+          if (outcome?.result.kind === 'configPublish')
+            for (const action of actionsOf(command)) audit.note({ via: 'member' }, action, 'ok', outcome.revision);
+          done(error, outcome);
+        };
+        replica.submit(command, '', performance.now() + limits.defaultDeadlineMs, onOutcome, undefined, MEMBER);
+      },
+    };
+  }
+}

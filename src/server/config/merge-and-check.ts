@@ -1,0 +1,140 @@
+/** Merges layered documents, also those that build on what changes, and holds the results to their schemas. */
+
+import { hash } from 'node:crypto';
+import { present } from '../../base/assert.js';
+import { QuorateError } from '../../base/errors.js';
+import { since } from '../../base/levels.js';
+import type { MergeRules } from '../../base/merge-rules.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { type ConfigVersion, type DocumentName, fullName } from '../../core/model/config-keys.js';
+import { need } from '../../core/model/grant.js';
+import type { Layer } from '../../core/model/layers.js';
+import { levelNotKnown } from '../call/level.js';
+import { ContentJob, checkMayValidate, type Preparer } from './content-job.js';
+import { LayerGraph } from './layer-graph.js';
+import { checkSize, type RequestedChange, type RequestedContent } from './publish-request.js';
+import type { Candidate, MergeResult } from './worker/jobs.js';
+
+export interface Merged {
+  readonly name: string;
+  readonly removed: string[];
+  readonly springDiffers: string[];
+}
+
+export interface Checked {
+  readonly changes: readonly RequestedChange[];
+  /** As far as the caller may read them. */
+  readonly merged: Merged[];
+}
+
+/** All of the state is read before the first wait, and so at one revision. */
+export async function mergeAndCheck(call: Preparer, requested: readonly RequestedChange[]): Promise<Checked> {
+  const { machine } = call;
+  for (const change of requested) checkRights(call, change);
+  const graph = new LayerGraph(machine.rules, requested);
+  const all = [...requested, ...graph.derived().map((name) => derivedChange(machine, name))];
+  const plan = new Plan(call, graph, all);
+  const candidates = [...plan.candidates.values()];
+  if (!candidates.some(({ layers, schemas }) => layers ?? schemas)) return { changes: requested, merged: [] };
+  const results = await plan.job.run('publication', candidates);
+  const changes = all.map((change) => plan.finished(change, results.get(fullName(change))));
+  checkSize(changes);
+  const merged = [...results].map(([name, { removed, springDiffers }]) => ({ name, removed, springDiffers }));
+  return { changes, merged: merged.filter(({ name }) => !plan.candidates.get(name)?.confidential) };
+}
+
+/** Beyond the right to write it: the result shows what its layers have. */
+function checkRights(call: Preparer, change: RequestedChange): void {
+  const { content } = change;
+  const { rules } = call.machine;
+  if (content === 'delete') return;
+  if (rules.schemasOf(change).length > 0) checkMayValidate(call, change, content);
+  const added = content.layers?.filter((layer) => !rules.buildsOn(change, layer)) ?? [];
+  const denial = call.caller.denialOf(added.map(({ namespace, key }) => need.document('read', namespace, key)));
+  if (denial) throw denial;
+}
+
+function derivedChange(machine: Machine, { namespace, key }: DocumentName): RequestedChange {
+  const { contentType, sha256, source } = stored(machine, { namespace, key });
+  const content = { value: Buffer.from(source?.own ?? ''), contentType, sha256, part: 'own' } as const;
+  return { namespace, key, content, ifVersion: undefined, derived: true };
+}
+
+function stored(machine: Machine, { namespace, key }: DocumentName): ConfigVersion {
+  const found = machine.config(namespace, key);
+  if (!found)
+    throw new QuorateError('CONFIG_NOT_FOUND', `there is no document ${namespace}/${key} to build on`, {
+      namespace,
+      key,
+    });
+  return found;
+}
+
+/** Returns undefined for `patch`. */
+function rulesOf(
+  machine: Machine,
+  { namespace, key }: DocumentName,
+  content: RequestedContent,
+): MergeRules | undefined {
+  const { merge } = machine.config(namespace, key)?.source ?? machine.rules.settingsOf(namespace);
+  if ((content.merge ?? merge) !== 'spring') return undefined;
+  if (machine.level < since.springMerge) throw levelNotKnown();
+  return 'spring';
+}
+
+/** The job for some changes. */
+class Plan {
+  readonly job: ContentJob;
+  /** Each after its layers. */
+  readonly candidates = new Map<string, Candidate>();
+  private readonly machine: Machine;
+  /** That each candidate has once the changes are published. */
+  private readonly versions = new Map<string, number>();
+  private readonly layers = new Map<string, Layer[]>();
+
+  constructor(call: Preparer, graph: LayerGraph, changes: readonly RequestedChange[]) {
+    this.job = new ContentJob(call);
+    this.machine = call.machine;
+    for (const change of changes.toSorted((a, b) => graph.depthOf(a) - graph.depthOf(b)))
+      if (change.content !== 'delete') this.addChange(change, change.content, graph.layersOf(change));
+  }
+
+  finished(change: RequestedChange, result: MergeResult | undefined): RequestedChange {
+    if (!result) return change;
+    const { value, own } = result;
+    const { contentType, merge } = present(this.candidates.get(fullName(change)), 'a result has its candidate');
+    const source = { layers: this.layers.get(fullName(change)) ?? [], own, merge };
+    return { ...change, content: { value, contentType, sha256: hash('sha256', value), source } };
+  }
+
+  private addChange(change: DocumentName, content: RequestedContent, layers: readonly DocumentName[]): void {
+    const { machine, job } = this;
+    const { namespace, key } = change;
+    const name = fullName(change);
+    const isLayered = layers.length > 0;
+    if (isLayered) job.resultBytes += machine.config(namespace, key)?.value.length ?? 0;
+    this.layers.set(
+      name,
+      layers.map((layer) => this.addLayer(layer)),
+    );
+    this.versions.set(name, machine.documents.nextVersion(namespace, key));
+    this.candidates.set(name, {
+      ...job.document(change, content),
+      // An own part that names no type leaves the format of the result as it is.
+      contentType: content.contentType || (isLayered ? (machine.config(namespace, key)?.contentType ?? '') : ''),
+      layers: isLayered ? layers.map(fullName) : undefined,
+      merge: isLayered ? rulesOf(machine, change, content) : undefined,
+      schemas: job.schemasOf(change),
+    });
+  }
+
+  private addLayer({ namespace, key }: DocumentName): Layer {
+    const name = fullName({ namespace, key });
+    const version = this.versions.get(name);
+    if (version !== undefined) return { namespace, key, version };
+    const found = stored(this.machine, { namespace, key });
+    this.candidates.set(name, this.job.document(found, found));
+    this.versions.set(name, found.version);
+    return { namespace, key, version: found.version };
+  }
+}

@@ -1,0 +1,37 @@
+import { QuorateError } from '../../base/errors.js';
+import { type ConfigVersion, fullName } from '../../core/model/config-keys.js';
+import type { Layer } from '../../core/model/layers.js';
+import type { Access } from '../call/access.js';
+import { ContentJob } from './content-job.js';
+import type { Lineage, Origin } from './worker/jobs.js';
+
+/** Found anew from the versions of the layers, so that nothing is stored for it. */
+export async function originsOf(call: Access, document: ConfigVersion): Promise<Origin[]> {
+  const job = new ContentJob(call);
+  const known = new Map<string, Lineage>();
+
+  function lineageOf(found: ConfigVersion): Lineage {
+    const { version, source } = found;
+    return {
+      ...job.document(found, found),
+      version,
+      source: source && { own: source.own, layers: source.layers.map(ofLayer) },
+    };
+  }
+
+  function ofLayer(layer: Layer): Lineage {
+    const id = `${fullName(layer)}@${layer.version}`;
+    const lineage = known.get(id) ?? lineageOf(kept(call, layer));
+    known.set(id, lineage);
+    return lineage;
+  }
+
+  return job.run('origins', lineageOf(document));
+}
+
+function kept({ machine }: Access, { namespace, key, version }: Layer): ConfigVersion {
+  const found = machine.configVersion(namespace, key, version);
+  if (found) return found;
+  const sentence = `version ${version} of the layer ${namespace}/${key} is not kept any more`;
+  throw new QuorateError('VERSION_NOT_FOUND', sentence, { namespace, key, version: String(version) });
+}

@@ -1,0 +1,32 @@
+/** Turns requested changes into those that the log stores: merged, checked and encrypted. */
+import type { Revision } from '../../base/ids.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { type ConfigChange, withKeptType } from '../../core/model/publication.js';
+import type { Access } from '../call/access.js';
+import { type Merged, mergeAndCheck } from './merge-and-check.js';
+import type { RequestedChange } from './publish-request.js';
+import { markSecrets, mayBeSecret, seal } from './seal.js';
+
+export interface Prepared {
+  readonly changes: readonly ConfigChange[];
+  /** See Publication.preparedAt. */
+  readonly preparedAt?: Revision;
+  /** For the response; the log does not store it. */
+  readonly merged?: Merged[];
+}
+
+/** Returns false if the change can be logged as it is. If a lagging member gets this wrong, the command is rejected as stale. */
+export function needsPreparing(machine: Machine, change: RequestedChange): boolean {
+  if (mayBeSecret(machine, change)) return true;
+  const { rules } = machine;
+  if (change.content !== 'delete' && change.content.part === 'own') return true;
+  return !rules.isEmpty && (rules.checkedSince(change) > 0 || rules.mergedAt(change) > 0);
+}
+
+/** Uses the member's state at the time of the call. */
+export async function prepare(call: Access, requested: readonly RequestedChange[]): Promise<Prepared> {
+  const preparedAt = call.revision;
+  const typed = requested.map((change) => withKeptType(change, call.machine));
+  const { changes, merged } = await mergeAndCheck(call, markSecrets(call, typed));
+  return { changes: await seal(call, changes), preparedAt, merged };
+}

@@ -1,0 +1,160 @@
+/**
+ * The leader says when the time of a proposal has come, by the wall clocks of most voters. Not by its own: one wrong clock would publish. Nor by the cluster
+ * clock, which stands still without writes or a quorum.
+ */
+
+import { QuorateError } from '../../base/errors.js';
+import type { Boundary } from '../../base/faults.js';
+import { MEMBER } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { Log } from '../../base/log.js';
+import type { ProposalMoveCommand } from '../../core/machine/commands/proposal-move.js';
+import type { Outcome } from '../../core/machine/types.js';
+import { fullName } from '../../core/model/config-keys.js';
+import type { Proposal } from '../../core/model/proposal.js';
+import type { Alarms } from '../../replica/monitor/alarms.js';
+import type { Replica } from '../../replica/types.js';
+import { actionsOf } from '../audit/actions.js';
+import type { Audit } from '../audit/audit.js';
+import { type AskClocks, majorityTime } from './majority-time.js';
+import type { mergeAndCheck } from './merge-and-check.js';
+import { remerge } from './remerge.js';
+
+export interface ProposalScheduleOptions {
+  readonly replica: Pick<Replica, 'machine' | 'memberId' | 'members' | 'submit' | 'leadsSinceMs' | 'faults'>;
+  readonly audit: Pick<Audit, 'note'>;
+  readonly log: Log;
+  readonly askClocks: AskClocks;
+  readonly alarms?: Pick<Alarms, 'set'>;
+  /** The simulator replaces the monotonic clock, and the merge, which runs in a thread. */
+  readonly now?: () => number;
+  readonly merge?: typeof mergeAndCheck;
+}
+
+const pauseMs = 250;
+/** While nothing is due; somebody may set the clocks. */
+const askEveryMs = 10_000;
+const duePerRound = 100;
+/** Between two attempts at an undo that is blocked. Each costs a merge and a log entry. */
+const retryMs = 2_000;
+
+export class ProposalSchedule {
+  private reading = { wallMs: 0, takenAt: Number.NEGATIVE_INFINITY };
+  private dueAt = 0;
+  /** When to retry each proposal whose undo is blocked, by id. */
+  private readonly blocked = new Map<number, number>();
+  private alarmed = '';
+  private readonly boundary: Boundary;
+  private readonly now: () => number;
+
+  constructor(private readonly options: ProposalScheduleOptions) {
+    this.boundary = options.replica.faults.boundary('scheduled-proposals');
+    this.now = options.now ?? (() => performance.now());
+  }
+
+  get isDue(): boolean {
+    return (this.hasWork || this.blocked.size > 0) && this.now() >= this.dueAt;
+  }
+
+  private get hasWork(): boolean {
+    const { machine, leadsSinceMs } = this.options.replica;
+    return machine.proposals.hasTimed && leadsSinceMs !== undefined;
+  }
+
+  /** Never rejects. Whatever fails is retried in a later round. */
+  async round(): Promise<void> {
+    this.dueAt = Number.POSITIVE_INFINITY;
+    await this.boundary.round('finding due proposals', async () => {
+      // The next leader takes over the retries and the alarm.
+      if (this.blocked.size > 0 && !this.hasWork) this.blocked.clear();
+      else if (this.needsClocks()) await this.announceAll();
+      this.updateAlarm();
+    });
+    this.dueAt = this.now() + pauseMs;
+  }
+
+  private needsClocks(): boolean {
+    const ageMs = this.now() - this.reading.takenAt;
+    return ageMs >= askEveryMs || this.dueIds(this.reading.wallMs + ageMs).length > 0;
+  }
+
+  private dueIds(wallMs: number): number[] {
+    const ids = this.options.replica.machine.proposals.dueAt(wallMs).map(({ id }) => id);
+    const retryAt = (id: number) => this.blocked.get(id) ?? Number.NEGATIVE_INFINITY;
+    const due = ids.filter((id) => retryAt(id) <= this.now());
+    // Retries come last, so that they never delay another proposal.
+    return [...due.filter((id) => !this.blocked.has(id)), ...due.filter((id) => this.blocked.has(id))];
+  }
+
+  private async announceAll(): Promise<void> {
+    const takenAt = this.now();
+    const wallMs = await majorityTime(this.options.replica, this.options.askClocks);
+    if (wallMs === undefined) return;
+    this.reading = { wallMs, takenAt };
+    // One by one: each may write as much as a publication.
+    for (const id of this.dueIds(wallMs).slice(0, duePerRound)) {
+      let isApplied = true;
+      await this.boundary.round(`proposal ${id}`, async () => {
+        isApplied = await this.announce(id, wallMs);
+      });
+      if (!isApplied) return;
+    }
+  }
+
+  /** False: it may not have been applied. If the merge was stale, the proposal stays due for the next round. */
+  private async announce(id: number, nowMs: number): Promise<boolean> {
+    const { replica, merge } = this.options;
+    const proposal = replica.machine.proposals.get(id);
+    if (!proposal) return true;
+    const move = { move: 'due', nowMs } as const;
+    const deadline = this.now() + limits.defaultDeadlineMs;
+    let command: ProposalMoveCommand;
+    try {
+      const remerged = await remerge(replica.machine, proposal, move, deadline, merge);
+      command = { kind: 'proposalMove', ...move, id, names: proposal.changes.map(fullName), remerged };
+    } catch (error) {
+      // The merge thread is busy.
+      if (error instanceof QuorateError) return true;
+      throw error;
+    }
+    const outcome = await new Promise<Outcome | undefined>((resolve) => {
+      replica.submit(command, '', deadline, (_error, found) => resolve(found), undefined, MEMBER);
+    });
+    if (outcome) this.report(proposal, command, outcome);
+    return outcome !== undefined;
+  }
+
+  private report(before: Proposal, command: ProposalMoveCommand, { result, revision }: Outcome): void {
+    const { replica, audit, log } = this.options;
+    const proposal = replica.machine.proposals.get(command.id);
+    if (result.kind !== 'configPublish' || !proposal) return;
+    const { id, state, why } = proposal;
+    if (result.versions.length > 0) {
+      log.info({ proposal: id, state, revision }, `the time of proposal ${id} has come`);
+      for (const action of actionsOf(command)) audit.note({ via: 'member' }, action, 'ok', revision);
+      return;
+    }
+    if (state === 'TEMPORARY' && why !== '') this.blocked.set(id, this.now() + retryMs);
+    if (state === 'TEMPORARY' && why === before.why) return;
+    const level = before.state === 'TEMPORARY' ? 'error' : 'warn';
+    log[level]({ proposal: id, state }, `the time of proposal ${id} has come, but ${why || 'it lacks approvals'}`);
+  }
+
+  /** Anyone who may see the cluster's status sees alarms, so this one names no documents. */
+  private updateAlarm(): void {
+    const { replica, alarms } = this.options;
+    for (const id of this.blocked.keys()) if (!replica.machine.proposals.isOpen(id)) this.blocked.delete(id);
+    const [id] = this.blocked.keys();
+    const others = this.blocked.size > 1 ? ` and ${this.blocked.size - 1} more` : '';
+    const message =
+      id === undefined
+        ? ''
+        : `the undo of temporary proposal ${id}${others} is overdue: "quorate config proposal ${id}" shows what blocks it`;
+    if (message === this.alarmed) return;
+    this.alarmed = message;
+    alarms?.set(
+      'undo',
+      message ? [{ kind: 'undo', member: replica.memberId, since: this.reading.wallMs, message }] : [],
+    );
+  }
+}

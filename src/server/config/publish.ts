@@ -1,0 +1,94 @@
+/**
+ * Publishes documents. The member that took the request merges layers, checks schemas and encrypts secrets against its own state. If that state has changed by
+ * the time the command is applied, the state machine rejects the command as stale, and the member retries.
+ */
+import type { Revision } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { Command } from '../../core/machine/commands/all.js';
+import type { ConfigPublishCommand } from '../../core/machine/commands/config-publish.js';
+import type { ConfigRollbackCommand } from '../../core/machine/commands/config-rollback.js';
+import type { ProposeCommand } from '../../core/machine/commands/propose.js';
+import type { ReleaseBeginCommand } from '../../core/machine/commands/release-begin.js';
+import { asError } from '../../core/machine/failure.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { type ConfigChange, withKeptType } from '../../core/model/publication.js';
+import { execute, readBarrier, waitForLevel } from '../call/async-call.js';
+import { type Call, resultOf } from '../call/call.js';
+import type { Merged } from './merge-and-check.js';
+import { needsPreparing, type Prepared, prepare } from './prepare.js';
+import { asRequested, levelToMerge, type RequestedChange } from './publish-request.js';
+
+/** A command with the changes as they were requested. */
+export type PublishCommand = ConfigPublishCommand | ConfigRollbackCommand | ReleaseBeginCommand | ProposeCommand;
+
+interface Applied {
+  readonly revision: Revision;
+  /** The new version of each change. */
+  readonly versions: readonly number[];
+}
+
+export interface Published extends Applied {
+  /** Includes the documents that build on a changed layer. Empty if the request was a duplicate. */
+  readonly changes: readonly ConfigChange[];
+  readonly merged?: Merged[] | undefined;
+}
+
+/** A command that needs no preparing is queued before this returns, so such writes keep their order on a connection. */
+export async function publish<Answer>(
+  call: Call<Answer>,
+  command: PublishCommand,
+  requestId: string,
+): Promise<Published> {
+  const requested = changesOf(command, call.machine);
+  const isPlain = !requested.some((change) => needsPreparing(call.machine, change));
+  if (!isPlain) await waitForLevel(call, levelToMerge(requested));
+
+  for (let attempt = 1; ; attempt++) {
+    let prepared: Prepared;
+    if (isPlain && attempt === 1) prepared = { changes: requested.map((change) => withKeptType(change, call.machine)) };
+    else {
+      // Without the barrier, a schema that was just deleted could reject the request.
+      await readBarrier(call);
+      // A duplicate gets the first response, even if it would be rejected by now.
+      prepared = call.machine.remembers(requestId, call.caller.principal)
+        ? { changes: [], preparedAt: call.revision }
+        : await prepare(call, changesOf(command, call.machine));
+    }
+    const applied = await tryApply(call, withPrepared(command, prepared), requestId, attempt);
+    if (applied) return { ...applied, changes: prepared.changes, merged: prepared.merged };
+  }
+}
+
+/**
+ * One attempt at a command that was built from the member's state. Resolves to undefined if the command was stale and should be built again.
+ * @throws QuorateError if the state machine rejects it; PUBLICATION_STALE after the last attempt
+ */
+export async function tryApply<Answer>(
+  call: Call<Answer>,
+  command: Command,
+  requestId: string,
+  attempt: number,
+): Promise<Applied | undefined> {
+  const outcome = await execute(call, command, requestId);
+  const { result, revision } = outcome;
+  if (result.kind !== 'error') return { revision, versions: resultOf(outcome, 'configPublish').versions };
+  if (result.reason === 'PUBLICATION_STALE' && attempt < limits.preparations) return undefined;
+  throw asError(result);
+}
+
+function changesOf(command: PublishCommand, machine: Machine): readonly RequestedChange[] {
+  if (command.kind !== 'configRollback') return command.changes;
+  const { namespace, key, toVersion, ifVersion } = command;
+  const target = machine.configVersion(namespace, key, toVersion);
+  // The state machine reports why a version cannot be restored.
+  if (!target || target.deleted || target.forgotten) return [];
+  return [{ namespace, key, content: asRequested(target), ifVersion }];
+}
+
+function withPrepared(command: PublishCommand, { merged: _, ...publication }: Prepared): PublishCommand {
+  // Preparing can take seconds, and history shows the time of the write.
+  const publishedAtMs = Date.now();
+  if (command.kind !== 'configRollback') return { ...command, ...publication, publishedAtMs };
+  const prepared = publication.preparedAt === undefined ? undefined : { ...publication, preconditions: [] };
+  return { ...command, prepared, publishedAtMs };
+}

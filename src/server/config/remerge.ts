@@ -1,0 +1,41 @@
+/** Merges a proposal's layers again, for the command that publishes or undoes it. */
+import { Code, QuorateError } from '../../base/errors.js';
+import { mayPublish, type ProposalMove } from '../../core/machine/commands/proposal-move.js';
+import { changesToMerge, type Remerged } from '../../core/machine/config/remerging.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { Proposal } from '../../core/model/proposal.js';
+import { Rights } from '../../core/model/rights.js';
+import { mergeAndCheck } from './merge-and-check.js';
+import { asRequested } from './publish-request.js';
+
+/**
+ * Resolves to undefined if the move needs no merge.
+ * @throws QuorateError only where trying again may help, such as OVERLOADED
+ */
+export async function remerge(
+  machine: Machine,
+  proposal: Proposal,
+  move: ProposalMove,
+  waitUntil: number,
+  merge = mergeAndCheck,
+): Promise<Remerged | undefined> {
+  const pending = mayPublish(proposal, move) ? changesToMerge(machine, proposal) : [];
+  if (pending.length === 0) return undefined;
+  const requested = pending.map(({ content, ...change }) => ({
+    ...change,
+    content: content === 'delete' ? content : asRequested(content),
+  }));
+  const prepared = { preconditions: [], preparedAt: machine.revision };
+  // The author's permissions were checked when it was proposed. An obstacle is stored for all of the proposal's readers, so it may quote nothing.
+  const preparer = { machine, waitUntil, rights: Rights.none, caller: { denialOf: () => undefined } };
+  try {
+    return { ...prepared, changes: (await merge(preparer, requested)).changes };
+  } catch (error) {
+    if (!(error instanceof QuorateError) || isTransient(error)) throw error;
+    return { ...prepared, changes: [], obstacle: error.message };
+  }
+}
+
+function isTransient({ reason, code }: QuorateError): boolean {
+  return reason === 'OVERLOADED' || code === Code.UNAVAILABLE || code === Code.DEADLINE_EXCEEDED;
+}

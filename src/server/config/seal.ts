@@ -1,0 +1,106 @@
+/** The first and the last step of preparing a publication that has secrets. */
+import { present } from '../../base/assert.js';
+import { QuorateError } from '../../base/errors.js';
+import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
+import { asError } from '../../core/machine/failure.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { type DocumentName, fullName } from '../../core/model/config-keys.js';
+import { need } from '../../core/model/grant.js';
+import type { ConfigChange } from '../../core/model/publication.js';
+import { isSecret, looksSealed } from '../../core/model/secret.js';
+import type { Access } from '../call/access.js';
+import { type DataKey, newKey } from '../secrets/cipher.js';
+import type { RequestedChange } from './publish-request.js';
+
+/** Not only what this member knows as one: if it lags, the machine's refusal would come when the value is in the log already. */
+export function mayBeSecret({ secrets }: Machine, { namespace, content }: RequestedChange): boolean {
+  return content !== 'delete' && (content.secret === true || secrets.areUsedIn(namespace));
+}
+
+/** Sets `secret` on what is to be sealed. Its value is in the open for the checks, also that of a rollback, which comes sealed. */
+export function markSecrets(call: Access, changes: readonly RequestedChange[]): RequestedChange[] {
+  const marked = changes.map((change) => markSecret(call, change));
+  checkNoLayers(call, marked);
+  return marked;
+}
+
+/** A merge would copy the secret into a document that is none. */
+function checkNoLayers({ machine: { rules, secrets }, rights }: Access, changes: readonly RequestedChange[]): void {
+  const marked = new Set(changes.filter(({ content }) => content !== 'delete' && content.secret).map(fullName));
+  for (const change of changes) {
+    const { content } = change;
+    if (content === 'delete') continue;
+    if (content.secret && (content.part === 'own' || rules.dependentsOf(change).length > 0)) throw noLayer(change);
+    // Adding any other layer is denied later, which must not reveal that it is a secret.
+    const readable = content.layers?.filter((each) => rights.allows(need.document('read', each.namespace, each.key)));
+    const layer = readable?.find((each) => marked.has(fullName(each)) || secrets.has(each.namespace, each.key));
+    if (layer) throw noLayer(layer);
+  }
+}
+
+function noLayer(secret: DocumentName): QuorateError {
+  const sentence = `${fullName(secret)} cannot both be a secret and be or have a layer: give the secret a document of its own, and name that with "$secret"`;
+  return new QuorateError('INVALID_FIELD', sentence, { field: 'secret' });
+}
+
+function markSecret({ machine, keyring }: Access, change: RequestedChange): RequestedChange {
+  const { namespace, key, content } = change;
+  if (content === 'delete' || !(content.secret || isSecret(content) || machine.secrets.has(namespace, key)))
+    return change;
+  const value = keyring.open({ namespace, key, ...content });
+  if (looksSealed(value))
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `the value of ${fullName(change)} is sealed already: publish its plain text`,
+      {
+        field: 'value',
+      },
+    );
+  return { ...change, content: { ...content, value, secret: true } };
+}
+
+/** @throws QuorateError NO_MASTER_KEY, MASTER_KEY_MISSING */
+export async function seal(call: Access, changes: readonly RequestedChange[]): Promise<ConfigChange[]> {
+  const sealed: ConfigChange[] = [];
+  for (const change of changes) {
+    const { content } = change;
+    if (content !== 'delete' && content.secret) {
+      const key = await dataKeyOf(call, change.namespace);
+      sealed.push({
+        ...change,
+        content: { ...key.seal(fullName(change), content.value), contentType: content.contentType },
+      });
+    } else sealed.push(change);
+  }
+  return sealed;
+}
+
+/** @throws QuorateError NO_MASTER_KEY, MASTER_KEY_MISSING */
+export function nextDataKey(
+  { machine: { secrets }, keyring }: Pick<Access, 'machine' | 'keyring'>,
+  namespace: string,
+): SecretKeysCommand {
+  const { master } = secrets;
+  if (!master)
+    throw new QuorateError(
+      'NO_MASTER_KEY',
+      'secrets need a master key: run "quorate secrets keygen k1", give every member the file, then run "quorate secrets use k1"',
+    );
+  const number = (secrets.newestDataKey(namespace)?.number ?? 0) + 1;
+  return { kind: 'secretKeys', action: 'add', key: keyring.master(master).wrap({ namespace, number }, newKey()) };
+}
+
+async function dataKeyOf(call: Access, namespace: string): Promise<DataKey> {
+  if (!call.machine.secrets.areUsedIn(namespace)) await addDataKey(call, namespace);
+  return call.keyring.dataKey(present(call.machine.secrets.newestDataKey(namespace), 'a data key was added'));
+}
+
+function addDataKey(call: Access, namespace: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    call.replicate(nextDataKey(call, namespace), '', call.waitUntil, (error, outcome) => {
+      if (!outcome) reject(error);
+      else if (outcome.result.kind === 'error') reject(asError(outcome.result));
+      else resolve();
+    });
+  });
+}

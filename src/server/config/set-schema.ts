@@ -1,0 +1,134 @@
+/** A new schema is checked against all that it covers, and again against what has changed when the machine finds the command stale. */
+
+import { QuorateError } from '../../base/errors.js';
+import { type Revision, revision as revisionOf } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import { type DocumentName, parseConfigKey } from '../../core/model/config-keys.js';
+import { coveredKeys, covers, type SchemaName } from '../../core/model/config-schema.js';
+import type { ConfigContent } from '../../core/model/publication.js';
+import type { Access } from '../call/access.js';
+import { readBarrier } from '../call/async-call.js';
+import type { Call } from '../call/call.js';
+import { ContentJob, checkMayValidate } from './content-job.js';
+import { tryApply } from './publish.js';
+import type { JobDocument } from './worker/jobs.js';
+
+export interface NewSchema extends SchemaName {
+  readonly text: string;
+  readonly fromNowOn: boolean;
+  readonly dryRun: boolean;
+  readonly requestId: string;
+}
+
+interface Covered extends DocumentName, ConfigContent {
+  /** Of what is not for all yet: "release 41207". */
+  readonly waitsIn?: string;
+}
+
+/** A job is full with either: other calls get their turns between jobs, here and in the thread. */
+const documentsPerJob = 100;
+const bytesPerJob = 128 * 1024;
+
+/** Resolves to the revision of the write, or of the check in a dry run. */
+export async function setSchema<Answer>(call: Call<Answer>, schema: NewSchema): Promise<Revision> {
+  const { namespace, pattern, text, fromNowOn, dryRun, requestId } = schema;
+  let checkedUpTo = revisionOf(0);
+  await readBarrier(call);
+  for (let attempt = 1; ; attempt++) {
+    const { revision } = call;
+    // A duplicate gets the first response, even if it would be rejected by now.
+    const checksAll = !fromNowOn && !call.machine.remembers(requestId, call.caller.principal);
+    await checkAll(call, schema, checksAll ? coveredContents(call, schema, checkedUpTo) : []);
+    if (dryRun) return revision;
+    if (checksAll) checkedUpTo = revision;
+    const checkedAt = fromNowOn ? undefined : checkedUpTo;
+    const applied = await tryApply(
+      call,
+      { kind: 'putSchema', namespace, pattern, text, checkedAt },
+      requestId,
+      attempt,
+    );
+    if (applied) return applied.revision;
+  }
+}
+
+async function checkAll<Answer>(
+  call: Call<Answer>,
+  { namespace, pattern, text }: NewSchema,
+  contents: Iterable<Covered>,
+): Promise<void> {
+  const schema = { name: `${namespace}/${pattern}`, text };
+  const misfits: string[] = [];
+  for (const { job, documents } of inJobs(call, contents)) {
+    misfits.push(...(await job.run('misfits', { schema, documents })));
+    if (misfits.length > limits.misfitsListed || call.over) break;
+  }
+  if (misfits.length === 0) return;
+  const listed = misfits
+    .slice(0, limits.misfitsListed)
+    .map((each) => (each.length > 300 ? `${each.slice(0, 300)}…` : each));
+  if (misfits.length > listed.length) listed.push('and more');
+  const sentence = `not all that ${schema.name} covers fits it; correct that, or say --from-now-on: ${listed.join('; ')}`;
+  throw new QuorateError('SCHEMA_MISMATCH', sentence, { schema: schema.name });
+}
+
+/** At least one, which reads the schema. */
+function* inJobs(call: Access, contents: Iterable<Covered>): Generator<{ job: ContentJob; documents: JobDocument[] }> {
+  let job = new ContentJob(call);
+  let documents: JobDocument[] = [];
+  for (const content of contents) {
+    checkMayValidate(call, content, content);
+    const document = job.document(content, { ...content, value: call.keyring.open(content) });
+    documents.push(content.waitsIn ? { ...document, name: `${document.name} in ${content.waitsIn}` } : document);
+    if (documents.length < documentsPerJob && job.bytes < bytesPerJob) continue;
+    yield { job, documents };
+    [job, documents] = [new ContentJob(call), []];
+  }
+  yield { job, documents };
+}
+
+/** What is in force or will come into force without another check, and is newer than a revision. Each is read when its turn comes. */
+function* coveredContents(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
+  yield* coveredDocuments(call, name, after);
+  yield* coveredInReleases(call, name, after);
+  yield* coveredInProposals(call, name, after);
+}
+
+function* coveredDocuments(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
+  const limit = limits.documentsPerSchema;
+  const { keys, more } = call.machine.keysAt({ ...coveredKeys(name), revision: revisionOf(0), limit });
+  if (more)
+    throw new QuorateError(
+      'CHECK_TOO_COSTLY',
+      `${name.namespace}/${name.pattern} covers more than ${limit} documents: take a longer prefix, or say --from-now-on`,
+    );
+  for (const key of keys) {
+    const document = call.machine.lastChange({ key, end: undefined }) > after && parseConfigKey(key);
+    const found = document && call.machine.config(document.namespace, document.key);
+    if (found) yield found;
+  }
+}
+
+function* coveredInReleases(call: Access, { namespace, pattern }: SchemaName, after: Revision): Generator<Covered> {
+  for (const { id, versions } of call.machine.releases.open(namespace)) {
+    for (const { key, version } of versions) {
+      const found = id > after && covers(pattern, key) && call.machine.configVersion(namespace, key, version);
+      if (found && !found.deleted) yield { ...found, waitsIn: `release ${id}` };
+    }
+  }
+}
+
+/** Of all namespaces: one for a layer has what builds on it. */
+function* coveredInProposals(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
+  for (const { id, isOpen, changedAt } of call.machine.proposals.heads()) {
+    const proposal = isOpen && changedAt > after && call.machine.proposals.get(id);
+    if (!proposal || call.machine.proposals.overtaken(proposal)) continue;
+    for (const [position, { namespace, key, base, version }] of proposal.changes.entries()) {
+      // The stored content is out of date. It is merged and checked again when its time comes.
+      if (call.machine.documents.versionForAll(namespace, key) !== (version || base)) continue;
+      const content =
+        namespace === name.namespace && covers(name.pattern, key) && call.machine.proposals.pending(proposal, position);
+      if (content && content !== 'delete') yield { namespace, key, ...content, waitsIn: `proposal ${id}` };
+    }
+  }
+}

@@ -1,0 +1,143 @@
+/** How far the watches of documents are with what they should have. */
+import type { Revision } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { type ConfigVersion, type DocumentName, fullName } from '../../core/model/config-keys.js';
+import { type Consumer, consumerName } from '../../core/model/consumer.js';
+import type { Replica } from '../../replica/types.js';
+import { actsBy } from '../../replica/watch/subscribers.js';
+import { type Documents, isOfDocuments, type Subscription } from '../../replica/watch/subscriptions.js';
+import type { ConsumerState, HeldBack, Uptake } from '../../wire/proto/gen/quorate.js';
+import { choose } from './canary/given.js';
+
+export interface UptakeQuery {
+  readonly documents: readonly DocumentName[];
+  /** Who acts by this one is current. */
+  readonly revision: number;
+}
+
+export interface WatchState extends ConsumerState {
+  readonly subscription: Subscription<Documents>;
+  /** That it acts by. */
+  readonly revision: number;
+}
+
+type Host = Pick<Replica, 'machine' | 'subscribers' | 'memberName'>;
+
+/** The last revision that may have changed what somebody is given of a document; 0: there never was one. */
+export function lastMove(machine: Machine, { namespace, key }: DocumentName): number {
+  const movedAt = machine.releases.standing(namespace, key)?.release.movedAt;
+  return movedAt ?? machine.configHistory(namespace, key, 0, 1)[0]?.revision ?? 0;
+}
+
+/** Of the watches that this member serves. */
+export function watchStates({ machine, subscribers, memberName }: Host, query: UptakeQuery): WatchState[] {
+  const { documents } = query;
+  const names = new Set(documents.map(fullName));
+  const [only] = documents.length === 1 ? documents : [];
+  const versionAt = only && versionFinder(machine, only);
+  const secrets = new Set(documents.filter(({ namespace, key }) => machine.secrets.has(namespace, key)).map(fullName));
+  // A program's reason may quote the value.
+  const reasonOf = (namespace: string, { key, reason }: HeldBack) =>
+    secrets.has(fullName({ namespace, key })) ? '(secret)' : reason;
+  const stateOf = (subscription: Subscription<Documents>): WatchState => {
+    const { namespace, consumer, reports } = subscription.subject;
+    const { position } = subscription;
+    const revision = Math.min(reports?.revision ?? position.news, position.news);
+    const hasJudged = actsBy(query.revision, position, revision);
+    const held = reports?.heldBack.find(({ key }) => names.has(`${namespace}/${key}`));
+    const had: Had | undefined = held ?? versionAt?.(hasJudged ? currentAt(machine, query) : revision, consumer);
+    return {
+      subscription,
+      revision,
+      name: consumer ? consumerName(consumer) : subscription.name || subscription.address,
+      member: memberName,
+      current: hasJudged && !held,
+      version: had?.version ?? 0,
+      release: had?.release ?? 0,
+      // Until then, what it holds back is an earlier version.
+      refusal: hasJudged && held ? reasonOf(namespace, held) : '',
+      tookMs: reports?.tookMs ?? 0,
+    };
+  };
+  return [...subscribers.all]
+    .filter(isOfDocuments)
+    .filter(({ subject }) =>
+      documents.some(({ namespace, key }) => namespace === subject.namespace && subject.selects(key)),
+    )
+    .map(stateOf);
+}
+
+/** The last change of a document may be long compacted. */
+function currentAt(machine: Machine, { revision }: UptakeQuery): number {
+  return Math.max(revision, machine.compactedRevision);
+}
+
+type Had = Pick<ConfigVersion, 'version' | 'release'>;
+type FindVersion = (consumer: Consumer | undefined) => Had | undefined;
+
+/** Reads each revision once, however many watches are at it. */
+function versionFinder(machine: Machine, { namespace, key }: DocumentName) {
+  const known = new Map<number, FindVersion>();
+  const read = (revision: Revision): FindVersion => {
+    const standing = machine.releases.standing(namespace, key, revision);
+    const [newest] = machine.configHistory(namespace, key, 0, 1);
+    // Of a deletion only the history knows.
+    const plain = newest && newest.revision <= revision ? newest : machine.config(namespace, key, revision);
+    if (!standing) return () => plain;
+    return (consumer) => (consumer ? choose(standing, consumer) : standing.base);
+  };
+  return (revision: number, consumer: Consumer | undefined): Had | undefined => {
+    if (revision === 0 || revision < machine.compactedRevision || revision > machine.revision) return undefined;
+    const find = known.get(revision) ?? read(revision as Revision);
+    known.set(revision, find);
+    return find(consumer);
+  };
+}
+
+export function ownUptake(host: Host, query: UptakeQuery): Uptake {
+  const states = watchStates(host, query);
+  const slowest = slowestOf(states);
+  const told = ({ subscription: _subscription, revision: _revision, ...state }: WatchState): ConsumerState => state;
+  return {
+    total: states.length,
+    current: states.filter(({ current }) => current).length,
+    refused: states.filter(({ refusal }) => refusal !== '').length,
+    versions: query.documents.length > 1 ? [] : byVersion(states.map(({ version }) => ({ version, consumers: 1 }))),
+    consumers: mostTelling(states).map(told),
+    slowest: slowest && told(slowest),
+    silentMembers: [],
+  };
+}
+
+export function joinedUptake(parts: readonly Uptake[], silentMembers: string[]): Uptake {
+  const sum = (field: 'total' | 'current' | 'refused') => parts.reduce((all, part) => all + part[field], 0);
+  return {
+    total: sum('total'),
+    current: sum('current'),
+    refused: sum('refused'),
+    versions: byVersion(parts.flatMap(({ versions }) => versions)),
+    consumers: mostTelling(parts.flatMap(({ consumers }) => consumers)),
+    slowest: slowestOf(parts.flatMap(({ slowest }) => slowest ?? [])),
+    silentMembers,
+  };
+}
+
+function byVersion(counts: Uptake['versions']): Uptake['versions'] {
+  const sums = new Map<number, number>();
+  for (const { version, consumers } of counts) sums.set(version, (sums.get(version) ?? 0) + consumers);
+  return [...sums].map(([version, consumers]) => ({ version, consumers })).sort((a, b) => b.version - a.version);
+}
+
+function mostTelling<State extends ConsumerState>(states: State[]): State[] {
+  return states.sort((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1)).slice(0, limits.subscribersNamed);
+}
+
+function rankOf({ current, refusal, release }: ConsumerState): number {
+  if (!current) return refusal === '' ? 1 : 0;
+  return release === 0 ? 3 : 2;
+}
+
+function slowestOf<State extends ConsumerState>(states: readonly State[]): State | null {
+  return states.reduce<State | null>((found, each) => (each.tookMs > (found?.tookMs ?? 0) ? each : found), null);
+}

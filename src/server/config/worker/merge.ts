@@ -1,0 +1,92 @@
+/** Lays the own part of a document over its layers. */
+
+import { declaredFormat, type Format } from '../../../base/content-type.js';
+import { QuorateError } from '../../../base/errors.js';
+import { writeJson } from '../../../base/formats/json.js';
+import { isMapping, isScalar, type Node } from '../../../base/formats/node.js';
+import { writeToml } from '../../../base/formats/toml.js';
+import { Malformed } from '../../../base/formats/tree.js';
+import type { JobDocument, MergeResult } from './jobs.js';
+import { mergePatches } from './merge-patch.js';
+import { blaming, formatOf, isStructured, keepParsed, nodesOf, textOf } from './reading.js';
+import { springDifferences } from './spring-differences.js';
+import { mergeForSpring } from './spring-merge.js';
+import { asSpringReads } from './spring-names.js';
+import { writeYaml } from './yaml-writer.js';
+
+type Outcome = Pick<MergeResult, 'removed' | 'springDiffers'> & { readonly text: string };
+
+/** @param layers the lowest first */
+export function merge(own: JobDocument, layers: readonly JobDocument[]): MergeResult {
+  const parts = [...layers, own].filter((part) => !isBlank(part));
+  const format = declaredFormat(own) ?? undeclaredFormat(parts.at(-1) ?? own);
+  for (const part of parts) checkKin(own, format, part);
+  for (const part of parts) keepParsed(part);
+  const { text, ...notes } = blaming(own, (): Outcome => {
+    if (format === 'text') return { text: parts.map(textOf).at(-1) ?? '', removed: [], springDiffers: [] };
+    if (own.merge !== 'spring' || format === 'env') return underPatchRules(parts, format);
+    return { text: written(springSections(parts, format), format), removed: [], springDiffers: [] };
+  });
+  return { value: new TextEncoder().encode(text), own: textOf(own), ...notes };
+}
+
+/** Such a part says nothing, in any format. */
+export function isBlank(part: JobDocument): boolean {
+  return textOf(part).trim() === '';
+}
+
+/** One that readers of the result will recognise without being told. */
+function undeclaredFormat(top: JobDocument): Format {
+  return isStructured(formatOf(top)) ? 'JSON' : 'text';
+}
+
+function checkKin({ name }: JobDocument, format: Format, part: JobDocument): void {
+  const other = formatOf(part);
+  if (other === format || (isStructured(other) && isStructured(format))) return;
+  const sentence = `${name} is ${format} and cannot build on ${part.name}, which is ${other}: these formats cannot be mixed, so check the content types`;
+  throw new QuorateError('LAYERS_INVALID', sentence, { document: name });
+}
+
+function underPatchRules(parts: readonly JobDocument[], format: Format): Outcome {
+  const removed: string[] = [];
+  const result = mergePatches(parts.flatMap(onlyDocumentOf), removed);
+  const text = written([result], format);
+  return { text, removed, springDiffers: format === 'env' ? [] : differences(result, parts, format) };
+}
+
+function onlyDocumentOf(part: JobDocument): readonly Node[] {
+  const nodes = nodesOf(part);
+  return blaming(part, () => {
+    if (nodes.length > 1)
+      throw new Malformed("has several documents of YAML, which only Spring's merge rules accept (--merge spring)");
+    return nodes;
+  });
+}
+
+function differences(result: Node, parts: readonly JobDocument[], format: Format): string[] {
+  try {
+    return springDifferences(format === 'YAML' ? asSpringReads(result, true) : result, springSections(parts, format));
+  } catch (error) {
+    // A limit of Spring's rules must not reject a document that does not use them.
+    if (error instanceof Malformed) return [];
+    throw error;
+  }
+}
+
+function springSections(parts: readonly JobDocument[], format: Format): Node[] {
+  const layers = parts.map((part) => nodesOf(part, 'spring').map((node) => asSpringReads(node, format === 'YAML')));
+  return mergeForSpring(layers);
+}
+
+function written(sections: readonly Node[], format: Format): string {
+  const [first = new Map(), ...others] = sections;
+  if (format === 'YAML') return writeYaml([first, ...others]);
+  if (!isStructured(format)) return sections.map(assignmentsText).join('#---\n');
+  if (others.length > 0) throw new Malformed(`would have several sections, which ${format} cannot hold: make it YAML`);
+  return format === 'JSON' ? writeJson(first) : writeToml(first);
+}
+
+function assignmentsText(section: Node): string {
+  const entries = isMapping(section) ? [...section.values()] : [];
+  return entries.map(({ value }) => (isScalar(value) ? `${value.source?.text}\n` : '')).join('');
+}

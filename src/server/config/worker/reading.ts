@@ -1,0 +1,79 @@
+/** Which format a document has, and what it says. */
+import { declaredFormat, type Format } from '../../../base/content-type.js';
+import { QuorateError } from '../../../base/errors.js';
+import { type Assignment, readEnv, readProperties } from '../../../base/formats/assignments.js';
+import { readJson } from '../../../base/formats/json.js';
+import { isMapping, isNull, type Mapping, type Node, stringOf } from '../../../base/formats/node.js';
+import { readToml } from '../../../base/formats/toml.js';
+import { cut, Malformed } from '../../../base/formats/tree.js';
+import { readYaml } from '../../../base/formats/yaml-reader.js';
+import type { MergeRules } from '../../../base/merge-rules.js';
+import { readPeopleText } from '../../../base/people-text.js';
+import type { JobDocument } from './jobs.js';
+
+/** An object is JSON even if nothing says so: a forgotten content type must not get it past a schema's `properties`. */
+export function formatOf(document: JobDocument): Format {
+  return declaredFormat(document) ?? (/^\s*\{\s*["}]/.test(textOf(document)) ? 'JSON' : 'text');
+}
+
+export function isStructured(format: Format | undefined): boolean {
+  return format === 'JSON' || format === 'YAML' || format === 'TOML';
+}
+
+export function textOf(document: JobDocument): string {
+  const { text, problem } = readPeopleText(document.value);
+  if (problem) throw malformed(document, new Malformed(problem));
+  return text;
+}
+
+/** A layer is parsed once, however many documents build on it. Documents that are only checked are not kept: a job may have thousands. */
+const parsedParts = new WeakMap<JobDocument, readonly Node[]>();
+
+/**
+ * Returns one node, or one for each non-empty YAML document. Under Spring's rules a properties file has one for each section.
+ * @throws QuorateError DOCUMENT_MALFORMED
+ */
+export function nodesOf(document: JobDocument, rules?: MergeRules): readonly Node[] {
+  const nodes = parsedParts.get(document) ?? parse(document);
+  if (formatOf(document) !== 'properties' || rules === 'spring') return nodes;
+  return [new Map(nodes.flatMap((section) => (isMapping(section) ? [...section] : [])))];
+}
+
+export function keepParsed(part: JobDocument): void {
+  if (!parsedParts.has(part)) parsedParts.set(part, parse(part));
+}
+
+function parse(document: JobDocument): Node[] {
+  return blaming(document, () => read(textOf(document), formatOf(document)));
+}
+
+function read(text: string, format: Format): Node[] {
+  if (format === 'text') return [stringOf(text)];
+  if (format === 'env') return [mappingOf(readEnv(text), format)];
+  if (format === 'properties') return readProperties(text).map((section) => mappingOf(section, format));
+  if (format === 'TOML') return [readToml(text)];
+  return (format === 'JSON' ? [readJson(text)] : readYaml(text)).filter((node) => !isNull(node));
+}
+
+function mappingOf(assignments: readonly Assignment[], format: Format): Mapping {
+  return new Map(
+    assignments.map(({ key, value, written }) => [
+      key,
+      { value: { ...stringOf(value), source: { format, text: written } } },
+    ]),
+  );
+}
+
+/** Puts the document's name to what the step finds malformed. */
+export function blaming<T>(document: JobDocument, step: () => T): T {
+  try {
+    return step();
+  } catch (error) {
+    throw error instanceof Malformed ? malformed(document, error) : error;
+  }
+}
+
+function malformed({ name, confidential }: JobDocument, { message, detail }: Malformed): QuorateError {
+  const said = confidential || detail === '' ? '' : `: ${cut(detail)}`;
+  return new QuorateError('DOCUMENT_MALFORMED', `${name} ${message}${said}`, { document: name });
+}

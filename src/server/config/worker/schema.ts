@@ -1,0 +1,139 @@
+/** A JSON Schema that was read and found sound. */
+import { dereference, type OutputUnit, type Schema, validate } from '@cfworker/json-schema';
+import { QuorateError } from '../../../base/errors.js';
+import { readJson } from '../../../base/formats/json.js';
+import { doubleOf, type Node, treeOf } from '../../../base/formats/node.js';
+import {
+  type Branch,
+  below,
+  child,
+  cut,
+  isBranch,
+  keysOf,
+  Malformed,
+  preview,
+  type Tree,
+} from '../../../base/formats/tree.js';
+import { hasRounded } from './exact-numbers.js';
+import { type Draft, keywords } from './keywords.js';
+import { didYouMean } from './nearest.js';
+
+/** Their schemas apply to the same value, so a circle through them never ends. */
+const inPlace = new Set(['allOf', 'anyOf', 'oneOf', 'not', 'if', 'then', 'else', 'dependentSchemas', 'dependencies']);
+
+export class CompiledSchema {
+  /** Whether a double would round one of its numbers. */
+  readonly hasRounded: boolean;
+  private readonly root: Tree;
+  private readonly draft: Draft;
+  private readonly lookup: ReturnType<typeof dereference>;
+  /** All subschemas, with those that they apply in place. */
+  private readonly nodes = new Map<Branch, { readonly pointer: string; readonly applies: Tree[] }>();
+
+  /** @throws QuorateError SCHEMA_INVALID */
+  static of(text: string): CompiledSchema {
+    return new CompiledSchema(parsed(text));
+  }
+
+  constructor(
+    readonly source: Node,
+    numberOf = doubleOf,
+  ) {
+    this.root = treeOf(source, numberOf);
+    this.hasRounded = hasRounded(source);
+    this.draft = draftOf(this.root);
+    this.checkKeywords(this.root, '');
+    this.lookup = lookupOf(this.root);
+    this.checkReferences();
+    const sound = new Set<Tree>();
+    for (const node of this.nodes.keys()) this.checkEnds(node, new Set(), sound);
+  }
+
+  /** From the outermost keyword that fails to the innermost; none: it fits. */
+  errorsOf(tree: Tree, firstOnly = true): OutputUnit[] {
+    return validate(tree, this.root as Schema, this.draft, this.lookup, firstOnly).errors;
+  }
+
+  /** The subschema that has the keyword of an error. */
+  holderOf({ keywordLocation }: OutputUnit): Tree | undefined {
+    const step = (node: Tree | undefined, key: string) =>
+      key === '$ref' && isBranch(node) && this.nodes.has(node) ? this.targetOf(node) : child(node, key);
+    return keysOf(decodeURI(keywordLocation)).slice(0, -1).reduce(step, this.root);
+  }
+
+  private targetOf(node: Branch): Tree | undefined {
+    const { __absolute_ref__: uri = '' } = node as Schema;
+    return this.lookup[uri] as Tree | undefined;
+  }
+
+  private checkKeywords(node: Tree, pointer: string): void {
+    if (typeof node === 'boolean') return;
+    if (!isBranch(node)) throw invalid(pointer, `a schema must be an object, true or false, not ${preview(node)}`);
+    const applies: Tree[] = [];
+    this.nodes.set(node, { pointer, applies });
+    for (const [name, value] of Object.entries(node)) {
+      if (name.startsWith('x-')) continue;
+      const keyword = keywords[this.draft].get(name);
+      const problem = keyword ? keyword.problem(value) : this.unknown(name);
+      if (problem) throw invalid(pointer, `${preview(name)} ${problem}`);
+      for (const [key, inner] of keyword?.schemas?.(value) ?? []) {
+        this.checkKeywords(inner, key === undefined ? below(pointer, name) : below(below(pointer, name), key));
+        if (inPlace.has(name)) applies.push(inner);
+      }
+    }
+  }
+
+  private unknown(name: string): string {
+    if (Object.values(keywords).some((known) => known.has(name)))
+      return `is a keyword of ${this.draft === '7' ? '2020-12' : 'draft-07'} only: say so in "$schema"`;
+    return `is no keyword of JSON Schema${didYouMean(name, keywords[this.draft].keys()) || ': your own begin with "x-"'}`;
+  }
+
+  private checkReferences(): void {
+    for (const [node, { pointer, applies }] of this.nodes) {
+      if (node.$ref === undefined) continue;
+      const target = this.targetOf(node);
+      if (typeof target !== 'boolean' && !(isBranch(target) && this.nodes.has(target)))
+        throw invalid(pointer, `"$ref" ${preview(node.$ref)} names no part of this schema, and others are not fetched`);
+      applies.push(target);
+    }
+  }
+
+  private checkEnds(node: Tree, begun: Set<Tree>, sound: Set<Tree>): void {
+    const known = isBranch(node) && !sound.has(node) && this.nodes.get(node);
+    if (!known) return;
+    if (begun.has(node)) throw invalid(known.pointer, '"$ref" leads in a circle');
+    begun.add(node);
+    for (const next of known.applies) this.checkEnds(next, begun, sound);
+    sound.add(node);
+  }
+}
+
+function parsed(text: string): Node {
+  try {
+    return readJson(text.replace(/^\uFEFF/, ''));
+  } catch (error) {
+    if (!(error instanceof Malformed)) throw error;
+    throw invalid('', `the schema ${error.message}${error.detail && `: ${cut(error.detail)}`}`);
+  }
+}
+
+function draftOf(root: Tree): Draft {
+  const uri = child(root, '$schema');
+  if (typeof uri !== 'string' || /^https?:\/\/json-schema\.org\/draft\/2020-12\/schema#?$/.test(uri)) return '2020-12';
+  if (/^https?:\/\/json-schema\.org\/draft-07\/schema#?$/.test(uri)) return '7';
+  throw invalid('', `"$schema" must be that of 2020-12 or of draft-07, not ${preview(uri)}`);
+}
+
+function lookupOf(root: Tree): ReturnType<typeof dereference> {
+  try {
+    return dereference(root as Schema);
+  } catch (error) {
+    throw invalid('', `an "$id", "$anchor" or "$ref" is wrong: ${cut((error as Error).message)}`);
+  }
+}
+
+function invalid(pointer: string, problem: string): QuorateError {
+  const path = cut(pointer);
+  return new QuorateError('SCHEMA_INVALID', path === '' ? problem : `at ${path} ${problem}`, { path });
+}

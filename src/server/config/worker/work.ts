@@ -1,0 +1,169 @@
+/** Does the jobs, each within its time. */
+import { createContext, Script } from 'node:vm';
+import { present } from '../../../base/assert.js';
+import { declaredFormat } from '../../../base/content-type.js';
+import { QuorateError } from '../../../base/errors.js';
+import { readJson } from '../../../base/formats/json.js';
+import { type Node, NULL, stringOf } from '../../../base/formats/node.js';
+import { limits } from '../../../base/limits.js';
+import { RecentMap } from '../../../base/recent-map.js';
+import type {
+  Answer,
+  Candidate,
+  JobDocument,
+  JobInput,
+  JobKind,
+  JobOutput,
+  JobSchema,
+  MergeResult,
+  Question,
+  Refusal,
+} from './jobs.js';
+import { merge } from './merge.js';
+import { misfitOf } from './misfit.js';
+import { origins } from './origins.js';
+import { blaming, formatOf, isStructured, keepParsed, nodesOf, textOf } from './reading.js';
+import { CompiledSchema } from './schema.js';
+import { configurationsOf } from './spring-merge.js';
+
+/** By their texts. */
+const compiledSchemas = new RecentMap<string, CompiledSchema>(32);
+/** For the refusal when the time is up. */
+let doing = '';
+
+/** No sandbox, and no code of users: only a script's timeout ends a regular expression half-way and leaves the thread alive. */
+const timed = new Script('job()');
+const context = createContext();
+
+export function answer<Kind extends JobKind>(
+  { kind, input }: Question<Kind>,
+  timeout: number = limits.contentJobMs,
+): Answer<Kind> {
+  try {
+    doing = 'reading the documents';
+    context.job = () => jobs[kind](input);
+    return { output: timed.runInContext(context, { timeout }) };
+  } catch (error) {
+    const { reason, message, metadata } = isTimeout(error) ? tooSlow(timeout) : refusalOf(error);
+    return { reason, message, metadata };
+  } finally {
+    context.job = undefined;
+  }
+}
+
+function refusalOf(error: unknown): QuorateError {
+  if (error instanceof QuorateError) return error;
+  if (error instanceof RangeError) return new QuorateError('CHECK_TOO_COSTLY', `${doing} takes too much memory`);
+  if (error instanceof URIError)
+    return new QuorateError('DOCUMENT_MALFORMED', `${doing} has met a name that is not Unicode`);
+  throw error;
+}
+
+function isTimeout(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
+}
+
+function tooSlow(timeout: number): QuorateError {
+  return new QuorateError(
+    'CHECK_TOO_COSTLY',
+    `${doing} was not done after ${timeout / 1000} s: look for a slow pattern, or publish less at once`,
+  );
+}
+
+const jobs: { readonly [Kind in JobKind]: (input: JobInput<Kind>) => JobOutput<Kind> } = {
+  publication,
+  refusals,
+  misfits,
+  origins,
+};
+
+function publication(candidates: readonly Candidate[]): Map<string, MergeResult> {
+  const finished = new Map<string, JobDocument>();
+  const results = new Map<string, MergeResult>();
+  const isLayer = new Set(candidates.flatMap(({ layers = [] }) => layers));
+  for (const candidate of candidates) {
+    const { name, layers, schemas } = candidate;
+    doing = `merging ${name}`;
+    const result =
+      layers &&
+      merge(
+        candidate,
+        layers.map((layer) => present(finished.get(layer), 'layers come first')),
+      );
+    if (result && result.value.length > limits.configValueBytes)
+      throw new QuorateError(
+        'VALUE_TOO_LARGE',
+        `${name} would have ${result.value.length} bytes with its layers, and may have ${limits.configValueBytes}`,
+      );
+    const document = { ...candidate, value: result?.value ?? candidate.value };
+    if (schemas && isLayer.has(name) && isChecked(document, schemas)) keepParsed(document);
+    if (schemas) check(document, schemas);
+    if (result) results.set(name, result);
+    finished.set(name, document);
+  }
+  return results;
+}
+
+function misfits({ schema, documents }: JobInput<'misfits'>): string[] {
+  doing = `reading the schema ${schema.name}`;
+  compiled(schema);
+  const found = refusals(new Map(documents.map((document, i) => [i, { ...document, schemas: [schema] }])));
+  return [...found.values()].map(({ message }) => message.replace(` (schema ${schema.name})`, ''));
+}
+
+function refusals(candidates: ReadonlyMap<number, Candidate>): Map<number, Refusal> {
+  const found = new Map<number, Refusal>();
+  for (const [id, candidate] of candidates) {
+    try {
+      if (candidate.schemas) check(candidate, candidate.schemas);
+    } catch (error) {
+      const { reason, message, metadata } = refusalOf(error);
+      found.set(id, { reason, message, metadata });
+    }
+  }
+  return found;
+}
+
+function isChecked(document: JobDocument, schemas: readonly JobSchema[]): boolean {
+  return schemas.length > 0 || isStructured(declaredFormat(document));
+}
+
+function check(document: JobDocument, schemas: readonly JobSchema[]): void {
+  if (!isChecked(document, schemas)) return;
+  const { name, confidential } = document;
+  doing = `reading ${name}`;
+  const values = valuesOf(document);
+  for (const schema of schemas) {
+    doing = `checking ${name} against the schema ${schema.name}`;
+    for (const value of values) {
+      const misfit = blaming(document, () => misfitOf(compiled(schema), value, confidential));
+      if (!misfit) continue;
+      const { path, problem } = misfit;
+      const sentence = `${name}${path && ` at ${path}`}: ${problem} (schema ${schema.name})`;
+      throw new QuorateError('SCHEMA_MISMATCH', sentence, { document: name, schema: schema.name, path });
+    }
+  }
+}
+
+/** What schemas see. Text without a content type, such as `8080`, is JSON if it reads as that. */
+function valuesOf(document: JobDocument): readonly Node[] {
+  if (formatOf(document) === 'text' && document.contentType === '') return [jsonOrText(textOf(document))];
+  const nodes = nodesOf(document, document.merge);
+  if (nodes.length === 0) return formatOf(document) === 'properties' ? [new Map()] : [NULL];
+  // A profile section is not a complete configuration by itself.
+  return document.merge === 'spring' ? blaming(document, () => [...configurationsOf(nodes)]) : nodes;
+}
+
+function jsonOrText(text: string): Node {
+  try {
+    return readJson(text);
+  } catch {
+    return stringOf(text);
+  }
+}
+
+function compiled({ text }: JobSchema): CompiledSchema {
+  const schema = compiledSchemas.get(text) ?? CompiledSchema.of(text);
+  compiledSchemas.set(text, schema);
+  return schema;
+}

@@ -1,0 +1,20 @@
+import type { Socket } from 'node:net';
+import { requestBuffersFull, watchMemoryFull } from '../../base/limit-errors.js';
+import type { ConnectionMemory } from '../../net/grpc/memory.js';
+import type { Budgets } from '../call/budgets.js';
+
+/** Charges the calls of a gRPC connection to the member's budgets. */
+export function grpcMemory({ requests, responses, streams, calls }: Budgets, socket: Socket): ConnectionMemory {
+  const account = calls.accountOf(socket);
+  return {
+    reserveInput: (onEvicted) => requests.reserve(onEvicted),
+    reserveOutput: (isStream, onEvicted) => (isStream ? streams : responses).reserve(onEvicted),
+    take: (bytes, isStream) => account.tryTake(bytes, isStream),
+    release: (bytes) => account.release(bytes),
+    statusOf(full) {
+      const { code, message } =
+        full === 'input' ? requestBuffersFull(requests.maxBytes) : watchMemoryFull(calls.maxBytes);
+      return { code, details: message };
+    },
+  };
+}

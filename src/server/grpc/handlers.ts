@@ -1,0 +1,117 @@
+/** Binds typed handlers to the methods of a gRPC server. */
+
+import type { Need } from '../../core/model/grant.js';
+import type { Requests, StreamCall } from '../../net/grpc/call.js';
+import type { GrpcServer } from '../../net/grpc/server.js';
+import type { Method } from '../../wire/proto/schema.js';
+import type { Calls } from '../call/calls.js';
+import { type Dialect, nativeDialect } from '../call/dialect.js';
+import { type Conversation, GrpcMessageStream, type Running } from '../call/message-stream.js';
+import { StreamingCall } from '../call/streaming-call.js';
+import { UnaryCall } from '../call/unary-call.js';
+
+/** Where a service binds its handlers. */
+export interface Handlers {
+  unary<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
+    method: Method<Req, ReqOut, Res, ResOut>,
+    onCall: (request: ReqOut, call: UnaryCall<Res>) => void,
+  ): void;
+
+  serverStream<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
+    method: Method<Req, ReqOut, Res, ResOut>,
+    onCall: (request: ReqOut, call: StreamingCall) => Running,
+  ): void;
+
+  bidi<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
+    method: Method<Req, ReqOut, Res, ResOut>,
+    onCall: (call: StreamingCall) => Conversation<ReqOut>,
+  ): void;
+}
+
+/** See Call.ifAllowed. */
+export function needing<Req, Res extends object>(
+  need: Need,
+  onCall: (request: Req, call: UnaryCall<Res>) => void,
+): typeof onCall {
+  return (request, call) => call.ifAllowed(need, () => onCall(request, call));
+}
+
+/** Serves over gRPC. */
+export class HandlerTable implements Handlers {
+  constructor(
+    private readonly server: Pick<GrpcServer, 'register'>,
+    private readonly calls: Calls,
+    private readonly dialect: Dialect = nativeDialect,
+  ) {}
+
+  unary<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
+    method: Method<Req, ReqOut, Res, ResOut>,
+    onCall: (request: ReqOut, call: UnaryCall<Res>) => void,
+  ): void {
+    const { calls, dialect } = this;
+    const { path, request, response } = method;
+    const counts = calls.counts.of(method);
+    this.server.register(path, {
+      kind: 'unary',
+      onCall(bytes, grpcCall) {
+        const call = new UnaryCall<Res>(calls, dialect, grpcCall, path, response, counts);
+        call.serve(() => onCall(request.decode(bytes, calls.limits.requestElements), call));
+      },
+    });
+  }
+
+  serverStream<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
+    method: Method<Req, ReqOut, Res, ResOut>,
+    onCall: (request: ReqOut, call: StreamingCall) => Running,
+  ): void {
+    const { path, request } = method;
+    this.server.register(path, {
+      kind: 'serverStream',
+      onCall: (bytes, grpcCall) => {
+        const call = this.open(grpcCall, method);
+        call.run(() => onCall(request.decode(bytes, this.calls.limits.requestElements), call));
+      },
+    });
+  }
+
+  bidi<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
+    method: Method<Req, ReqOut, Res, ResOut>,
+    onCall: (call: StreamingCall) => Conversation<ReqOut>,
+  ): void {
+    const { path, request } = method;
+    this.server.register(path, {
+      kind: 'bidi',
+      onCall: (grpcCall) => {
+        const call = this.open(grpcCall, method);
+        let conversation: Conversation<ReqOut> | undefined;
+        call.run(() => {
+          conversation = onCall(call);
+          return conversation;
+        });
+        return requestsOf(
+          call,
+          (bytes) => request.decode(bytes, this.calls.limits.requestElements),
+          () => conversation,
+        );
+      },
+    });
+  }
+
+  private open(grpcCall: StreamCall, method: Method<never, object, never, object>): StreamingCall {
+    const { calls, dialect } = this;
+    const stream = new GrpcMessageStream(grpcCall, dialect, calls.counts.of(method));
+    return new StreamingCall(calls, dialect, grpcCall, stream, grpcCall, method.path);
+  }
+}
+
+/** @param conversation gives undefined: it was refused, and the stream has ended */
+function requestsOf<ReqOut extends object>(
+  call: StreamingCall,
+  decode: (bytes: Buffer) => ReqOut,
+  conversation: () => Conversation<ReqOut> | undefined,
+): Requests {
+  return {
+    onMessage: (bytes) => call.attempt(() => conversation()?.onMessage(decode(bytes))),
+    onEnd: () => call.attempt(() => conversation()?.onHalfClose()),
+  };
+}

@@ -1,0 +1,201 @@
+import { assert, present } from '../../base/assert.js';
+import { QuorateError } from '../../base/errors.js';
+import { ANONYMOUS, type LeaseId, type Principal, type Revision } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import { NOT_ALLOWED } from '../../core/machine/commands/lease-keep-alive.js';
+import type { Outcome } from '../../core/machine/types.js';
+import type { OutcomeCallback, Replica } from '../../replica/types.js';
+import { CommandQueue } from '../../replica/writes/command-queue.js';
+import type { CallAudit } from '../call/call-audit.js';
+import { mustRejectLease } from '../call/foreign-leases.js';
+import type { Conversation, Input, MessageStream, Running } from '../call/message-stream.js';
+
+/** The messages of an API family. */
+export interface KeepAliveMessages<Req> {
+  /** @throws QuorateError when it is none */
+  leaseOf(request: Req): LeaseId;
+  /** The encoded answer. `ttlMs` is 0 for a lease that does not exist, or that the caller may not renew. */
+  answer(lease: LeaseId, ttlMs: number, revision: Revision, request: Req): Buffer;
+  /** What ends a stream whose caller may not renew a lease; undefined: it goes on, for its other leases. */
+  readonly denial?: QuorateError;
+}
+
+/** One keep-alive that is not answered yet. */
+interface Renewal<Req = unknown> {
+  readonly lease: LeaseId;
+  readonly request: Req;
+  readonly owner: Renewing<Req>;
+  /** Encoded; undefined while the command is under way. */
+  answer: Buffer | undefined;
+}
+
+/** Who waits for the answer. */
+interface Renewing<Req = unknown> {
+  readonly principal: Principal;
+  onRenewed(renewal: Renewal<Req>, ttlMs: number, revision: Revision): void;
+  fail(error: QuorateError): void;
+}
+
+/**
+ * Puts keep-alives, from whatever streams, into one command: those of one turn of the event loop, and while many come those of a moment. A round through the
+ * cluster costs the same for one as for hundreds, and nobody is in a hurry who has a third of a lease's time left.
+ */
+export class KeepAliveBatcher {
+  private waiting: Renewal[] = [];
+  /** Those that wait here or for their command. */
+  private pending = 0;
+  private flushedAt = Number.NEGATIVE_INFINITY;
+  /** No client's writes come before them. */
+  private readonly queue = new CommandQueue(true);
+
+  constructor(private readonly replica: Replica) {}
+
+  /** Streams should not add more until one of theirs is answered. */
+  get isBacklogged(): boolean {
+    return this.pending >= limits.pendingKeepAlives;
+  }
+
+  add(renewal: Renewal): void {
+    const { machine } = this.replica;
+    if (mustRejectLease(machine, renewal.lease, renewal.owner.principal)) {
+      renewal.owner.onRenewed(renewal, NOT_ALLOWED, machine.revision);
+      return;
+    }
+    this.pending++;
+    if (this.waiting.length === 0) this.schedule();
+    this.waiting.push(renewal);
+    if (this.waiting.length === limits.keepAlivesPerCommand) this.flush();
+  }
+
+  /** For a call that renews one lease. Resolves with false if there is none, or the caller may not. */
+  renew(lease: LeaseId, principal: Principal): Promise<boolean> {
+    return new Promise((resolve, fail) => {
+      const owner: Renewing = { principal, onRenewed: (_renewal, ttlMs) => resolve(ttlMs > 0), fail };
+      this.add({ lease, request: undefined, owner, answer: undefined });
+    });
+  }
+
+  private schedule(): void {
+    const waitMs = this.flushedAt + limits.keepAliveGatherMs - performance.now();
+    if (waitMs <= 0) setImmediate(() => this.flush());
+    else setTimeout(() => this.flush(), waitMs);
+  }
+
+  private flush(): void {
+    const batch = this.waiting;
+    if (batch.length === 0) return;
+    this.waiting = [];
+    this.flushedAt = performance.now();
+    const ids = batch.map(({ lease }) => lease);
+    const isNamed =
+      this.replica.machine.level >= since.users && batch.some(({ owner }) => owner.principal !== ANONYMOUS);
+    const principals = isNamed ? batch.map(({ owner }) => owner.principal) : undefined;
+    const deadline = performance.now() + limits.keepAliveDeadlineMs;
+    // Not cancelled when a stream closes: the others of the batch wait too.
+    const onOutcome: OutcomeCallback = (error, outcome) => {
+      this.pending -= batch.length;
+      if (outcome?.result.kind === 'leaseKeepAlive') this.answer(batch, outcome, outcome.result.ttlsMs);
+      else for (const { owner } of batch) owner.fail(error ?? refusal(outcome));
+    };
+    this.replica.submit({ kind: 'leaseKeepAlive', ids, principals }, '', deadline, onOutcome, this.queue);
+  }
+
+  private answer(batch: readonly Renewal[], { revision }: Outcome, ttlsMs: readonly number[]): void {
+    for (const [i, renewal] of batch.entries()) renewal.owner.onRenewed(renewal, ttlsMs[i] ?? 0, revision);
+  }
+}
+
+/** One KeepAlive stream: answers come in the order of the requests, whatever batches they went in. */
+export class KeepAliveConversation<Req> implements Conversation<Req>, Renewing<Req> {
+  private unanswered: Renewal<Req>[] = [];
+  private halfClosed = false;
+  private over = false;
+  private paused = false;
+  /** The caller reads its answers. */
+  private room = true;
+
+  constructor(
+    private readonly messages: KeepAliveMessages<Req>,
+    private readonly batcher: KeepAliveBatcher,
+    private readonly call: MessageStream &
+      Input & { readonly caller: { readonly principal: Principal; readonly audit?: CallAudit | undefined } },
+    /** Runs for as long as the conversation. */
+    private readonly companion?: Running,
+  ) {
+    call.onDrain(() => {
+      this.room = true;
+      this.flush();
+    });
+  }
+
+  get principal(): Principal {
+    return this.call.caller.principal;
+  }
+
+  onMessage(request: Req): void {
+    if (this.over) return;
+    const renewal: Renewal<Req> = { lease: this.messages.leaseOf(request), request, owner: this, answer: undefined };
+    this.unanswered.push(renewal);
+    this.batcher.add(renewal);
+    this.holdInput();
+  }
+
+  onHalfClose(): void {
+    this.halfClosed = true;
+    this.flush();
+  }
+
+  onRenewed(renewal: Renewal<Req>, ttlMs: number, revision: Revision): void {
+    if (ttlMs === NOT_ALLOWED)
+      this.call.caller.audit?.onRefusedRenewal(renewal.lease, this.messages.denial !== undefined);
+    if (ttlMs === NOT_ALLOWED && this.messages.denial) this.end(this.messages.denial);
+    renewal.answer = this.messages.answer(renewal.lease, Math.max(0, ttlMs), revision, renewal.request);
+    this.flush();
+  }
+
+  /** Sends the answers that are due. */
+  private flush(): void {
+    if (this.over) return;
+    let sent = 0;
+    for (const { answer } of this.unanswered) {
+      if (!answer || !this.room) break;
+      this.room = this.call.write(answer);
+      sent++;
+    }
+    if (sent > 0) this.unanswered.splice(0, sent);
+    if (this.halfClosed && this.unanswered.length === 0) this.end();
+    else this.holdInput();
+  }
+
+  fail(error: QuorateError): void {
+    this.end(error);
+  }
+
+  cancel(): void {
+    this.over = true;
+    this.unanswered = [];
+    this.companion?.cancel();
+  }
+
+  private end(error?: QuorateError): void {
+    if (this.over) return;
+    this.cancel();
+    this.call.end(error);
+  }
+
+  /** Reads no further while too much is unanswered, or the answers are not read. */
+  private holdInput(): void {
+    const hold = !this.room || this.unanswered.length >= (this.batcher.isBacklogged ? 1 : limits.keepAlivesPerStream);
+    if (hold === this.paused) return;
+    this.paused = hold;
+    if (hold) this.call.pause();
+    else this.call.resume();
+  }
+}
+
+function refusal(outcome: Outcome | undefined): QuorateError {
+  const result = present(outcome, 'either an error or an outcome').result;
+  assert(result.kind === 'error', `a keep-alive has no ${result.kind} result`);
+  return new QuorateError(result.reason, result.message, result.metadata);
+}

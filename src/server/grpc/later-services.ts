@@ -1,0 +1,48 @@
+/** Services that packages of gRPC bring, such as health. The packages are loaded when somebody calls: most members are never asked. */
+import { assert } from '../../base/assert.js';
+import { type LibraryMethod, LibraryServices } from '../../net/grpc/library-services.js';
+import type { GrpcServer } from '../../net/grpc/server.js';
+
+/**
+ * Registers the methods of a package.
+ * @param methods kind of each by its path
+ * @param add loads the package and adds its services; called once, with the first call
+ */
+export function addLater(
+  server: GrpcServer,
+  methods: Readonly<Record<string, LibraryMethod['kind']>>,
+  add: (services: LibraryServices) => void,
+): void {
+  let loaded: Map<string, LibraryMethod> | undefined;
+  const methodAt = <K extends LibraryMethod['kind']>(path: string, kind: K): LibraryMethod & { kind: K } => {
+    if (!loaded) {
+      const found = new Map<string, LibraryMethod>();
+      add(new LibraryServices({ register: (at, method) => void found.set(at, method) }));
+      loaded = found;
+    }
+    const method = loaded.get(path);
+    assert(isOfKind(method, kind), `the package serves ${path}`);
+    return method;
+  };
+  for (const [path, kind] of Object.entries(methods)) server.register(path, later(kind, path, methodAt));
+}
+
+function later(
+  kind: LibraryMethod['kind'],
+  path: string,
+  methodAt: <K extends LibraryMethod['kind']>(path: string, kind: K) => LibraryMethod & { kind: K },
+): LibraryMethod {
+  switch (kind) {
+    case 'unary':
+      return { kind, onCall: (request, call) => methodAt(path, kind).onCall(request, call) };
+    case 'serverStream':
+      return { kind, onCall: (request, call) => methodAt(path, kind).onCall(request, call) };
+  }
+}
+
+function isOfKind<K extends LibraryMethod['kind']>(
+  method: LibraryMethod | undefined,
+  kind: K,
+): method is LibraryMethod & { kind: K } {
+  return method?.kind === kind;
+}

@@ -1,0 +1,122 @@
+/** Server reflection (v1 and v1alpha): generic tools such as grpcurl learn the API from the running member. */
+
+import path from 'node:path';
+import { load } from '../../base/load.js';
+import type { Requests, StreamCall } from '../../net/grpc/call.js';
+import type { GrpcServer } from '../../net/grpc/server.js';
+import { INVALID_ARGUMENT, NOT_FOUND, OK } from '../../net/grpc/status.js';
+import { DecodeError } from '../../wire/proto/decode-error.js';
+import { DescriptorSet } from '../../wire/proto/descriptor-set.js';
+import { definitions } from '../../wire/proto/gen/reflection-definitions.js';
+import { Reader } from '../../wire/proto/reader.js';
+import { type Message, protoDirectory, Schema } from '../../wire/proto/schema.js';
+
+const healthFile = 'grpc/health/v1/health.proto';
+/** What callers may know of, with all that it imports; the proto files of the inside stay inside. */
+export const publicFiles = [
+  'quorate/v1/config.proto',
+  'quorate/v1/registry.proto',
+  'quorate/v1/proposal.proto',
+  'quorate/v1/release.proto',
+  'quorate/v1/cluster.proto',
+  'quorate/v1/bulk.proto',
+  'quorate/v1/secret.proto',
+  'quorate/v1/auth.proto',
+  'quorate/v1/audit.proto',
+  'quorate/v1/schema.proto',
+  'etcd/rpc.proto',
+  'etcd/lock.proto',
+  'etcd/election.proto',
+  // What errors carry.
+  'google/rpc/status.proto',
+  healthFile,
+  'grpc/reflection/v1/reflection.proto',
+  'grpc/reflection/v1alpha/reflection.proto',
+];
+
+interface Question {
+  readonly fileByFilename: string | undefined;
+  readonly fileContainingSymbol: string | undefined;
+  readonly fileContainingExtension: { readonly containingType: string; readonly extensionNumber: number } | undefined;
+  readonly allExtensionNumbersOfType: string | undefined;
+  readonly listServices: string | undefined;
+}
+
+type Answer =
+  | { readonly fileDescriptorResponse: { readonly fileDescriptorProto: readonly Buffer[] } }
+  | { readonly allExtensionNumbersResponse: { readonly baseTypeName: string } }
+  | { readonly listServicesResponse: { readonly service: readonly { readonly name: string }[] } }
+  | { readonly errorResponse: { readonly errorCode: number; readonly errorMessage: string } };
+
+/** Made when somebody asks: most members are never asked. */
+class Reflection {
+  readonly request: Message<Question, Question>;
+  readonly response: Message<Answer & { readonly originalRequest: Question }, object>;
+  private readonly set = new DescriptorSet(publicFiles, pathOf);
+
+  constructor() {
+    // Both versions say the same.
+    const schema = new Schema({ definitions, reader: Reader, zero: 0 });
+    this.request = schema.message('grpc.reflection.v1.ServerReflectionRequest');
+    this.response = schema.message('grpc.reflection.v1.ServerReflectionResponse');
+  }
+
+  answer(question: Question): Answer {
+    const { fileByFilename, fileContainingSymbol, fileContainingExtension, allExtensionNumbersOfType } = question;
+    if (question.listServices !== undefined)
+      return { listServicesResponse: { service: this.set.services.map((name) => ({ name })) } };
+    if (fileByFilename !== undefined) return this.file(fileByFilename, `file ${fileByFilename}`);
+    if (fileContainingSymbol !== undefined)
+      return this.file(this.set.fileOf(fileContainingSymbol), `symbol ${fileContainingSymbol}`);
+    if (fileContainingExtension !== undefined)
+      return notFound(
+        `extension ${fileContainingExtension.extensionNumber} of ${fileContainingExtension.containingType}`,
+      );
+    if (allExtensionNumbersOfType === undefined)
+      return { errorResponse: { errorCode: INVALID_ARGUMENT, errorMessage: 'the request asks for nothing' } };
+    return this.set.isMessage(allExtensionNumbersOfType)
+      ? { allExtensionNumbersResponse: { baseTypeName: allExtensionNumbersOfType } }
+      : notFound(`message ${allExtensionNumbersOfType}`);
+  }
+
+  private file(name: string | undefined, what: string): Answer {
+    const found = name === undefined ? undefined : this.set.withImports(name);
+    return found ? { fileDescriptorResponse: { fileDescriptorProto: found } } : notFound(what);
+  }
+}
+
+function notFound(what: string): Answer {
+  return { errorResponse: { errorCode: NOT_FOUND, errorMessage: `there is no ${what}` } };
+}
+
+/** Where a file is that others import under this name. */
+export function pathOf(name: string): string {
+  if (name !== healthFile) return path.join(protoDirectory, name);
+  return (load('grpc-health-check') as typeof import('grpc-health-check')).protoPath;
+}
+
+export function addReflection(server: GrpcServer): void {
+  let made: Reflection | undefined;
+  const onCall = (call: StreamCall): Requests => {
+    // A short question gets a long answer, so the next one waits until the caller has read that.
+    call.onSent(() => {
+      if (call.waitingBytes === 0) call.resume();
+    });
+    return {
+      onMessage(bytes) {
+        made ??= new Reflection();
+        try {
+          const question = made.request.decode(bytes);
+          call.send(made.response.encode({ ...made.answer(question), originalRequest: question }));
+          if (call.waitingBytes > 0) call.pause();
+        } catch (thrown) {
+          if (!(thrown instanceof DecodeError)) throw thrown;
+          call.end({ code: INVALID_ARGUMENT, details: thrown.message });
+        }
+      },
+      onEnd: () => call.end({ code: OK, details: '' }),
+    };
+  };
+  for (const version of ['v1', 'v1alpha'])
+    server.register(`/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`, { kind: 'bidi', onCall });
+}

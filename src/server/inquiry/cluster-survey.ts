@@ -1,0 +1,119 @@
+import type { MemberInfo, Replica } from '../../replica/types.js';
+import type { Cluster, Member, MemberReport } from '../../wire/http/cluster.js';
+import { Inquirer } from './inquirer.js';
+import type { Answers } from './questions.js';
+
+export interface Survey {
+  readonly cluster: Cluster;
+  /** Another one when a subscriber of any member has come, gone or moved on. */
+  readonly subscribersTags: Answers['status']['subscribersTags'];
+}
+
+/** However many ask, the members are asked once in this time. */
+const freshMs = 1_000;
+/** Reports are not made at the same instant: under load a member that keeps up may seem to lack some entries. */
+const toleratedEntries = 500;
+
+/** The state of all members, as this one finds it by asking them. */
+export class ClusterSurvey {
+  readonly maxTrailingEntries = toleratedEntries;
+  private readonly inquirer: Inquirer<'status'>;
+  private latest: Promise<Survey> | undefined;
+  private staleAt = 0;
+  private before: readonly Member[] = [];
+  /** The leader and the members when the latest began. */
+  private era = '';
+
+  constructor(
+    private readonly replica: Replica,
+    private readonly name: string,
+  ) {
+    this.inquirer = new Inquirer(replica, 'status');
+  }
+
+  read(): Promise<Survey> {
+    const era = `${this.replica.status().leader} ${this.replica.membersHash}`;
+    if (this.latest && performance.now() < this.staleAt && era === this.era) return this.latest;
+    this.era = era;
+    this.staleAt = performance.now() + freshMs;
+    this.latest = this.make();
+    return this.latest;
+  }
+
+  private async make(): Promise<Survey> {
+    const { replica } = this;
+    const atMs = Date.now();
+    const { answers } = await this.inquirer.askEach(() => null);
+    const heard = [...answers.values()];
+    const committed = committedBy(heard);
+    const members = replica.members.map((member) => {
+      const report = answers.get(member.name)?.report;
+      return report ? this.answering(member, { ...report, atMs }, committed) : this.silent(member, atMs);
+    });
+    this.before = members.sort((a, b) => (a.name < b.name ? -1 : 1));
+    const alarms = new Map(
+      heard.flatMap((each) => each.alarms).map((each) => [`${each.kind} ${each.member} ${each.message}`, each]),
+    );
+    const { revision, compactedRevision, level } = replica.machine;
+    const cluster = {
+      name: this.name,
+      servedBy: replica.memberName,
+      atMs,
+      revision,
+      compactedRevision,
+      level,
+      ...quorumOf(members, replica),
+      quotaBytes: replica.space.quotaBytes,
+      alarms: [...alarms.values()],
+      members,
+    };
+    const tagOf = (kind: keyof Survey['subscribersTags']) => heard.map((each) => each.subscribersTags[kind]).join();
+    return { cluster, subscribersTags: { services: tagOf('services'), documents: tagOf('documents') } };
+  }
+
+  private answering(member: MemberInfo, report: MemberReport, committed: number): Member {
+    const lacks = Math.max(0, committed - report.appliedIndex);
+    const earlier = this.before.filter((each) => (each.report?.atMs ?? 0) <= report.atMs - freshMs);
+    const isBehind = report.recovering || lacks > toleratedEntries || report.appliedIndex < committedBy(earlier);
+    return {
+      ...whoIs(member),
+      state: isBehind ? 'behind' : 'upToDate',
+      behind: isBehind ? lacks : 0,
+      connection: 'open',
+      report,
+    };
+  }
+
+  private silent(member: MemberInfo, atMs: number): Member {
+    const { inquiries } = this.replica;
+    const { connection, lostAtMs } = inquiries.linkTo(member.id);
+    const known = { ...whoIs(member), behind: 0, connection };
+    if (connection === 'open' && !inquiries.reachOthers) return { ...known, state: 'unknown' };
+    const before = this.before.find(({ id }) => id === member.id);
+    return {
+      ...known,
+      state: 'silent',
+      silentSinceMs: lostAtMs ?? before?.silentSinceMs ?? atMs,
+      report: before?.report,
+    };
+  }
+}
+
+function whoIs({ id, name, clientAddress, peerAddress, learner = false }: MemberInfo) {
+  return { id, name, clientAddress, peerAddress, learner };
+}
+
+function committedBy(members: readonly { readonly report?: Pick<MemberReport, 'commitIndex'> }[]): number {
+  return Math.max(0, ...members.map(({ report }) => report?.commitIndex ?? 0));
+}
+
+function quorumOf(members: readonly Member[], replica: Replica) {
+  const status = replica.status();
+  const voters = members.filter(({ learner }) => !learner);
+  const majority = Math.floor(voters.length / 2) + 1;
+  const spare = voters.filter(({ state, report }) => state !== 'silent' && !report?.recovering).length - majority;
+  const leader = members.find(({ id, state }) => id === status.leader && state !== 'silent');
+  // A leader takes an election timeout to notice that it is alone. A follower may reach fewer members than its leader does.
+  const hasQuorum = leader !== undefined && (status.role !== 'leader' || spare >= 0);
+  return { leader: leader?.name, hasQuorum, voters: voters.length, majority, canLose: Math.max(0, spare) };
+}

@@ -1,0 +1,67 @@
+/** What a member says of the subscribers that it serves. */
+
+import { limits } from '../../base/limits.js';
+import type { Replica } from '../../replica/types.js';
+import { actsBy, keysOf } from '../../replica/watch/subscribers.js';
+import type { Subject } from '../../replica/watch/subscriptions.js';
+import type { Subscriber } from '../../wire/http/subscribers.js';
+import { watchStates } from '../config/uptake.js';
+import type { Answers, Questions } from './questions.js';
+
+type Host = Pick<Replica, 'subscribers' | 'memberName' | 'machine'>;
+
+export function ownSubscribers(host: Host, question: Questions['subscribers']): Answers['subscribers'] {
+  const all = question.kind === 'services' ? ofService(host, question) : ofDocument(host, question);
+  const current = all.filter((each) => each.current).length;
+  return { total: all.length, current, subscribers: all.sort(laggingFirst).slice(0, limits.subscribersListed) };
+}
+
+export function laggingFirst(a: Subscriber, b: Subscriber): number {
+  return (
+    Number(a.current) - Number(b.current) || (a.name === b.name ? a.sinceMs - b.sinceMs : a.name < b.name ? -1 : 1)
+  );
+}
+
+export function ownSubscriberCounts({ subscribers }: Host): Answers['subscriberCounts'] {
+  const counts = new Map<string, number>();
+  for (const { subject } of subscribers.all)
+    if (subject.kind === 'services') for (const key of keysOf(subject)) counts.set(key, (counts.get(key) ?? 0) + 1);
+  return [...counts];
+}
+
+export function ownSubscribersTag({ subscribers }: Host, kind: Subject['kind']): string {
+  let [open, progress] = [0, 0];
+  for (const { subject, name, position } of subscribers.all) {
+    if (subject.kind !== kind) continue;
+    open++;
+    progress += position.news + subscribers.acknowledgedBy(name);
+  }
+  return `${subscribers.all.changes[kind]} ${open} ${progress}`;
+}
+
+function ofService({ subscribers, memberName: member }: Host, question: Questions['subscribers']): Subscriber[] {
+  return [...subscribers.all].flatMap(({ subject, name, address, sinceMs, position }) => {
+    if (subject.kind !== 'services' || subject.namespace !== question.namespace) return [];
+    if (subject.services.length > 0 && !subject.services.includes(question.name)) return [];
+    const revision = name === '' ? position.news : Math.min(subscribers.acknowledgedBy(name), position.news);
+    return { name, address, sinceMs, member, current: actsBy(question.revision, position, revision), revision };
+  });
+}
+
+function ofDocument(host: Host, { namespace, name: key, revision }: Questions['subscribers']): Subscriber[] {
+  return watchStates(host, { documents: [{ namespace, key }], revision }).map((state) => {
+    const { name, address, sinceMs, subject } = state.subscription;
+    return {
+      name,
+      address,
+      sinceMs,
+      member: state.member,
+      current: state.current,
+      revision: state.revision,
+      consumer: subject.consumer && state.name,
+      version: state.version || undefined,
+      release: state.release || undefined,
+      refusal: state.refusal || undefined,
+    };
+  });
+}

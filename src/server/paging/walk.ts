@@ -1,0 +1,91 @@
+/** Reads in turns of what the member holds while it goes on: for lists that need not show one revision. */
+import { type Key, revision } from '../../base/ids.js';
+import { RangeSet } from '../../base/range-set.js';
+import { prefixEnd, upperBound } from '../../base/ranges.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { need } from '../../core/model/grant.js';
+import type { Rights } from '../../core/model/rights.js';
+
+export interface InTurns {
+  inTurns(step: (machine: Machine) => boolean): void;
+}
+
+const keysPerStep = 1_000;
+
+/** The keys with a prefix, from `start` on. */
+export function keysBelow(prefix: string, start = ''): RangeSet {
+  return new RangeSet([[start > prefix ? start : prefix, upperBound(prefix as Key, prefixEnd(prefix as Key))]]);
+}
+
+/**
+ * Visits keys in order without reading their values.
+ * @param visit returns false to end
+ */
+export function walkKeys(
+  call: InTurns,
+  set: RangeSet,
+  visit: (key: Key, machine: Machine) => boolean,
+  done: (isComplete: boolean) => void,
+): void {
+  const left = set.intervals.toReversed();
+  call.inTurns((machine) => {
+    const [from, bound] = left.pop() ?? ['', ''];
+    const query = { key: from as Key, end: bound as Key, revision: revision(0), limit: keysPerStep };
+    const { keys, more } = machine.keysAt(query);
+    if (more) left.push([`${keys.at(-1)}\0`, bound]);
+    const goesOn = keys.every((key) => visit(key, machine));
+    if (goesOn && left.length > 0) return false;
+    done(goesOn);
+    return true;
+  });
+}
+
+/** One item a step, since each may be a read of the disk. Those that are gone meanwhile are left out. */
+export function readEach<Item, Found>(
+  call: InTurns,
+  items: readonly Item[],
+  read: (item: Item, machine: Machine) => Found | undefined,
+  done: (found: Found[]) => void,
+): void {
+  const left = items.toReversed();
+  const all: Found[] = [];
+  call.inTurns((machine) => {
+    const item = left.pop();
+    const found = item === undefined ? undefined : read(item, machine);
+    if (found !== undefined) all.push(found);
+    if (left.length === 0) done(all);
+    return left.length === 0;
+  });
+}
+
+/** Like readEach, and leaves out keys that the caller has lost the permission to read since they were selected. */
+export function readEachKey<Found>(
+  call: InTurns & { readonly rights: Rights },
+  keys: readonly Key[],
+  read: (key: Key, machine: Machine) => Found | undefined,
+  done: (found: Found[]) => void,
+): void {
+  readEach(
+    call,
+    keys,
+    (key, machine) => (call.rights.allows(need.keys('read', key)) ? read(key, machine) : undefined),
+    done,
+  );
+}
+
+/** Goes back from the newest of something, one a step. */
+export function readBack<Item>(
+  call: InTurns,
+  newest: Item,
+  most: number,
+  before: (item: Item, machine: Machine) => Item | undefined,
+  done: (items: Item[]) => void,
+): void {
+  const items = [newest];
+  call.inTurns((machine) => {
+    const found = items.length < most ? before(items.at(-1) ?? newest, machine) : undefined;
+    if (found === undefined) done(items);
+    else items.push(found);
+    return found === undefined;
+  });
+}

@@ -1,0 +1,124 @@
+/** Runs one check of one instance over and over. */
+import type { Boundary } from '../../../base/faults.js';
+import { limits } from '../../../base/limits.js';
+import type { Timing } from './check.js';
+import type { Clock } from './clock.js';
+import type { Gate } from './gate.js';
+import { failed, type Guard, type Probe, type ProbeResult } from './probe.js';
+
+/** So much of an interval is left out by chance, so that checks that began together do not stay together. */
+const jitter = 0.1;
+/** A timer that is so late has met a member that stood still: what the instance answered meanwhile may lie unread. */
+const lateMs = 100;
+const graceMs = 200;
+const crashed = failed('the probe ended with an internal error; see the log of the member');
+
+export interface CheckLoopOptions {
+  readonly check: Timing;
+  readonly probe: Probe;
+  readonly clock: Clock;
+  readonly gate: Gate;
+  /** An exception fails one probe, and is reported under the subject's name. */
+  readonly boundary: Boundary;
+  readonly subject: string;
+  readonly onResult: (result: ProbeResult) => void;
+}
+
+export class CheckLoop {
+  /** Takes back what comes next: a timer, a place in line, or the probe and its time limit. */
+  private cancel: () => void = () => {};
+  private probing = false;
+  private stopped = false;
+  private hasTimedOut = false;
+  /** How the current probe entered the gate. */
+  private isSlow = false;
+
+  constructor(private readonly options: CheckLoopOptions) {}
+
+  start(delayMs: number): void {
+    this.cancel = this.options.clock.after(delayMs, this.wait);
+  }
+
+  /** Probes at once, unless it is under way. */
+  hurry(): void {
+    if (this.probing || this.stopped) return;
+    this.cancel();
+    this.wait();
+  }
+
+  stop(): void {
+    if (this.stopped) return;
+    this.stopped = true;
+    const { boundary, subject } = this.options;
+    boundary.clear(subject);
+    boundary.guard(subject, this.cancel);
+    if (this.probing) this.options.gate.leave(this.isSlow);
+    this.options.probe.close();
+  }
+
+  private readonly wait = (): void => {
+    let entered = false;
+    this.isSlow = this.hasTimedOut || this.options.check.timeoutMs > limits.maxCheckTimeoutMs;
+    const leaveLine = this.options.gate.enter(() => {
+      entered = true;
+      this.attempt();
+    }, this.isSlow);
+    if (!entered) this.cancel = leaveLine;
+  };
+
+  private attempt(): void {
+    const { check, clock, probe, boundary, subject } = this.options;
+    const begin = clock.now();
+    let isOver = false;
+    let abort = (): void => {};
+    let stopTimer = (): void => {};
+    const finish = (result: ProbeResult): void => {
+      if (isOver) return;
+      isOver = true;
+      stopTimer();
+      this.onDone(begin, result);
+    };
+    const giveUp = (result: ProbeResult): void => {
+      boundary.guard(subject, abort);
+      finish(result);
+    };
+    const guard: Guard =
+      (listener) =>
+      (...args) => {
+        if (boundary.guard(subject, () => listener(...args)) || isOver) return;
+        giveUp(crashed);
+      };
+    const timeOut = (): void => {
+      const why = `no answer within ${check.timeoutMs} ms`;
+      this.hasTimedOut = true;
+      giveUp(failed(probe.dialer?.explain(why) ?? why));
+    };
+    this.hasTimedOut = false;
+    this.probing = true;
+    this.cancel = () => {
+      isOver = true;
+      stopTimer();
+      abort();
+    };
+    const started = boundary.guard(subject, () => {
+      abort = probe.run(finish, guard);
+    });
+    // A probe that cannot start fails in a later turn, or the gate would start all waiting probes in one recursion.
+    stopTimer = started
+      ? clock.after(check.timeoutMs, () => {
+          if (clock.now() - begin < check.timeoutMs + lateMs) timeOut();
+          else stopTimer = clock.after(graceMs, timeOut);
+        })
+      : clock.after(0, () => finish(crashed));
+  }
+
+  private onDone(begin: number, result: ProbeResult): void {
+    const { check, clock, gate, onResult, boundary, subject } = this.options;
+    this.probing = false;
+    this.cancel = () => {};
+    const pause = check.intervalMs * (1 - jitter * clock.random()) - (clock.now() - begin);
+    this.cancel = clock.after(Math.max(0, pause), this.wait);
+    gate.leave(this.isSlow);
+    if (boundary.guard(subject, () => onResult(result)) && result !== crashed) boundary.clear(subject);
+  }
+}

@@ -1,0 +1,111 @@
+/** What a health check of an instance is, with its defaults filled in. */
+
+import { formatAddress } from '../../../base/address.js';
+import type { CheckRecord } from '../../../core/model/agent-record.js';
+import { checkDefaults } from '../../../core/model/health-check.js';
+import type { HealthCheck, Instance } from '../../../wire/proto/gen/quorate.js';
+import type { HttpRequest } from './http-request.js';
+import type { Thresholds } from './tally.js';
+import { isThisHost } from './this-host.js';
+
+export interface Timing extends Thresholds {
+  /** From the start of one probe to the start of the next. */
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+}
+
+interface Target extends Timing {
+  readonly host: string;
+  readonly port: number;
+  /** The address that `localhost` and its other spellings stand for. Undefined: the host of this member. */
+  readonly thisHost?: string;
+  readonly tls?: boolean;
+  /** Verifies the certificate against the CAs that Node trusts. */
+  readonly verifyTls?: boolean;
+  /** For SNI and verification. Default: the host. */
+  readonly serverName?: string;
+  /** The target as the output names it. */
+  readonly label?: string;
+}
+
+interface HttpOptions extends HttpRequest {
+  readonly followRedirects?: boolean;
+  /** A status code that is a warning instead of a failure. */
+  readonly warningStatus?: number;
+  /** The result includes the status line and the start of the body. */
+  readonly keepsResponse?: boolean;
+}
+
+/** A check that connects to its target. */
+export type Check = Target &
+  (
+    | {
+        readonly kind: 'grpc';
+        /** '' is the server as a whole. */
+        readonly service: string;
+        /** Opens a new connection for every probe, instead of keeping one. */
+        readonly reconnects?: boolean;
+      }
+    | ({ readonly kind: 'http' } & HttpOptions)
+    | { readonly kind: 'tcp' }
+    | { readonly kind: 'udp' }
+    | { readonly kind: 'h2ping' }
+  );
+
+export interface AliasCheck extends Timing {
+  readonly kind: 'alias';
+  /** The checks of the target. If they are confidential, only their status is copied. */
+  readonly read: () =>
+    | { readonly checks: readonly Pick<CheckRecord, 'name' | 'status' | 'output'>[]; readonly isConfidential: boolean }
+    | { readonly missing: string };
+}
+
+/** An invalid check always fails. */
+export type AnyCheck = Check | AliasCheck | (Timing & { readonly kind: 'invalid'; readonly why: string });
+
+export function checksOf(instance: Instance, checks: readonly HealthCheck[]): readonly Check[] {
+  return checks.map((check) => checkOf(instance, check));
+}
+
+function checkOf({ address, port }: Instance, check: HealthCheck): Check {
+  const timing: Target = {
+    host: address,
+    port: check.port || port,
+    intervalMs: check.intervalMs || checkDefaults.intervalMs,
+    timeoutMs: check.timeoutMs || checkDefaults.timeoutMs,
+    rise: check.rise || checkDefaults.rise,
+    fall: check.fall || checkDefaults.fall,
+  };
+  const { grpc, http } = check;
+  if (grpc) return { ...timing, ...grpc, kind: 'grpc' };
+  if (http) return { ...timing, ...httpOptionsOf(address, http), kind: 'http' };
+  return { ...timing, kind: 'tcp' };
+}
+
+/** The options of a native HTTP check of the instance at this address. */
+export function httpOptionsOf(address: string, http: Partial<NonNullable<HealthCheck['http']>>) {
+  const { path, tls, method, headers = {}, body, followRedirects, verifyTls, serverName } = http;
+  return {
+    path: path || checkDefaults.path,
+    tls,
+    method: method || undefined,
+    headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, [value]])),
+    body,
+    followRedirects,
+    verifyTls,
+    serverName,
+    // A redirect to localhost means the instance's host.
+    thisHost: isThisHost(address) ? undefined : address,
+  };
+}
+
+/** Such as "http check of /ready on port 8080". */
+export function describeCheck(check: Check): string {
+  const of = check.kind === 'http' ? check.path : check.kind === 'grpc' ? check.service : '';
+  return `${check.kind} check${of === '' ? '' : ` of ${of}`} on port ${check.port}`;
+}
+
+/** "host:port" of what is probed. */
+export function checkedAddress({ host, port }: Check): string {
+  return formatAddress({ host, port });
+}

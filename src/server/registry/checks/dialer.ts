@@ -1,0 +1,106 @@
+/** Opens the connections of a check. Every probe connects through it, so the target policy has no gaps. */
+import { ADDRCONFIG, type LookupAddress } from 'node:dns';
+import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
+import { hostname } from 'node:os';
+import { checkServerIdentity, connect as connectTls } from 'node:tls';
+import { type Address, isLoopback } from '../../../base/address.js';
+import { sharedLookup } from '../../../base/host-lookup.js';
+import type { Check } from './check.js';
+import { type ProbeResult, resultOf } from './probe.js';
+import type { TargetPolicy } from './target-policy.js';
+import { canonicalHost, isThisHost, loopbackAddresses } from './this-host.js';
+
+type Resolved = (outcome: readonly string[] | Error) => void;
+
+export class Dialer {
+  /** The host that the latest connection replaced with the check's `thisHost`. */
+  private replaced: string | undefined;
+
+  constructor(
+    private readonly check: Pick<Check, 'thisHost' | 'verifyTls' | 'serverName'>,
+    private readonly policy: TargetPolicy,
+  ) {}
+
+  /** @param protocols offered by ALPN */
+  connect(target: Address & { readonly tls?: boolean }, protocols?: string[]): Socket {
+    const lookup: LookupFunction = (_name, { all }, callback) =>
+      this.resolve(target, (outcome) => {
+        if (outcome instanceof Error) return callback(outcome, []);
+        const found: LookupAddress[] = outcome.map((address) => ({ address, family: isIP(address) }));
+        if (all) callback(null, found);
+        else callback(null, found[0]?.address ?? '', found[0]?.family);
+      });
+    this.replaced = undefined;
+    // Node does not call `lookup` for an IP address, so one that may be replaced or denied needs a placeholder name.
+    const options = { host: this.directAddress(target) ?? 'check-target.invalid', port: target.port, lookup };
+    if (!target.tls) return connect(options);
+    const name = canonicalHost(this.check.serverName || target.host).replace(/\.$/, '');
+    return connectTls({
+      ...options,
+      ALPNProtocols: protocols,
+      rejectUnauthorized: this.check.verifyTls === true,
+      // An IP address is verified against the certificate, but must not be sent as the server name (RFC 6066).
+      servername: isIP(name) === 0 ? name : '',
+      checkServerIdentity: (_host, certificate) => checkServerIdentity(name, certificate),
+    });
+  }
+
+  /** Calls back in a later tick with the IP addresses that may be connected to: at least one, or an error. */
+  resolve({ host, port }: Address, done: Resolved): void {
+    const { thisHost } = this.check;
+    const permit: Resolved = (outcome) => {
+      if (outcome instanceof Error) return done(outcome);
+      const denials = outcome.map((address) => this.policy.denial(address, port));
+      const allowed = outcome.filter((_address, at) => denials[at] === undefined);
+      done(allowed.length > 0 ? allowed : Object.assign(new Error(denials[0]), { code: denied }));
+    };
+    this.replaced = undefined;
+    addressesOf(host, (outcome) => {
+      // Some systems map their own name to a loopback address. That name means the member, not the checked host.
+      const isLocal = !(outcome instanceof Error) && outcome.some(isThisHost) && (isThisHost(host) || !isOwnName(host));
+      if (thisHost === undefined || thisHost === host || !isLocal) return permit(outcome);
+      this.replaced = host;
+      addressesOf(thisHost, permit);
+    });
+  }
+
+  /** The target's host, if it is an IP address that is permitted and stands for itself. */
+  private directAddress({ host, port }: Address): string | undefined {
+    if (isIP(host) === 0 || this.policy.denial(host, port) !== undefined) return undefined;
+    if (!isThisHost(host)) return host;
+    return this.check.thisHost === undefined && isLoopback(host) ? host : undefined;
+  }
+
+  /** The result for an error of the latest connection. */
+  resultOf(error: unknown): ProbeResult {
+    const result = resultOf(error);
+    const isDenied = error instanceof Error && 'code' in error && error.code === denied;
+    return result.kind === 'failed' && !isDenied ? { ...result, why: this.explain(result.why) } : result;
+  }
+
+  /** Adds to the reason for a failure where the latest connection went, if that is not where the check says. */
+  explain(why: string): string {
+    if (this.replaced === undefined) return why;
+    const { thisHost } = this.check;
+    return `${why} (${this.replaced} was checked at ${thisHost}, from another host: a service bound only to loopback cannot be reached)`;
+  }
+}
+
+const denied = 'ECHECKDENIED';
+
+function addressesOf(host: string, done: Resolved): void {
+  const literal = canonicalHost(host);
+  if (isThisHost(host)) process.nextTick(done, loopbackAddresses(host));
+  else if (isIP(literal) !== 0) process.nextTick(done, [literal]);
+  else
+    sharedLookup(host, { all: true, hints: ADDRCONFIG }, (error, found) => {
+      if (error) return done(error);
+      const addresses = typeof found === 'string' ? [found] : found.map(({ address }) => address);
+      done(addresses.flatMap((address) => (isThisHost(address) ? loopbackAddresses(address) : address)));
+    });
+}
+
+function isOwnName(host: string): boolean {
+  const firstLabel = (name: string) => name.toLowerCase().split('.', 1)[0];
+  return firstLabel(host) === firstLabel(hostname());
+}

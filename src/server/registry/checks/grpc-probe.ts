@@ -1,0 +1,127 @@
+/**
+ * The gRPC health protocol, over our own client. grpc-js never gives up a connection that is accepted and then silent,
+ * so every probe of a stopped process would cost this member a socket.
+ */
+import { present } from '../../../base/assert.js';
+import { limits } from '../../../base/limits.js';
+import { load } from '../../../base/load.js';
+import { type CallEnd, ownEnd, textOf } from '../../../net/grpc/call-headers.js';
+import { Channel } from '../../../net/grpc/channel.js';
+import { OK, RESOURCE_EXHAUSTED, statusName } from '../../../net/grpc/status.js';
+import { type Check, checkedAddress } from './check.js';
+import type { Dialer } from './dialer.js';
+import { connectionEnded, failed, type Guard, type Probe, type ProbeResult, passed, unguarded } from './probe.js';
+
+/** The check's own timeout ends a probe, so the channel's timers are set out of reach. */
+const neverMs = 2 ** 31 - 1;
+const metadata = { 'user-agent': 'quorate-health' };
+
+/** `grpc.health.v1.Health/Check`; passes with SERVING. The connection is kept while it works. */
+export class GrpcProbe implements Probe {
+  private channel: Channel | undefined;
+  /** The state of the channel's latest connection. `used` is set once a probe was answered on it. */
+  private connection: { used: boolean; error?: unknown } = { used: false };
+
+  constructor(
+    private readonly check: Check & { readonly kind: 'grpc' },
+    readonly dialer: Dialer,
+  ) {}
+
+  run(done: (result: ProbeResult) => void, guard = unguarded): () => void {
+    let aborted = false;
+    const onResult = (result: ProbeResult | undefined): void => {
+      const { used, error } = this.connection;
+      if (result) {
+        this.connection.used = true;
+        if (this.check.reconnects) this.close();
+        done(result);
+        return;
+      }
+      this.close();
+      // Servers close idle connections, which says nothing about their health.
+      if (used) ask();
+      else done(error ? this.dialer.resultOf(error) : connectionEnded);
+    };
+    const ask = () => this.call(guard, (end, response) => aborted || onResult(resultIn(end, response)));
+    ask();
+    return () => {
+      aborted = true;
+      this.close();
+    };
+  }
+
+  close(): void {
+    this.channel?.close();
+    this.channel = undefined;
+  }
+
+  private call(guard: Guard, done: (end: CallEnd, response: Buffer | undefined) => void): void {
+    const { path, requestSerialize } = protocol();
+    let response: Buffer | undefined;
+    this.channel ??= this.openChannel();
+    const call = this.channel.call(
+      { path, metadata },
+      {
+        onMessage: (message) => {
+          if (response) call.finish(ownEnd(RESOURCE_EXHAUSTED, 'more than one response'));
+          else response = Buffer.from(message);
+        },
+        onEnded: guard((end) => done(end, response)),
+      },
+    );
+    call.write(requestSerialize({ service: this.check.service }));
+    call.end();
+  }
+
+  private openChannel(): Channel {
+    return new Channel({
+      authority: checkedAddress(this.check),
+      isEncrypted: this.check.tls,
+      dial: () => {
+        const connection: typeof this.connection = { used: false };
+        this.connection = connection;
+        return this.dialer.connect(this.check, ['h2']).on('error', (error) => {
+          connection.error = error;
+        });
+      },
+      // The connection is closed next, and the probe fails with this error.
+      onBug: (thrown) => {
+        this.connection.error = thrown;
+      },
+      messageBytes: limits.healthBodyBytes,
+      windowBytes: limits.healthBodyBytes,
+      connectMs: neverMs,
+      keepaliveTimeMs: neverMs,
+      keepaliveTimeoutMs: neverMs,
+      slowPeerMs: 0,
+      reconnectStartMs: 0,
+      reconnectCapMs: 0,
+    });
+  }
+}
+
+function protocol() {
+  const { service } = load('grpc-health-check') as typeof import('grpc-health-check');
+  return present(service.Check, 'the health protocol has Check');
+}
+
+/** Returns undefined if the call ended without a complete response. */
+function resultIn({ code, details, metadata }: CallEnd, response: Buffer | undefined): ProbeResult | undefined {
+  const httpStatus = textOf(metadata, ':status') ?? '200';
+  if (httpStatus !== '200') return failed(`answers ${httpStatus} of HTTP`);
+  if (textOf(metadata, 'grpc-status') === undefined)
+    return code === RESOURCE_EXHAUSTED ? failed('the answer is too long') : undefined;
+  if (code !== OK) return failed(`answers ${statusName(code)}${details && `: ${details}`}`);
+  const status = servingStatus(response);
+  return status === 'SERVING' ? passed : failed(`answers ${status}`);
+}
+
+/** Returns the status by its name in the protocol. */
+function servingStatus(response: Buffer | undefined): string {
+  try {
+    const answer: unknown = response && protocol().responseDeserialize(response);
+    return typeof answer === 'object' && answer && 'status' in answer ? String(answer.status) : 'something else';
+  } catch {
+    return 'something else';
+  }
+}

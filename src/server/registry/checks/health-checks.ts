@@ -1,0 +1,240 @@
+/**
+ * The health-check engine, for all protocols. Every member knows of all checks; each is run by one of the members that are alive, found by hashing, and
+ * only while it hears from a leader. Nothing but changes of health goes through the log.
+ */
+import { parseAddress } from '../../../base/address.js';
+import type { Key, LeaseId, MemberId } from '../../../base/ids.js';
+import { MEMBER } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
+import type { Log } from '../../../base/log.js';
+import type { Replica } from '../../../replica/types.js';
+import { CommandQueue } from '../../../replica/writes/command-queue.js';
+import { Health } from '../../../wire/proto/gen/quorate/v1/Health.js';
+import type { Instance } from '../../../wire/proto/gen/quorate.js';
+import { InstanceMirror } from '../mirror.js';
+import { Catalogue, type CatalogueListener } from './catalogue.js';
+import type { AnyCheck, Check } from './check.js';
+import { CheckedInstance } from './checked-instance.js';
+import { type Clock, systemClock } from './clock.js';
+import { Gate } from './gate.js';
+import { openProbe, type Probe } from './probes.js';
+import type { CheckRuntime, LastProbe } from './running-check.js';
+import { type Pool, Shares } from './shares.js';
+import { type CheckPlan, type CheckState, type CheckStore, StoredCheck } from './stored-check.js';
+import type { Verdict } from './tally.js';
+import { TargetPolicy, type TargetRules } from './target-policy.js';
+import { isThisHost } from './this-host.js';
+
+/** Its complaints about what it cannot probe are at least so far apart. */
+const complainMs = 60_000;
+
+export interface HealthChecksOptions {
+  readonly replica: Pick<Replica, 'memberId' | 'members' | 'machine' | 'hub' | 'status' | 'submit' | 'faults'>;
+  /** That of the member; by default one of its own. */
+  readonly instances?: InstanceMirror;
+  /** Whether this member can reach another one. */
+  readonly isConnected: (member: MemberId) => boolean;
+  readonly log: Log;
+  /** Most probes at once. */
+  readonly probes?: number;
+  /** Where checks may connect. Default: anywhere. */
+  readonly targets?: TargetRules;
+  readonly clock?: Clock;
+  readonly openProbe?: (check: AnyCheck) => Probe;
+}
+
+/** A check that a protocol stores in a record of its own. */
+export interface StoredCheckOptions {
+  readonly plan: CheckPlan;
+  readonly state: CheckState;
+  readonly store: CheckStore;
+  /** The address of the host that registered the check; '' if it is unknown. */
+  readonly host: string;
+}
+
+/** What is kept of an instance: its metadata would take as much memory as it likes. */
+type Registered = Pick<Instance, 'namespace' | 'service' | 'id' | 'lease' | 'health'>;
+
+/** An instance with checks, whoever runs them. */
+interface Subject {
+  readonly key: Key;
+  instance: Registered;
+  checks: readonly Check[];
+  /** Equal for checks that are the same. */
+  signature: string;
+  /** Runs here. */
+  checked: CheckedInstance | undefined;
+}
+
+export class HealthChecks implements CatalogueListener {
+  private readonly subjects = new Map<Key, Subject>();
+  readonly clock: Clock;
+  private readonly runtime: CheckRuntime;
+  /** The checks of native instances. */
+  private readonly pool: Pool;
+  /** What checks find out must not wait for clients. */
+  private readonly queue = new CommandQueue(true);
+  private readonly catalogue: Catalogue;
+  private readonly shares: Shares;
+  private complainedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(private readonly options: HealthChecksOptions) {
+    this.clock = options.clock ?? systemClock;
+    const { replica, isConnected } = options;
+    const boundary = replica.faults.boundary('health-checks');
+    const policy = new TargetPolicy(options.targets ?? {});
+    this.pool = { boundary };
+    this.runtime = {
+      clock: this.clock,
+      gate: new Gate(options.probes ?? limits.healthProbesAtOnce),
+      boundary,
+      openProbe: options.openProbe ?? ((check) => openProbe(check, policy)),
+      onUnable: (subject, why) => this.complain(subject, why),
+    };
+    this.shares = new Shares({ replica, isConnected, clock: this.clock, boundary });
+    const { instances = new InstanceMirror(replica, (callback) => this.clock.after(0, callback)) } = options;
+    this.catalogue = new Catalogue(instances, this);
+  }
+
+  /** Begins when the replica has started. */
+  start(): void {
+    this.catalogue.start();
+  }
+
+  /** Ends every probe; the others take over when they see that this member is gone. */
+  stop(): void {
+    this.catalogue.stop();
+    this.shares.stop();
+    this.subjects.clear();
+  }
+
+  /** Instances with checks, and how many of them this member checks. */
+  status(): { readonly instances: number; readonly own: number } {
+    const { all, own } = this.shares.count(this.pool);
+    return { instances: all, own };
+  }
+
+  /** Of each check of an instance; none unless this member checks it. */
+  lastProbes(key: Key): (LastProbe | undefined)[] {
+    const probes = this.subjects.get(key)?.checked?.lastProbes ?? [];
+    return probes.map((probe) => probe && { ...probe, why: oneLine(probe.why) });
+  }
+
+  onChecked(key: Key, { namespace, service, id, lease, health }: Instance, checks: readonly Check[]): void {
+    const instance = { namespace, service, id, lease, health };
+    const signature = JSON.stringify(checks);
+    const known = this.subjects.get(key);
+    if (!known) {
+      const subject = { key, instance, checks, signature, checked: undefined };
+      this.subjects.set(key, subject);
+      this.shares.add(key, { begin: () => this.begin(subject), end: () => this.end(subject) }, this.pool);
+      return;
+    }
+    known.instance = instance;
+    known.checks = checks;
+    if (known.signature !== signature) {
+      known.signature = signature;
+      if (known.checked) {
+        this.end(known);
+        this.begin(known);
+      }
+    }
+    known.checked?.onKnown(verdictOf(instance));
+  }
+
+  onUnchecked(key: Key): void {
+    this.shares.delete(key);
+    this.subjects.delete(key);
+  }
+
+  /** Runs a stored check on one member of the pool, until delete(). */
+  add(key: Key, id: string, { plan, state, store, host }: StoredCheckOptions, pool: Pool): StoredCheck {
+    const { check } = plan;
+    const located = 'host' in check ? { ...plan, check: this.locate(check, host) } : plan;
+    const stored = new StoredCheck(located, state, store, { ...this.runtime, boundary: pool.boundary });
+    // Only a member on the same host reaches a service that is bound to loopback.
+    const preferredHost = 'host' in check && isThisHost(check.host) ? host : undefined;
+    this.shares.add(storedName(key, id), stored, pool, preferredHost);
+    return stored;
+  }
+
+  delete(key: Key, id: string): void {
+    this.shares.delete(storedName(key, id));
+  }
+
+  /** Makes "localhost" mean the host that registered the check. */
+  private locate(check: Check, host: string): AnyCheck {
+    const { members, memberId } = this.options.replica;
+    const own = parseAddress(members.find(({ id }) => id === memberId)?.clientAddress ?? '')?.host;
+    if (host !== '') return host === own || isThisHost(host) ? check : { ...check, thisHost: host };
+    // If the members use loopback addresses, everything is on this host.
+    if (!isThisHost(check.host) || (own !== undefined && isThisHost(own))) return check;
+    return { ...check, kind: 'invalid', why: `cannot check ${check.host}: the address of the node is unknown` };
+  }
+
+  private begin(subject: Subject): void {
+    subject.checked = new CheckedInstance({
+      ...this.runtime,
+      checks: subject.checks,
+      known: verdictOf(subject.instance),
+      key: subject.key,
+      report: (verdict, reason, done) => this.report(subject.instance, verdict, reason, done),
+    });
+    subject.checked.start();
+  }
+
+  private end(subject: Subject): void {
+    subject.checked?.stop();
+    subject.checked = undefined;
+  }
+
+  private report(
+    { namespace, service, id, lease }: Registered,
+    verdict: 'passing' | 'failing',
+    reason: string,
+    done: () => void,
+  ): void {
+    const { replica, log } = this.options;
+    const health = verdict === 'passing' ? 'PASSING' : 'FAILING';
+    log.debug({ namespace, service, instance: id, health, reason }, 'the health of an instance has changed');
+    replica.submit(
+      {
+        kind: 'setHealth',
+        namespace,
+        service,
+        instance: id,
+        health,
+        reason: oneLine(reason),
+        atMs: this.clock.wallMs(),
+        lease: lease as LeaseId,
+      },
+      '',
+      performance.now() + limits.healthReportMs,
+      done,
+      this.queue,
+      MEMBER,
+    );
+  }
+
+  private complain(subject: string, why: string): void {
+    const now = this.clock.now();
+    if (now - this.complainedAt < complainMs) return;
+    this.complainedAt = now;
+    this.options.log.warn({ subject, why }, 'health checks of this member cannot be run');
+  }
+}
+
+/** Members of version 0.2.0 hash the same name, so both versions agree on the owner. */
+function storedName(key: Key, id: string): string {
+  return `${key}\0${id}`;
+}
+
+function verdictOf({ health }: Registered): Verdict {
+  if (health === Health.PASSING) return 'passing';
+  return health === Health.FAILING ? 'failing' : 'unknown';
+}
+
+/** Instances choose a part of the words. */
+function oneLine(text: string): string {
+  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').slice(0, limits.labelLength);
+}

@@ -1,0 +1,43 @@
+/** The output of a check whose result is stored, in Consul's format. */
+import { hiddenValue, withoutLogins } from '../../../core/model/check-secrets.js';
+import { type AnyCheck, checkedAddress } from './check.js';
+import { credentialsOf } from './http-request.js';
+import type { ProbeResult } from './probe.js';
+
+const shownBodyBytes = 4 * 1024;
+/** Shorter values would match unrelated text. */
+const minCredentialLength = 4;
+
+export function outputOf(check: AnyCheck, result: ProbeResult): string {
+  const why = result.kind === 'passed' ? undefined : result.why;
+  if (check.kind === 'invalid') return check.why;
+  if (check.kind === 'alias') return why ?? 'All checks passing.';
+  const target = check.label ?? checkedAddress(check);
+  switch (check.kind) {
+    case 'http': {
+      const request = `HTTP ${check.method ?? 'GET'} ${target}`;
+      if (!result.response) return withoutLogins(`${request}: ${why}`);
+      const { status, body } = result.response;
+      // Some servers echo the request.
+      const text = credentialsOf(check)
+        .filter(({ length }) => length >= minCredentialLength)
+        .flatMap(spellingsOf)
+        .reduce((shown, credential) => shown.replaceAll(credential, hiddenValue), body.toString());
+      return withoutLogins(`${request}: ${status} Output: ${Buffer.from(text).subarray(0, shownBodyBytes)}`);
+    }
+    case 'tcp':
+      return `TCP connect ${target}: ${why ?? 'Success'}`;
+    case 'udp':
+      return `UDP connect ${target}: ${why ?? 'Success'}`;
+    case 'grpc':
+      return `gRPC check ${target}: ${why ?? 'Success'}`;
+    case 'h2ping':
+      return why === undefined ? 'HTTP2 ping was successful' : `HTTP2 ping of ${target} failed: ${why}`;
+  }
+}
+
+/** A value as it is, and as common JSON encoders escape it: PHP escapes `/`, and Gson `=`. Base64 contains both. */
+function spellingsOf(value: string): string[] {
+  const json = JSON.stringify(value).slice(1, -1);
+  return [...new Set([value, json, json.replaceAll('/', '\\/'), json.replaceAll('=', '\\u003d')])];
+}

@@ -1,0 +1,46 @@
+import { parseAddress } from '../../../base/address.js';
+import { AliasProbe } from './alias-probe.js';
+import { type AnyCheck, checkedAddress } from './check.js';
+import { Dialer } from './dialer.js';
+import { GrpcProbe } from './grpc-probe.js';
+import { HttpProbe } from './http-probe.js';
+import { PingProbe } from './ping-probe.js';
+import { failed, type Probe, type ProbeResult, unguarded } from './probe.js';
+import { TargetPolicy } from './target-policy.js';
+import { TcpProbe } from './tcp-probe.js';
+import { UdpProbe } from './udp-probe.js';
+
+/** The probe of a check. An address that is neither a name nor an IP address, or a port of 0, always fails. */
+export function openProbe(check: AnyCheck, policy = TargetPolicy.unrestricted): Probe {
+  if (check.kind === 'invalid') return new Impossible(check.why);
+  if (check.kind === 'alias') return new AliasProbe(check);
+  const address = checkedAddress(check);
+  if (!parseAddress(address.replace(/\.(?=:\d+$)/, '')))
+    return new Impossible(`${address} is no address to connect to`);
+  const dialer = new Dialer(check, policy);
+  switch (check.kind) {
+    case 'grpc':
+      return new GrpcProbe(check, dialer);
+    case 'http':
+      return new HttpProbe(check, dialer);
+    case 'tcp':
+      return new TcpProbe(check, dialer);
+    case 'udp':
+      return new UdpProbe(check, dialer);
+    case 'h2ping':
+      return new PingProbe(check, dialer);
+  }
+}
+
+class Impossible implements Probe {
+  constructor(private readonly why: string) {}
+
+  run(done: (result: ProbeResult) => void, guard = unguarded): () => void {
+    const later = setImmediate(guard(() => done(failed(this.why))));
+    return () => clearImmediate(later);
+  }
+
+  close(): void {}
+}
+
+export type { Probe };

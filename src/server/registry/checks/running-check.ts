@@ -1,0 +1,90 @@
+/** A check that this member probes: its loop, its threshold counter and its latest results. */
+import type { Boundary } from '../../../base/faults.js';
+import type { AnyCheck } from './check.js';
+import { CheckLoop } from './check-loop.js';
+import type { Clock } from './clock.js';
+import type { Gate } from './gate.js';
+import type { Probe, ProbeResult } from './probe.js';
+import { Tally, type Verdict } from './tally.js';
+
+/** What the checks of a member share. */
+export interface CheckRuntime {
+  readonly clock: Clock;
+  readonly gate: Gate;
+  readonly boundary: Boundary;
+  readonly openProbe: (check: AnyCheck) => Probe;
+  /** This member could not probe, which says nothing about the target. */
+  readonly onUnable: (subject: string, why: string) => void;
+}
+
+export interface LastProbe {
+  readonly atMs: number;
+  readonly passed: boolean;
+  /** Why it failed. */
+  readonly why: string;
+  /** Probes with this outcome. */
+  readonly inARow: number;
+  /** Whether each of the last ones passed, oldest first. */
+  readonly recent: boolean[];
+}
+
+const recentProbes = 24;
+
+export class RunningCheck<Kind extends AnyCheck = AnyCheck> {
+  tally: Tally;
+  last: LastProbe | undefined;
+  private readonly loop: CheckLoop;
+
+  /**
+   * @param subject names the check in the log
+   * @param onResult called after the result has been counted
+   */
+  constructor(
+    readonly check: Kind,
+    subject: string,
+    known: Verdict,
+    private readonly runtime: CheckRuntime,
+    onResult: (result: ProbeResult) => void,
+  ) {
+    const { clock, gate, boundary, openProbe, onUnable } = runtime;
+    this.tally = new Tally(check, known);
+    this.loop = new CheckLoop({
+      check,
+      probe: openProbe(check),
+      clock,
+      gate,
+      boundary,
+      subject,
+      onResult: (result) => {
+        if (result.kind === 'unable') return onUnable(subject, result.why);
+        this.count(result);
+        onResult(result);
+      },
+    });
+  }
+
+  /** Probes at once if nothing is known yet, and otherwise at a random time within the interval. */
+  start(): void {
+    this.loop.start(this.tally.verdict === 'unknown' ? 0 : this.runtime.clock.random() * this.check.intervalMs);
+  }
+
+  /** Counts again from a verdict that was reached elsewhere. */
+  reset(verdict: Verdict): void {
+    this.tally = new Tally(this.check, verdict);
+    if (verdict === 'unknown') this.loop.hurry();
+  }
+
+  stop(): void {
+    this.loop.stop();
+  }
+
+  private count(result: ProbeResult): void {
+    const { last } = this;
+    const passed = result.kind === 'passed';
+    const inARow = last?.passed === passed ? last.inARow + 1 : 1;
+    const recent = last?.recent ?? [];
+    if (recent.push(passed) > recentProbes) recent.shift();
+    this.last = { atMs: this.runtime.clock.wallMs(), passed, why: passed ? '' : result.why, inARow, recent };
+    this.tally.add(result.kind === 'warned' ? 'warning' : passed);
+  }
+}

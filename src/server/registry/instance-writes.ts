@@ -1,0 +1,38 @@
+/** The instances that a RecordTxn registers, updates and deregisters. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Key } from '../../base/ids.js';
+import { current } from '../../core/machine/kv/range-query.js';
+import type { Machine } from '../../core/machine/machine.js';
+import { registered, withResults } from '../../core/machine/registry/instance-json.js';
+import { parseMark } from '../../core/machine/registry/instance-status-json.js';
+import { type JsonObject, objectBytes, parseObject } from '../../core/machine/registry/json-object.js';
+import type { InstanceWrite } from '../../core/machine/types.js';
+import { markKey, parseInstanceKey } from '../../core/model/registry-keys.js';
+
+/** The record that the machine would store now, computed by the machine's own functions. Undefined for a deregistration. */
+export function resultOfWrite(machine: Machine, { action, key, json, atMs }: InstanceWrite): Uint8Array | undefined {
+  if (action === 'deregister') return undefined;
+  const known = storedInstance(machine, key);
+  const { namespace = '', service = '' } = parseInstanceKey(key) ?? {};
+  const serviceChecks = machine.service(namespace, service)?.settings.checked ?? false;
+  if (action === 'update') return withResults(parseObject(json) ?? {}, known, serviceChecks, atMs);
+  const mark = current(machine, markKey(key));
+  return registered(json, known, { serviceChecks, mark: mark && parseMark(mark.value), formerLeases: [] });
+}
+
+/** Whether the write would change nothing but the time of registration. Leaving it out wakes no watcher. */
+export function isRedundant(machine: Machine, write: InstanceWrite): boolean {
+  const known = storedInstance(machine, write.key);
+  const given = parseObject(write.json);
+  if (!known || !given) return false;
+  const result = resultOfWrite(machine, {
+    ...write,
+    json: objectBytes(given, { registeredAtMs: known.registeredAtMs }),
+  });
+  return result !== undefined && isDeepStrictEqual(parseObject(result), known);
+}
+
+function storedInstance(machine: Machine, key: Key): JsonObject | undefined {
+  const version = current(machine, key);
+  return version && parseObject(version.value);
+}

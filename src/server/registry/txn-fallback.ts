@@ -1,0 +1,57 @@
+/** Below feature level `registryTxn` a txn cannot change leases, so separate commands do that before and after it. */
+import { MEMBER, type Principal } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
+import type { Command } from '../../core/machine/commands/all.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { TxnCommand } from '../../core/machine/types.js';
+import type { Replica } from '../../replica/types.js';
+import type { CommandQueue } from '../../replica/writes/command-queue.js';
+
+export interface LeaseCommands {
+  readonly machine: () => Machine;
+  /** Queues a command behind those that were sent before. `done` is called whatever its outcome. */
+  readonly submit: (command: Command, by: 'caller' | 'member', done?: () => void) => void;
+}
+
+export function leaseCommands(
+  replica: Pick<Replica, 'machine' | 'submit'>,
+  queue: CommandQueue,
+  caller: Principal,
+): LeaseCommands {
+  return {
+    machine: () => replica.machine,
+    submit(command, by, done = () => {}) {
+      const deadline = performance.now() + limits.defaultDeadlineMs;
+      replica.submit(command, '', deadline, done, queue, by === 'caller' ? caller : MEMBER);
+    },
+  };
+}
+
+const noop: TxnCommand = { kind: 'txn', compares: [], success: [], failure: [] };
+
+/** Sends a txn by `send`. Its leases are revoked if it does not take effect, for whatever reason. */
+export function sendWithLeases(
+  { machine, submit }: LeaseCommands,
+  txn: TxnCommand,
+  send: (txn: TxnCommand) => void,
+): void {
+  const { registry, ...plain } = txn;
+  if (!registry || machine().level >= since.registryTxn) {
+    send(txn);
+    return;
+  }
+  for (const grant of registry.grants) submit({ kind: 'leaseGrant', ...grant }, 'caller');
+  if (registry.renewals.length > 0) submit({ kind: 'leaseKeepAlive', ids: registry.renewals }, 'member');
+  const candidates = [...registry.grants.map(({ id }) => id), ...registry.releases];
+  try {
+    send(plain);
+  } finally {
+    // The caller may be gone before the txn's outcome is known. It is final once a later command has been applied.
+    if (candidates.length > 0)
+      submit(noop, 'member', () => {
+        for (const id of candidates)
+          if (machine().lease(id)?.keys.length === 0) submit({ kind: 'leaseRevoke', id }, 'member');
+      });
+  }
+}

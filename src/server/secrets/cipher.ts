@@ -1,0 +1,97 @@
+/** All the cryptography of secrets. docs/config-secrets.md has the formats. */
+import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
+import { asBuffer } from '../../base/bytes.js';
+import {
+  type DataKeyName,
+  KEYED_HASH,
+  looksSealed,
+  type MasterKeyId,
+  SEALED_MARK,
+  type WrappedKey,
+} from '../../core/model/secret.js';
+
+export const keyBytes = 32;
+const nonceBytes = 12;
+const authTagLength = 16;
+/** The mark, and the number of the data key. */
+const headBytes = SEALED_MARK.length + 4;
+/** Values are filled up to a multiple of this, so that the size does not tell how long a password is. */
+const blockBytes = 32;
+
+export function newKey(): Buffer {
+  return randomBytes(keyBytes);
+}
+
+export class MasterKey {
+  readonly id: MasterKeyId;
+  readonly #wrapping: Buffer;
+
+  constructor(name: string, key: Buffer) {
+    this.id = { name, fingerprint: derive(key, 'fingerprint').toString('hex', 0, 8) };
+    this.#wrapping = derive(key, 'wrap');
+  }
+
+  wrap({ namespace, number }: DataKeyName, key: Buffer): WrappedKey {
+    const wrapped = encrypt(this.#wrapping, `${namespace}/${number}`, key).toString('base64');
+    return { namespace, number, master: this.id, wrapped };
+  }
+
+  /** Undefined: it is not what this key has wrapped under that name. */
+  unwrap({ namespace, number, wrapped }: WrappedKey): Buffer | undefined {
+    return decrypt(this.#wrapping, `${namespace}/${number}`, Buffer.from(wrapped, 'base64'));
+  }
+}
+
+export class DataKey {
+  private readonly head = Buffer.concat([SEALED_MARK], headBytes);
+  readonly #sealing: Buffer;
+  readonly #hashing: Buffer;
+
+  constructor(number: number, key: Buffer) {
+    this.head.writeUInt32BE(number, SEALED_MARK.length);
+    this.#sealing = derive(key, 'seal');
+    this.#hashing = derive(key, 'hash');
+  }
+
+  /** @param document `namespace/key`: under another name the value does not open, and has another hash */
+  seal(document: string, value: Uint8Array): { value: Buffer; sha256: string } {
+    const filling = blockBytes - (value.length % blockBytes);
+    const padded = Buffer.concat([value, Buffer.alloc(filling, filling)]);
+    return {
+      value: Buffer.concat([this.head, encrypt(this.#sealing, document, padded)]),
+      sha256: KEYED_HASH + createHmac('sha256', this.#hashing).update(`${document}\0`).update(value).digest('hex'),
+    };
+  }
+
+  /** Undefined: it is not what this key has sealed under that name. */
+  open(document: string, sealed: Uint8Array): Buffer | undefined {
+    const padded = decrypt(this.#sealing, document, sealed.subarray(headBytes));
+    return padded?.subarray(0, -padded.readUInt8(padded.length - 1));
+  }
+}
+
+/** Of the data key that has sealed these bytes; 0: they are not sealed. */
+export function keyNumberOf(sealed: Uint8Array): number {
+  return looksSealed(sealed) && sealed.length >= headBytes ? asBuffer(sealed).readUInt32BE(SEALED_MARK.length) : 0;
+}
+
+function derive(key: Buffer, purpose: string): Buffer {
+  return Buffer.from(hkdfSync('sha256', key, '', `quorate ${purpose}`, keyBytes));
+}
+
+function encrypt(key: Buffer, boundTo: string, plain: Uint8Array): Buffer {
+  const nonce = randomBytes(nonceBytes);
+  const cipher = createCipheriv('aes-256-gcm', key, nonce, { authTagLength }).setAAD(Buffer.from(boundTo));
+  return Buffer.concat([nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
+}
+
+function decrypt(key: Buffer, boundTo: string, bytes: Uint8Array): Buffer | undefined {
+  if (bytes.length < nonceBytes + authTagLength) return undefined;
+  const cipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(0, nonceBytes), { authTagLength });
+  cipher.setAAD(Buffer.from(boundTo)).setAuthTag(bytes.subarray(-authTagLength));
+  try {
+    return Buffer.concat([cipher.update(bytes.subarray(nonceBytes, -authTagLength)), cipher.final()]);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,123 @@
+import { beforeEach, expect, it } from 'vitest';
+import { revision } from '../../../src/base/ids.js';
+import { limits } from '../../../src/base/limits.js';
+import { seededRandom } from '../../../src/base/random.js';
+import type { Machine } from '../../../src/core/machine/machine.js';
+import { mended } from '../../../src/member/repair/documents.js';
+import { begin, changes, evidence, move, ReleaseDriver } from './release-words.js';
+import { publish, rollback } from './words.js';
+
+let driver: ReleaseDriver;
+const put = (texts: Parameters<typeof changes>[0]) => publish(changes(texts));
+const forAll = (key: string, at = 0, machine: Machine = driver.machine) => {
+  const found = machine.config('prod', key, revision(at));
+  return found && `${found.version}: ${Buffer.from(found.value)}`;
+};
+
+beforeEach(() => {
+  driver = new ReleaseDriver(0, { ...limits, keptVersions: 4 });
+  driver.run(put({ a: 'old', gone: 'old' }));
+});
+
+it('changes, makes and deletes documents only when it is for all, in one revision', () => {
+  const id = driver.begin({ a: 'new', born: 'new', gone: null });
+  driver.run(move(id, 'NEXT'));
+  expect(driver.release(id).admissions.at(-1)).toEqual({ step: 1, limit: 200, revision: id + 1 });
+  expect(driver.outcome(move(id, 'NEXT')).revision).toBe(id + 2);
+  const all = (at: number) => ['a', 'born', 'gone'].map((key) => forAll(key, at));
+  expect(all(id + 1)).toEqual(['1: old', undefined, '1: old']);
+  expect(all(0)).toEqual(['2: new', '1: new', undefined]);
+  expect(driver.machine.releases.openAt('prod', revision(id))).toMatchObject([{ id, state: 'RUNNING' }]);
+  expect(driver.refused(move(id, 'BACK')).message).toBe(`release ${id} is for all already: a rollback undoes it`);
+});
+
+it('publishes nothing when it is taken back, and its number stays taken', () => {
+  const id = driver.begin({ a: 'new' });
+  expect(driver.refused(move(id, 'BACK', 2)).reason).toBe('RELEASE_MOVED');
+  driver.run(move(id, 'BACK', 1));
+  expect(driver.last?.changes.flatMap((each) => each.changes)).toHaveLength(1);
+  expect(mended(driver.machine, { namespace: 'prod', key: 'a' })).toBeUndefined();
+  driver.run(publish(changes({ a: 'new' }).map((change) => ({ ...change, ifVersion: 1 }))));
+  expect([forAll('a', id + 1), forAll('a')]).toEqual(['1: old', '3: new']);
+});
+
+it.each([put({ a: 'x' }), put({ a: null }), rollback('prod/a', 1), begin({ a: 'x' })])(
+  'refuses a $kind of its document, unless that replaces it',
+  (command) => {
+    const id = driver.begin({ a: 'new', born: 'new' });
+    expect(driver.refused(command).message).toBe(
+      `release ${id} has prod/a: finish it, take it back, or publish with --replace`,
+    );
+    const replacing = { ...command, replace: true };
+    expect(driver.outcome(replacing)).toMatchObject({ revision: id + 1, result: { versions: [3] } });
+    expect(driver.release(id)).toMatchObject({ state: 'TAKEN_BACK', why: 'replaced', movedAt: id + 1 });
+    expect(forAll('born')).toBeUndefined();
+  },
+);
+
+it('refuses what the guard has taken back, under any number, until somebody says again', () => {
+  driver.judge(driver.begin({ a: 'bad', gone: 'old' }), evidence({ refused: 1 }));
+  driver.ok(put({ a: 'other', gone: 'old' }), 'configPublish');
+  for (const command of [put({ a: 'bad' }), begin({ a: 'bad' }), rollback('prod/a', 2)])
+    expect(driver.refused(command).message).toBe(
+      'prod/a: these bytes were taken back as version 2 (1 of 1 that had it refused it): change them, or say --again',
+    );
+  for (const command of [{ ...put({ a: 'bad' }), again: true }, put({ a: 'other' }), put({ a: 'bad' })])
+    driver.ok(command, 'configPublish');
+});
+
+it('keeps the version for all however many are taken back, and forgets a release with its last version', () => {
+  const ids = Array.from(
+    { length: 6 },
+    (_, i) => driver.judge(driver.begin({ a: `${i}` }), evidence({ refused: 1 })).id,
+  );
+  expect(forAll('a')).toBe('1: old');
+  expect(driver.machine.releases.idsBefore('prod', 1e9, 10)).toEqual(ids.slice(2).reverse());
+  for (let i = 0; i < 4; i++) driver.run(put({ a: 'plain' }));
+  // Two documents, with four versions and with one.
+  expect(driver.machine.status().keys).toBe(7);
+});
+
+it('is of one namespace, which has a limited number', () => {
+  const elsewhere = changes({ b: 'x' }).map((change) => ({ ...change, namespace: 'test' }));
+  expect(driver.refused({ ...begin({}), changes: [...changes({ a: 'x' }), ...elsewhere] }).reason).toBe(
+    'INVALID_FIELD',
+  );
+  for (let i = 0; i < limits.openReleasesPerNamespace; i++) driver.begin({ [`k${i}`]: 'x' });
+  expect(driver.refused(begin({ a: 'x' })).reason).toBe('TOO_MANY_RELEASES');
+  driver.ok({ ...begin({ k0: 'y' }), replace: true }, 'configPublish');
+});
+
+it('answers for every kept revision what it answered then, also from an image', () => {
+  const random = seededRandom(21);
+  const one = <T>(first: T, ...others: T[]): T => others[Math.floor(random() * (others.length + 1))] ?? first;
+  const view = (machine: Machine, at: number) => ({
+    open: machine.releases.openAt('prod', revision(at)),
+    documents: ['a', 'b'].map((key) => [
+      forAll(key, at, machine),
+      machine.releases.standing('prod', key, revision(at)),
+    ]),
+  });
+  const seen = new Map<number, string>();
+  for (let turn = 1; turn <= 300; turn++) {
+    const { machine } = driver;
+    const texts = { [one('a', 'b')]: one(null, 'x', 'y', 'z'), [one('a', 'b')]: `${turn % 5}` };
+    const id = machine.releases.open()[0]?.id;
+    if (id === undefined || random() < 0.3)
+      driver.run({
+        ...(random() < 0.2 ? put(texts) : begin(texts)),
+        replace: one(true, false),
+        again: one(true, false),
+      });
+    else if (random() < 0.4) driver.judge(id, evidence({ refused: 1 }));
+    else driver.run(move(id, one('NEXT', 'FINISH', 'BACK', 'HOLD')));
+    seen.set(machine.revision, JSON.stringify(view(machine, 0)));
+    if (turn % 15 !== 0) continue;
+    driver.run({ kind: 'compact', revision: revision(machine.revision - one(0, 3, 6)) });
+    const rebuilt = driver.rebuilt();
+    for (const [at, then] of [...seen].filter(([at]) => at >= machine.compactedRevision))
+      for (const each of [machine, rebuilt]) expect(JSON.stringify(view(each, at))).toBe(then);
+    expect(rebuilt.releases.rejectedVersions('prod', 'a')).toEqual(machine.releases.rejectedVersions('prod', 'a'));
+    expect(rebuilt.releases.idsOf('prod', 'a')).toEqual(machine.releases.idsOf('prod', 'a'));
+  }
+});

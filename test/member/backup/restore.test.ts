@@ -1,0 +1,42 @@
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { restoreSnapshot } from '../../../src/member/backup/restore.js';
+import { writeSnapshot } from '../../../src/member/backup/write.js';
+import { parseSettings } from '../../../src/member/settings/settings.js';
+import { identity, onePut, write } from '../../storage/samples.js';
+import { MemoryDisk, MemoryStore } from '../../support/memory-store.js';
+
+let directory = '';
+beforeEach(async () => {
+  directory = await mkdtemp(path.join(tmpdir(), 'quorate-restore-'));
+});
+afterEach(() => rm(directory, { recursive: true, force: true }));
+
+async function save(file: string): Promise<void> {
+  const store = new MemoryStore(new MemoryDisk(), { onFatal: (error) => expect.fail(String(error)) });
+  await store.open(identity);
+  await write(store, { applied: [onePut(1), onePut(2)] });
+  const image = await store.openImage();
+  async function* chunks(): AsyncGenerator<Uint8Array, string> {
+    yield* image.chunks();
+    return image.hash();
+  }
+  await writeSnapshot(file, chunks(), { clusterId: 1, savedAt: '2020-01-01T00:00:00Z', version: '0.0.0' });
+  await image.close();
+  await store.close();
+}
+
+test('a snapshot that the members have no memory for is refused, and nothing is made', async () => {
+  const file = path.join(directory, 'full.snapshot');
+  await save(file);
+  const members = 'members: [{ name: n1, client: 127.0.0.1:7101, peer: 127.0.0.1:7201 }]';
+  const settings = parseSettings(`cluster: fresh\n${members}\n`, path.join(directory, 'cluster.yml'));
+  const restore = (mostBytes: number) =>
+    restoreSnapshot({ file, settings, name: undefined, data: undefined, mostBytes });
+  await expect(restore(300)).rejects.toThrow(/needs about 1 MiB of each member's memory, and on this machine there is/);
+  expect(await readdir(directory)).toEqual(['full.snapshot']);
+  const { summary } = await restore(2_000);
+  expect(summary.memoryBytes).toBeGreaterThan(300);
+});

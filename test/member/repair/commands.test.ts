@@ -1,0 +1,62 @@
+/** `quorate data check` and `quorate data rescue` as a person or a program reads them. */
+import { readdir, rm, stat, truncate } from 'node:fs/promises';
+import path from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { ExitCode } from '../../../src/base/errors.js';
+import { run } from '../../../src/cli/program.js';
+import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { put } from '../../core/machine/words.js';
+import { Directories } from '../../storage/directories.js';
+import { Solo } from './solo.js';
+
+const directories = new Directories();
+afterAll(() => directories.remove());
+
+async function filled(): Promise<string> {
+  const directory = await directories.make();
+  const solo = await Solo.open(directory);
+  for (const key of ['a', 'b', 'c']) await solo.apply(put(key, '1'));
+  await solo.close();
+  return directory;
+}
+
+async function quorate(...line: string[]) {
+  const terminal = new FakeTerminal();
+  const code = await run(line, terminal);
+  return { code, output: terminal.output, errors: terminal.errors.join('\n') };
+}
+
+test('a whole directory is told to be whole', async () => {
+  const directory = await filled();
+  const { code, output } = await quorate('data', 'check', directory);
+  expect(code).toBe(0);
+  expect(output).toMatch(/^member +n1$/m);
+  expect(output).toMatch(/all is whole: a member can start with it\n$/);
+  const json = JSON.parse((await quorate('data', 'check', directory, '--json')).output);
+  expect(json).toMatchObject({ whole: true, member: 'n1', clusterId: 77, problems: [] });
+  expect(json).toMatchObject({ log: { first: 1, last: 3, missing: 0 }, state: { revision: 4, keys: 3 } });
+});
+
+test('a damaged one of an only member leads to the rescue, which leads on to the restore', async () => {
+  const directory = await filled();
+  await rm(path.join(directory, 'links'), { recursive: true });
+  const log = path.join(directory, (await readdir(directory)).find((name) => name.endsWith('.log')) ?? '');
+  await truncate(log, Math.round((await stat(log)).size * 0.8));
+  const { code, output, errors } = await quorate('data', 'check', directory);
+  expect(code).toBe(ExitCode.DATA);
+  expect(output).toMatch(/^- the newest writes: .* bytes of it were synced$/m);
+  expect(errors).toContain(`save what can be read with "quorate data rescue ${directory} FILE"`);
+  const file = path.join(path.dirname(directory), 'rescued.snapshot');
+  const saved = await quorate('data', 'rescue', directory, file);
+  expect(saved.code).toBe(0);
+  expect(saved.output).toMatch(/[123] keys/);
+  expect(saved.output).toContain(`quorate snapshot restore ${file}`);
+  expect((await quorate('snapshot', 'inspect', file)).code).toBe(0);
+});
+
+test('a snapshot is not written into the directory that it saves', async () => {
+  const directory = await filled();
+  const { code } = await quorate('data', 'rescue', directory, path.join(directory, 'x'));
+  expect(code).toBe(2);
+  expect(await readdir(directory)).not.toContain('x');
+});

@@ -1,0 +1,125 @@
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { limits } from '../../../src/base/limits.js';
+import { type ActiveConnection, Connections, type Slot } from '../../../src/net/connections/connections.js';
+import { sharesOf } from '../../../src/net/connections/files.js';
+import { Warnings } from '../../replica/transport/fixture.js';
+import { until } from '../../support/until.js';
+
+interface Came {
+  readonly caller: Socket;
+  readonly socket: Socket;
+  readonly slot: Slot;
+}
+
+const room = 8;
+let log: Warnings;
+let connections: Connections;
+let server: Server;
+let onCame: (came: Omit<Came, 'caller'>) => void;
+const callers: Socket[] = [];
+
+beforeEach(async () => {
+  log = new Warnings();
+  connections = new Connections({ room, perAddress: room, log });
+  server = createServer((socket) => onCame({ socket, slot: connections.enter(socket) }));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+});
+afterEach(() => {
+  server.close();
+  for (const caller of callers.splice(0)) caller.destroy();
+});
+
+async function come(): Promise<Came> {
+  const address = server.address();
+  if (address === null || typeof address === 'string') throw new Error('the server listens on a port');
+  const came = new Promise<Omit<Came, 'caller'>>((resolve) => {
+    onCame = resolve;
+  });
+  const caller = connect(address.port, '127.0.0.1').on('error', () => {});
+  callers.push(caller);
+  return { caller, ...(await came) };
+}
+
+const comeTimes = async (count: number): Promise<Came[]> => {
+  const all: Came[] = [];
+  for (let i = 0; i < count; i++) all.push(await come());
+  return all;
+};
+
+/** One that has rested for so long; undefined: it works. */
+const active = ({ socket }: Came, restedMs: number | undefined): ActiveConnection => ({
+  restingSince: () => (restedMs === undefined ? undefined : performance.now() - restedMs),
+  leave: () => socket.end(),
+});
+
+const long = limits.connectionRestMs * 2;
+
+it('closes the first of those that say nothing, and none that works', async () => {
+  const working = await comeTimes(4);
+  for (const each of working) expect(each.slot.ask(active(each, undefined))).toBe(true);
+  const resting = await come();
+  expect(resting.slot.ask(active(resting, long))).toBe(true);
+
+  const silent = await comeTimes(20);
+  expect(connections.size).toBe(room);
+  expect([...working, resting].some(({ socket }) => socket.destroyed)).toBe(false);
+  expect(silent.map(({ socket }) => socket.destroyed)).toEqual([...Array(17).fill(true), false, false, false]);
+  expect(connections.closed).toEqual({ silent: 17, resting: 0, refused: 0 });
+  expect(log.lines).toHaveLength(1);
+  expect(log.lines[0]).toMatch(/room for 8 connections.*ulimit -n/);
+});
+
+it('gives the place of the one that has rested longest to one that asks for something', async () => {
+  const [busy, rested, longest, between, ...others] = (await comeTimes(6)) as [Came, Came, Came, Came, ...Came[]];
+  busy.slot.ask(active(busy, undefined));
+  rested.slot.ask(active(rested, long));
+  longest.slot.ask(active(longest, long + 1_000));
+  between.slot.ask(active(between, 10));
+  for (const each of others) each.slot.ask(active(each, undefined));
+
+  const newcomer = await come();
+  expect(longest.socket.writableEnded).toBe(false);
+  expect(newcomer.slot.ask(active(newcomer, undefined))).toBe(true);
+  expect(longest.socket.writableEnded).toBe(true);
+  expect([busy, rested, between, ...others].some(({ socket }) => socket.writableEnded)).toBe(false);
+  expect(connections.closed).toEqual({ silent: 0, resting: 1, refused: 0 });
+});
+
+it('refuses one that asks when all others work, unless files are kept for it', async () => {
+  for (const each of await comeTimes(6)) each.slot.ask(active(each, undefined));
+  const newcomer = await come();
+  expect(newcomer.slot.ask(active(newcomer, undefined))).toBe(false);
+  expect(connections.closed.refused).toBe(1);
+  const member = await come();
+  const slot = connections.enter(member.socket, true);
+  expect(slot.ask(active(member, undefined))).toBe(true);
+});
+
+it('forgets those that are closed', async () => {
+  const [silent, asking] = (await comeTimes(2)) as [Came, Came];
+  asking.slot.ask(active(asking, undefined));
+  expect(connections.size).toBe(2);
+  for (const { caller } of [silent, asking]) caller.destroy();
+  await until('both are gone', () => connections.size === 0);
+});
+
+it('keeps files for the member itself, however few there are', () => {
+  expect(sharesOf(Number.POSITIVE_INFINITY)).toEqual({ connections: Number.POSITIVE_INFINITY, probes: 256 });
+  expect(sharesOf(1_024)).toEqual({ connections: 768, probes: 128 });
+  expect(sharesOf(256)).toEqual({ connections: 96, probes: 32 });
+  expect(sharesOf(64)).toEqual({ connections: 16, probes: 8 });
+});
+
+it('gives one address only its share, and closes its idle connections first', async () => {
+  connections = new Connections({ room, perAddress: 2, log });
+  const [working, resting] = [await come(), await come()];
+  expect([working.slot.ask(active(working, undefined)), resting.slot.ask(active(resting, long))]).toEqual([true, true]);
+  const [third, fourth] = [await come(), await come()];
+  expect(third.slot.ask(active(third, undefined))).toBe(true);
+  expect(resting.socket.writableEnded).toBe(true);
+  expect(fourth.slot.ask(active(fourth, undefined))).toBe(false);
+  expect(fourth.slot.rejection()).toContain('at most 2 connections (limits.connectionsPerAddress)');
+  const member = await come();
+  expect(connections.enter(member.socket, true).ask(active(member, undefined))).toBe(true);
+});

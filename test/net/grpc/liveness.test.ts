@@ -1,0 +1,132 @@
+/** When a connection is given up, by a clock that the test moves. */
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { describe, expect, test } from 'vitest';
+import { Connection } from '../../../src/net/grpc/connection.js';
+import { Flag, FrameType, preface, Setting } from '../../../src/net/grpc/frames.js';
+import { Liveness } from '../../../src/net/grpc/liveness.js';
+import { until } from '../../support/until.js';
+import { frame, request, settings, word } from './raw-client.js';
+
+const MiB = 1024 * 1024;
+const client = { keepaliveTimeMs: 30_000, keepaliveTimeoutMs: 10_000, slowPeerMs: 300_000 };
+const member = { keepaliveTimeMs: 5_000, keepaliveTimeoutMs: 5_000, slowPeerMs: 0 };
+
+/** Seconds until the other side is given up, with `written` and `waiting` bytes at each; undefined: never within a day. */
+function givenUp(
+  liveness: Liveness,
+  at: (second: number) => readonly [written: number, waiting: number],
+): number | undefined {
+  for (let second = 0; second < 86_400; second++)
+    if (liveness.check(second * 1_000, ...at(second)) === 'gone') return second;
+  return undefined;
+}
+
+describe('a dead peer is given up', () => {
+  test('after a question, when nothing was sent to it', () => {
+    expect(givenUp(new Liveness(client), () => [100, 0])).toBe(40);
+    expect(givenUp(new Liveness(member), () => [100, 0])).toBe(10);
+  });
+
+  test('though the system goes on taking a little now and then, as of a watch', () => {
+    expect(givenUp(new Liveness(client), (second) => [second * 50, 0])).toBe(40);
+    expect(givenUp(new Liveness(member), (second) => [second * 5_000, 0])).toBe(10);
+  });
+
+  test('later when much was on its way, but in time', () => {
+    expect(givenUp(new Liveness(client), () => [3 * MiB, MiB])).toBe(136);
+    expect(givenUp(new Liveness(client), () => [5_000 * MiB, MiB])).toBe(340);
+    expect(givenUp(new Liveness(member), () => [5_000 * MiB, MiB])).toBe(10);
+  });
+
+  test('as soon as others, when what it was sent long ago has arrived', () => {
+    const liveness = new Liveness(client);
+    expect(liveness.check(0, 5_000 * MiB, 0)).toBe('ask');
+    liveness.onHeard();
+    liveness.onAnswer();
+    expect(givenUp(liveness, () => [5_000 * MiB, 0])).toBe(40);
+  });
+
+  test('after the end, also when it goes on sending', () => {
+    const liveness = new Liveness(client);
+    liveness.check(0, 100, 0);
+    const gone = [1, 5, 10, 11].map((second) => {
+      liveness.onHeard();
+      return liveness.isGoneAfterEnd(second * 1_000, 100, 0);
+    });
+    expect(gone).toEqual([false, false, false, true]);
+  });
+});
+
+test('whoever takes something of a full buffer is there', () => {
+  expect(givenUp(new Liveness(client), (second) => [20_000 * MiB, (20_000 - Math.floor(second / 25)) * MiB])).toBe(
+    undefined,
+  );
+  expect(givenUp(new Liveness(member), (second) => [30_000 * MiB, (30_000 - Math.floor(second / 4)) * MiB])).toBe(
+    undefined,
+  );
+});
+
+describe('over a real connection', () => {
+  /** A connection with an answer of so many bytes on it, whose client has said that it takes everything at once. */
+  async function answering(bytes: number): Promise<{ connection: Connection; server: Socket; reader: Socket }> {
+    const listener = createServer();
+    listener.listen(0, '127.0.0.1');
+    await once(listener, 'listening');
+    const reader = connect((listener.address() as AddressInfo).port, '127.0.0.1');
+    const [server] = (await once(listener, 'connection')) as [Socket];
+    listener.close();
+    server.on('error', () => {});
+    reader.on('error', () => {});
+    const options = { ...client, windowBytes: MiB, messageBytes: MiB, streams: 10 };
+    const answer = Buffer.alloc(bytes, 1);
+    const connection = new Connection(
+      server,
+      new Map([['/test/Big', { kind: 'unary', onCall: (_request, call) => call.respond(null, answer) }]]),
+      { ...options, onBug: (thrown) => expect(thrown).toBeUndefined() },
+    );
+    reader.pause();
+    reader.write(preface);
+    reader.write(settings([Setting.INITIAL_WINDOW_SIZE, 0x7fff_ffff]));
+    reader.write(frame(FrameType.WINDOW_UPDATE, 0, 0, word(0x7000_0000)));
+    reader.write(request(1, '/test/Big', Buffer.from('x')));
+    await until('the answer is on its way', () => server.writableLength > 0);
+    return { connection, server, reader };
+  }
+
+  test('an answer of 60 MB that takes two minutes comes whole, to a client that says nothing but its answers to pings', async () => {
+    const total = 60_000_000;
+    const { connection, server, reader } = await answering(total);
+    let read = 0;
+    let allowed = 0;
+    let rest: Buffer = Buffer.alloc(0);
+    reader.on('data', (chunk: Buffer) => {
+      read += chunk.length;
+      if (read >= allowed) reader.pause();
+      rest = Buffer.concat([rest, chunk]);
+      while (rest.length >= 9 && rest.length >= 9 + rest.readUIntBE(0, 3)) {
+        const end = 9 + rest.readUIntBE(0, 3);
+        const isQuestion = rest[3] === FrameType.PING && rest[4] === 0;
+        if (isQuestion) reader.write(frame(FrameType.PING, Flag.ACK, 0, rest.subarray(9, end)));
+        rest = rest.subarray(end);
+      }
+    });
+    for (let second = 1; read < total; second++) {
+      connection.checkAlive(second * 1_000);
+      expect(server.destroyed, `after ${second} s and ${read} bytes`).toBe(false);
+      allowed = second * 500_000;
+      reader.resume();
+      await until('so much is read', () => read >= Math.min(allowed, total));
+    }
+    reader.destroy();
+  });
+
+  test('a client that takes nothing more of it is given up within six minutes', async () => {
+    const { connection, server, reader } = await answering(60_000_000);
+    let second = 0;
+    while (!server.destroyed && second < 1_000) connection.checkAlive(++second * 1_000);
+    expect(second).toBeGreaterThan(40);
+    expect(second).toBeLessThan(360);
+    reader.destroy();
+  });
+});

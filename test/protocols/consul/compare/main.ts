@@ -1,0 +1,152 @@
+/**
+ * Sends the same HTTP calls to a real Consul and to Quorate, and compares the responses: in each setup first its scripts in `calls`, then random calls.
+ * Exits with 1 when responses differ, and with 2 when the comparison cannot run (test/protocols/consul/judge/build.mjs builds Consul).
+ *
+ *   npm run verify -- consul-compare [--setup one-host,two-hosts,acl] [--only AREA] [--short] [--calls 2000] [--seed N] [--all] [--trace]
+ *                             [--url http://127.0.0.1:PORT | --against consul]
+ */
+import { readdir, readFile } from 'node:fs/promises';
+import { parseArgs } from 'node:util';
+import { ConsulAgent, missingConsul } from '../judge/agent.js';
+import { startQuorate } from '../quorate.js';
+import type { Server } from '../server.js';
+import { expected } from './expected.js';
+import { canIsolate, isIsolated, rerunIsolated } from './isolation.js';
+import { randomRounds } from './random/rounds.js';
+import { Comparer, type Comparison } from './run.js';
+import { parseScript } from './script.js';
+import { type Defer, oneHost, twoHosts } from './setups.js';
+import { longTexts } from './variables.js';
+
+const { values } = parseArgs({
+  options: {
+    /** Several with commas; by default all that can run here. */
+    setup: { type: 'string' },
+    /** An area, which is a file in the setup's folder of `calls`, or `random`; several with commas. */
+    only: { type: 'string' },
+    /** Without what takes long. */
+    short: { type: 'boolean', default: false },
+    /** Random calls in each setup. */
+    calls: { type: 'string', default: '2000' },
+    seed: { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) },
+    /** Also reports differences that are on purpose, and in the wording of errors. */
+    all: { type: 'boolean', default: false },
+    /** Prints every call. */
+    trace: { type: 'boolean', default: false },
+    /** The server under test, on one host; without it one is started. */
+    url: { type: 'string' },
+    members: { type: 'string', default: '3' },
+    /** `consul`: a second Consul in the place of ours, on one host, which shows what cannot be compared. */
+    against: { type: 'string', default: 'quorate' },
+  },
+});
+
+const setups = [
+  { name: 'one-host', hosts: 1, acl: false },
+  { name: 'two-hosts', hosts: 2, acl: false },
+  { name: 'acl', hosts: 2, acl: true },
+] as const;
+type SetupKind = (typeof setups)[number];
+
+process.exitCode = await main();
+
+async function main(): Promise<number> {
+  const missing = missingConsul();
+  if (missing !== undefined) return cannotRun(missing);
+  const named = values.setup?.split(',');
+  const wanted = setups.filter(({ name }) => named?.includes(name) ?? true);
+  if (named && wanted.length < named.length)
+    return cannotRun(`--setup takes ${setups.map(({ name }) => name).join(', ')}`);
+  if (isIsolated) return compareAll(wanted);
+
+  const startsQuorate = values.url === undefined && values.against !== 'consul';
+  if (startsQuorate && canIsolate()) return rerunIsolated();
+  const possible = wanted.filter(({ hosts }) => hosts === 1);
+  if (possible.length < wanted.length) {
+    const why = startsQuorate ? 'network namespaces need Linux, root and iproute2' : '--url and --against use one host';
+    const message = `NOT COMPARED FROM TWO HOSTS OR WITH ACLS: ${why}`;
+    if (named) return cannotRun(message);
+    console.error(message);
+  }
+  return compareAll(possible);
+}
+
+function cannotRun(message: string): number {
+  console.error(message);
+  return 2;
+}
+
+async function compareAll(kinds: readonly SetupKind[]): Promise<number> {
+  const plans = await Promise.all(kinds.map(async (kind) => ({ kind, areas: await areasOf(kind) })));
+  const known = [...new Set(plans.flatMap(({ areas }) => areas))];
+  const wanted = values.only?.split(',') ?? known;
+  if (wanted.some((area) => !known.includes(area))) return cannotRun(`--only takes ${known.join(', ')}`);
+  if (wanted.includes('random')) console.log(`seed ${values.seed}`);
+
+  const results: Comparison[] = [];
+  for (const { kind, areas } of plans) {
+    const chosen = areas.filter((area) => wanted.includes(area));
+    if (chosen.length === 0) continue;
+    const result = await compare(kind, chosen);
+    console.log(`${kind.name}: ${result.calls} calls, ${result.differences.length} unexpected differences`);
+    results.push(result);
+  }
+  listExpected(results, results.length === setups.length && values.only === undefined);
+  return results.some(({ differences }) => differences.length > 0) ? 1 : 0;
+}
+
+async function areasOf({ name }: SetupKind): Promise<string[]> {
+  const files = await readdir(new URL(`calls/${name}/`, import.meta.url));
+  return [...files.map((file) => file.replace('.txt', '')).sort(), 'random'];
+}
+
+async function compare(kind: SetupKind, areas: readonly string[]): Promise<Comparison> {
+  const stops: (() => unknown)[] = [];
+  const defer: Defer = (stop) => stops.unshift(stop);
+  try {
+    const { sides, variables } = await (kind.hosts === 1
+      ? oneHost(startOther, defer)
+      : twoHosts({ members: Number(values.members), acl: kind.acl }, defer));
+    const comparer = await Comparer.of(sides, {
+      variables: { ...longTexts, ...variables },
+      tell: (line) => console.log(line),
+      all: values.all,
+      trace: values.trace,
+    });
+    defer(() => comparer.close());
+    for (const area of areas) await (area === 'random' ? runRandom(comparer, kind) : runScript(comparer, kind, area));
+    return comparer.result;
+  } finally {
+    for (const stop of stops) await stop();
+  }
+}
+
+async function startOther(): Promise<Server> {
+  const { url, against, members } = values;
+  if (url !== undefined)
+    return { name: 'tested', url, output: '', settled: () => Promise.resolve(), stop: () => Promise.resolve() };
+  return against === 'consul' ? ConsulAgent.start({ name: 'second consul' }) : startQuorate(Number(members));
+}
+
+async function runScript(comparer: Comparer, { name }: SetupKind, area: string): Promise<void> {
+  const script = parseScript(await readFile(new URL(`calls/${name}/${area}.txt`, import.meta.url), 'utf8'));
+  const calls = script.filter(({ slow }) => !(slow && values.short));
+  await comparer.run(`${name}/${area}`, calls);
+}
+
+async function runRandom(comparer: Comparer, kind: SetupKind): Promise<void> {
+  for (const round of randomRounds(Number(values.seed), Number(values.calls), kind)) {
+    const replay = `--setup ${kind.name} --only random --seed ${round.seed} --calls ${round.calls.length}`;
+    await comparer.runRound(`random (${replay})`, round);
+  }
+}
+
+/** @param listsUnused after a full run, an entry that never applied may be obsolete */
+function listExpected(results: readonly Comparison[], listsUnused: boolean): void {
+  const applied = results.flatMap(({ explained }) => explained);
+  console.log('\nExpected differences, with the number of calls that showed each:');
+  for (const entry of expected) {
+    const count = applied.filter((one) => one === entry).length;
+    if (count > 0 || listsUnused) console.log(`${String(count).padStart(6)}  ${entry.reason}`);
+  }
+}

@@ -1,0 +1,46 @@
+/** The client of Spring Cloud Consul, used as by Spring (Application.java). */
+import { fileURLToPath } from 'node:url';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { until } from '../../../support/until.js';
+import { isMissing, Stage, tool } from './stage.js';
+
+const application = fileURLToPath(new URL('Application.java', import.meta.url));
+
+describe.skipIf(isMissing('consul-api-java'))("Spring's client for Java", () => {
+  let stage: Stage;
+
+  beforeAll(async () => {
+    stage = await Stage.set();
+  });
+  afterEach((context) => stage.programs.report(context));
+  afterAll(() => stage?.clear());
+
+  /** Waits until the last that it said of something is this. */
+  const says = (what: string, news: string): Promise<unknown> =>
+    until(`it says ${what}: ${news}`, () => {
+      const lines = stage.programs.output.split('\n').filter((line) => line.startsWith(`${what}: `));
+      return lines.at(-1) === `${what}: ${news}`;
+    });
+
+  test('registers, keeps its check passing, and hears of services and keys, also after the leader was killed', async () => {
+    const program = stage.programs.start(tool('consul-api-java'), [application, ...stage.address.split(':')]);
+    await says('services', 'app-1');
+    await says('configuration', '');
+    await stage.register({ name: 'app', id: 'app-2', port: 81 });
+    await says('services', 'app-1 app-2');
+    await stage.call('PUT', 'kv/config/app/color', 'blue');
+    await says('configuration', 'config/app/color=blue');
+
+    await stage.loseLeader();
+    await stage.report('app-2', 'fail');
+    await says('services', 'app-1');
+    await stage.call('PUT', 'kv/config/app/color', 'green');
+    await says('configuration', 'config/app/color=green');
+    // Only its own next report makes it pass again.
+    await stage.report('app-1', 'fail');
+    await until('it reports', async () => (await stage.call('GET', 'health/service/app?passing')).includes('app-1'));
+
+    await stage.programs.end(program);
+    expect(await stage.call('GET', 'catalog/service/app')).not.toContain('app-1');
+  });
+});

@@ -1,0 +1,140 @@
+/**
+ * Brings the programs that `npm run verify -- consul` tries: `node test/protocols/consul/tools/install.mjs [NAME…]`. They lie in a folder of their own, QUORATE_CONSUL_TOOLS or
+ * one beside other temporary files, and nothing else of the system changes. What is there stays; remove the folder to begin anew.
+ */
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const folder = process.env.QUORATE_CONSUL_TOOLS || path.join(tmpdir(), 'quorate-consul-tools');
+const bin = path.join(folder, 'bin');
+
+/** By name: how to put a program into `bin`, given an empty folder for all that belongs to it. */
+const programs = {
+  /** Debian's lacks `consul_sd_configs`. The tags leave out all other ways to find targets, and with them most of the work. */
+  prometheus(place) {
+    const tags = ['-tags', 'remove_all_sd,enable_consul_sd'];
+    run('go', ['install', ...tags, 'github.com/prometheus/prometheus/cmd/prometheus@v0.316.0'], place, {
+      GOBIN: place,
+    });
+    link('prometheus', path.join(place, 'prometheus'));
+  },
+  'consul-template'(place) {
+    run('go', ['install', 'github.com/hashicorp/consul-template@v0.41.1'], place, { GOBIN: place });
+    link('consul-template', path.join(place, 'consul-template'));
+  },
+  /** What Spring Cloud Consul calls Consul with: `consul-api-java File.java` runs a program that uses it. */
+  'consul-api-java'(place) {
+    const dependency =
+      '<dependency><groupId>com.ecwid.consul</groupId><artifactId>consul-api</artifactId><version>1.4.5</version></dependency>';
+    writeFileSync(
+      path.join(place, 'pom.xml'),
+      `<project><modelVersion>4.0.0</modelVersion><groupId>quorate</groupId><artifactId>tools</artifactId><version>1</version><dependencies>${dependency}</dependencies></project>\n`,
+    );
+    const plugin = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies';
+    run('mvn', ['--batch-mode', '--quiet', plugin, '-DoutputDirectory=jars'], place);
+    script('consul-api-java', `exec java -cp '${place}/jars/*' "$@"`);
+  },
+  /** The application in spring/. After changing it, remove the program from `bin` and install it again. */
+  'spring-cloud-consul'(place) {
+    cpSync(fileURLToPath(new URL('spring', import.meta.url)), place, { recursive: true });
+    run(
+      'mvn',
+      ['--batch-mode', '--quiet', 'compile', 'dependency:build-classpath', '-Dmdep.outputFile=classpath'],
+      place,
+    );
+    const classpath = `${place}/target/classes:${readFileSync(path.join(place, 'classpath'), 'utf8')}`;
+    const flags = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m';
+    script('spring-cloud-consul', `exec java ${flags} -cp '${classpath}' verify.Application "$@"`);
+  },
+  /** PostgreSQL itself comes from the system. */
+  patroni(place) {
+    // PostgreSQL does not run as root, and other users may be kept from a Python in root's home.
+    const python = existsSync('/usr/bin/python3') ? '/usr/bin/python3' : 'python3';
+    run(python, ['-m', 'venv', place], place);
+    const packages = ['patroni[consul]==4.1.5', 'psycopg[binary]==3.2.13'];
+    run(path.join(place, 'bin/pip'), ['install', '--quiet', ...packages], place);
+    link('patroni', path.join(place, 'bin/patroni'));
+  },
+  /**
+   * Without the clients of 190 name servers that prove to own a domain: they are a third of the build, which takes a quarter of an hour. From 3.7 on the module
+   * lacks a part, and does not build by itself.
+   */
+  traefik(place) {
+    const module = 'github.com/traefik/traefik/v3';
+    const { Dir } = JSON.parse(run('go', ['mod', 'download', '-json', `${module}@v3.6.12`], place));
+    // A copy: Go keeps the module from being changed, and `go install` refuses one that replaces others.
+    const source = path.join(place, 'source');
+    run('cp', ['-R', Dir, source], place);
+    run('chmod', ['-R', 'u+w', source], place);
+    mkdirSync(path.join(source, 'pkg/nodns'));
+    writeFileSync(path.join(source, 'pkg/nodns/dns.go'), noNameServers);
+    const user = path.join(source, 'pkg/provider/acme/provider.go');
+    const text = readFileSync(user, 'utf8');
+    writeFileSync(user, text.replace('"github.com/go-acme/lego/v4/providers/dns"', `"${module}/pkg/nodns"`));
+    run('go', ['build', '-o', path.join(place, 'traefik'), './cmd/traefik'], source);
+    link('traefik', path.join(place, 'traefik'));
+  },
+};
+
+const noNameServers = `package dns
+
+import (
+	"errors"
+
+	"github.com/go-acme/lego/v4/challenge"
+)
+
+func NewDNSChallengeProviderByName(string) (challenge.Provider, error) {
+	return nil, errors.New("built without clients of name servers")
+}
+`;
+
+/** What it prints; its errors are shown. */
+function run(command, args, cwd, env = {}) {
+  const stdio = ['ignore', 'pipe', 'inherit'];
+  const { error, status, stdout } = spawnSync(command, args, { cwd, stdio, env: { ...process.env, ...env } });
+  if (error) throw error;
+  if (status !== 0) throw new Error(`${command} ${args.join(' ')}: exit code ${status}\n${stdout}`);
+  return stdout.toString();
+}
+
+function link(name, target) {
+  rmSync(path.join(bin, name), { force: true });
+  symlinkSync(target, path.join(bin, name));
+}
+
+function script(name, line) {
+  writeFileSync(path.join(bin, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+}
+
+function install(names) {
+  mkdirSync(bin, { recursive: true });
+  for (const name of names) {
+    if (existsSync(path.join(bin, name))) {
+      console.log(`${name}: is there`);
+      continue;
+    }
+    const place = path.join(folder, name);
+    rmSync(place, { recursive: true, force: true });
+    mkdirSync(place);
+    try {
+      programs[name](place);
+      console.log(`${name}: installed`);
+    } catch (error) {
+      console.error(`${name}: NOT INSTALLED: ${error.message}`);
+      process.exitCode = 1;
+    }
+  }
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  const asked = process.argv.slice(2);
+  const unknown = asked.filter((name) => !Object.hasOwn(programs, name));
+  if (unknown.length > 0) {
+    console.error(`${unknown.join(', ')}: not among ${Object.keys(programs).join(', ')}`);
+    process.exitCode = 2;
+  } else install(asked.length > 0 ? asked : Object.keys(programs));
+}

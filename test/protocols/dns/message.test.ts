@@ -1,0 +1,256 @@
+import type { Answer, Packet } from 'dns-packet';
+import { describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../src/base/random.js';
+import { answerTo } from '../../../src/protocols/dns/message.js';
+import { ask, dataOf, knowledgeOf, queryFor, read } from './knowledge.js';
+
+const name = 'compute.service.quorate';
+const hundred = knowledgeOf(...Array.from({ length: 100 }, (_, i) => ({ address: `10.0.0.${i}` })));
+const thousands = knowledgeOf(...Array.from({ length: 5_000 }, (_, i) => ({ address: `10.0.${i >> 8}.${i & 255}` })));
+
+function edns(udpPayloadSize: number, ednsVersion = 0, flags = 0): Packet {
+  const options: Answer = {
+    type: 'OPT',
+    name: '.',
+    udpPayloadSize,
+    ednsVersion,
+    extendedRcode: 0,
+    flags,
+    flag_do: false,
+    options: [],
+  };
+  return { additionals: [options] };
+}
+
+describe('an answer that is too long', () => {
+  test.each([
+    ['without EDNS', {}, 512],
+    ['with EDNS', edns(1_000), 1_000],
+    ['with EDNS for more than passes everywhere', edns(4_096), 1_232],
+    ['with EDNS for less than there must be room for', edns(100), 512],
+  ])('over UDP %s is cut to what fits, and says so', (_, more, most) => {
+    for (const type of ['A', 'SRV']) {
+      const answer = ask(hundred, name, type, 'udp', more);
+      expect(answer.flag_tc).toBe(true);
+      expect(answer.bytes).toBeLessThanOrEqual(most);
+      expect(answer.bytes).toBeGreaterThan(most - 80);
+    }
+  });
+
+  test('over TCP comes whole', () => {
+    const answer = ask(hundred, name, 'A', 'tcp');
+    expect(answer).toMatchObject({ flag_tc: false });
+    expect(answer.answers).toHaveLength(100);
+  });
+
+  test('over TCP comes whole for 1,500 instances, ports and all', () => {
+    const many = knowledgeOf(...Array.from({ length: 1_500 }, (_, i) => ({ address: `10.0.${i >> 8}.${i & 255}` })));
+    for (const type of ['A', 'SRV']) {
+      const answer = ask(many, name, type, 'tcp');
+      expect(answer).toMatchObject({ flag_tc: false });
+      expect(new Set(dataOf(answer.answers)).size).toBe(1_500);
+    }
+  });
+
+  test('for TCP too is some of it, and says so', () => {
+    const answer = ask(thousands, name, 'A', 'tcp');
+    expect(answer.flag_tc).toBe(true);
+    expect(answer.bytes).toBeLessThanOrEqual(65_535);
+    expect(answer.bytes).toBeGreaterThan(65_000);
+    expect(new Set(answer.answers?.map((record) => 'data' in record && record.data)).size).toBe(answer.answers?.length);
+  });
+
+  test('says so, too, when what was left out may have been no other', () => {
+    const same = knowledgeOf(...Array.from({ length: 5_000 }, () => ({ address: '10.0.0.1' })));
+    expect(ask(same, name, 'SRV', 'tcp')).toMatchObject({ flag_tc: true });
+    expect(ask(same, name, 'A', 'tcp')).toMatchObject({ flag_tc: false });
+  });
+
+  test('loses addresses of targets before it loses targets', () => {
+    const few = knowledgeOf(...Array.from({ length: 10 }, (_, i) => ({ address: `10.0.0.${i}` })));
+    const answer = ask(few, name, 'SRV');
+    expect(answer).toMatchObject({ flag_tc: false });
+    expect(answer.answers).toHaveLength(10);
+    expect(answer.additionals?.length).toBeLessThan(10);
+  });
+});
+
+describe('EDNS (RFC 6891)', () => {
+  test('is answered with EDNS, and only then', () => {
+    const [options, ...more] = ask(hundred, name, 'TXT', 'udp', edns(1_232)).additionals ?? [];
+    expect(options).toMatchObject({ type: 'OPT', udpPayloadSize: 1_232, ednsVersion: 0, extendedRcode: 0 });
+    expect(more).toEqual([]);
+    expect(ask(hundred, name, 'TXT').additionals).toEqual([]);
+  });
+
+  test('of another version is refused', () => {
+    const answer = ask(hundred, name, 'A', 'udp', edns(1_232, 1));
+    expect(answer).toMatchObject({ rcode: 'NOERROR', answers: [], additionals: [{ type: 'OPT', extendedRcode: 1 }] });
+  });
+
+  test("gives back that the caller wants DNSSEC's records (RFC 3225), and no other flag", () => {
+    for (const [flags, given] of [
+      [0xffff, 0x8000],
+      [0x7fff, 0],
+    ] as const)
+      for (const version of [0, 1])
+        expect(ask(hundred, name, 'A', 'tcp', edns(1_232, version, flags)).additionals?.at(-1)).toMatchObject({
+          type: 'OPT',
+          flags: given,
+          ednsVersion: 0,
+        });
+  });
+
+  test('must be whole, and of the root', () => {
+    const query = queryFor(name, 'A', edns(1_232));
+    const lengthAt = query.length - 2;
+    // An option of 4 bytes, whole and cut.
+    for (const [length, bytes, rcode] of [
+      [8, 8, 'NOERROR'],
+      [8, 7, 'FORMERR'],
+      [7, 7, 'FORMERR'],
+    ] as const) {
+      const option = Buffer.from([0, 10, 0, 4, 1, 2, 3, 4]).subarray(0, bytes);
+      const asked = Buffer.concat([query, option]);
+      asked.writeUInt16BE(length, lengthAt);
+      expect(read(answerTo(asked, 'udp', hundred)), `${length} ${bytes}`).toMatchObject({ rcode });
+    }
+    const named = Buffer.concat([query.subarray(0, -11), Buffer.from([1, 0x61]), query.subarray(-11)]);
+    expect(read(answerTo(named, 'udp', hundred))).toMatchObject({ rcode: 'FORMERR' });
+  });
+
+  test('may be there once', () => {
+    const twice = { additionals: [...(edns(512).additionals ?? []), ...(edns(512).additionals ?? [])] };
+    expect(ask(hundred, name, 'A', 'udp', twice)).toMatchObject({ rcode: 'FORMERR' });
+  });
+});
+
+describe('what is no query', () => {
+  const known = knowledgeOf({ address: '10.0.0.1' });
+  const question = { name, type: 'A' } as const;
+
+  test('gets no answer when it is an answer, or shorter than a header', () => {
+    const query = queryFor(name, 'A');
+    query[2] = 0x80;
+    expect(answerTo(query, 'udp', known)).toBeUndefined();
+    expect(answerTo(Buffer.alloc(11), 'udp', known)).toBeUndefined();
+  });
+
+  test('is FORMERR with no question, with two, and with half a one', () => {
+    expect(ask(known, name, 'A', 'udp', { questions: [] })).toMatchObject({ rcode: 'FORMERR', id: 4_711 });
+    expect(ask(known, name, 'A', 'udp', { questions: [question, question] })).toMatchObject({ rcode: 'FORMERR' });
+    const half = queryFor(name, 'A').subarray(0, 20);
+    expect(read(answerTo(half, 'udp', known))).toMatchObject({ rcode: 'FORMERR', id: 4_711, questions: [] });
+  });
+
+  test('is FORMERR with more records than a query has, which are not even read', () => {
+    const { name: owner } = question;
+    const records = Array.from({ length: 5 }, () => ({ type: 'A', name: owner, data: '10.0.0.1' }) as const);
+    for (const section of ['answers', 'authorities', 'additionals'])
+      expect(ask(known, name, 'A', 'udp', { [section]: records })).toMatchObject({ rcode: 'FORMERR', id: 4_711 });
+    expect(ask(known, name, 'A', 'udp', { additionals: records.slice(1) })).toMatchObject({ rcode: 'NOERROR' });
+  });
+
+  test('is answered at once when it is made of pointers to pointers', () => {
+    const query = pointers();
+    const begin = performance.now();
+    expect(read(answerTo(query, 'tcp', known))).toMatchObject({ rcode: 'FORMERR' });
+    expect(performance.now() - begin).toBeLessThan(500);
+  });
+
+  test('is NOTIMP when it wants something else than an answer', () => {
+    const update = queryFor(name, 'A');
+    update.writeUInt16BE(5 << 11, 2);
+    expect(read(answerTo(update, 'udp', known))).toMatchObject({ rcode: 'NOTIMP', opcode: 'UPDATE' });
+  });
+
+  test('comes back as it came, whatever bytes its name has, and there is no such name', () => {
+    const query = queryFor(name, 'A');
+    for (const byte of [0x00, 0x20, 0x2e, 0x5c, 0xff]) {
+      query[13] = byte;
+      const answer = answerTo(query, 'udp', known);
+      expect(read(answer)).toMatchObject({ rcode: 'NXDOMAIN', authorities: [{ type: 'SOA', name: 'quorate' }] });
+      expect(answer?.subarray(12, query.length)).toEqual(query.subarray(12));
+    }
+  });
+
+  test('with a dot inside a label does not mean another name', () => {
+    const query = queryFor('compute.default.service.quorate', 'A');
+    expect(read(answerTo(query, 'udp', known))).toMatchObject({ rcode: 'NOERROR' });
+    // One label "compute.default" instead of two.
+    query[12] = 15;
+    query[20] = 0x2e;
+    expect(read(answerTo(query, 'udp', known))).toMatchObject({ rcode: 'NXDOMAIN' });
+  });
+
+  test('of whatever bytes is survived, and never answered with more than may be sent', () => {
+    const random = seededRandom(11);
+    const query = queryFor(name, 'SRV', edns(1_232));
+    for (let n = 0; n < 5_000; n++) {
+      const bytes = Buffer.from(query.subarray(0, 12 + Math.floor(random() * (query.length - 11))));
+      for (let flips = Math.floor(random() * 6); flips >= 0; flips--)
+        bytes[Math.floor(random() * bytes.length)] = Math.floor(random() * 256);
+      const answer = answerTo(bytes, 'udp', hundred);
+      if (!answer) continue;
+      const { id, bytes: length } = read(answer);
+      if (length > 1_232 || id !== bytes.readUInt16BE(0)) throw new Error(`wrong for ${bytes.toString('hex')}`);
+    }
+  });
+});
+
+describe('classes (RFC 1035 §3.2.4)', () => {
+  const known = knowledgeOf({ address: '10.0.0.1' });
+  const asked = (type: number): Buffer => {
+    const query = queryFor(name, 'A', edns(1_232));
+    query.writeUInt16BE(type, query.length - 13);
+    return query;
+  };
+
+  test.each([
+    [1, 'NOERROR', true, 1],
+    [3, 'REFUSED', false, 0],
+    [7, 'REFUSED', false, 0],
+    [0, 'REFUSED', false, 0],
+    [0x8001, 'REFUSED', false, 0],
+    // No server has authority over all of them (§6.2).
+    [255, 'NOERROR', false, 1],
+  ])('%i is given back, with %s', (type, rcode, authoritative, answers) => {
+    const query = asked(type);
+    const answer = answerTo(query, 'udp', known);
+    expect(answer?.subarray(12, query.length - 11)).toEqual(query.subarray(12, -11));
+    const found = read(answer);
+    expect(found).toMatchObject({ rcode, flag_aa: authoritative });
+    expect(found.answers).toHaveLength(answers);
+  });
+});
+
+test('the wish for recursion is given back, and not fulfilled (RFC 1035 §4.1.1)', () => {
+  const query = queryFor(name, 'A', { flags: 0x100 });
+  expect(read(answerTo(query, 'udp', hundred))).toMatchObject({ flag_rd: true, flag_ra: false });
+});
+
+/** The longest chain of compression pointers (RFC 1035 §4.1.4), and as many records as there is room for whose names begin at its end. */
+function pointers(): Buffer {
+  const query = Buffer.alloc(65_535);
+  // A question for the root, and a record of no known type that holds the chain.
+  query.writeUInt16BE(1, 13);
+  query.writeUInt16BE(1, 15);
+  let end = 12 + 5;
+  const chain = end + 11;
+  const length = 16_000;
+  query.writeUInt16BE(length, end + 9);
+  let last = chain;
+  for (let at = chain + 1; at + 2 <= chain + length; at += 2) {
+    query.writeUInt16BE(0xc000 | last, at);
+    last = at;
+  }
+  end = chain + length;
+  let records = 1;
+  for (; end + 12 <= query.length; end += 12) {
+    query.writeUInt16BE(0xc000 | last, end);
+    records++;
+  }
+  query.writeUInt16BE(1, 4);
+  query.writeUInt16BE(records, 6);
+  return query.subarray(0, end);
+}

@@ -1,0 +1,66 @@
+/** nginx, which looks names up for as long as their answers hold when they are in a variable. */
+import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
+import { freePort } from '../../../support/ports.js';
+import { missingTool } from '../../../support/tool.js';
+import { until } from '../../../support/until.js';
+import { answers, Stage } from './stage.js';
+
+const missing = missingTool('nginx', 'nginx');
+if (missing !== undefined) console.warn(missing);
+
+describe.skipIf(missing !== undefined)('nginx', () => {
+  let stage: Stage;
+  let port: number;
+  let entry: number;
+
+  beforeAll(async () => {
+    stage = await Stage.set();
+    port = await freePort();
+    entry = await freePort();
+    const location = (place: string, name: string): string =>
+      `    location /${place} { set $host_${place} ${name}; proxy_pass http://$host_${place}:${port}; }\n`;
+    const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((of) => `  ${of}_temp_path ${of};\n`);
+    const file = await stage.write(
+      'nginx.conf',
+      `daemon off;
+master_process off;
+pid nginx.pid;
+error_log stderr warn;
+events {}
+http {
+  access_log off;
+${temporary.join('')}  resolver ${stage.dns.host}:${stage.dns.port} valid=1s ipv6=off;
+  server {
+    listen 127.0.0.1:${entry};
+${location('web', 'web.prod.service.quorate')}${location('shop', 'web.eu.shop.2.quorate')}  }
+}
+`,
+    );
+    stage.programs.start('nginx', ['-p', stage.directory, '-e', 'stderr', '-c', file]);
+  });
+  afterEach((context) => stage.programs.report(context));
+  afterAll(() => stage?.clear());
+
+  const told = (place: string, expected: string): Promise<unknown> =>
+    until(
+      `/${place} answers as ${expected}`,
+      async () => (await answers(`http://127.0.0.1:${entry}/${place}`)) === expected,
+    );
+
+  test('follows the instances of a name in a variable', async () => {
+    const first = { namespace: 'prod', service: 'web', address: '127.0.0.21', port };
+    const second = { ...first, address: '127.0.0.22' };
+    await stage.serve(first);
+    await told('web', 'web.prod at 127.0.0.21');
+    await stage.serve(second);
+    await told('web', 'web.prod at 127.0.0.21, web.prod at 127.0.0.22');
+    await stage.setStatus(first, 'DOWN');
+    await told('web', 'web.prod at 127.0.0.22');
+  });
+
+  test('tells two services apart that share a name', async () => {
+    await stage.serve({ namespace: 'shop', service: 'web.eu', address: '127.0.0.23', port });
+    await stage.serve({ namespace: 'eu.shop', service: 'web', address: '127.0.0.24', port });
+    await told('shop', 'web.eu.shop at 127.0.0.24');
+  });
+});

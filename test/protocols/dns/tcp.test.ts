@@ -1,0 +1,59 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { TcpConversation } from '../../../src/protocols/dns/tcp.js';
+import { until } from '../../support/until.js';
+
+let server: Server;
+let caller: Socket;
+/** The server's side. */
+let socket: Socket;
+
+beforeEach(async () => {
+  server = createServer();
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const accepted = once(server, 'connection');
+  caller = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  [socket] = (await accepted) as [Socket];
+});
+afterEach(() => {
+  caller.destroy();
+  socket.destroy();
+  server.close();
+});
+
+test('questions that take long are answered over several turns of the event loop, all of them and in order', async () => {
+  let now = 0;
+  let turn = 0;
+  const turns: number[] = [];
+  new TcpConversation(
+    socket,
+    (query) => {
+      now += 2;
+      turns.push(turn);
+      return Buffer.from(query);
+    },
+    () => now,
+  );
+  let ticking = true;
+  const tick = () => {
+    turn++;
+    if (ticking) setImmediate(tick);
+  };
+  tick();
+  try {
+    const many = 100;
+    const received: Buffer[] = [];
+    caller.on('data', (bytes) => received.push(bytes));
+    const questions = Buffer.concat(Array.from({ length: many }, (_, i) => Buffer.from([0, 1, i])));
+    caller.write(questions);
+    await until('all are answered', () => Buffer.concat(received).length === questions.length);
+    expect(Buffer.concat(received)).toEqual(questions);
+    const perTurn = new Map<number, number>();
+    for (const each of turns) perTurn.set(each, (perTurn.get(each) ?? 0) + 1);
+    expect(Math.max(...perTurn.values())).toBeLessThanOrEqual(2 * 3);
+  } finally {
+    ticking = false;
+  }
+});

@@ -1,0 +1,39 @@
+import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
+import { once } from 'node:events';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { answerDatagrams } from '../../../src/protocols/dns/udp.js';
+
+let socket: Socket;
+
+beforeEach(() => {
+  socket = createSocket('udp4');
+});
+afterEach(() => {
+  socket.close();
+});
+
+const from = (port: number): RemoteInfo => ({ address: '127.0.0.1', family: 'IPv4', port, size: 1 });
+
+test('a datagram is answered to where it came from', async () => {
+  const caller = createSocket('udp4');
+  try {
+    caller.bind(0, '127.0.0.1');
+    await once(caller, 'listening');
+    answerDatagrams(socket, (query) => Buffer.concat([query, query]));
+    socket.emit('message', Buffer.from('ab'), from(caller.address().port));
+    const [bytes]: Buffer[] = await once(caller, 'message');
+    expect(String(bytes)).toBe('abab');
+  } finally {
+    caller.close();
+  }
+});
+
+test('one from port 0, whose sender can get no answer (RFC 768), does no harm', () => {
+  let asked = 0;
+  answerDatagrams(socket, (query) => {
+    asked++;
+    return query;
+  });
+  socket.emit('message', Buffer.from('ab'), from(0));
+  expect(asked).toBe(0);
+});

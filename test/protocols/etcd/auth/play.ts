@@ -1,0 +1,65 @@
+/** Plays a scenario against a store that is new. */
+import { clientTexts, type TestAuthority } from '../../../support/certificates.js';
+import { freePorts } from '../../../support/ports.js';
+import { Wire } from '../wire.js';
+import { Caller } from './caller.js';
+import type { Scenario } from './script.js';
+
+export interface Stage {
+  /** host:port without TLS, and with it. */
+  readonly plain: string;
+  readonly secure: string;
+  readonly ca: TestAuthority;
+  /** For a store whose clock does not go by itself. */
+  advance?(ms: number): void;
+}
+
+const setUp = [
+  'root: user-add root rootpw',
+  'root: role-add root',
+  'root: grant-role root root',
+  'root: user-add ann annpw',
+  'root: role-add team',
+  'root: grant team readwrite foo',
+  'root: grant-role ann team',
+  'root: enable',
+  'root: login root rootpw',
+  'ann: login ann annpw',
+  'stale: token never-issued',
+];
+
+/** Each step with its answer. */
+export async function play({ steps }: Scenario, stage: Stage): Promise<string[]> {
+  const callers = new Map<string, Caller>();
+  const [unused] = await freePorts(1);
+  const take = async (text: string): Promise<string> => {
+    if (text === 'set up') {
+      const answers = new Set<string>();
+      for (const each of setUp) answers.add(await take(each));
+      return [...answers].join();
+    }
+    if (text === 'time passes') {
+      stage.advance?.(3_000);
+      return 'ok';
+    }
+    const [label = '', verb = '', ...words] = text
+      .replace('UNUSED', `http://127.0.0.1:${unused}`)
+      .split(' ')
+      .map((word) => (word === '-' ? '' : word));
+    const caller = callers.get(label) ?? new Caller(await wireOf(label, stage));
+    callers.set(label, caller);
+    return caller.act(verb, words);
+  };
+  try {
+    const played: string[] = [];
+    for (const { text } of steps) played.push(`${text} => ${await take(text)}`);
+    return played;
+  } finally {
+    for (const caller of callers.values()) caller.close();
+  }
+}
+
+async function wireOf(label: string, { plain, secure, ca }: Stage): Promise<Wire> {
+  const name = /^CN=(.+):$/.exec(label)?.[1];
+  return name === undefined ? new Wire(plain) : new Wire(secure, await clientTexts(ca, name));
+}

@@ -1,0 +1,46 @@
+/**
+ * Runs the whole script of etcdctl commands against the pinned etcd and against ours, three members each, and compares the outputs. Exits with 1 when one
+ * differs. Without Go it runs the short script with the installed etcdctl, beside etcd's recorded outputs, and exits with 2 if there is none.
+ *
+ *   npm run verify -- etcd-compare [--members 3] [--against etcd] [--short]
+ */
+import { parseArgs } from 'node:util';
+import { buildEtcdctl, canBuildEtcd } from '../../../support/etcd-programs.js';
+import { startPinnedEtcd } from '../etcd-cluster.js';
+import { startQuorate } from '../quorate-cluster.js';
+import { withStore } from '../store.js';
+import { type Comparison, compareCommands, missingRecording } from './compare.js';
+
+const { values } = parseArgs({
+  options: {
+    members: { type: 'string', default: '3' },
+    /** `etcd`: a second etcd in the place of ours, which shows what cannot be compared. */
+    against: { type: 'string', default: 'quorate' },
+    short: { type: 'boolean', default: false },
+  },
+});
+
+const isLive = canBuildEtcd();
+const missing = isLive ? undefined : missingRecording();
+if (missing === undefined) {
+  const { transcript, differences } = await (isLive ? besideEtcd(Number(values.members)) : besideRecording());
+  console.log(`${transcript.length} commands, ${differences.length} with other output`);
+  process.exitCode = differences.length === 0 ? 0 : 1;
+} else {
+  console.error(missing);
+  process.exitCode = 2;
+}
+
+function besideEtcd(members: number): Promise<Comparison> {
+  const options = { etcdctl: buildEtcdctl(), whole: !values.short, tell: console.log };
+  const startOther = values.against === 'etcd' ? startPinnedEtcd : startQuorate;
+  return withStore(startPinnedEtcd(members), (etcd) =>
+    withStore(startOther(members), (other) => compareCommands(etcd, other, options)),
+  );
+}
+
+function besideRecording(): Promise<Comparison> {
+  console.log('Go is not installed: only the recorded commands are compared');
+  const options = { etcdctl: 'etcdctl', whole: false, tell: console.log };
+  return withStore(startQuorate(1), (ours) => compareCommands('recorded', ours, options));
+}

@@ -1,0 +1,36 @@
+/** Choices of a seeded random. */
+import type { Random } from '../../../../src/base/random.js';
+
+export class Dice {
+  constructor(private readonly random: Random) {}
+
+  /** An integer from 0 to below - 1. */
+  below(below: number): number {
+    return Math.floor(this.random() * below);
+  }
+
+  chance(probability: number): boolean {
+    return this.random() < probability;
+  }
+
+  pick<T>(items: readonly T[]): T {
+    const item = items[this.below(items.length)];
+    if (item === undefined) throw new Error('nothing to choose from');
+    return item;
+  }
+
+  /** One of the entries, as often as its weight says. */
+  weighted<T>(entries: readonly (readonly [weight: number, item: T])[]): T {
+    let left = this.random() * entries.reduce((sum, [weight]) => sum + weight, 0);
+    for (const [weight, item] of entries) {
+      left -= weight;
+      if (left < 0) return item;
+    }
+    return this.pick(entries)[1];
+  }
+
+  /** Up to `most` things. */
+  list<T>(most: number, make: () => T): T[] {
+    return Array.from({ length: this.below(most + 1) }, make);
+  }
+}

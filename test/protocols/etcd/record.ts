@@ -1,0 +1,29 @@
+/** `npm run verify -- etcd-record`: asks the pinned etcd what the tests ask a member, and writes its answers into test/protocols/etcd/recorded. */
+import { buildEtcdctl } from '../../support/etcd-programs.js';
+import { compareCommands, recordingOf } from './commands/compare.js';
+import { missingEtcd, startPinnedEtcd } from './etcd-cluster.js';
+import { fuzz, recordedRun } from './fuzz/run.js';
+import { gatewayAnswers } from './gateway-answers.js';
+import { startQuorate } from './quorate-cluster.js';
+import { record } from './recorded.js';
+import { refusalAnswers } from './refusals.js';
+import { type Store, withStore } from './store.js';
+
+record('gateway', await withStore(startPinnedEtcd(1), gatewayAnswers));
+record('refusals', await withStore(startPinnedEtcd(1), refusalAnswers));
+await besideOurs(async (etcd, ours) => (await fuzz(etcd, ours, { ...recordedRun, recording: true })).problems);
+// Each version of etcdctl prints in its own way, and the tests use the installed one.
+for (const etcdctl of [buildEtcdctl(), ...(missingEtcd() ? [] : ['etcdctl'])])
+  await besideOurs(async (etcd, ours) => {
+    const { transcript, differences } = await compareCommands(etcd, ours, { etcdctl, whole: false });
+    record(recordingOf(etcdctl), transcript);
+    return differences;
+  });
+
+async function besideOurs(compare: (etcd: Store, ours: Store) => Promise<readonly string[]>): Promise<void> {
+  const problems = await withStore(startPinnedEtcd(1), (etcd) =>
+    withStore(startQuorate(1), (ours) => compare(etcd, ours)),
+  );
+  for (const problem of problems) console.log(problem);
+  if (problems.length > 0) process.exitCode = 1;
+}

@@ -1,0 +1,129 @@
+/** The Java programs. All are in the data centre MyOwn, and know only the loopback addresses that they are given. */
+import type { ChildProcess } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { Programs } from '../../support/programs.js';
+import { missingTool, runTool } from '../../support/tool.js';
+import { until } from '../../support/until.js';
+
+type Properties = Readonly<Record<string, string | number | boolean>>;
+
+const example = path.join(import.meta.dirname, '../../../examples/eureka');
+const tools = path.join(import.meta.dirname, 'java');
+const light = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx256m'];
+const startMs = 300_000;
+export const leaseSeconds = 10;
+
+export const missingJava = missingTool('mvn', 'maven');
+if (missingJava) console.warn(missingJava);
+
+export class Java extends Programs {
+  /** @param directory for files of arguments, which keep passwords off the command line */
+  constructor(private readonly directory: string) {
+    super();
+  }
+
+  static async build(): Promise<void> {
+    for (const project of [example, tools]) {
+      const args = [
+        '-q',
+        '-B',
+        '-f',
+        project,
+        'compile',
+        'dependency:build-classpath',
+        '-Dmdep.outputFile=target/classpath',
+      ];
+      const { code, output } = await runTool('mvn', args, { MAVEN_OPTS: light.join(' '), ...process.env });
+      if (code !== 0) throw new Error(output);
+    }
+  }
+
+  /** The example, as GREETER/h1:greeter:PORT. */
+  greeter(port: number, urls: readonly string[]): Promise<ChildProcess> {
+    return this.spring(example, 'example.Greeter', port, urls, {
+      'eureka.instance.instance-id': `h1:greeter:${port}`,
+      'eureka.instance.lease-renewal-interval-in-seconds': 2,
+      'eureka.instance.lease-expiration-duration-in-seconds': leaseSeconds,
+    });
+  }
+
+  server(port: number, peers: readonly string[]): Promise<ChildProcess> {
+    return this.spring(tools, 'verify.Server', port, peers, {
+      // Eureka takes a peer with its own host name for itself.
+      'eureka.instance.hostname': 'localhost',
+      'eureka.client.register-with-eureka': false,
+      'eureka.client.fetch-registry': false,
+      'eureka.server.use-read-only-response-cache': false,
+      // Its other cache can miss a change that comes while a list is written, and would keep that list for three minutes.
+      'eureka.server.response-cache-auto-expiration-in-seconds': 1,
+      'eureka.server.enable-self-preservation': false,
+      'eureka.server.eviction-interval-timer-in-ms': 1_000,
+      'eureka.server.peer-node-read-timeout-ms': 5_000,
+    });
+  }
+
+  /** Netflix's client, as NETFLIX/n; `polls` has what it knew after each. */
+  async netflix(urls: readonly string[]) {
+    const program = this.run(tools, 'verify.NetflixClient', {
+      'eureka.name': 'netflix',
+      'eureka.instanceId': 'n',
+      'eureka.vipAddress': 'netflix',
+      'eureka.port': 1,
+      'eureka.region': 'default',
+      'eureka.shouldUseDns': false,
+      'eureka.serviceUrl.default': urls.join(),
+      'eureka.client.refresh.interval': 2,
+      'eureka.lease.renewalInterval': 2,
+      'eureka.lease.duration': leaseSeconds,
+    });
+    const polls = () => [...this.output.matchAll(/^knows (.*)\n/gm)].map(([, known = '']) => known.split(','));
+    await this.untilUp(program, () => polls().length > 0);
+    return { program, polls };
+  }
+
+  private async spring(project: string, main: string, port: number, urls: readonly string[], more: Properties) {
+    const program = this.run(project, main, {
+      'server.address': '127.0.0.1',
+      'server.port': port,
+      'spring.cloud.inetutils.ignored-interfaces': '.*',
+      'eureka.instance.ip-address': '127.0.0.1',
+      'eureka.client.service-url.defaultZone': urls.join(),
+      ...more,
+    });
+    await this.untilUp(program, () =>
+      fetch(`http://127.0.0.1:${port}/hello`).then(
+        () => true,
+        () => false,
+      ),
+    );
+    return program;
+  }
+
+  private async untilUp(program: ChildProcess, isUp: () => boolean | Promise<boolean>): Promise<void> {
+    await until('Java has started', () => program.exitCode !== null || isUp(), startMs, 200);
+    if (program.exitCode !== null) throw new Error(this.output);
+  }
+
+  private run(project: string, main: string, properties: Properties): ChildProcess {
+    const classes = [
+      path.join(project, 'target/classes'),
+      readFileSync(path.join(project, 'target/classpath'), 'utf8'),
+    ];
+    const file = path.join(this.directory, main);
+    writeFileSync(
+      file,
+      Object.entries(properties)
+        .map(([name, value]) => `-D${name}=${value}\n`)
+        .join(''),
+    );
+    return this.start('java', [
+      ...light,
+      `-Djava.io.tmpdir=${this.directory}`,
+      `@${file}`,
+      '-cp',
+      classes.join(path.delimiter),
+      main,
+    ]);
+  }
+}

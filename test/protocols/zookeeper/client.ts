@@ -1,0 +1,84 @@
+import { connect, type Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { assert } from '../../../src/base/assert.js';
+import { keyBytes } from '../../../src/base/ids.js';
+import { JuteClient, type SessionTerms } from '../../../src/cli/import/zookeeper/jute-client.js';
+import { Op } from '../../../src/protocols/zookeeper/jute/records.js';
+import { until } from '../../support/until.js';
+import { type Answer, type Call, readAnswer, writeCall } from './calls.js';
+
+const eventNames = ['', 'created', 'deleted', 'changed', 'children'];
+
+export function dial(address: string): Socket {
+  return connect(Number(address.split(':')[1]), '127.0.0.1').on('error', () => {});
+}
+
+/** What a four-letter word is answered with. */
+export function say(address: string, word: string): Promise<string> {
+  const socket = dial(address);
+  socket.write(word);
+  return text(socket);
+}
+
+/** One connection of a session. Every call checks that its reply came in order, whole, and with no lower zxid than those before. */
+export class Client {
+  readonly events: string[] = [];
+  /** For each reply, how many events had come before it. */
+  readonly eventsBefore: number[] = [];
+  readonly closed: Promise<unknown>;
+
+  private constructor(
+    readonly wire: JuteClient,
+    readonly terms: SessionTerms,
+    public zxid: number,
+  ) {
+    wire.onEvent = (type, path) => this.events.push(`${eventNames[type]} ${keyBytes(path)}`);
+    wire.onReply = () => this.eventsBefore.push(this.events.length);
+    this.closed = new Promise((resolve) => wire.socket.on('close', resolve));
+  }
+
+  static async open(address: string, terms: Partial<SessionTerms> = {}, zxid = 0): Promise<Client> {
+    const wire = new JuteClient(dial(address));
+    return new Client(wire, await wire.handshake(terms, zxid), zxid);
+  }
+
+  /** At a server that may not be ready yet. */
+  static openPatiently(...given: Parameters<typeof Client.open>): Promise<Client> {
+    return until('it gives a session', () => Client.open(...given).catch(() => undefined), 60_000, 100);
+  }
+
+  /** The same session on a new connection. */
+  moveTo(address: string): Promise<Client> {
+    return Client.open(address, this.terms, this.zxid);
+  }
+
+  async send(call: Call): Promise<Answer> {
+    const { zxid, code, body } = await this.wire.call(Op[call.op], (out) => writeCall(out, call));
+    assert(zxid <= 0 || zxid >= this.zxid, `zxid ${zxid} comes after ${this.zxid}`);
+    this.zxid = Math.max(zxid, this.zxid);
+    const answer = readAnswer(body, Op[call.op], code);
+    assert(body.remaining === 0, `the reply to ${call.op} has ${body.remaining} bytes too many`);
+    return answer;
+  }
+
+  ask(op: Call['op'], path = '/', rest: Partial<Call> = {}): Promise<Answer> {
+    return this.send({ op, path, ...rest });
+  }
+
+  async code(...call: Parameters<Client['ask']>): Promise<string> {
+    return (await this.ask(...call)).code;
+  }
+
+  async must(...call: Parameters<Client['ask']>): Promise<Answer> {
+    const answer = await this.ask(...call);
+    assert(answer.code === 'ok', `${call[0]} ${call[1]}: ${answer.code}`);
+    return answer;
+  }
+
+  /** The events of all that was acknowledged so far, since the last time. */
+  async news(): Promise<string[]> {
+    await this.must('sync');
+    this.eventsBefore.length = 0;
+    return this.events.splice(0);
+  }
+}

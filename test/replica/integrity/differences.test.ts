@@ -1,0 +1,80 @@
+import { describe, expect, test } from 'vitest';
+import type { Index, MemberId } from '../../../src/base/ids.js';
+import { type Difference, judge } from '../../../src/replica/integrity/differences.js';
+
+const ids = (...members: number[]): MemberId[] => members as MemberId[];
+
+/** Judges what was said, as in `1a 2a 3b`: a member and what it holds. */
+function found(index: number, said: string, known: readonly Difference[] = [], voters = 3): readonly Difference[] {
+  const held = new Map(
+    said.split(' ').map((one) => [Number(one[0]) as MemberId, { hash: one.slice(1), agreedIndex: 7 as Index }]),
+  );
+  const membership = { voters: ids(1, 2, 3, 4, 5, 6, 7).slice(0, voters), outgoing: [] };
+  return judge({ index: index as Index, held, membership, wall: index * 100 }, known).differences;
+}
+/** Who differs, and on which side. */
+const sides = (differences: readonly Difference[]): string =>
+  differences
+    .map(({ member, side }) => `${member}:${side}`)
+    .sort()
+    .join(' ');
+
+describe('who differs', () => {
+  test('is nobody while all who answer hold the same, however few they are', () => {
+    for (const said of ['1a 2a 3a', '1a 2a', '2a']) expect(found(9, said)).toEqual([]);
+  });
+
+  test('is whom a majority of the voters is against, with the place in the log', () => {
+    expect(found(9, '1a 2a 3b')).toEqual([{ member: 3, side: 0, agreedIndex: 7, index: 9, foundAt: 900 }]);
+    expect(sides(found(9, '1b 2a 3a'))).toBe('1:0');
+    expect(sides(found(9, '1a 2b 3a 4c 5a', [], 5))).toBe('2:0 4:0');
+    expect(sides(found(9, '1a 2a 3b', [], 2))).toBe('3:0');
+  });
+
+  test('is everybody where no side has a majority, for those that said nothing may side with either', () => {
+    expect(sides(found(9, '1a 2b'))).toBe('1:1 2:2');
+    expect(sides(found(9, '1a 2b 3c'))).toBe('1:1 2:2 3:3');
+    expect(sides(found(9, '1a 2b 3a 4b', [], 4))).toBe('1:1 2:2 3:1 4:2');
+    expect(sides(found(9, '1a 2a 3b', [], 5))).toBe('1:1 2:1 3:2');
+  });
+
+  test('needs a majority of both groups while the voters change', () => {
+    const held = new Map(ids(1, 2, 3).map((id) => [id, { hash: id === 3 ? 'b' : 'a', agreedIndex: 0 as Index }]));
+    const membership = { voters: ids(1, 2, 3), outgoing: ids(3, 4, 5) };
+    const { differences } = judge({ index: 9 as Index, held, membership, wall: 0 }, []);
+    expect(sides(differences)).toBe('1:1 2:1 3:2');
+  });
+});
+
+describe('what is known', () => {
+  const odd = found(9, '1a 2a 3b');
+  const split = found(9, '1a 2b');
+
+  test('stays as it was found, and of those that say nothing', () => {
+    expect(found(12, '1c 2c 3d', odd)).toBe(odd);
+    expect(found(12, '1c 2c', odd)).toBe(odd);
+    expect(found(12, '1c', split)).toBe(split);
+  });
+
+  test('is over when the member holds the same again, also while others are away', () => {
+    expect(found(12, '1c 2c 3c', odd)).toEqual([]);
+    expect(found(12, '1c 3c', odd)).toEqual([]);
+  });
+
+  test('lets those speak for the majority that agreed with it', () => {
+    expect(found(12, '1c 3d', odd)).toBe(odd);
+  });
+
+  test('is decided when a majority comes to be', () => {
+    expect(sides(found(12, '1c 2d 3c', split))).toBe('2:0');
+    expect(sides(found(12, '2d 3d', split))).toBe('1:0');
+    expect(found(12, '1c 2c 3c', split)).toEqual([]);
+    expect(found(12, '1c 2c', split)).toEqual([]);
+  });
+
+  test('stays open when the majority holds neither', () => {
+    const open = found(9, '1a 2b', [], 5);
+    expect(sides(found(12, '3c 4c 5c', open, 5))).toBe('1:1 2:2');
+    expect(sides(found(12, '1d 3c 4c 5c', open, 5))).toBe('1:0 2:2');
+  });
+});

@@ -1,0 +1,136 @@
+/** A member whose machine applies an entry in a way of its own, among members that are real but for time, disk and network. */
+import { afterEach, describe, expect, test } from 'vitest';
+import { limits } from '../../../src/base/limits.js';
+import type { DiskBatch } from '../../../src/storage/disk.js';
+import { RecordBuffer } from '../../../src/storage/record-buffer.js';
+import { begin, versionKey } from '../../../src/storage/schema.js';
+import { writeVersion } from '../../../src/storage/version-record.js';
+import { version } from '../../storage/samples.js';
+import { TestCluster, type TestMember, tickMs } from '../harness.js';
+
+let cluster: TestCluster;
+afterEach(() => cluster.stop());
+
+/** From now on versions are written with another value. */
+function misapply(member: TestMember, value = 'other'): void {
+  const { machine } = member.running;
+  const apply = machine.apply.bind(machine);
+  machine.apply = (batch, own) => {
+    const applied = apply(batch, own);
+    const writes = applied.writes.map((write) =>
+      write.kind === 'version' ? { ...write, version: { ...write.version, value: Buffer.from(value) } } : write,
+    );
+    return { ...applied, writes };
+  };
+}
+
+const alarms = (): string[] =>
+  cluster.running.map(({ running }) => running.alarms.map(({ kind, member }) => `${kind} ${member}`).join());
+
+const soonTicks = (3 * limits.compareMs) / tickMs;
+
+test('a follower that applies something else is named by all, and by nobody once it has caught up anew', async () => {
+  cluster = await TestCluster.start({ keepLogBytes: 0 });
+  const [odd] = cluster.followers;
+  if (!odd) throw new Error('there are followers');
+  cluster.leader?.put('a');
+  await cluster.tick(soonTicks);
+  expect(alarms()).toEqual(['', '', '']);
+  misapply(odd);
+  cluster.leader?.put('b');
+  await cluster.tick(soonTicks);
+  expect(alarms()).toEqual(Array.from({ length: 3 }, () => `corrupt ${odd.id}`));
+  expect(cluster.running.filter(({ running }) => running.differsFromMajority)).toEqual([odd]);
+  expect(odd.running.alarms[0]?.message).toMatch(/holds something else than the majority .* move its data directory/);
+  // A restart alone cures nothing.
+  await odd.stop();
+  await odd.start();
+  await cluster.tick(soonTicks);
+  expect(odd.running.differsFromMajority).toBe(true);
+  await odd.crash();
+  odd.loseData();
+  await odd.start();
+  await cluster.until('the alarm is over', () => alarms().every((text) => text === ''));
+  expect(odd.get('b')?.value).toEqual(new Uint8Array(Buffer.from('b')));
+});
+
+test('where no majority agrees a person says who is right, and the others follow one by one', async () => {
+  cluster = await TestCluster.start();
+  const [right, ...wrong] = cluster.members;
+  if (!right) throw new Error('there are members');
+  for (const member of wrong) misapply(member, `of ${member.id}`);
+  cluster.leader?.put('a');
+  await cluster.tick(soonTicks);
+  expect(alarms()).toEqual(Array.from({ length: 3 }, () => 'corrupt 1,corrupt 2,corrupt 3'));
+  expect(right.running.alarms[0]?.message).toMatch(/no side is a majority: n1, and n2, and n3; .*transfer-leader/);
+  right.running.transferLeadership(right.id).catch(() => undefined);
+  await cluster.until('it leads', () => cluster.leader === right);
+  for (const member of wrong) {
+    await member.crash();
+    member.loseData();
+    await member.start();
+    await cluster.until('it agrees', () => !right.running.alarms.some((alarm) => alarm.member === member.id));
+  }
+  await cluster.tick(soonTicks);
+  expect(alarms()).toEqual(['', '', '']);
+});
+
+describe('what is on disk', () => {
+  const bounds = { comparePauseMs: 5_000, compareBytes: 500 };
+
+  /** Changes the disk of a member behind its back, with right checksums. */
+  function tamper(member: TestMember, change: (batch: DiskBatch, record: RecordBuffer) => void): void {
+    const { disk } = member;
+    const batch = disk.batch();
+    change(batch, new RecordBuffer());
+    disk.write(batch, true, () => {});
+  }
+
+  test.each([
+    [
+      'changed',
+      (batch: DiskBatch, record: RecordBuffer) => {
+        begin.version(record, 1, 5, 0);
+        writeVersion(record, version(5));
+        record.finish();
+        batch.put(record.key, record.value);
+      },
+    ],
+    ['removed', (batch: DiskBatch) => batch.del(versionKey(1, 5, 0))],
+  ])('is compared: a record that was %s is found, and healed by catching up anew', async (_what, change) => {
+    cluster = await TestCluster.start({ keepLogBytes: 0, bounds });
+    for (let i = 0; i < 30; i++) cluster.leader?.put(`key ${i}`);
+    await cluster.even();
+    await cluster.tick((bounds.comparePauseMs + 20 * limits.compareMs) / tickMs);
+    expect(alarms()).toEqual(['', '', '']);
+    const [odd] = cluster.followers;
+    if (!odd) throw new Error('there are followers');
+    tamper(odd, change);
+    await cluster.until('it is found', () => alarms().every((text) => text === `corrupt ${odd.id}`), 1_000);
+    await odd.crash();
+    odd.loseData();
+    await odd.start();
+    await cluster.until('the alarm is over', () => alarms().every((text) => text === ''), 1_000);
+  });
+
+  test('is compared under load, each disk as it is after one and the same entry', async () => {
+    cluster = await TestCluster.start({ bounds: { ...bounds, comparePauseMs: 0 } });
+    for (let i = 0; i < 300; i++) {
+      for (const member of cluster.members) member.put(`key ${i % 40}`, `${i}`);
+      await cluster.tick();
+    }
+    expect(alarms()).toEqual(['', '', '']);
+    const passed = cluster.leader?.running['contents']['pass']['from'];
+    expect(passed?.length).toBeGreaterThan(0);
+  });
+});
+
+test('a leader that applies something else hands over', async () => {
+  cluster = await TestCluster.start();
+  const odd = await cluster.elected();
+  misapply(odd);
+  odd.put('a');
+  await cluster.until('another one leads', () => cluster.leader !== undefined && cluster.leader !== odd);
+  await cluster.tick(soonTicks);
+  expect(alarms()).toEqual(Array.from({ length: 3 }, () => `corrupt ${odd.id}`));
+});

@@ -1,0 +1,138 @@
+/** How the level of a cluster rises while its members are updated one by one. */
+import { afterEach, expect, it } from 'vitest';
+import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import { electionMs, type Options, TestCluster, type TestMember } from '../harness.js';
+
+let cluster: TestCluster;
+afterEach(async () => {
+  const failures = cluster.members.map(({ fatal }) => fatal);
+  await cluster.stop();
+  expect(failures).toEqual([undefined, undefined, undefined]);
+});
+
+const levels = () => cluster.members.map(({ running }) => running.status().level);
+const formats = () => cluster.members.map(({ store }) => store?.format);
+
+/** A cluster of version 0.1.0. */
+async function startOld(options: Options = {}): Promise<void> {
+  cluster = await TestCluster.start({ knownLevel: 1, ...options });
+}
+
+async function update(member: TestMember, knownLevel = KNOWN_LEVEL): Promise<void> {
+  await member.stop();
+  member.knownLevel = knownLevel;
+  await member.start();
+  await cluster.elected();
+  await cluster.even();
+}
+
+async function raise(member: TestMember): Promise<number | string> {
+  let answer: number | string | undefined;
+  member.running.raiseLevel(cluster.now + 20 * electionMs).then(
+    (level) => {
+      answer = level;
+    },
+    (error: unknown) => {
+      answer = String(error);
+    },
+  );
+  await cluster.until('the caller is answered', () => answer !== undefined);
+  return answer ?? '';
+}
+
+async function write(): Promise<void> {
+  const answers = cluster.members.map((member) => member.put(`by ${member.id}`));
+  await cluster.until('all have written', () => answers.every(({ said }) => said === 'OK'));
+}
+
+it('a new cluster begins at the highest level', async () => {
+  cluster = await TestCluster.start();
+  await cluster.even();
+  expect(levels()).toEqual([KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL]);
+  await cluster.member(2).crash();
+  await cluster.member(2).start();
+  expect(levels()[1]).toBe(KNOWN_LEVEL);
+});
+
+it('an updated cluster stays as it was, and can go back, until it is told', async () => {
+  await startOld();
+  const [first, second, third] = cluster.members as [TestMember, TestMember, TestMember];
+  await update(first);
+  await update(second);
+  await write();
+  expect(await raise(first)).toMatch(
+    `all members must know level ${KNOWN_LEVEL}: n3 runs a version that knows only level 1; update and start them, or remove them`,
+  );
+  await update(second, 1);
+  await update(second);
+  await update(third);
+  await cluster.tick(100);
+  expect([levels(), formats()]).toEqual([
+    [1, 1, 1],
+    [1, 1, 1],
+  ]);
+  expect(await raise(cluster.followers[0] ?? first)).toBe(KNOWN_LEVEL);
+  await cluster.even();
+  expect([levels(), formats()]).toEqual([
+    [KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL],
+    [KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL],
+  ]);
+  await write();
+  expect(await raise(first)).toBe(KNOWN_LEVEL);
+});
+
+it('the level does not rise while a member is away', async () => {
+  await startOld();
+  for (const member of cluster.members) await update(member);
+  const away = cluster.followers[0] as TestMember;
+  await away.stop();
+  expect(await raise(cluster.leader as TestMember)).toMatch(`n${away.id} cannot be reached`);
+  await away.start();
+  expect(await raise(away)).toBe(KNOWN_LEVEL);
+});
+
+it('it rises by itself when all have known it for long', async () => {
+  await startOld({ bounds: { levelWaitMs: 40 * electionMs } });
+  for (const member of cluster.members) await update(member);
+  expect(levels()).toEqual([1, 1, 1]);
+  const updatedAt = cluster.now;
+  await cluster.until('the level has risen', () => levels().every((level) => level === KNOWN_LEVEL), 1_000);
+  expect(cluster.now - updatedAt).toBeGreaterThan(35 * electionMs);
+});
+
+it('an older version cannot come back: not with its directory, nor with a new one', async () => {
+  cluster = await TestCluster.start();
+  await cluster.even();
+  const [old] = cluster.followers as [TestMember];
+  await old.stop();
+  old.knownLevel = 1;
+  await expect(old.start()).rejects.toThrow(/was written by a newer version of Quorate/);
+  old.loseData();
+  await old.start();
+  await cluster.tick(100);
+  expect([old.running.status().leader, old.running.machine.appliedIndex]).toEqual([undefined, 0]);
+  await old.stop();
+  old.knownLevel = KNOWN_LEVEL;
+  old.loseData();
+  await old.start();
+  await cluster.until('it has caught up', () => levels().every((level) => level === KNOWN_LEVEL));
+});
+
+it('a leader that cannot raise it, because the others went back, does not hold them up', async () => {
+  await startOld();
+  for (const member of cluster.members) await update(member);
+  const { leader, followers } = cluster as TestCluster & { leader: TestMember };
+  cluster.passes = ({ message }) => message?.kind !== 'appendRequest';
+  leader.running.raiseLevel(cluster.now + electionMs).catch(() => {});
+  await cluster.settle();
+  expect(leader.running.status().lastIndex).toBeGreaterThan(leader.running.status().commitIndex);
+  for (const member of followers) {
+    await member.stop();
+    member.knownLevel = 1;
+    await member.start();
+  }
+  cluster.heal();
+  await cluster.until('another leads', () => cluster.leader !== leader && cluster.leader !== undefined);
+  await write();
+  expect(levels()).toEqual([1, 1, 1]);
+});

@@ -1,0 +1,56 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { CommitNotices } from '../../../src/replica/transport/commit-notices.js';
+import type { PeerMessage } from '../../../src/replica/transport/transport.js';
+
+const message = (fields: object) => fields as PeerMessage;
+const entries = message({ kind: 'appendRequest', entries: [{}], quiet: false });
+const notice = message({ kind: 'appendRequest', entries: [], quiet: true });
+const probe = message({ kind: 'appendRequest', entries: [], quiet: false });
+const heartbeat = message({ kind: 'heartbeat' });
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** After five writes, each so long after the commit of the one before. */
+function afterWrites(pauseMs: number) {
+  const passed: PeerMessage[] = [];
+  const notices = new CommitNotices((each) => passed.push(each));
+  for (let n = 0; n < 5; n++) {
+    notices.send(notice);
+    vi.advanceTimersByTime(pauseMs);
+    notices.send(entries);
+  }
+  expect(passed.splice(0)).toHaveLength(10);
+  return { notices, passed };
+}
+
+test('a notice goes at once when writes come with pauses', () => {
+  const { notices, passed } = afterWrites(5);
+  notices.send(notice);
+  expect(passed).toEqual([notice]);
+});
+
+test.each([entries, heartbeat, probe, notice])('in a run of writes it goes before the next message: %o', (next) => {
+  const { notices, passed } = afterWrites(0);
+  notices.send(notice);
+  expect(passed).toEqual([]);
+  notices.send(next);
+  expect(passed).toEqual([notice, next]);
+});
+
+test('the last of a run goes after 2 ms, and the next one at once', () => {
+  const { notices, passed } = afterWrites(0);
+  notices.send(notice);
+  vi.advanceTimersByTime(2);
+  expect(passed).toEqual([notice]);
+  notices.send(entries);
+  notices.send(notice);
+  expect(passed).toEqual([notice, entries, notice]);
+});
+
+test('a follower whose callers write is told at once', () => {
+  const { notices, passed } = afterWrites(0);
+  notices.onForward();
+  notices.send(notice);
+  expect(passed).toEqual([notice]);
+});

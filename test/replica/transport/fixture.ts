@@ -1,0 +1,85 @@
+/** What the transport tests share: small clusters of one transport each, and recorders that keep what arrives. */
+
+import { index, type MemberId, term } from '../../../src/base/ids.js';
+import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import type { Log } from '../../../src/base/log.js';
+import type { Heartbeat, SnapshotMeta } from '../../../src/core/raft/types.js';
+import type {
+  IncomingSnapshot,
+  PeerMessage,
+  Standing,
+  TransportHandlers,
+} from '../../../src/replica/transport/transport.js';
+
+export const A = 0xa00000000001 as MemberId;
+export const B = 0xb as MemberId;
+export const C = 0xc as MemberId;
+
+export const meta: SnapshotMeta = {
+  index: index(10),
+  term: term(3),
+  membership: { voters: [A, B, C], outgoing: [], learners: [] },
+};
+
+/** A message that can be told from others by `readRound`. */
+export function heartbeat(from: MemberId, to: MemberId, readRound: number): Heartbeat {
+  return { kind: 'heartbeat', from, to, term: term(1), commit: index(1), readRound, replicated: index(1) };
+}
+
+/** Of a member that was never in a cluster. */
+export const newcomer: Standing = { founded: false, recovering: false, knows: KNOWN_LEVEL, format: 2 };
+
+/** Keeps everything that a transport reports, in order. */
+export class Recorder implements TransportHandlers {
+  readonly messages: PeerMessage[] = [];
+  readonly events: string[] = [];
+  /** Of whom a part of a message has come. */
+  readonly sending = new Set<MemberId>();
+  removals = 0;
+  /** What to do with an image; by default it is read and taken. */
+  take: (snapshot: IncomingSnapshot) => Promise<boolean> = async ({ chunks }) => {
+    for await (const _chunk of chunks);
+    return true;
+  };
+
+  onMessage(message: PeerMessage): void {
+    this.messages.push(message);
+  }
+  onSending(peer: MemberId): void {
+    this.sending.add(peer);
+  }
+  onConnected(peer: MemberId, { founded, recovering }: Standing): void {
+    this.events.push(`connected ${peer.toString(16)}${founded ? ' founded' : ''}${recovering ? ' recovering' : ''}`);
+  }
+  onDisconnected(peer: MemberId, refused: boolean): void {
+    this.events.push(`disconnected ${peer.toString(16)}${refused ? ' refused' : ''}`);
+  }
+  onRemoved(): void {
+    this.removals++;
+  }
+  onSnapshot(snapshot: IncomingSnapshot): Promise<boolean> {
+    return this.take(snapshot);
+  }
+
+  /** The numbers of the heartbeats that came. */
+  get rounds(): number[] {
+    return this.messages.flatMap((message) => (message.kind === 'heartbeat' ? [message.readRound] : []));
+  }
+}
+
+/** Keeps lines of level warn and error. */
+export class Warnings implements Log {
+  readonly lines: string[] = [];
+  debug(): void {}
+  info(): void {}
+  warn(_fields: Record<string, unknown>, message: string): void {
+    this.lines.push(message);
+  }
+  error(_fields: Record<string, unknown>, message: string): void {
+    this.lines.push(message);
+  }
+}
+
+export async function* chunksOf(total: number, size: number): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < total; at += size) yield Buffer.alloc(Math.min(size, total - at), at / size);
+}

@@ -1,0 +1,511 @@
+import { Server, ServerCredentials, status } from '@grpc/grpc-js';
+import { afterEach, describe, expect, it } from 'vitest';
+import { ExitCode, FatalError } from '../../../src/base/errors.js';
+import { type ClusterId, index, type MemberId, term } from '../../../src/base/ids.js';
+import { limits } from '../../../src/base/limits.js';
+import { silentLog } from '../../../src/base/log.js';
+import { connect } from '../../../src/client/index.js';
+import { GrpcTransport, type GrpcTransportOptions } from '../../../src/replica/transport/grpc.js';
+import { type Handshake, handshakeMetadata } from '../../../src/replica/transport/handshake.js';
+import { encodeEnvelope } from '../../../src/replica/transport/messages.js';
+import type { PeerMessage } from '../../../src/replica/transport/transport.js';
+import { freePorts } from '../../support/ports.js';
+import { until } from '../../support/until.js';
+import { A, B, C, chunksOf, heartbeat, meta, newcomer, Recorder, Warnings } from './fixture.js';
+import { type Cleanups, countingPeer, listener, rawStream, spawnPeer, threadedPeer, throwAt } from './raw-peer.js';
+import { transportSuite } from './transport-suite.js';
+
+const clusterId = 77 as ClusterId;
+const names = new Map<MemberId, string>([
+  [A, 'a'],
+  [B, 'b'],
+  [C, 'c'],
+]);
+
+/** Free addresses for A, B and C, and transports on them. */
+async function cluster() {
+  const addresses = new Map<MemberId, string>();
+  for (const id of names.keys()) addresses.set(id, `127.0.0.1:${(await freePorts(1))[0]}`);
+  const addressOf = (id: MemberId) => addresses.get(id) ?? '';
+  const create = (self: MemberId, options: Partial<GrpcTransportOptions> = {}) =>
+    new GrpcTransport({
+      self: { id: self, name: names.get(self) ?? '', peerAddress: addressOf(self) },
+      peers: [...names].filter(([id]) => id !== self).map(([id, name]) => ({ id, name, address: addressOf(id) })),
+      clusterId,
+      incarnation: 1,
+      standing: () => newcomer,
+      log: silentLog,
+      ...options,
+    });
+  const move = async (id: MemberId) => void addresses.set(id, `127.0.0.1:${(await freePorts(1))[0]}`);
+  return { addressOf, create, move };
+}
+
+transportSuite('grpc', async () => {
+  const { create, addressOf, move } = await cluster();
+  return { create: (self, standing) => create(self, { standing }), addressOf, move };
+});
+
+describe('GrpcTransport', () => {
+  const cleanups: Cleanups = [];
+  afterEach(async () => {
+    for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+  });
+
+  async function start(transport: GrpcTransport): Promise<Recorder> {
+    const recorder = new Recorder();
+    cleanups.push(() => transport.stop());
+    await transport.start(recorder);
+    return recorder;
+  }
+
+  /** B, or somebody like it, on a bare stream. */
+  function caller(address: string, different: Partial<Handshake> = {}) {
+    const handshake = {
+      level: 1,
+      clusterId,
+      from: B,
+      to: A,
+      incarnation: 1,
+      ...newcomer,
+      founded: true,
+      address: '',
+    };
+    return rawStream(address, handshakeMetadata({ ...handshake, ...different }), cleanups);
+  }
+
+  it('tells of a long message while it arrives, and of no short one', async () => {
+    const { create } = await cluster();
+    const sender = create(B);
+    const [a] = await Promise.all([start(create(A)), start(sender)]);
+    await until('B is connected', () => sender.isConnected(A));
+    sender.send(heartbeat(B, A, 1));
+    await until('the short one is there', () => a.messages.length === 1);
+    expect([...a.sending]).toEqual([]);
+    sender.send({
+      kind: 'forward',
+      from: B,
+      to: A,
+      incarnation: 1,
+      firstSequence: 1,
+      commands: [Buffer.alloc(100_000)],
+    });
+    await until('the long one is there', () => a.messages.length === 2);
+    expect([...a.sending]).toEqual([B]);
+  });
+
+  it('lets the current directory back in after an old copy has told it the time, but not that copy', async () => {
+    const { create } = await cluster();
+    const a = await start(create(A));
+    const standing = () => ({ ...newcomer, founded: true });
+
+    /** Whether A lets B go on from the directory of run `from`. */
+    async function accepts(incarnation: number, from: number): Promise<boolean> {
+      let outdated = false;
+      const lastRun = { incarnation: from, term: 1, index: 10 };
+      const b = create(B, { incarnation, standing, lastRun, onOutdated: () => (outdated = true) });
+      await start(b);
+      await until('A has answered', () => outdated || b.isConnected(A));
+      const heard = a.messages.length;
+      b.send({ kind: 'clock', from: B, to: A, token: 1, answer: true, data: new Uint8Array() });
+      await until('A has heard it', () => outdated || a.messages.length > heard);
+      await b.stop();
+      return !outdated;
+    }
+
+    // A has missed run 6.
+    expect([await accepts(7, 5), await accepts(8, 5), await accepts(9, 6)]).toEqual([true, false, true]);
+  });
+
+  describe('counts for each peer', () => {
+    async function pair() {
+      const { create, addressOf } = await cluster();
+      const [a, b] = [create(A), create(B)];
+      const [, heard] = await Promise.all([start(a), start(b)]);
+      await until('A is connected', () => a.isConnected(B));
+      const sendImage = (to: MemberId) => a.sendSnapshot(to, term(3), meta, chunksOf(5_000, 2_000), async () => 'ab');
+      return { a, b, heard, sendImage, addressOf };
+    }
+
+    it('the bytes of envelopes and images, alike at both ends', async () => {
+      const { a, b, heard, sendImage } = await pair();
+      a.send(heartbeat(A, B, 1));
+      await until('it has come', () => heard.messages.length === 1);
+      expect(await sendImage(B)).toBe(true);
+      const bytes = encodeEnvelope([heartbeat(A, B, 1)]).length + 5_000;
+      expect(a.traffic().get(B)).toMatchObject({ sentBytes: bytes, receivedBytes: 0, sendFailures: 0 });
+      expect(b.traffic().get(A)).toMatchObject({ sentBytes: 0, receivedBytes: bytes, receiveFailures: 0 });
+      expect(a.traffic().get(C)).toMatchObject({ sentBytes: 0, receivedBytes: 0 });
+    });
+
+    it('what could not be sent or read', async () => {
+      const { a, sendImage, addressOf } = await pair();
+      a.send(heartbeat(A, C, 1));
+      expect(await sendImage(C)).toBe(false);
+      const commands = [Buffer.alloc(limits.peerMessageBytes)];
+      a.send({ kind: 'forward', from: A, to: B, incarnation: 1, firstSequence: 1, commands });
+      const { call, ended } = caller(addressOf(A), { from: C });
+      call.write(Buffer.from([0x0a, 0xff, 0xff]));
+      await ended;
+      expect(a.traffic().get(B)).toMatchObject({ sentBytes: 0, sendFailures: 1, receiveFailures: 0 });
+      expect(a.traffic().get(C)).toMatchObject({ sendFailures: 2, receiveFailures: 1 });
+    });
+
+    it('round trips, and forgets one that is removed', async () => {
+      const { a, addressOf } = await pair();
+      await until('a ping is back', () => a.traffic().get(B)?.roundTrips.count === 1);
+      expect(a.traffic().get(C)?.roundTrips.count).toBe(0);
+      a.setPeers([{ id: B, name: 'b', address: addressOf(B) }], [C]);
+      expect([...a.traffic().keys()]).toEqual([B]);
+    });
+  });
+
+  describe('at the handshake', () => {
+    it('refuses a member of another cluster; both sides say so once', async () => {
+      const { create, addressOf } = await cluster();
+      const [ours, theirs] = [new Warnings(), new Warnings()];
+      const a = await start(create(A, { log: ours }));
+      const b = await start(create(B, { log: theirs, clusterId: 78 as ClusterId }));
+      await until('both have complained', () => ours.lines.length >= 2 && theirs.lines.length >= 2);
+      const advice =
+        ': if one was restored from the other, stop the members of the old one; otherwise compare "cluster" and the peer addresses in their settings';
+      const refusing = (own: string, other: string) =>
+        `refused a peer connection: this member belongs to cluster ${own}, the caller to cluster ${other}${advice}`;
+      expect(ours.lines).toContain(refusing('4d', '4e'));
+      expect(theirs.lines).toContain(refusing('4e', '4d'));
+      expect(ours.lines.some((line) => /^b at .* refuses us: this member belongs to cluster 4e/.test(line))).toBe(true);
+      // However often it is tried there is one line for refusing and one for being refused.
+      for (let round = 0; round < 3; round++) {
+        const { ended } = caller(addressOf(A), { clusterId: 78 as ClusterId });
+        expect((await ended)?.code).toBe(status.FAILED_PRECONDITION);
+      }
+      expect([ours.lines.length, theirs.lines.length]).toEqual([2, 2]);
+      expect([a.events, b.events, a.messages, b.messages]).toEqual([[], [], [], []]);
+    });
+
+    it.each([
+      ['a wrong addressee', { to: C }, /the caller wants member c: the peer addresses in the settings disagree/],
+      [
+        'a sender that is not in the settings',
+        { from: 5 as MemberId, founded: false },
+        /member 5 is not in the cluster as member a0+1 knows it/,
+      ],
+      [
+        'a newer cluster',
+        { level: 999 },
+        /the cluster has level 999, and a runs a version .* knows only level \d+: update a/,
+      ],
+    ])('refuses %s', async (_what, wrong, expected) => {
+      const { create, addressOf } = await cluster();
+      const log = new Warnings();
+      const recorder = await start(create(A, { log }));
+      const error = await caller(addressOf(A), wrong).ended;
+      expect([error?.code, error?.details]).toEqual([status.FAILED_PRECONDITION, expect.stringMatching(expected)]);
+      expect(log.lines).toEqual([expect.stringMatching(expected)]);
+      expect(recorder.messages).toEqual([]);
+    });
+
+    it('refuses a caller that is no member', async () => {
+      const { create, addressOf } = await cluster();
+      await start(create(A));
+      const error = await rawStream(addressOf(A), {}, cleanups).ended;
+      expect(error?.details).toBe('this port is for the members of a Quorate cluster');
+    });
+
+    it('tells a program that was given the wrong port where to go', async () => {
+      const { create, addressOf } = await cluster();
+      const self = { id: A, name: 'a', peerAddress: addressOf(A), clientAddress: '127.0.0.1:7101' };
+      await start(create(A, { self }));
+      const client = connect({ endpoints: addressOf(A) });
+      cleanups.push(() => client.close());
+      await expect(client.config.get('prod/a')).rejects.toMatchObject({
+        reason: 'UNIMPLEMENTED',
+        message: `${addressOf(A)}: this port is for the members of a Quorate cluster; programs connect to 127.0.0.1:7101`,
+      });
+    });
+
+    it('says so when the address of a peer is that of another port', async () => {
+      const { create, addressOf } = await cluster();
+      const server = new Server();
+      cleanups.push(() => server.forceShutdown());
+      await new Promise<void>((resolve, reject) => {
+        const done = (error: Error | null) => (error ? reject(error) : resolve());
+        server.bindAsync(addressOf(B), ServerCredentials.createInsecure(), done);
+      });
+      const log = new Warnings();
+      await start(create(A, { log }));
+      const sentence = `b at ${addressOf(B)} refuses us: this is no port for members; is it the client address of the member?`;
+      await until('A complains', () => log.lines.includes(sentence));
+    });
+
+    it('lets a newer run of a member take the place of an older one, and not the other way round', async () => {
+      const { create, addressOf } = await cluster();
+      const recorder = await start(create(A));
+      const run = (incarnation: number) => caller(addressOf(A), { incarnation });
+      const older = run(5);
+      await older.accepted;
+      const newer = run(6);
+      await newer.accepted;
+      expect((await older.ended)?.details).toBe('a newer stream of this member has come');
+      expect((await run(5).ended)?.details).toBe('a newer run of this member is connected already');
+      newer.call.write(encodeEnvelope([heartbeat(B, A, 1)]));
+      await until('the message has come', () => recorder.rounds.length === 1);
+    });
+  });
+
+  describe('when connections fail', () => {
+    it('tells at once that the process of a peer was killed', async () => {
+      const { create, addressOf } = await cluster();
+      const recorder = await start(create(A));
+      // Other processes may hold this machine's cores for a while: once it must be quicker than the shortest pause.
+      let fastest = Number.POSITIVE_INFINITY;
+      for (let round = 0; fastest >= 30 && round < 20; round++) {
+        const child = await spawnPeer(addressOf(B), cleanups);
+        await until('A is connected', () => recorder.events.at(-1) === 'connected b');
+        const told = new Promise<number>((resolve) => {
+          recorder.onDisconnected = (id, refused) => {
+            recorder.events.push('disconnected');
+            if (id === B && refused) resolve(performance.now());
+          };
+        });
+        const killed = performance.now();
+        child.kill('SIGKILL');
+        fastest = Math.min(fastest, (await told) - killed);
+      }
+      expect(fastest).toBeLessThan(30);
+    });
+
+    it('connects at once, not after its pause, when a peer that was away calls', async () => {
+      const { create, addressOf } = await cluster();
+      const a = await start(create(A));
+      const closing = await listener(addressOf(B), (socket) => socket.destroy(), cleanups);
+      // Then the pauses are near their longest.
+      await until('A has tried six times', () => closing.count >= 6);
+      closing.close();
+      const recorder = await start(create(B));
+      const began = performance.now();
+      await until('both are connected', () => a.events.length === 1 && recorder.events.length === 1);
+      expect(performance.now() - began).toBeLessThan(400);
+    });
+
+    it('finds a peer that has moved when only one side has heard of it, whichever that is', async () => {
+      for (const told of ['A', 'B']) {
+        const { create, addressOf, move } = await cluster();
+        const a = create(A);
+        const before = create(B);
+        await start(a);
+        await start(before);
+        await until('A is connected', () => a.isConnected(B));
+        await before.stop();
+        await move(B);
+        const peerA = (address: string) => ({ id: A, name: 'a', address });
+        if (told === 'A') a.setPeers([{ id: B, name: 'b', address: addressOf(B) }], []);
+        const nowhere = `127.0.0.1:${(await freePorts(1))[0]}`;
+        const b = create(B, { peers: [peerA(told === 'A' ? nowhere : addressOf(A))] });
+        await start(b);
+        await until('both are connected', () => a.isConnected(B) && b.isConnected(A));
+        for (const transport of [a, b]) await transport.stop();
+      }
+    });
+
+    it('stays with the address that it was told when the one that the peer says is of no use', async () => {
+      const { create, addressOf } = await cluster();
+      const a = create(A);
+      const recorder = await start(a);
+      const elsewhere = `127.0.0.1:${(await freePorts(1))[0]}`;
+      await caller(addressOf(A), { address: elsewhere }).accepted;
+      const b = create(B);
+      await start(b);
+      await until('A is connected', () => a.isConnected(B));
+      await b.stop();
+      await until('A has noticed', () => recorder.events.at(-1) === 'disconnected b refused');
+      await start(create(B));
+      await until('A is connected again', () => a.isConnected(B));
+    });
+
+    it('gives up on a port that accepts and says nothing, and stops without waiting for it', async () => {
+      const { create, addressOf } = await cluster();
+      const silent = await listener(addressOf(B), () => undefined, cleanups);
+      const transport = create(A);
+      const recorder = await start(transport);
+      await until('A has tried again', () => silent.count >= 2);
+      const before = performance.now();
+      await transport.stop();
+      expect(performance.now() - before).toBeLessThan(1_000);
+      expect(recorder.events).toEqual([]);
+    });
+
+    it('says in one sentence that its port is taken', async () => {
+      const { create, addressOf } = await cluster();
+      await start(create(A));
+      const second = create(A);
+      cleanups.push(() => second.stop());
+      const error = await second.start(new Recorder()).catch((reason: unknown) => reason);
+      expect(error).toBeInstanceOf(FatalError);
+      expect(error).toMatchObject({
+        exitCode: ExitCode.PORT,
+        message: `cannot listen on the peer address ${addressOf(A)}: another process listens there: stop it or change the peer address in the settings`,
+      });
+    });
+  });
+
+  describe('under bad input', () => {
+    it('is not harmed by bytes that are no HTTP/2', async () => {
+      const { create, addressOf } = await cluster();
+      const log = new Warnings();
+      const a = create(A, { log });
+      const b = create(B);
+      const recorder = await start(a);
+      await start(b);
+      await until('B is connected', () => b.isConnected(A));
+      const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
+      for (const bytes of [
+        'GET / HTTP/1.1\r\n\r\n',
+        '\0'.repeat(10_000),
+        `${preface}${'\xff'.repeat(5_000)}`,
+        preface,
+      ]) {
+        await throwAt(addressOf(A), Buffer.from(bytes, 'latin1'));
+      }
+      b.send(heartbeat(B, A, 1));
+      await until('the message has come', () => recorder.rounds.length === 1);
+      expect(log.lines).toEqual([]);
+    });
+
+    it('closes a stream that carries something else than envelopes, and says so once', async () => {
+      const { create, addressOf } = await cluster();
+      const log = new Warnings();
+      const recorder = await start(create(A, { log }));
+      for (let round = 0; round < 3; round++) {
+        const { call, ended } = caller(addressOf(A));
+        call.write(Buffer.from([0x0a, 0xff, 0xff]));
+        call.write(encodeEnvelope([heartbeat(B, A, 1)]));
+        expect((await ended)?.details).toMatch(/^not an envelope/);
+      }
+      expect(log.lines).toEqual(['b sent something that is no envelope']);
+      expect(recorder.messages).toEqual([]);
+    });
+
+    it('drops a message that is too large, says so, and goes on', async () => {
+      const { create } = await cluster();
+      const log = new Warnings();
+      const a = create(A, { log });
+      await start(a);
+      const recorder = await start(create(B));
+      await until('A is connected', () => a.isConnected(B));
+      a.send(forward(limits.peerMessageBytes));
+      a.send(forward(limits.peerMessageBytes - 200));
+      await until('the other message has come', () => recorder.messages.length === 1);
+      expect(log.lines).toEqual([
+        expect.stringMatching(/^message to b dropped: it has \d+ bytes, more than the 16777216/),
+      ]);
+      expect(a.isConnected(B)).toBe(true);
+    });
+
+    it('refuses an envelope that is larger than a member would send', async () => {
+      const { create, addressOf } = await cluster();
+      const recorder = await start(create(A));
+      const { call, ended } = caller(addressOf(A));
+      call.write(Buffer.alloc(limits.peerMessageBytes + 1));
+      expect((await ended)?.code).toBe(status.RESOURCE_EXHAUSTED);
+      expect(recorder.messages).toEqual([]);
+    });
+  });
+
+  describe('under load', () => {
+    it('sends what is queued in one turn as one envelope', async () => {
+      const { create, addressOf } = await cluster();
+      const { envelopes } = await countingPeer(addressOf(B), cleanups);
+      const a = create(A);
+      await start(a);
+      await until('A is connected', () => a.isConnected(B));
+      for (let round = 1; round <= 100; round++) a.send(heartbeat(A, B, round));
+      await until('something has come', () => envelopes.length > 0);
+      expect(envelopes).toEqual([100]);
+    });
+
+    it('has sent what was flushed before anything else happens', async () => {
+      const { create, addressOf } = await cluster();
+      const heard = await threadedPeer(addressOf(B), cleanups);
+      const a = create(A);
+      await start(a);
+      await until('A is connected', () => a.isConnected(B));
+      a.send(heartbeat(A, B, 1));
+      a.flush();
+      // This thread stands still meanwhile.
+      expect(Atomics.wait(heard, 0, 0, 10_000)).not.toBe('timed-out');
+    });
+
+    it('keeps no more of what came than an entry needs', async () => {
+      const { create } = await cluster();
+      const a = create(A);
+      await start(a);
+      const recorder = await start(create(B));
+      await until('A is connected', () => a.isConnected(B));
+      const entry = { index: index(1), term: term(1), kind: 'commands', data: Buffer.from('small') } as const;
+      const at = { term: term(1), prevIndex: index(0), prevTerm: term(0), commit: index(0), quiet: false };
+      // All of it is read at once.
+      a.send(forward(20_000));
+      a.flush();
+      a.send({ kind: 'appendRequest', from: A, to: B, ...at, entries: [entry] });
+      a.flush();
+      a.send(forward(20_000));
+      a.flush();
+      await until('all has come', () => recorder.messages.length === 3);
+      const [, append] = recorder.messages;
+      expect(append).toMatchObject({ entries: [entry] });
+      const kept = append?.kind === 'appendRequest' ? append.entries[0]?.data.buffer.byteLength : undefined;
+      expect(kept).toBeLessThanOrEqual(Buffer.poolSize);
+    });
+
+    it('drops messages beyond the queue limit instead of growing, in order', async () => {
+      const { create } = await cluster();
+      const log = new Warnings();
+      const a = create(A, { log });
+      await start(a);
+      const recorder = await start(create(B));
+      await until('A is connected', () => a.isConnected(B));
+      const size = 1_000_000;
+      const many = Math.ceil(limits.peerQueueBytes / size) * 3;
+      for (let i = 0; i < many; i++) a.send(forward(size, i));
+      await until('the queue is empty', () => {
+        a.send(forward(1, many));
+        return sequences(recorder).includes(many);
+      });
+      const came = sequences(recorder).filter((sequence) => sequence < many);
+      expect(came).toEqual(Array.from({ length: came.length }, (_, i) => i));
+      expect(came.length * size).toBeLessThanOrEqual(limits.peerQueueBytes);
+      expect(came.length * size).toBeGreaterThan(limits.peerQueueBytes / 2);
+      expect(log.lines).toHaveLength(1);
+    });
+  });
+
+  it('leaves nothing open when it is stopped', async () => {
+    const { create } = await cluster();
+    const before = handles();
+    const [a, b] = [create(A), create(B)];
+    await start(a);
+    await start(b);
+    await until('A is connected', () => a.isConnected(B));
+    await Promise.all([a.stop(), b.stop()]);
+    await until('all handles are closed', () => handles() <= before);
+  });
+});
+
+const forward = (bytes: number, firstSequence = 1): PeerMessage => ({
+  kind: 'forward',
+  from: A,
+  to: B,
+  incarnation: 1,
+  firstSequence,
+  commands: [Buffer.alloc(bytes)],
+});
+
+function sequences(recorder: Recorder): number[] {
+  return recorder.messages.flatMap((message) => (message.kind === 'forward' ? [message.firstSequence] : []));
+}
+
+/** Sockets and timers of this process. */
+function handles(): number {
+  return process.getActiveResourcesInfo().filter((kind) => /TCP|Timeout/.test(kind)).length;
+}

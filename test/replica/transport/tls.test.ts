@@ -1,0 +1,202 @@
+/** Members that encrypt, and prove who they are: the whole contract over TLS, who is refused and in which words, and the way from plain text to TLS. */
+import { connect } from 'node:net';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type ClusterId, type MemberId, term } from '../../../src/base/ids.js';
+import { silentLog } from '../../../src/base/log.js';
+import type { CredentialTexts } from '../../../src/net/tls/credentials.js';
+import { MemberNames } from '../../../src/net/tls/member-names.js';
+import type { PeerTls } from '../../../src/net/tls/member-tls.js';
+import { GrpcTransport, type GrpcTransportOptions } from '../../../src/replica/transport/grpc.js';
+import { authority, clientTexts, credentialsOf, memberTexts, type TestAuthority } from '../../support/certificates.js';
+import { freePorts } from '../../support/ports.js';
+import { until } from '../../support/until.js';
+import { A, B, C, chunksOf, heartbeat, meta, newcomer, Recorder, Warnings } from './fixture.js';
+import { transportSuite } from './transport-suite.js';
+
+const clusterId = 77 as ClusterId;
+const names = new Map<MemberId, string>([
+  [A, 'a'],
+  [B, 'b'],
+  [C, 'c'],
+]);
+
+/** Making them takes longer than most tests. */
+const certificates = authority().then(async (ca) => {
+  const texts = new Map<MemberId, CredentialTexts>();
+  for (const [id, name] of names) texts.set(id, await memberTexts(ca, name));
+  return { ca, texts };
+});
+
+async function cluster() {
+  const { ca, texts } = await certificates;
+  const addresses = new Map<MemberId, string>();
+  for (const id of names.keys()) addresses.set(id, `127.0.0.1:${(await freePorts(1))[0]}`);
+  const addressOf = (id: MemberId) => addresses.get(id) ?? '';
+  const tlsOf = (own: CredentialTexts, mode: PeerTls['mode'] = 'require'): PeerTls => ({
+    credentials: credentialsOf(own),
+    names: new MemberNames('test'),
+    mode,
+  });
+  const textsOf = (id: MemberId) => texts.get(id) as CredentialTexts;
+  const create = (self: MemberId, options: Partial<GrpcTransportOptions> = {}) =>
+    new GrpcTransport({
+      self: { id: self, name: names.get(self) ?? '', peerAddress: addressOf(self) },
+      peers: [...names].filter(([id]) => id !== self).map(([id, name]) => ({ id, name, address: addressOf(id) })),
+      clusterId,
+      incarnation: 1,
+      standing: () => newcomer,
+      log: silentLog,
+      tls: tlsOf(textsOf(self)),
+      ...options,
+    });
+  const move = async (id: MemberId) => void addresses.set(id, `127.0.0.1:${(await freePorts(1))[0]}`);
+  return { ca, addressOf, create, move, tlsOf, textsOf };
+}
+
+transportSuite('grpc over TLS', async () => {
+  const { create, addressOf, move } = await cluster();
+  return { create: (self, standing) => create(self, { standing }), addressOf, move };
+});
+
+describe('members with certificates', () => {
+  const running: GrpcTransport[] = [];
+  let known: Awaited<ReturnType<typeof cluster>>;
+  let ca: TestAuthority;
+  beforeEach(async () => {
+    known = await cluster();
+    ca = known.ca;
+  });
+  afterEach(async () => {
+    await Promise.all(running.splice(0).map((transport) => transport.stop()));
+  });
+
+  async function start(transport: GrpcTransport): Promise<Recorder> {
+    const recorder = new Recorder();
+    running.push(transport);
+    await transport.start(recorder);
+    return recorder;
+  }
+
+  /** A as it should be, and B with something else. @returns what each of them complains of about the other */
+  async function complaints(
+    tls: PeerTls | undefined,
+  ): Promise<{ ours: Warnings; theirs: Warnings; recorder: Recorder }> {
+    const [ours, theirs] = [new Warnings(), new Warnings()];
+    const recorder = await start(known.create(A, { log: ours }));
+    await start(known.create(B, { log: theirs, tls }));
+    return { ours, theirs, recorder };
+  }
+
+  it.each<[string, (of: TestAuthority) => Promise<CredentialTexts>, RegExp, RegExp]>([
+    [
+      'of another member',
+      (of) => memberTexts(of, 'c'),
+      /refused a peer connection: the caller says that it is b, and its certificate is for another member/,
+      /a at 127.0.0.1:\d+ refuses us: the caller says that it is b/,
+    ],
+    [
+      'of a program',
+      (of) => clientTexts(of, 'b'),
+      /refused a connection to the peer port: 127.0.0.1:\d+ shows a certificate that is not a member's: that would have URI spiffe:\/\/test\/member/,
+      /a at .* refuses us: this connection is refused: it shows a certificate that is not a member's/,
+    ],
+    [
+      'of another cluster',
+      async () => memberTexts(await authority('other'), 'b'),
+      /cannot connect to b at .*: it shows a certificate that no CA has signed which this member trusts/,
+      /cannot connect to a at .*: it shows a certificate that no CA has signed which this member trusts/,
+    ],
+    [
+      'that has expired',
+      (of) => memberTexts(of, 'b', -1),
+      /shows a certificate \(CN=b\) that has expired on \d{4}-\d\d-\d\d: make a new one/,
+      /a at .* refuses us: .* has expired/,
+    ],
+  ])('refuse one with a certificate %s; both sides say why', async (_what, make, ourWords, theirWords) => {
+    const { ours, theirs, recorder } = await complaints(known.tlsOf(await make(ca)));
+    await until(
+      'both have complained',
+      () => ours.lines.some((line) => ourWords.test(line)) && theirs.lines.some((line) => theirWords.test(line)),
+      5_000,
+    ).catch(() => undefined);
+    expect(ours.lines).toContainEqual(expect.stringMatching(ourWords));
+    expect(theirs.lines).toContainEqual(expect.stringMatching(theirWords));
+    expect([recorder.events, recorder.messages]).toEqual([[], []]);
+  });
+
+  it('refuse one without TLS; both sides say what to do', async () => {
+    const { ours, theirs, recorder } = await complaints(undefined);
+    await until('both have complained', () => ours.lines.length >= 2 && theirs.lines.length >= 2);
+    expect(ours.lines.toSorted()).toEqual([
+      expect.stringMatching(
+        /^cannot connect to b at .*: it ended the connection during the TLS handshake: it is stopping, or has no/,
+      ),
+      expect.stringMatching(/^refused a connection to the peer port: 127.0.0.1:\d+ speaks without TLS/),
+    ]);
+    expect(theirs.lines.toSorted()).toEqual([
+      expect.stringMatching(/^a at .* refuses us: this connection is refused: it speaks without TLS/),
+      expect.stringMatching(/^refused a connection to the peer port: 127.0.0.1:\d+ speaks TLS, and this member has no/),
+    ]);
+    expect(recorder.messages).toEqual([]);
+  });
+
+  it('let in one that they have not heard of, with all its streams, and take no commands from it', async () => {
+    const b = known.create(B, { peers: [] });
+    const [a, heard] = [known.create(A, { standing: () => ({ ...newcomer, founded: true }) }), await start(b)];
+    await start(a);
+    await until('both are connected', () => a.isConnected(B) && b.isConnected(A));
+    expect(await a.sendSnapshot(B, term(1), meta, chunksOf(3, 1), async () => 'hash')).toBe(true);
+    a.send({ kind: 'forward', from: A, to: B, incarnation: 1, firstSequence: 1, commands: [Buffer.of(1)] });
+    a.send(heartbeat(A, B, 1));
+    await until('the heartbeat has come', () => heard.rounds.length === 1);
+    expect(heard.messages.map(({ kind }) => kind)).toEqual(['heartbeat']);
+  });
+
+  it('go from plain text to TLS one by one, and always hear each other', async () => {
+    const stages = [undefined, 'accept', 'prefer', 'require'] as const;
+    const created = (id: MemberId, stage: (typeof stages)[number], incarnation: number) =>
+      known.create(id, { incarnation, tls: stage && known.tlsOf(known.textsOf(id), stage) });
+    let [a, b] = [created(A, undefined, 1), created(B, undefined, 1)];
+    let heard = [await start(a), await start(b)];
+    let round = 0;
+    const talk = async () => {
+      round++;
+      await until('both are connected', () => a.isConnected(B) && b.isConnected(A));
+      a.send(heartbeat(A, B, round));
+      b.send(heartbeat(B, A, round));
+      await until('both have heard', () => heard.every(({ rounds }) => rounds.includes(round)));
+    };
+    await talk();
+    for (const [at, stage] of stages.entries()) {
+      if (stage === undefined) continue;
+      await a.stop();
+      a = created(A, stage, at + 1);
+      heard = [await start(a), heard[1] as Recorder];
+      await talk();
+      await b.stop();
+      b = created(B, stage, at + 1);
+      heard = [heard[0] as Recorder, await start(b)];
+      await talk();
+    }
+  });
+
+  it('hear each other while a thousand handshakes are left open', async () => {
+    const [a, b] = [known.create(A), known.create(B)];
+    const heard = await start(b);
+    await start(a);
+    await until('they are connected', () => a.isConnected(B) && b.isConnected(A));
+    const port = Number(known.addressOf(B).split(':')[1]);
+    const open = Array.from({ length: 1_000 }, () => {
+      const socket = connect(port, '127.0.0.1');
+      socket.on('error', () => undefined);
+      socket.write(Buffer.of(0x16, 3, 1));
+      return socket;
+    });
+    for (let round = 1; round <= 20; round++) {
+      a.send(heartbeat(A, B, round));
+      await until('it has come', () => heard.rounds.includes(round));
+    }
+    await until('all are closed', () => open.every(({ destroyed }) => destroyed), 20_000);
+    expect(a.isConnected(B) && b.isConnected(A)).toBe(true);
+  });
+});

@@ -1,0 +1,203 @@
+import { describe, expect, it } from 'vitest';
+import type { QuorateError } from '../../../src/base/errors.js';
+import { CommandQueue, Pending } from '../../../src/replica/writes/command-queue.js';
+import { FairQueue, type QueueBounds } from '../../../src/replica/writes/fair-queue.js';
+
+const bounds: QueueBounds = {
+  pendingCommands: 1_000,
+  pendingBytes: 1e6,
+  queueCommands: 1_000,
+  queueBytes: 2e6,
+  slowWaitMs: 100,
+  slowPatienceMs: 50,
+};
+
+/** A queue whose commands are named by their bytes: queue and number. */
+class Queue {
+  readonly queue: FairQueue;
+  readonly errors: QuorateError[] = [];
+  private readonly numbers = new Map<CommandQueue, number>();
+  private readonly keeper = { forget: (pending: Pending) => this.queue.remove(pending, pending.queue as CommandQueue) };
+
+  constructor(changed: Partial<QueueBounds> = {}) {
+    this.queue = new FairQueue({ ...bounds, ...changed });
+  }
+
+  add(queue: CommandQueue, { count = 1, size = 0, at = 0, name = '' } = {}): Pending[] {
+    const added: Pending[] = [];
+    for (let i = 0; i < count; i++) {
+      const number = (this.numbers.get(queue) ?? 0) + 1;
+      const text = Buffer.from(`${name}${number}`.padEnd(size));
+      const refusal = this.queue.refuse(queue, text.length);
+      if (refusal) {
+        this.errors.push(refusal);
+        continue;
+      }
+      this.numbers.set(queue, number);
+      const done = (error: QuorateError | undefined): void => void (error && this.errors.push(error));
+      const pending = new Pending(this.keeper, text, 1e9, at, done, queue);
+      this.queue.push(queue, pending);
+      added.push(pending);
+    }
+    return added;
+  }
+
+  take(count: number, now = 0): string {
+    const taken: string[] = [];
+    for (let i = 0; i < count; i++) {
+      const pending = this.queue.shift(now, 0);
+      if (pending) taken.push(Buffer.from(pending.bytes).toString().trim());
+    }
+    return taken.join(' ');
+  }
+}
+
+describe('FairQueue', () => {
+  it('is first in, first out for one connection', () => {
+    const queue = new Queue();
+    queue.add(new CommandQueue(), { count: 7 });
+    expect(queue.take(99)).toBe('1 2 3 4 5 6 7');
+    expect(queue.take(1)).toBe('');
+    expect([queue.queue.size, queue.queue.bytes]).toEqual([0, 0]);
+  });
+
+  it('lets connections take turns by what their commands cost (RFC 8290, deficit round robin)', () => {
+    const queue = new Queue();
+    queue.add(new CommandQueue(), { name: 'a', count: 9 });
+    queue.add(new CommandQueue(), { name: 'b', count: 3, size: 4_000 });
+    queue.add(new CommandQueue(), { name: 'c', count: 9 });
+    expect(queue.take(99)).toBe('a1 a2 a3 a4 b1 c1 c2 c3 c4 a5 a6 a7 a8 b2 c5 c6 c7 c8 a9 b3 c9');
+  });
+
+  it('lets one that was idle go before those with a backlog, but not each time', () => {
+    const queue = new Queue();
+    const quiet = new CommandQueue();
+    queue.add(new CommandQueue(), { name: 'greedy', count: 20 });
+    expect(queue.take(5)).toBe('greedy1 greedy2 greedy3 greedy4 greedy5');
+    queue.add(quiet, { name: 'quiet' });
+    expect(queue.take(3)).toBe('quiet1 greedy6 greedy7');
+    queue.add(quiet, { name: 'quiet' });
+    expect(queue.take(4)).toBe('greedy8 quiet2 greedy9 greedy10');
+  });
+
+  it('lets urgent commands go before all others and never refuses them', () => {
+    const queue = new Queue({ pendingCommands: 3 });
+    const urgent = new CommandQueue(true);
+    queue.add(new CommandQueue(), { name: 'a', count: 5 });
+    queue.add(urgent, { name: 'urgent', count: 2 });
+    expect(queue.errors).toHaveLength(2);
+    expect(queue.take(3)).toBe('urgent1 urgent2 a1');
+  });
+
+  it('refuses what is over the bound of a connection, in commands and in bytes', () => {
+    const queue = new Queue({ queueCommands: 3, queueBytes: 10_000 });
+    const [few, large] = [new CommandQueue(), new CommandQueue()];
+    queue.add(few, { count: 4 });
+    queue.add(large, { count: 3, size: 4_500 });
+    expect(queue.errors).toMatchObject([{ reason: 'OVERLOADED' }, { reason: 'OVERLOADED' }, { reason: 'OVERLOADED' }]);
+    expect(queue.queue.shedCalls).toMatchObject({ connection: 3, member: 0 });
+    // One command of any size is taken, or it could never be written.
+    queue.add(new CommandQueue(), { size: 20_000 });
+    expect(queue.errors).toHaveLength(3);
+  });
+
+  it('makes room for others where most waits when all is full: the oldest of the greediest', () => {
+    const queue = new Queue({ pendingCommands: 10 });
+    const [greedy, quiet] = [new CommandQueue(), new CommandQueue()];
+    queue.add(greedy, { name: 'g', count: 12 });
+    expect(queue.queue.shedCalls).toMatchObject({ member: 2, displaced: 0 });
+    queue.add(quiet, { name: 'q', count: 2 });
+    expect(queue.queue.shedCalls).toMatchObject({ member: 2, displaced: 2 });
+    expect(queue.errors).toHaveLength(4);
+    expect(queue.take(99)).toBe('g3 g4 g5 g6 q1 q2 g7 g8 g9 g10');
+  });
+
+  it('does not refuse however many wait while they wait a short time', () => {
+    const queue = new Queue();
+    const mine = new CommandQueue();
+    for (let now = 0; now < 1_000; now += 10) {
+      queue.add(mine, { count: 5, at: now });
+      queue.take(5, now + 90);
+    }
+    expect(queue.errors).toEqual([]);
+  });
+
+  it('refuses the commands of a connection once they wait too long for too long, until they no longer do (RFC 8289)', () => {
+    const queue = new Queue();
+    const [slow, other] = [new CommandQueue(), new CommandQueue()];
+    queue.add(slow, { count: 20, at: 0 });
+    queue.take(1, 100);
+    queue.take(1, 149);
+    queue.add(slow, { at: 149 });
+    expect(queue.errors).toEqual([]);
+    queue.take(1, 150);
+    queue.add(slow, { count: 2, at: 150 });
+    expect(queue.errors).toMatchObject([
+      { reason: 'OVERLOADED', metadata: { retryAfterMs: '200' } },
+      { reason: 'OVERLOADED', metadata: { retryAfterMs: '200' } },
+    ]);
+    queue.add(other, { at: 150 });
+    expect(queue.queue.shedCalls).toMatchObject({ wait: 2 });
+    // All from time 0 are gone; the one of 149 has waited for 50 ms.
+    queue.take(19, 199);
+    queue.add(slow, { count: 1, at: 200 });
+    expect(queue.errors).toHaveLength(2);
+  });
+
+  it('does not refuse those of a stream for waiting: it sends no more than a little before it is answered', () => {
+    const queue = new Queue();
+    const stream = new CommandQueue(false, true);
+    queue.add(stream, { count: 20 });
+    for (const now of [100, 150, 900, 5_000]) queue.take(1, now);
+    queue.add(stream, { count: 5, at: 5_000 });
+    expect(queue.errors).toEqual([]);
+  });
+
+  it('takes commands again when nothing of a connection waits, whatever was before', () => {
+    const queue = new Queue();
+    const mine = new CommandQueue();
+    const added = queue.add(mine, { count: 5 });
+    for (const now of [100, 150]) queue.take(1, now);
+    queue.add(mine);
+    expect(queue.errors).toHaveLength(1);
+    for (const pending of added.slice(2)) pending.cancel();
+    queue.add(mine);
+    expect(queue.errors).toHaveLength(1);
+  });
+
+  it('keeps a queue short at twice its capacity, works all the time, and leaves a quiet connection alone', () => {
+    const queue = new Queue({ slowWaitMs: 200, slowPatienceMs: 100, queueCommands: 900 });
+    const [greedy, quiet] = [new CommandQueue(), new CommandQueue()];
+    let done = 0;
+    let longest = 0;
+    let longestQuiet = 0;
+    for (let now = 0; now < 10_000; now += 10) {
+      queue.add(greedy, { count: 20, at: now });
+      if (now % 100 === 0) queue.add(quiet, { at: now, name: 'q' });
+      for (let i = 0; i < 10; i++) {
+        const pending = queue.queue.shift(now, 0);
+        if (!pending) continue;
+        done++;
+        longest = Math.max(longest, now - pending.at);
+        if (Buffer.from(pending.bytes).toString().startsWith('q'))
+          longestQuiet = Math.max(longestQuiet, now - pending.at);
+      }
+    }
+    expect(done).toBe(10_000);
+    expect(longest).toBeLessThan(600);
+    expect(longestQuiet).toBeLessThan(20);
+    expect(queue.queue.shedCalls.wait).toBe(queue.errors.length);
+  });
+
+  it('forgets whose caller is gone, at once', () => {
+    const queue = new Queue();
+    const [a, b] = [new CommandQueue(), new CommandQueue()];
+    const [, second, third] = queue.add(a, { name: 'a', count: 3 });
+    const [only] = queue.add(b, { name: 'b' });
+    for (const pending of [second, third, only]) pending?.cancel();
+    queue.add(a, { name: 'a' });
+    expect([queue.queue.size, a.size, b.size, b.cost]).toEqual([2, 2, 0, 0]);
+    expect(queue.take(9)).toBe('a1 a4');
+    expect([...queue.queue]).toEqual([]);
+  });
+});

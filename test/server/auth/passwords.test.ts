@@ -1,0 +1,89 @@
+import { describe, expect, it } from 'vitest';
+import type { Principal } from '../../../src/base/ids.js';
+import { limits } from '../../../src/base/limits.js';
+import { AnonymousCallers } from '../../../src/server/auth/anonymous-callers.js';
+import { LoginThrottle } from '../../../src/server/auth/login-throttle.js';
+import { PasswordHasher } from '../../../src/server/auth/password-hasher.js';
+import { Passwords } from '../../../src/server/auth/passwords.js';
+
+async function setUp() {
+  const hasher = new PasswordHasher(4);
+  const password = { id: 4 as Principal, hash: await hasher.hash('right') };
+  const ann = { id: 3 as Principal, name: 'ann', roles: [], password };
+  const passwords = new Passwords(
+    { user: (name) => (name === 'ann' ? ann : undefined), catchUp: async () => {} },
+    hasher,
+  );
+  hasher.hashes = 0;
+  const check = (password: string, name = 'ann') =>
+    passwords.check({ name, password, address: 'a' }).catch(({ reason }) => reason);
+  return { hasher, check };
+}
+const times = <T>(count: number, make: (n: number) => Promise<T>) =>
+  Promise.all(Array.from({ length: count }, (_, n) => make(n)));
+
+describe('passwords', () => {
+  it('are salted, and the same however their letters are composed', async () => {
+    const { hasher } = await setUp();
+    const hash = await hasher.hash('\u00e4');
+    expect(await hasher.hash('\u00e4')).not.toBe(hash);
+    expect([
+      await hasher.verify('a\u0308', hash),
+      await hasher.verify('a', hash),
+      await hasher.verify('', undefined),
+    ]).toEqual([true, false, false]);
+  });
+
+  it('that are right are hashed once, however many come at once', async () => {
+    const { hasher, check } = await setUp();
+    expect(new Set(await times(200, () => check('right')))).toEqual(new Set([4]));
+    expect(hasher.hashes).toBe(1);
+  });
+
+  it('are not looked at after the fifth wrong one, not even one that is remembered', async () => {
+    const { hasher, check } = await setUp();
+    await check('right');
+    const answers = await times(100, (n) => check(n === 50 ? 'right' : `guess ${n}`));
+    expect(answers).toEqual([...Array(5).fill('LOGIN_FAILED'), ...Array(95).fill('LOGIN_DELAYED')]);
+    expect(hasher.hashes).toBe(6);
+  });
+
+  it('of ever new names are not hashed for long', async () => {
+    const { hasher, check } = await setUp();
+    await times(100, (n) => check('guess', `user${n}`));
+    expect(hasher.hashes).toBe(20);
+  });
+});
+
+describe('the wait after wrong passwords', () => {
+  it('doubles up to half a minute, and is forgotten', () => {
+    const throttle = new LoginThrottle();
+    const waitAfterWrong = (now: number) => {
+      throttle.onWrong('a', 'ann', now);
+      return throttle.waitMs('a', 'ann', now) / 1_000;
+    };
+    expect(Array.from({ length: 11 }, () => waitAfterWrong(0))).toEqual([0, 0, 0, 0, 1, 2, 4, 8, 16, 30, 30]);
+    expect(waitAfterWrong(600_000)).toBe(0);
+  });
+
+  it('holds a name that is guessed from everywhere, but not where it has logged in', () => {
+    const throttle = new LoginThrottle();
+    throttle.onRight('home', 'ann');
+    for (let n = 0; n < 20; n++) throttle.onWrong(`address ${n}`, 'ann', 0);
+    expect([
+      throttle.waitMs('new', 'ann', 0),
+      throttle.waitMs('home', 'ann', 0),
+      throttle.waitMs('new', 'bob', 0),
+    ]).toEqual([1_000, 0, 0]);
+  });
+});
+
+it('callers without a name are counted in a bounded table, for a day', () => {
+  const callers = new AnonymousCallers();
+  for (let n = 0; n < limits.anonymousCallers + 50; n++) callers.count(`address ${n}`, 'dns');
+  expect(callers.all()).toHaveLength(limits.anonymousCallers + 1);
+  expect(callers.all().at(-1)).toMatchObject({ address: 'others', count: 50 });
+  callers.tick(Date.now() + 86_400_001);
+  callers.count('later', 'dns');
+  expect(callers.all()).toMatchObject([{ address: 'later', count: 1 }]);
+});

@@ -1,0 +1,173 @@
+import { tokenHash } from '../../../../src/base/token-secret.js';
+import { consolePaths } from '../../../../src/protocols/console/console.js';
+import {
+  auditService,
+  authService,
+  bulkService,
+  clusterService,
+  configService,
+  proposalService,
+  registryService,
+  releaseService,
+  schemaService,
+  secretService,
+} from '../../../../src/wire/proto/gen/quorate.js';
+import { grpc, http, type Row } from './row.js';
+
+const value = Buffer.from('1');
+/** test/server/config/releases.test.ts has the rights to a release that exists. */
+export const noRelease = { fails: /has no release/, lists: true } as const;
+/** test/server/config/review.test.ts has those to a proposal. */
+export const noProposal = { fails: /is no proposal/, lists: true } as const;
+export const approves = ['config approve prod'];
+export const document = { namespace: 'prod', key: 'web/a' };
+export const schema = { namespace: 'prod', pattern: 'web/*' };
+const instance = { namespace: 'prod', service: 'web', id: 'w1' };
+export const registration = { instance: { ...instance, address: '127.0.0.1', port: 80 }, ttlMs: 60_000 };
+const member = { name: 'n4', clientAddress: '127.0.0.1:1', peerAddress: '127.0.0.1:2' };
+const reads = ['config read prod/web/a'];
+const writes = ['config write prod/web/a'];
+const finds = ['service read prod/web'];
+const registers = ['service register prod/web'];
+const manages = ['service manage prod/web'];
+const packet = { stream: 's', first: 1 };
+
+const changes = [
+  { enable: { user: 'eve', password: 'x' } },
+  { disable: true },
+  { addUser: { user: 'eve' } },
+  { setPassword: { user: 'user1', password: 'x' } },
+  { deleteUser: 'user1' },
+  { grantRole: { user: 'user1', role: 'root' } },
+  { revokeRole: { user: 'user1', role: 'user1' } },
+  { addRole: { name: 'new' } },
+  { deleteRole: 'user1' },
+  { addGrants: { name: 'user1', grants: ['admin'] } },
+  { revokeGrants: { name: 'user1', grants: ['key read k'] } },
+  { addToken: { user: 'user1', name: 'new', sha256: tokenHash('x') } },
+  { revokeToken: { user: 'user1', name: 'ci' } },
+];
+
+export const nativeRows: readonly Row[] = [
+  grpc(configService.get, reads, document),
+  grpc(configService.getSource, reads, document),
+  grpc(configService.getNamespace, reads, document, { lists: true }),
+  grpc(configService.putNamespace, ['admin'], { namespace: 'prod', settings: { checkForm: true } }),
+  grpc(schemaService.put, ['config write prod/web/*'], { ...schema, text: '{}' }),
+  grpc(schemaService.delete, ['config write prod/web/*'], schema, { fails: /no schema/ }),
+  grpc(schemaService.get, reads, schema, { fails: /no schema/, lists: true }),
+  grpc(schemaService.list, reads, schema, { lists: true }),
+  grpc(schemaService.check, writes, { changes: [{ ...document, put: { value } }] }),
+  grpc(configService.history, reads, document),
+  grpc(configService.list, ['config read prod/web/*'], { namespace: 'prod', prefix: 'web/' }),
+  grpc(configService.watch, reads, document, { streams: true }),
+  grpc(configService.watch, ['config read prod/*'], { namespace: 'prod' }, { streams: true }),
+  grpc(configService.listNamespaces, 'a name', {}),
+  grpc(configService.report, reads, { subscriber: 'web-1' }, { lists: true }),
+  grpc(configService.consumers, reads, document),
+  grpc(
+    configService.watch,
+    [...reads, 'config read prod/b'],
+    { namespace: 'prod', keys: [document.key, 'b'] },
+    { streams: true },
+  ),
+  grpc(configService.put, writes, { ...document, value }),
+  grpc(configService.delete, writes, document),
+  grpc(configService.rollback, writes, { ...document, toVersion: 1 }),
+  grpc(releaseService.begin, writes, { changes: [{ ...document, delete: true }] }),
+  grpc(releaseService.preview, writes, { release: { changes: [{ ...document, delete: true }] } }),
+  grpc(releaseService.list, reads, document),
+  grpc(releaseService.get, reads, { namespace: 'prod', id: 1 }, noRelease),
+  grpc(releaseService.move, writes, { namespace: 'prod', id: 1, move: 3 }, noRelease),
+  grpc(proposalService.propose, writes, { changes: [{ ...document, delete: true }], at: '+1h' }),
+  grpc(
+    proposalService.propose,
+    [`config override prod/${document.key}`],
+    { changes: [{ ...document, delete: true }], override: 'fire' },
+    { variant: 'override' },
+  ),
+  grpc(proposalService.list, reads, { namespace: 'prod' }, { lists: true }),
+  grpc(proposalService.get, reads, { id: 1 }, noProposal),
+  grpc(proposalService.approve, approves, { id: 1 }, noProposal),
+  grpc(proposalService.withdraw, writes, { id: 1 }, noProposal),
+  grpc(configService.publish, [...reads, 'config write test/b'], {
+    changes: [{ namespace: 'test', key: 'b', put: { value } }],
+    preconditions: [{ ...document, version: 1 }],
+  }),
+  grpc(bulkService.write, ['key write k'], { ...packet, operations: [{ key: Buffer.from('k'), value }] }),
+  grpc(bulkService.write, writes, {
+    ...packet,
+    operations: [{ action: 2, namespace: 'prod', key: Buffer.from(document.key), value }],
+  }),
+
+  grpc(registryService.register, registers, registration),
+  grpc(registryService.deregister, registers, instance),
+  grpc(registryService.keepAlive, 'a name', { lease: '9' }, { streams: true }),
+  grpc(registryService.setStatus, registers, { ...instance, status: 2 }),
+  grpc(registryService.setStatus, manages, { ...instance, status: 2, operatorName: 'ann' }),
+  grpc(registryService.drain, registers, instance),
+  grpc(registryService.drain, manages, { ...instance, operatorName: 'ann' }),
+  grpc(registryService.acknowledge, finds, { subscriber: 's', revision: 1 }, { lists: true }),
+  grpc(registryService.putService, manages, { settings: { namespace: 'prod', name: 'web' } }),
+  grpc(registryService.getService, finds, { namespace: 'prod', name: 'web' }),
+  grpc(registryService.listServices, finds, { namespace: 'prod' }, { lists: true }),
+  grpc(registryService.listInstances, finds, instance),
+  grpc(registryService.watch, finds, { namespace: 'prod', services: ['web'] }, { streams: true }),
+  grpc(registryService.watch, ['service read prod/*'], { namespace: 'prod' }, { streams: true }),
+
+  grpc(clusterService.status, 'a name', {}),
+  grpc(clusterService.status, ['members'], { withStateHash: true }),
+  grpc(clusterService.listMembers, 'a name', {}),
+  grpc(clusterService.transferLeadership, ['members'], {}),
+  grpc(clusterService.addMember, ['members'], member),
+  grpc(clusterService.promoteMember, ['members'], { name: 'n2' }),
+  grpc(clusterService.removeMember, ['members'], { name: 'n2' }),
+  grpc(clusterService.replaceMember, ['members'], { name: 'n2', successor: member }),
+  grpc(clusterService.upgrade, ['members'], {}),
+  grpc(clusterService.compact, ['admin'], {}),
+  grpc(clusterService.listInvalidRecords, ['admin'], {}),
+  grpc(clusterService.deleteInvalidRecord, ['admin'], { key: '/quorate/consul/node/a' }),
+  grpc(clusterService.snapshot, ['snapshot'], {}),
+
+  grpc(authService.login, 'nothing', { user: 'ann', password: 'right' }),
+  grpc(authService.whoAmI, 'nothing', {}),
+  ...changes.map((change) => grpc(authService.change, ['admin'], change, { variant: Object.keys(change)[0] })),
+  ...['users', 'roles', 'tokens'].map((kind) =>
+    grpc(authService.list, ['admin'], { kind, name: 'user1' }, { variant: kind }),
+  ),
+  grpc(configService.forget, ['admin'], { ...document, version: 1 }, { fails: /is in force/ }),
+  grpc(configService.purge, ['admin'], { namespace: 'prod' }),
+  grpc(secretService.status, ['admin'], {}),
+  grpc(secretService.useMasterKey, ['admin'], { name: 'k1' }, { fails: /no key file/ }),
+  grpc(secretService.rotateDataKey, ['admin'], { namespace: 'prod' }, { fails: /never had a secret/ }),
+  grpc(auditService.list, ['audit'], {}),
+  grpc(auditService.verify, ['audit'], {}),
+  grpc(authService.whoCan, ['audit'], { grant: 'admin' }),
+  grpc(authService.listAnonymousCallers, ['audit'], {}),
+
+  ...['GET', 'HEAD'].flatMap((method) => [
+    http(`${method} /api/v1/config/{namespace}/{key...}`, reads, { url: '/api/v1/config/prod/web/a' }),
+    http(`${method} /api/v1/services/{namespace}/{service}`, finds, { url: '/api/v1/services/prod/web' }),
+    http(`${method} /sd/prometheus`, finds, { lists: true }),
+  ]),
+  http('GET /metrics', ['metrics']),
+  ...consolePaths.flatMap((path) =>
+    ['GET', 'HEAD'].map((method) => http(`${method} ${path}`, 'nothing', { url: path.replace(/\{.*/, 'index.html') })),
+  ),
+  ...['/version', '/health', '/livez', '/livez/serializable_read', '/readyz'].map((path) =>
+    http(`GET ${path}`, 'nothing'),
+  ),
+  ...['data_corruption', 'serializable_read', 'linearizable_read', 'non_learner'].map((check) =>
+    http(`GET /readyz/${check}`, 'nothing'),
+  ),
+  ...[
+    '/grpc.health.v1.Health/Check',
+    '/grpc.health.v1.Health/List',
+    '/grpc.health.v1.Health/Watch',
+    '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo',
+    '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo',
+  ].map((path) => {
+    const empty = { name: '', encode: () => Buffer.alloc(0), decode: () => ({}) };
+    return grpc({ ...authService.whoAmI, path, request: empty, response: empty }, 'nothing', {});
+  }),
+];

@@ -1,0 +1,127 @@
+/** Each method and route of each protocol: without a name, with too few rights, with just enough, and with rights that are revoked meanwhile. */
+
+import { afterEach, expect, it, vi } from 'vitest';
+import { plainKinds } from '../../../../src/core/model/grant.js';
+import { GrpcServer } from '../../../../src/net/grpc/server.js';
+import { Router } from '../../../../src/protocols/consul/router.js';
+import { eurekaEndpoints } from '../../../../src/protocols/eureka/eureka.js';
+import { HttpSide } from '../../../../src/server/http/http-side.js';
+import { until } from '../../../support/until.js';
+import { consulRows } from './consul-rows.js';
+import { etcdRows } from './etcd-rows.js';
+import { eurekaRows } from './eureka-rows.js';
+import { httpRows } from './http-rows.js';
+import { nativeRows } from './native-rows.js';
+import type { Exchange, Row } from './row.js';
+import { newWorld } from './world.js';
+
+const rows = [...nativeRows, ...httpRows, ...etcdRows, ...consulRows, ...eurekaRows];
+
+let world: Awaited<ReturnType<typeof newWorld>>;
+const exchanges: Exchange[] = [];
+afterEach(async () => {
+  vi.restoreAllMocks();
+  for (const exchange of exchanges.splice(0)) exchange.cancel();
+  await world.api.stop();
+});
+
+function send(row: Row, secret: string | undefined): Exchange {
+  const exchange = row.send(world, secret);
+  exchanges.push(exchange);
+  return exchange;
+}
+
+const soon = <T>(what: string, probe: () => T | undefined | false) => until(what, probe, 20_000, 0);
+const outcomeOf = (exchange: Exchange) => soon('it is answered', () => exchange.outcome);
+
+const widest = [
+  'config write *',
+  'service manage *',
+  'key readwrite *',
+  ...plainKinds.filter((kind) => kind !== 'admin'),
+];
+const weaker: Readonly<Record<string, string>> = {
+  'config write': 'config read *',
+  'config approve': 'config override *',
+  'config override': 'config write *',
+  'service register': 'service read *',
+  'service manage': 'service register *',
+  'key read': 'key write *',
+  'key write': 'key read *',
+  'key readwrite': 'key read *',
+};
+
+/** As near to a grant as one can be without it: all of other kinds, a weaker verb for all names, the same verb for a longer name. */
+function allBut(grant: string, { lists }: Row): string[] {
+  const [kind = '', verb, name] = grant.split(' ');
+  const beside = name && !lists ? [`${kind} ${verb} ${name.replace('*', '')}x`] : [];
+  return [...widest.filter((each) => !each.startsWith(kind)), weaker[`${kind} ${verb}`] ?? [], ...beside].flat();
+}
+
+async function expectRefused(what: string, outcome: () => Promise<string>): Promise<void> {
+  const { machine, changes } = world.api.replica;
+  const state = () => [machine.revision, machine.compactedRevision, machine.auth.revision, changes.length];
+  const before = state();
+  expect(await outcome(), what).toBe('denied');
+  expect(state(), what).toEqual(before);
+}
+
+it('has a row for every method and route, and for no other', async () => {
+  const methods = vi.spyOn(GrpcServer.prototype, 'register');
+  const routes = vi.spyOn(HttpSide.prototype, 'route');
+  const endpoints = vi.spyOn(Router.prototype, 'add');
+  world = await newWorld();
+  // These routes are added when the first is asked for.
+  await fetch(`http://127.0.0.1:${world.api.server.port}/api/v1/session`);
+  const served = [
+    ...methods.mock.calls.map(([path]) => path),
+    ...eurekaEndpoints.map(([method, path]) => `${method} ${path}`),
+    ...routes.mock.calls.flatMap(([method, path]) =>
+      ['/v1/{path...}', '/eureka/{path...}'].includes(path) ? [] : `${method} ${path}`,
+    ),
+    ...endpoints.mock.calls.flatMap(([some]) =>
+      Object.entries(some).flatMap(([path, handlers]) =>
+        Object.keys(handlers).map((method) => `${method} /v1/${path}`),
+      ),
+    ),
+  ];
+  expect(new Set(rows.map(({ route }) => route))).toEqual(new Set(served));
+});
+
+it.each(rows.map((row) => [[row.route, row.variant].join(' ').trim(), String(row.needs), row] as const))(
+  '%s needs %s',
+  async (_route, _needs, row) => {
+    world = await newWorld();
+    const { api, users } = world;
+    const allowed = row.fails ?? /^ok$/;
+    if (row.needs === 'nothing') {
+      expect(await outcomeOf(send(row, undefined))).toMatch(allowed);
+      return;
+    }
+    const grants = row.needs === 'a name' ? [] : row.needs;
+
+    await expectRefused('without a name', () => outcomeOf(send(row, undefined)));
+
+    for (const grant of grants) {
+      const { secret } = users.with(...grants.filter((other) => other !== grant), ...allBut(grant, row));
+      await expectRefused(`without ${grant}`, () => outcomeOf(send(row, secret)));
+    }
+
+    // The call is let in and waits for the cluster, or its stream is open. What needs no cluster is asked again.
+    const revoked = users.with(...grants);
+    api.replica.quorum = row.streams === true;
+    const underWay = send(row, revoked.secret);
+    await soon('it waits', () => underWay.outcome ?? (!row.streams && api.replica.waiting > 0));
+    const { outcome: first } = underWay;
+    if (first !== undefined) expect(first, 'before the rights go').toMatch(allowed);
+    underWay.outcome = undefined;
+    if (grants.length > 0) users.revoke(revoked.name, ...grants);
+    else users.change({ action: 'deleteUser', user: revoked.name });
+    api.replica.quorum = true;
+    await expectRefused('revoked meanwhile', () =>
+      outcomeOf(first === undefined || row.streams ? underWay : send(row, revoked.secret)),
+    );
+
+    expect(await outcomeOf(send(row, users.with(...grants).secret)), 'with just enough').toMatch(allowed);
+  },
+);

@@ -1,0 +1,49 @@
+/** A member with users on, and one of everything that the rows ask for. */
+
+import type { Command } from '../../../../src/core/machine/commands/all.js';
+import { PasswordHasher } from '../../../../src/server/auth/password-hasher.js';
+import { electionService, kvService, leaseService } from '../../../../src/wire/proto/gen/etcd.js';
+import { configService, registryService } from '../../../../src/wire/proto/gen/quorate.js';
+import { Rest } from '../../../protocols/eureka/rest.js';
+import { Users } from '../../../support/users.js';
+import { startApi } from '../../api-client.js';
+import { key, leader } from './etcd-rows.js';
+import { document, registration } from './native-rows.js';
+import type { World } from './row.js';
+
+const hasher = new PasswordHasher(4);
+
+/** By calls, once: each world then applies their commands. */
+async function record(): Promise<{ commands: readonly Command[]; session: string; passwordHash: string }> {
+  const { client, server, replica, stop } = await startApi();
+  const put = (path: string, body: object) =>
+    fetch(`http://127.0.0.1:${server.port}/v1/${path}`, { method: 'PUT', body: JSON.stringify(body) });
+  try {
+    new Users(replica);
+    for (const ID of [7, 8, 9]) await client.call(leaseService.leaseGrant, { ID, TTL: 60 });
+    await client.call(electionService.campaign, { name: leader.name, lease: leader.lease });
+    await client.call(kvService.put, { key, lease: 7 });
+    await client.call(configService.put, { ...document, value: Buffer.from('1') });
+    await client.call(registryService.register, registration);
+    await put('agent/service/register', { Name: 'web', Check: { TTL: '60s', Status: 'passing' } });
+    await put('event/fire/deploy', {});
+    await new Rest(`http://127.0.0.1:${server.port}/eureka/`).register('SHOP', 'shop');
+    const { ID: session } = (await (await put('session/create', { TTL: '60s' })).json()) as { ID: string };
+    return { commands: replica.submitted, session, passwordHash: await hasher.hash('right') };
+  } finally {
+    await stop();
+  }
+}
+
+let recorded: ReturnType<typeof record> | undefined;
+
+export async function newWorld(): Promise<World & { users: Users }> {
+  recorded ??= record();
+  const { commands, session, passwordHash } = await recorded;
+  const api = await startApi(undefined, { hasher });
+  const users = new Users(api.replica);
+  for (const command of commands) api.replica.apply(command);
+  users.enable().change({ action: 'addUser', user: 'ann', passwordHash });
+  users.token(users.with('key read k').name, 'ci');
+  return { api, session, users };
+}

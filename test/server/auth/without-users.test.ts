@@ -1,0 +1,53 @@
+/** A cluster that never had users does not wait or refuse for their sake. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { keyOf } from '../../../src/base/ids.js';
+import { authService, lockService, maintenanceService } from '../../../src/wire/proto/gen/etcd.js';
+import { until } from '../../support/until.js';
+import { type Api, startApi } from '../api-client.js';
+
+let api: Api;
+beforeEach(async () => {
+  api = await startApi();
+});
+afterEach(() => api.stop());
+
+it("answers etcd's questions about users, and what a follower only refuses, without a quorum", async () => {
+  const { client, replica } = api;
+  replica.loseLeader();
+  replica.quorum = false;
+  expect(
+    await Promise.all([
+      client.call(authService.authStatus, {}),
+      client.call(authService.userList, {}),
+      client.call(authService.authDisable, {}),
+      client.failure(authService.roleDelete, { role: 'a' }),
+      client.failure(maintenanceService.moveLeader, { targetID: 2 }),
+      client.failure(maintenanceService.downgrade, {}),
+    ]),
+  ).toMatchObject([
+    { enabled: false },
+    { users: [] },
+    { header: {} },
+    { text: 'etcdserver: role name not found' },
+    { text: 'etcdserver: not leader' },
+    { code: 12 },
+  ]);
+});
+
+it('serves metrics to GET alone, also while it stops', async () => {
+  const statusOf = async (method: string) =>
+    (await fetch(`http://127.0.0.1:${api.server.port}/metrics`, { method })).status;
+  api.server.calls.stop();
+  expect([await statusOf('GET'), await statusOf('HEAD')]).toEqual([200, 405]);
+});
+
+it('lets who waits for a lock get it while the member stops', async () => {
+  const { client, replica, server } = api;
+  const lock = () => client.call(lockService.lock, { name: Buffer.from('l') });
+  const { key } = await lock();
+  const second = lock();
+  await until('it waits', () => replica.hub.size === 1);
+  void server.stop(5_000);
+  replica.apply({ kind: 'deleteRange', key: keyOf(key), end: undefined, prevKv: false });
+  expect((await second).key.toString()).toMatch(/^l\//);
+});

@@ -1,0 +1,45 @@
+import { setImmediate } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { LongWork } from '../../../src/server/call/long-work.js';
+
+/** Holds the processor for at least a millisecond. */
+function work(): void {
+  const end = performance.now() + 1;
+  while (performance.now() < end);
+}
+
+test('however many callers ask for much at once, a turn of the event loop does a few steps', async () => {
+  const longWork = new LongWork();
+  let left = 60;
+  let inTurn = 0;
+  let most = 0;
+  for (let i = 0; i < 20; i++) {
+    let steps = 3;
+    longWork.add(() => {
+      work();
+      left--;
+      most = Math.max(most, ++inTurn);
+      return --steps === 0;
+    });
+  }
+  while (left > 0) {
+    inTurn = 0;
+    await setImmediate();
+  }
+  expect(most).toBeLessThanOrEqual(8);
+});
+
+test('callers take turns: a short one does not wait for a long one', async () => {
+  const longWork = new LongWork();
+  const order: string[] = [];
+  const add = (name: string, steps: number): void =>
+    longWork.add(() => {
+      order.push(name);
+      work();
+      return --steps === 0;
+    });
+  add('long', 40);
+  add('short', 2);
+  while (order.length < 42) await setImmediate();
+  expect(order.lastIndexOf('short')).toBeLessThan(10);
+});

@@ -1,0 +1,252 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { z } from 'zod';
+import type { ReleaseOptions } from '../../../src/client/index.js';
+import { instanceKey } from '../../../src/core/model/registry-keys.js';
+import { KEYED_HASH } from '../../../src/core/model/secret.js';
+import { Tally } from '../../../src/server/config/canary/evidence.js';
+import { ReleaseDriver } from '../../core/machine/release-words.js';
+import { deregister, register, setHealth } from '../../core/machine/words.js';
+import { HttpApi } from '../../support/http-api.js';
+import { until } from '../../support/until.js';
+import { Users } from '../../support/users.js';
+import { guardedApi } from './guarded-api.js';
+
+const name = 'prod/limits.json';
+
+/** Checked instances of prod/web, each of which follows the document. */
+async function fleet(size: number) {
+  const api = await guardedApi();
+  const { config, registry } = api.client();
+  await config.put(name, { limit: 1 });
+  const say = (id: string, health: 'PASSING' | 'FAILING') =>
+    api.replica.apply(
+      setHealth(id, health, api.replica.machine.leaseOf(instanceKey('prod', 'web', id)) ?? '', 'NOT_SERVING'),
+    );
+  const start = async (id: string) => {
+    await registry.grant(
+      { namespace: 'prod', service: 'web', id, address: '127.0.0.1', port: 1, checks: [{ kind: 'tcp' }] },
+      { ttlMs: 3_600_000 },
+    );
+    say(id, 'PASSING');
+    const client = api.client({ consumer: { service: 'prod/web', instance: id } });
+    const bound = client.config.bind('prod', { key: 'limits.json' }, z.object({ limit: z.number() }));
+    await bound.ready();
+    return { id, client, bound };
+  };
+  const all = await Promise.all(Array.from({ length: size }, (_, i) => start(`w${i}`)));
+  const having = (count: number) =>
+    until(`${count} have it`, () => {
+      const found = all.filter(({ bound }) => bound.current.limit === 2);
+      return found.length === count && found;
+    });
+  const judgeFor = async (ms: number) => {
+    for (let passed = 0; passed <= ms; passed += 10_000) await api.judge(10_000);
+  };
+  return { ...api, config, all, say, having, judgeFor };
+}
+
+it('goes to one, to a share and to all by itself', async () => {
+  const { quorate, having, judgeFor, audited } = await fleet(4);
+  const command = quorate(...`config release ${name} {"limit":2} --to 1,60% --for 1m --follow`.split(' '));
+  for (const count of [1, 3]) {
+    await having(count);
+    await judgeFor(60_000);
+  }
+  await having(4);
+  expect(audited).toEqual(['config next', 'config finish']);
+  const story = /version 2 goes to 1 of 4 now, 60 s later to 60 %, 60 s later to all\n.*\nrelease \d+: for all/;
+  expect(await command).toEqual({ code: 0, output: expect.stringMatching(story) });
+});
+
+it('does not advance while its analysis throws, and goes on afterwards', async () => {
+  const { config, replica, having, judgeFor, audited } = await fleet(4);
+  await config.release(name, { limit: 2 }, { steps: [{ count: 1, forMs: 60_000 }] });
+  await having(1);
+  const add = vi.spyOn(Tally.prototype, 'add').mockImplementation(() => {
+    throw new TypeError('a bug');
+  });
+  onTestFinished(() => add.mockRestore());
+  await judgeFor(600_000);
+  expect([audited, replica.faults.failingTasks]).toEqual([[], ['canary-analysis']]);
+  add.mockRestore();
+  await until('the analysis has recovered', async () => {
+    await judgeFor(0);
+    return replica.faults.failingTasks.length === 0;
+  });
+  // The time without an analysis does not count as healthy time.
+  expect(audited).toEqual([]);
+  await judgeFor(60_000);
+  await having(4);
+});
+
+it('is taken back when who has it fails, and comes again only when told', async () => {
+  const { config, quorate, having, judgeFor, say, audited } = await fleet(4);
+  await config.release(name, { limit: 2 }, { steps: [{ expressions: ['instance=w2'] }] });
+  expect(await having(1)).toMatchObject([{ id: 'w2' }]);
+  say('w2', 'FAILING');
+  await judgeFor(10_000);
+  await having(0);
+  expect(audited).toEqual(['config back']);
+  expect((await quorate('config', 'history', name)).output).toContain(
+    'taken back after 20 s: 1 of 1 that had it FAILING, 0 of 3 others (prod/web/w2: NOT_SERVING)',
+  );
+  await expect(config.rollback(name, 2)).rejects.toMatchObject({ reason: 'TAKEN_BACK' });
+  expect(await quorate('config', 'rollback', name, '--to', '2', '--again')).toMatchObject({ code: 0 });
+  expect((await quorate('config', 'diff', name)).output).toMatch(/version 1.*\n.*version 3/);
+});
+
+it.each([
+  ['hangs', 'open', 60_000, 'RUNNING'],
+  ['has just been killed', 'refused', 0, 'RUNNING'],
+  ['was cut off a moment ago', 'none', 5_000, 'RUNNING'],
+  ['is dead', 'refused', 5_000, 'TAKEN_BACK'],
+  ['has long been cut off', 'none', 16_000, 'TAKEN_BACK'],
+] as const)(
+  'judges without a member only when its clients have moved: one that %s',
+  async (_what, connection, agoMs, state) => {
+    const { config, replica, having, judgeFor, say } = await fleet(1);
+    const release = await config.release(name, { limit: 2 });
+    await having(1);
+    Object.assign(replica, { members: [...replica.members, { ...replica.members[0], id: 9, name: 'n9' }] });
+    vi.spyOn(replica.inquiries, 'linkTo').mockImplementation(() => ({ connection, lostAtMs: Date.now() - agoMs }));
+    say('w0', 'FAILING');
+    await judgeFor(10_000);
+    const why = expect.stringContaining(state === 'RUNNING' ? 'no answer from n9' : '1 of 1 that had it FAILING');
+    expect(await config.releases.get(release)).toMatchObject({ state, judgement: { why } });
+    expect((await config.consumers(name)).silentMembers).toEqual(state === 'RUNNING' ? ['n9'] : []);
+  },
+);
+
+it('waits for a person when 70 % of the service fail for another reason', async () => {
+  const { config, all, having, judgeFor, say } = await fleet(10);
+  const release = await config.release(name, { limit: 2 });
+  for (const { id } of [...new Set([...(await having(1)), ...all])].slice(0, 7)) say(id, 'FAILING');
+  await judgeFor(890_000);
+  expect(await config.releases.get(release)).toMatchObject({ state: 'RUNNING', judgement: { verdict: 'UNSURE' } });
+  await judgeFor(0);
+  expect(await release.ended()).toMatchObject({
+    state: 'WAITING',
+    why: 'the guard cannot tell: 6 of 9 fail without it',
+  });
+  await config.releases.move(release, 'NEXT');
+  await having(3);
+});
+
+it('finds another consumer when the only one that had it has left', async () => {
+  const { config, having, judge } = await fleet(3);
+  const release = await config.release(name, { limit: 2 }, { byHand: true });
+  await (await having(1))[0]?.client.close();
+  await until('the limit is raised', () =>
+    judge().then(async () => (await config.releases.get(release)).why === 'nobody had it'),
+  );
+  await having(2);
+});
+
+it('says what is wrong with its steps', async () => {
+  const { config } = await fleet(1);
+  const wrong: [ReleaseOptions, string][] = [
+    [{ steps: [{ count: 1 }, { percent: 120 }] }, 'steps[1].percent 120 must be 1 to 100'],
+    [{ steps: [{ percent: 0 }] }, 'steps[0].percent 0 must be 1 to 100'],
+    [{ steps: [{ count: 0 }] }, 'steps[0].count 0 must be 1 or more'],
+    [{ steps: [{ forMs: 20_000 }] }, 'steps[0] of 20 s is over before a check of prod/web can fail: 47 s at least'],
+    [{ steps: [{ forMs: 60_000 }], byHand: true }, 'a release by hand has none'],
+    [{ steps: [{ services: ['web'] }] }, 'must be namespace/service'],
+    [{ steps: [{ expressions: ['a b'] }] }, 'steps[0].who.expressions "a b" must be'],
+    [{ steps: Array(11).fill({}) }, 'steps of 11 entries must have at most 10'],
+    [JSON.parse('{"steps": [{"percentage": 5}]}'), 'nothing but count, percent'],
+  ];
+  for (const [options, sentence] of wrong) await expect(config.release(name, '2', options)).rejects.toThrow(sentence);
+});
+
+it('answers a repeat alike, lists in pages, and goes by the rights to its documents', async () => {
+  const { replica, endpoint } = await guardedApi();
+  const users = new Users(replica).enable();
+  const as = (grant: string) => new HttpApi(endpoint).as(users.with(grant).secret);
+  const [ofAll, ofOne, ofOthers] = [as('config write prod/*'), as('config write prod/a'), as('config write prod/z')];
+  const namespace = 'prod';
+  const begin = async (...keys: string[]) => {
+    const changes = keys.map((key) => ({ key, value: { text: '1' } }));
+    return (await ofAll.call('POST /releases/{namespace}', { namespace, changes, requestId: keys.join() })).release;
+  };
+  const [first, second] = [await begin('a', 'b'), await begin('c')];
+  expect(await begin('a', 'b')).toEqual(first);
+  const page = (beforeId?: number) => ofAll.call('GET /releases/{namespace}', { namespace, limit: 1, beforeId });
+  expect(await page()).toMatchObject({ releases: [second], nextBeforeId: second.id });
+  expect(await page(second.id)).toEqual({ revision: second.id, releases: [first] });
+  const both = { namespace, changes: [{ key: 'd', value: { text: '' }, delete: true as const }] };
+  await expect(ofAll.call('POST /releases/{namespace}', both)).rejects.toMatchObject({ reason: 'INVALID_FIELD' });
+
+  const named = { namespace, id: String(first.id) };
+  const move = (who: HttpApi, to: 'FINISH' | 'BACK') =>
+    who.call('POST /releases/{namespace}/{id}/move', { ...named, move: to });
+  expect((await ofOthers.call('GET /releases/{namespace}', { namespace })).releases).toEqual([]);
+  expect((await ofOthers.call('GET /releases', {})).releases).toEqual([]);
+  expect((await ofOne.call('GET /releases', {})).releases).toMatchObject([{ id: first.id, key: 'a', documents: 1 }]);
+  await expect(move(ofOthers, 'BACK')).rejects.toMatchObject({ reason: 'RELEASE_NOT_FOUND' });
+  await expect(move(ofOne, 'FINISH')).rejects.toMatchObject({ reason: 'PERMISSION_DENIED' });
+  expect(await move(ofOne, 'BACK')).toMatchObject({ state: 'TAKEN_BACK', versions: [{ key: 'a' }] });
+});
+
+it('tells what a refusal quotes only to those who may read all of its documents', async () => {
+  const { replica, client, judge } = await guardedApi();
+  const users = new Users(replica).enable();
+  const ofAll = client({ token: users.with('config write prod').secret, consumer: { name: 'w' } }).config;
+  const ofOne = client({ token: users.with('config write prod/a').secret }).config;
+  await ofAll.bind('prod', { key: 'b' }, z.undefined({ error: ({ input }) => `${input} is wrong` })).ready();
+  const release = await ofAll.releases.begin([
+    { name: 'prod/a', put: '1' },
+    { name: 'prod/b', put: 'private' },
+  ]);
+  await until('it has refused', async () => (await ofAll.consumers('prod/b')).refused === 1);
+  await judge();
+  expect((await ofAll.releases.get(release)).why).toContain('private is wrong');
+  const why = '1 of 1 that had it refused it';
+  expect(await ofOne.releases.get(release)).toMatchObject({ why, judgement: { why } });
+  await expect(ofOne.put('prod/a', '1')).rejects.toThrow(`(${why})`);
+});
+
+const registered = (status: string) => register('w', { namespace: 'prod', service: 'web', id: 'w', status }, '');
+const [up, drained] = [registered('UP'), registered('DRAINING')];
+
+it.each([
+  ['has crashed', [up, deregister('w')], false, 1_000, { failing: 1 }],
+  ['has crashed and is back', [up, up], true, 1_000, { failing: 1 }],
+  ['was drained and stopped', [drained, deregister('w')], false, 60_000, { consumers: 0 }],
+  ['was drained and is back', [drained, deregister('w'), up, up], true, 60_000, { consumers: 1, failing: 0 }],
+  ['may be moving', [up], false, 14_000, { unchecked: 1 }],
+  ['has no instance and stays away', [], false, 15_000, { failing: 1 }],
+])('counts a consumer without a goodbye that %s', (_what, commands, live, brokenMs, counts) => {
+  const driver = new ReleaseDriver();
+  const tally = new Tally(driver.release(driver.begin({ a: '1' })), '');
+  for (const command of commands) driver.run(command);
+  tally.add(driver.machine, {
+    name: 'w',
+    service: 'prod/web',
+    instance: 'w',
+    has: true,
+    live,
+    brokenMs,
+    calls: 0,
+    errors: 0,
+  });
+  expect(tally.evidence.chosen).toMatchObject(counts);
+});
+
+it('keeps the reason for which a secret is refused out of the log', () => {
+  const driver = new ReleaseDriver();
+  const release = driver.release(driver.begin({ a: '1' }));
+  const version = driver.machine.configVersion('prod', 'a', 1);
+  vi.spyOn(driver.machine, 'configVersion').mockReturnValue(version && { ...version, sha256: `${KEYED_HASH}00` });
+  const tally = new Tally(release, '');
+  tally.add(driver.machine, {
+    name: 'w',
+    service: '',
+    instance: '',
+    has: true,
+    live: true,
+    refusal: 'hunter2 is short',
+    calls: 0,
+    errors: 0,
+  });
+  expect(tally.evidence.refusal).toBe('w: (secret)');
+});

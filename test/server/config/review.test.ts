@@ -1,0 +1,130 @@
+import { expect, it } from 'vitest';
+import { limits } from '../../../src/base/limits.js';
+import { looksSealed } from '../../../src/core/model/secret.js';
+import { password, startMember } from '../secrets/fixture.js';
+import { said } from './ruled-member.js';
+
+const name = 'prod/limit';
+const change = [{ name, put: '9' }];
+
+async function reviewed(approvals = 1) {
+  const root = await startMember();
+  await root.config.put(name, '1');
+  await root.config.putNamespace('prod', { approvals });
+  const colleague = () => root.userWith('config write prod', 'config approve prod');
+  return { root, ann: colleague(), bob: colleague(), cy: colleague() };
+}
+
+it('no way of writing goes around the review, not for an administrator either', async () => {
+  const { config, client } = (await reviewed()).root;
+  for (const write of [() => config.put(name, '2'), () => config.delete(name), () => config.release(name, '2')])
+    expect(await said(write())).toBe('REVIEW_NEEDED: prod asks for 1 approval: use "quorate config propose"');
+  const refused: string[] = [];
+  const bulk = client.bulk({ onRefused: ({ error }) => refused.push(error.reason) });
+  await bulk.publish(name, '2');
+  await bulk.end();
+  expect(refused).toEqual(['REVIEW_NEEDED']);
+  expect(await config.proposals.propose(change, { until: '+1h' })).toMatchObject({
+    state: 'WAITING',
+    approvalsNeeded: 1,
+  });
+});
+
+it('the last approval publishes; those of authors, tokens and second accounts do not count', async () => {
+  const { root, ann, bob, cy } = await reviewed(2);
+  const { id } = await ann.config.proposals.propose(change);
+  const approveAs = ({ config }: Pick<typeof ann, 'config'>) => said(config.proposals.approve(id));
+  expect(await approveAs(ann)).toContain('is an author');
+  expect(await approveAs(root)).toContain('only people approve');
+  expect(await approveAs(root.userWith('config write prod', 'config approve dev'))).toMatch(/^PERMISSION_DENIED/);
+  expect((await bob.command(`config approve ${id}`)).output).toContain('waits for 1 approval');
+  const twin = root.userWith('config approve prod');
+  await root.client.auth.setPerson(twin.name, bob.name);
+  expect(await approveAs(twin)).toContain('has approved');
+  expect(await cy.http.call('POST /proposals/{id}/approve', { id: String(id) })).toMatchObject({ state: 'PUBLISHED' });
+  const comment = `proposal ${id}, approved by ${bob.name}, ${cy.name}`;
+  expect(await root.config.get(name)).toMatchObject({ version: 2, author: ann.name, comment });
+  expect(await approveAs(cy)).toMatch(/^PROPOSAL_ENDED/);
+});
+
+it('an amendment voids the approvals and keeps the authors', async () => {
+  const { ann, bob, cy } = await reviewed(2);
+  const first = await ann.config.proposals.propose(change);
+  await cy.config.proposals.approve(first.id);
+  const { id, approvers } = await bob.config.proposals.propose([{ name, put: '8' }], { replaces: first.id });
+  expect(approvers).toEqual([]);
+  for (const author of [ann, bob]) expect(await said(author.config.proposals.approve(id))).toContain('is an author');
+  const page = await cy.http.call('GET /proposals', { all: true, limit: 1 });
+  const rest = await cy.http.call('GET /proposals', { all: true, pageToken: page.nextPageToken });
+  expect([...page.proposals, ...rest.proposals].map(({ state }) => state)).toEqual(['WAITING', 'WITHDRAWN']);
+});
+
+it('a proposal is hidden from strangers, and does not outlast the rights of its author', async () => {
+  const { root, ann, bob } = await reviewed();
+  const { id } = await ann.config.proposals.propose(change);
+  const { config, http } = root.userWith('config write prod/other');
+  expect((await http.call('GET /proposals', {})).proposals).toEqual([]);
+  expect(await said(config.proposals.get(id))).toMatch(/^PERMISSION_DENIED/);
+  expect(await said(config.proposals.withdraw(id))).toMatch(/^PERMISSION_DENIED/);
+  root.users.revoke(ann.name, 'config write prod');
+  expect(await said(bob.config.proposals.approve(id))).toContain('may no longer publish it');
+});
+
+it('an override and a rollback within a day need no approval', async () => {
+  const { root, ann } = await reviewed();
+  expect(await said(ann.config.proposals.propose(change, { override: 'fire' }))).toMatch(/^PERMISSION_DENIED/);
+  await root.command(`config put ${name} 9 --override fire`);
+  expect((await ann.config.get(name))?.comment).toContain('without review (fire)');
+  expect(await root.audited.told()).toContain('root: config override prod/limit fire ok');
+  expect(await said(ann.config.rollback(name, 1))).toBe('ok');
+  root.replica.advance(limits.freeRollbackMs + 1);
+  expect(await said(ann.config.rollback(name, 1))).toMatch(/^REVIEW_NEEDED/);
+});
+
+it('no rollback keeps for good what was approved for an hour', async () => {
+  const { ann, bob } = await reviewed();
+  const { id } = await ann.config.proposals.propose([...change, { name: 'prod/debug', put: 'on' }], { until: '+1h' });
+  await bob.config.proposals.approve(id);
+  for (const version of [1, 2]) expect(await said(ann.config.rollback(name, version))).toContain(`withdraw ${id}`);
+  expect(await ann.config.proposals.withdraw(id)).toMatchObject({ state: 'EXPIRED' });
+  expect(await said(ann.config.rollback(name, 2))).toMatch(/^REVIEW_NEEDED.*limited time/);
+  expect(await said(ann.config.rollback(name, 1))).toBe('ok');
+});
+
+it('nor does a second time limit, which would bring back the first value', async () => {
+  const { proposals } = (await startMember()).config;
+  const { id } = await proposals.propose(change, { until: '+1h' });
+  expect(await said(proposals.propose(change, { until: '+2h' }))).toContain(`withdraw ${id}`);
+  await proposals.withdraw(id);
+  expect(await proposals.propose(change, { until: '+2h' })).toMatchObject({ state: 'TEMPORARY' });
+});
+
+it('a layer is no way around it', async () => {
+  const { root, bob } = await reviewed();
+  const { config } = root;
+  await config.put('base/all', { a: 1 });
+  const layered = [{ name: 'prod/app', put: {}, layers: ['base/all'] }];
+  expect(await said(config.proposals.propose(layered))).toContain('base must ask for as many');
+  await config.putNamespace('base', { approvals: 1 });
+  const { output } = await root.command('config layers prod/app base/all --propose --json');
+  await bob.config.proposals.approve(JSON.parse(output).id);
+  expect(await said(config.putNamespace('base', { approvals: 0 }))).toContain('base must ask for as many');
+});
+
+it('the release of a secret under a schema stays sealed while it is proposed, amended, renewed and approved', async () => {
+  const { root, ann, bob } = await reviewed();
+  await root.config.schemas.put(password, { required: ['word'] });
+  const put = { word: 'swordfish' };
+  const first = await ann.config.proposals.propose([{ name: password, put, secret: true }], { rollout: {} });
+  const second = await ann.config.proposals.propose([{ name: password, put }], { replaces: first.id });
+  const { id } = await root.config.proposals.propose([], { replaces: second.id });
+  const seenBy = async ({ config }: Pick<typeof ann, 'config'>) =>
+    (await config.proposals.get(id, { reveal: true })).changes[0]?.document;
+  expect([(await seenBy(bob))?.withheld, (await seenBy(root))?.json()]).toEqual([true, put]);
+  expect((await root.command(`config proposal ${id}`)).output).toContain('(secret)');
+  expect((await bob.command(`config approve ${id}`)).output).toContain('has begun release');
+  await ann.command(`config finish ${password}`);
+  expect((await root.config.get(password))?.json()).toEqual(put);
+  const logged = root.replica.submitted.flatMap((command) => (command.kind === 'propose' ? command.changes : []));
+  expect(logged.map(({ content }) => content !== 'delete' && looksSealed(content.value))).toEqual([true, true, true]);
+});

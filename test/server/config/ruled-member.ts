@@ -1,0 +1,38 @@
+/** For each test a member in this process that knows schemas and layers. */
+import { beforeEach, onTestFinished, vi } from 'vitest';
+import { connect } from '../../../src/client/index.js';
+import { workplace } from '../../cli/workplace.js';
+import { Users } from '../../support/users.js';
+
+export function ruledMember() {
+  const place = workplace();
+  let users: Users;
+  beforeEach(() => {
+    users = new Users(place.api().replica);
+  });
+
+  function client(token?: string) {
+    const made = connect({ endpoints: [place.address()], token });
+    onTestFinished(() => made.close());
+    return made;
+  }
+
+  /** The next command is prepared, and then overtaken on its way to the log, as by a call to another member. */
+  function overtakenBy(other: () => Promise<unknown>): void {
+    const { replica } = place.api();
+    vi.spyOn(replica, 'submit').mockImplementationOnce((...submitted) => {
+      void other().then(() => replica.submit(...submitted));
+      return { cancel() {} };
+    });
+  }
+
+  return { ...place, client, overtakenBy, users: () => users };
+}
+
+/** `REASON: sentence`, or `ok`. */
+export function said(call: Promise<unknown>): Promise<string> {
+  return call.then(
+    () => 'ok',
+    ({ reason, message }) => `${reason}: ${message}`,
+  );
+}

@@ -1,0 +1,134 @@
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { silentLog } from '../../../src/base/log.js';
+import type { ConfigClient, ProposeOptions } from '../../../src/client/index.js';
+import { ProposalSchedule } from '../../../src/server/config/proposal-schedule.js';
+import { save } from '../../cli/workplace.js';
+import { ruledMember, said } from './ruled-member.js';
+
+const { api, client, overtakenBy, quorate } = ruledMember();
+const name = 'prod/limit';
+const hourMs = 3_600_000;
+let config: ConfigClient;
+
+beforeEach(async () => {
+  config = client().config;
+  await config.put(name, '1');
+});
+
+const json = async (document = name) => (await config.get(document))?.json();
+const propose = (options: ProposeOptions, put = '9') => config.proposals.propose([{ name, put }], options);
+
+/** The clocks of the members that answer are so many hours ahead, the leader's first. */
+function clocksSay(...hours: number[]): Promise<void> {
+  const { replica } = api();
+  const clocks = new Map(hours.map((ahead, i) => [replica.members[i]?.name ?? '', Date.now() + ahead * hourMs]));
+  return new ProposalSchedule({
+    replica,
+    audit: { note: vi.fn() },
+    log: silentLog,
+    askClocks: async () => clocks,
+  }).round();
+}
+
+describe('a change at a time', () => {
+  it('is published once, when most clocks say so', async () => {
+    const { replica } = api();
+    Object.assign(replica, { members: ['a', 'b', 'c'].map((each) => ({ ...replica.members[0], name: each })) });
+    const { id } = await propose({ at: '+1h', comment: 'sale' });
+    for (const hours of [[2, 0, 0], [2, 0], [2]]) await clocksSay(...hours);
+    expect(await json()).toBe(1);
+    await Promise.all([clocksSay(0, 2, 2), clocksSay(0, 2, 2)]);
+    expect(await config.get(name)).toMatchObject({ version: 2, comment: `proposal ${id}: sale` });
+  });
+
+  it('does not overwrite a newer version, and can be renewed', async () => {
+    const { id } = await propose({ at: '+1h' });
+    await config.put(name, '2');
+    await clocksSay(2);
+    const why = 'prod/limit has version 2 now, the proposal was made for 1';
+    expect(await config.proposals.get(id)).toMatchObject({ state: 'OUTDATED', why });
+    expect((await quorate(`config propose --renew ${id}`)).output).toMatch(/-2\n.*\+9\n.*waits for its time/s);
+    await clocksSay(2);
+    expect(await json()).toBe(9);
+  });
+
+  it('begins a release, and does not disturb one', async () => {
+    await propose({ at: '+1h', rollout: { steps: [{ count: 1 }] } });
+    const later = await propose({ at: '+2h' }, '8');
+    await clocksSay(3);
+    const [release] = api().replica.machine.releases.open();
+    expect([await json(), (await config.proposals.get(later.id)).why]).toEqual([
+      1,
+      `prod/limit is in release ${release?.id}`,
+    ]);
+    await quorate(`config finish ${name}`);
+    expect(await json()).toBe(9);
+  });
+
+  it('is held to a schema that comes later, or at the same moment', async () => {
+    overtakenBy(() => propose({ at: '+1h' }));
+    expect(await said(config.schemas.put(name, { maximum: 5 }))).toMatch(
+      /prod\/limit in proposal \d+: 9 is more than 5/,
+    );
+    await config.schemas.put(name, { maximum: 9 });
+    expect(await said(propose({ at: '+1h' }, '10'))).toMatch(/^SCHEMA_MISMATCH/);
+    await clocksSay(2);
+    expect(await json()).toBe(9);
+  });
+
+  it('comes from a folder or an editor, or deletes', async () => {
+    for (const file of ['new/a', 'new/b']) save(file, '5');
+    expect((await quorate('config push new dev --at +1h')).output).toContain('dev/a and 1 more');
+    const edited = await quorate('config edit dev/c --at +1h', { environment: { EDITOR: 'cp new/a' } });
+    expect(edited.output).toContain('waits for its time');
+    await quorate(`config delete ${name} --at +1h`);
+    expect([await json('dev/b'), await json()]).toEqual([undefined, 1]);
+    await clocksSay(2);
+    expect([await json('dev/b'), await json()]).toEqual([5, undefined]);
+  });
+
+  it.each([
+    [{ at: '2020-01-01T00:00Z' }, 'has passed'],
+    [{ at: '+9000h' }, 'more than a year ahead'],
+    [{ at: '+2h', until: '+1h' }, 'must be after the time of publishing'],
+    [{ until: '+1h', rollout: {} }, 'cannot go with a rollout'],
+    [{ approvals: 11 }, '1 to 10'],
+    [{}, 'a review needs users'],
+  ])('is refused with %j', async (options, sentence) => {
+    expect(await said(propose(options))).toContain(sentence);
+  });
+});
+
+describe('a change for a time', () => {
+  it('is undone with all that builds on it, and what was new is deleted', async () => {
+    await config.publish([
+      { name: 'base/all', put: { a: 1 } },
+      { name: 'prod/app', put: { b: 1 }, layers: ['base/all'] },
+    ]);
+    const changes = ['base/all', 'base/new'].map((each) => ({ name: each, put: { a: 2 } }));
+    await config.proposals.propose(changes, { at: '+1h', until: '+3h' });
+    await clocksSay(2);
+    expect(await json('prod/app')).toEqual({ a: 2, b: 1 });
+    expect(await said(config.schemas.put('prod/app', { properties: { a: { const: 2 } } }))).toContain(
+      'prod/app in proposal',
+    );
+    await clocksSay(4);
+    expect([await json('prod/app'), await json('base/new')]).toEqual([{ a: 1, b: 1 }, undefined]);
+    expect((await config.get('prod/app'))?.layers).toMatchObject([{ version: 3 }]);
+  });
+
+  it('ends early when it is withdrawn, and leaves a newer version alone', async () => {
+    expect(await config.proposals.withdraw((await propose({ until: '+1h' })).id)).toMatchObject({ state: 'EXPIRED' });
+    expect(await json()).toBe(1);
+    expect((await quorate(`config put ${name} 7 --until +1h`)).output).toContain('is published as version 4');
+    await config.put(name, '2');
+    await clocksSay(2);
+    expect(await json()).toBe(2);
+  });
+
+  it('is never published if an outage has outlasted it', async () => {
+    const { id } = await propose({ at: '+1h', until: '+2h' });
+    await clocksSay(3);
+    expect([(await config.proposals.get(id)).state, (await config.get(name))?.version]).toEqual(['OUTDATED', 1]);
+  });
+});

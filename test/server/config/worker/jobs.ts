@@ -1,0 +1,48 @@
+/** The jobs of the content thread, done in this one. */
+import type { MergeRules } from '../../../../src/base/merge-rules.js';
+import type { Candidate, MergeResult } from '../../../../src/server/config/worker/jobs.js';
+import { answer } from '../../../../src/server/config/worker/work.js';
+
+export function document(key: string, value: string | Uint8Array, more: Partial<Candidate> = {}): Candidate {
+  return { name: key, key, contentType: '', value: Buffer.from(value), confidential: false, ...more };
+}
+
+/** The text of the last result, `ok` if nothing is merged, or the sentence of the refusal. */
+export function outcome(input: readonly Candidate[], timeoutMs = 30_000): string {
+  const answered = answer({ kind: 'publication', input }, timeoutMs);
+  if (!('output' in answered)) return answered.message;
+  return Buffer.from([...answered.output.values()].at(-1)?.value ?? 'ok').toString();
+}
+
+/** Texts by key, the lowest layer first. The last is the own part. */
+export type Parts = Readonly<Record<string, string>>;
+
+function candidatesOf(parts: Parts, merge?: MergeRules): Candidate[] {
+  const keys = Object.keys(parts);
+  return Object.entries(parts).map(([key, text]) =>
+    document(key, text, key === keys.at(-1) ? { layers: keys.slice(0, -1), merge } : {}),
+  );
+}
+
+export function merged(parts: Parts, rules?: MergeRules): string {
+  return outcome(candidatesOf(parts, rules));
+}
+
+/** Returns undefined if the parts are rejected. */
+export function mergeResult(parts: Parts, rules?: MergeRules): MergeResult | undefined {
+  const answered = answer({ kind: 'publication', input: candidatesOf(parts, rules) }, 30_000);
+  return 'output' in answered ? [...answered.output.values()].at(-1) : undefined;
+}
+
+export function partsOf(ending: string, texts: readonly string[]): Parts {
+  return Object.fromEntries(texts.map((text, i) => [`layer${i}.${ending}`, text]));
+}
+
+/** Nine lines that stand for a billion values. */
+export const yamlBomb = Array.from(
+  { length: 9 },
+  (_, i) =>
+    `a${i}: &a${i} [${Array(10)
+      .fill(i === 0 ? 'lol' : `*a${i - 1}`)
+      .join(', ')}]`,
+).join('\n');

@@ -1,0 +1,145 @@
+import { once } from 'node:events';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+import { Client, credentials, Metadata } from '@grpc/grpc-js';
+import { loadSync, type ServiceDefinition } from '@grpc/proto-loader';
+import descriptor from 'protobufjs/ext/descriptor/index.js';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { type Api, startApi } from '../api-client.js';
+
+let api: Api;
+let client: Client;
+beforeEach(async () => {
+  api = await startApi();
+  client = new Client(`127.0.0.1:${api.server.port}`, credentials.createInsecure());
+});
+afterEach(async () => {
+  client.close();
+  await api.stop();
+});
+
+interface Answer {
+  readonly listServicesResponse?: { readonly service: readonly { readonly name: string }[] };
+  readonly fileDescriptorResponse?: { readonly fileDescriptorProto: readonly Buffer[] };
+  readonly allExtensionNumbersResponse?: object;
+  readonly errorResponse?: { readonly errorCode: number };
+}
+
+const folder = path.dirname(createRequire(import.meta.url).resolve('@grpc/reflection/package.json'));
+
+/** What a generic tool does: the protocol's own proto file, nothing of ours. */
+async function ask(version: string, request: object): Promise<Answer> {
+  const file = path.join(folder, `build/proto/grpc/reflection/${version}/reflection.proto`);
+  const service = loadSync(file)[`grpc.reflection.${version}.ServerReflection`] as ServiceDefinition;
+  const method = service.ServerReflectionInfo;
+  if (!method) throw new Error('the package has no ServerReflectionInfo');
+  const stream = client.makeBidiStreamRequest(
+    method.path,
+    method.requestSerialize,
+    method.responseDeserialize,
+    new Metadata(),
+  );
+  stream.write(request);
+  const [answer] = (await once(stream, 'data')) as [Answer];
+  stream.end();
+  return answer;
+}
+
+interface FileDescriptor {
+  readonly name: string;
+  readonly service: readonly { readonly name: string; readonly method: readonly { readonly name: string }[] }[];
+  readonly messageType: readonly { readonly name: string }[];
+}
+
+describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
+  const filesOf = async (request: object): Promise<FileDescriptor[]> => {
+    const { fileDescriptorResponse } = await ask(version, request);
+    return (fileDescriptorResponse?.fileDescriptorProto ?? []).map(
+      (bytes) => descriptor.FileDescriptorProto.decode(bytes) as object as FileDescriptor,
+    );
+  };
+
+  test('lists the public services and no other', async () => {
+    const { listServicesResponse } = await ask(version, { listServices: '*' });
+    expect(listServicesResponse?.service.map(({ name }) => name)).toEqual([
+      'etcdserverpb.Auth',
+      'etcdserverpb.Cluster',
+      'etcdserverpb.KV',
+      'etcdserverpb.Lease',
+      'etcdserverpb.Maintenance',
+      'etcdserverpb.Watch',
+      'grpc.health.v1.Health',
+      'grpc.reflection.v1.ServerReflection',
+      'grpc.reflection.v1alpha.ServerReflection',
+      'quorate.v1.AuditService',
+      'quorate.v1.AuthService',
+      'quorate.v1.BulkService',
+      'quorate.v1.ClusterService',
+      'quorate.v1.ConfigService',
+      'quorate.v1.ProposalService',
+      'quorate.v1.RegistryService',
+      'quorate.v1.ReleaseService',
+      'quorate.v1.SchemaService',
+      'quorate.v1.SecretService',
+      'v3electionpb.Election',
+      'v3lockpb.Lock',
+    ]);
+  });
+
+  test('describes a service with its messages, wherever they are defined', async () => {
+    const files = await filesOf({ fileContainingSymbol: 'quorate.v1.ConfigService' });
+    expect(files.map(({ name }) => name)).toEqual([
+      'quorate/v1/config.proto',
+      'quorate/v1/common.proto',
+      'quorate/v1/consumer.proto',
+    ]);
+    const config = files[0]?.service.find(({ name }) => name === 'ConfigService');
+    expect(config?.method.map(({ name }) => name)).toEqual([
+      'Get',
+      'List',
+      'ListNamespaces',
+      'GetNamespace',
+      'PutNamespace',
+      'GetSource',
+      'Put',
+      'Delete',
+      'Publish',
+      'History',
+      'Forget',
+      'Purge',
+      'Rollback',
+      'Watch',
+      'Report',
+      'Consumers',
+    ]);
+    const messages = files.flatMap((file) => file.messageType.map(({ name }) => name));
+    expect(messages).toEqual(expect.arrayContaining(['PutConfigRequest', 'PutConfigResponse', 'ResponseHeader']));
+  });
+
+  test.each([
+    ['a method', 'quorate.v1.RegistryService.Register', 'quorate/v1/registry.proto'],
+    ['a field', 'quorate.v1.Instance.metadata', 'quorate/v1/registry.proto'],
+    ['a message within another', 'etcdserverpb.WatchCreateRequest.FilterType', 'etcd/rpc.proto'],
+    ['a value of an enum', 'etcdserverpb.RangeRequest.NONE', 'etcd/rpc.proto'],
+    ['what errors carry', 'google.rpc.ErrorInfo', 'google/rpc/status.proto'],
+  ])('finds %s', async (_what, fileContainingSymbol, file) => {
+    const [found] = await filesOf({ fileContainingSymbol });
+    expect(found?.name).toBe(file);
+    expect((await filesOf({ fileByFilename: file }))[0]).toEqual(found);
+  });
+
+  test.each([
+    ['the inside', { fileContainingSymbol: 'quorate.internal.Command' }],
+    ['its files', { fileByFilename: 'quorate/internal/command.proto' }],
+    ['a package', { fileContainingSymbol: 'quorate.v1' }],
+    ['extensions', { fileContainingExtension: { containingType: 'quorate.v1.Instance', extensionNumber: 100 } }],
+    ['types that are not there', { allExtensionNumbersOfType: 'quorate.v1.Nothing' }],
+  ])('does not know %s', async (_what, request) => {
+    expect((await ask(version, request)).errorResponse?.errorCode).toBe(5);
+  });
+
+  test('knows that no message is extended', async () => {
+    const { allExtensionNumbersResponse } = await ask(version, { allExtensionNumbersOfType: 'quorate.v1.Instance' });
+    expect(allExtensionNumbersResponse).toEqual({ baseTypeName: 'quorate.v1.Instance' });
+  });
+});

@@ -1,0 +1,92 @@
+/** Which member runs a stored check, and at which address. */
+import { expect, it } from 'vitest';
+import { fnv1a } from '../../../../src/base/hash.js';
+import type { Key, MemberId } from '../../../../src/base/ids.js';
+import { since } from '../../../../src/base/levels.js';
+import { silentLog } from '../../../../src/base/log.js';
+import { HealthChecks } from '../../../../src/server/registry/checks/health-checks.js';
+import { ownerOf } from '../../../../src/server/registry/checks/ownership.js';
+import { FakeReplica } from '../../../support/fake-replica.js';
+import { FakeClock } from './fake-clock.js';
+import { FakeProbe } from './fake-probe.js';
+
+const key = '/quorate/registry/default/web/a' as Key;
+const ids = Array.from({ length: 30 }, (_, at) => at + 1);
+const store = { report: () => {}, isRenewed: () => true, expire: () => {}, deregister: () => {} };
+
+/** Three members on hosts of their own, with checks of localhost that the host of member 2 has registered. Nothing connects. */
+function cluster(level: number) {
+  const replica = new FakeReplica();
+  const clock = new FakeClock();
+  const members = replica.members.map((member) => ({ ...member, clientAddress: `host${member.id}.test:7101` }));
+  const down = new Set<number>();
+  const opened: { member: MemberId; port: number; thisHost: string | undefined; probe: FakeProbe }[] = [];
+  const raise = (to: number) => {
+    replica.level = to;
+    replica.advance(1);
+    clock.advance(500);
+  };
+  raise(level);
+  for (const { id: member } of members) {
+    const { machine, faults, hub } = replica;
+    const engine = new HealthChecks({
+      replica: {
+        memberId: member,
+        members,
+        machine,
+        faults,
+        hub,
+        status: () => replica.status(),
+        submit: replica.submit,
+      },
+      isConnected: (other) => !down.has(other),
+      log: silentLog,
+      clock,
+      openProbe: (check) => {
+        const probe = new FakeProbe(clock);
+        if ('port' in check) opened.push({ member, port: check.port, thisHost: check.thisHost, probe });
+        return probe;
+      },
+    });
+    const pool = { boundary: faults.boundary('consul-checks') };
+    for (const port of ids) {
+      const check = {
+        kind: 'tcp',
+        host: 'localhost',
+        port,
+        intervalMs: 1_000,
+        timeoutMs: 100,
+        rise: 1,
+        fall: 1,
+      } as const;
+      const state = { status: 'passing', changedAtMs: 0 } as const;
+      engine.add(key, `c${port}`, { plan: { subject: '', check }, state, store, host: 'host2.test' }, pool);
+    }
+  }
+  const running = () =>
+    opened
+      .filter(({ member, probe }) => probe.closed === 0 && !down.has(member))
+      .sort((a, b) => a.port - b.port)
+      .map(({ member, thisHost }) => `${member} at ${thisHost ?? 'loopback'}`);
+  return { running, raise, down, clock };
+}
+
+/** As version 0.2.0 assigns them. */
+const hashed = (...members: number[]) =>
+  ids
+    .map((id) => ownerOf(fnv1a(`${key}\0c${id}`), members as MemberId[]))
+    .map((member) => `${member} at ${member === 2 ? 'loopback' : 'host2.test'}`);
+
+it('assigns checks as 0.2.0 does until the cluster is upgraded, and then to the member on their host', () => {
+  const { running, raise } = cluster(since.znodes);
+  expect(running()).toEqual(hashed(1, 2, 3));
+  raise(since.checkOptions);
+  expect(running()).toEqual(ids.map(() => '2 at loopback'));
+});
+
+it('lets the other members take over when the member on that host is down', () => {
+  const { running, down, clock } = cluster(since.checkOptions);
+  down.add(2);
+  clock.advance(500);
+  expect(running()).toEqual(hashed(1, 3));
+});

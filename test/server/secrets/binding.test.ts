@@ -1,0 +1,67 @@
+import { expect, it } from 'vitest';
+import * as z from 'zod';
+import { until } from '../../support/until.js';
+import { password, secret, startMember } from './fixture.js';
+
+const quoting = z.string().min(3, { error: ({ input }) => `${input} is too short` });
+const schema = z.object({ port: z.number(), passwords: z.array(quoting) });
+const app = (port: unknown, $secret = password) => ({ port, passwords: [{ $secret }] });
+const at = { key: 'app.json' };
+const options = { secrets: ['prod/db/*'] };
+
+it('a binding follows the secrets that its documents name, also while it holds one back', async () => {
+  const { config, replica } = await startMember();
+  await config.put(password, 'one', secret);
+  await config.put('prod/app.json', app(1));
+  const binding = config.bind('prod', at, schema, options);
+  expect(await binding.ready()).toEqual({ port: 1, passwords: ['one'] });
+  await config.put('prod/app.json', app(2, 'prod/db/next'));
+  expect((await until('it is held back', () => binding.problem)).error.message).toContain('no document prod/db/next');
+  await config.put(password, 'two');
+  await until('it has the new password', () => binding.current.passwords[0] === 'two');
+  await config.put('prod/db/next', 'three', secret);
+  await until('it is mended', () => !binding.problem);
+  expect(binding.current).toEqual({ port: 2, passwords: ['three'] });
+  await until('the first secret is not followed', () => replica.hub.size === 2);
+  binding.close();
+  await until('nothing is followed', () => replica.hub.size === 0);
+});
+
+it('a binding takes only the secrets that it lists and may read', async () => {
+  const { config, userWith, users } = await startMember();
+  await config.put(password, 'one', secret);
+  await config.put('prod/app.json', app(1));
+  expect(await config.bind('prod', at, z.unknown()).ready()).toEqual(app(1));
+  await expect(config.bind('prod', at, schema, { secrets: ['prod/db'] }).ready()).rejects.toThrow('option "secrets"');
+  expect(() => config.bind('prod', at, schema, { ...options, file: 'a' })).toThrow(TypeError);
+  const stranger = userWith('config read prod/app.json');
+  await expect(stranger.config.bind('prod', at, schema, options).ready()).rejects.toThrow('lacks the grant');
+  const reader = userWith('config read prod');
+  const bindings = [
+    reader.config.bind('prod', at, schema, options),
+    reader.config.bind('prod', 'db', z.unknown(), { parse: ({ value }) => value.length }),
+  ];
+  await Promise.all(bindings.map((each) => expect(each.ready()).rejects.toThrow(`"config secrets ${password}"`)));
+  users.grant(reader.name, 'config secrets prod');
+  await until('they have it', () => bindings.every(({ origin }) => origin === 'store'));
+});
+
+it('a binding does not say what a parser or a schema quotes of a secret', async () => {
+  const { config } = await startMember();
+  await config.put(password, '§§', secret);
+  await config.put('prod/app.json', app(1));
+  const bindings = [
+    config.bind('prod', at, schema, options),
+    config.bind('prod', 'db', z.object({ password: quoting })),
+    config.bind('prod', 'db', z.unknown(), { parse: (document) => document.json() }),
+  ];
+  await Promise.all(bindings.map((each) => expect(each.ready()).rejects.toThrow(/^[^§]*the secret is not valid$/)));
+});
+
+it('a member does not pass on why a program refuses a secret', async () => {
+  const { config } = await startMember();
+  await config.put(password, '§§', secret);
+  config.bind('prod', 'db', z.object({ password: quoting }));
+  await until('it has refused', async () => (await config.consumers(password)).refused === 1);
+  expect((await config.consumers(password)).consumers).toMatchObject([{ refusal: '(secret)' }]);
+});

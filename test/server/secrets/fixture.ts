@@ -1,0 +1,56 @@
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { onTestFinished } from 'vitest';
+import { silentLog } from '../../../src/base/log.js';
+import { run } from '../../../src/cli/program.js';
+import { connect } from '../../../src/client/index.js';
+import { withNewKey } from '../../../src/server/secrets/key-file.js';
+import { FakeTerminal } from '../../cli/fake-terminal.js';
+import { HttpApi } from '../../support/http-api.js';
+import { startApi } from '../api-client.js';
+import { Audited } from '../audit/fixture.js';
+
+export const password = 'prod/db/password';
+export const secret = { secret: true };
+
+/** A member that is alone, with users on, an audit of reads, and the master key k1 in its file. */
+export async function startMember({ inUse = true } = {}) {
+  const audited = new Audited({ reads: true });
+  const { replica, users, audit } = audited;
+  Object.assign(replica, { members: replica.members.slice(0, 1) });
+  const directory = path.dirname(audited.directory);
+  const keyFile = path.join(directory, 'secrets.keys');
+  writeFileSync(keyFile, withNewKey('', 'k1'), { mode: 0o600 });
+  const rootToken = users.enable().token('root', 'tests', ['admin']);
+
+  /** Another port over the same state, which has unwrapped no key yet. */
+  async function serve(file = keyFile): Promise<string> {
+    const api = await startApi(silentLog, { keyFile: file, audit }, replica);
+    onTestFinished(() => api.stop());
+    return `127.0.0.1:${api.server.port}`;
+  }
+
+  function callerOf(token: string, endpoints: string) {
+    const client = connect({ endpoints, token });
+    onTestFinished(() => client.close());
+    const command = async (line: string, input = '') => {
+      const terminal = new FakeTerminal();
+      Object.assign(terminal.environment, { QUORATE_ENDPOINTS: endpoints, QUORATE_TOKEN: token });
+      terminal.input = input;
+      terminal.typed.push(input, input);
+      const code = await run(line.split(' '), terminal);
+      return { code, output: terminal.output, errors: terminal.errors.join('\n') };
+    };
+    return { client, config: client.config, http: new HttpApi(endpoints).as(token), command };
+  }
+
+  const endpoint = await serve();
+  const rootAt = (endpoints: string) => callerOf(rootToken, endpoints);
+  const root = rootAt(endpoint);
+  const userWith = (...grants: string[]) => {
+    const { name, secret: session } = users.with(...grants);
+    return { name, ...callerOf(session, endpoint) };
+  };
+  if (inUse) await root.client.secrets.use('k1');
+  return { ...root, audited, replica, users, directory, keyFile, endpoint, serve, rootAt, userWith };
+}
