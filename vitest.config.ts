@@ -1,53 +1,76 @@
 import { configDefaults, defineConfig } from 'vitest/config';
 
-/** Files that stop the clock, replace a module, measure memory or count open sockets, for which nothing of another file may still run. */
-const alone = [
-  'test/docs/examples.test.ts',
-  'test/protocols/quorate/watch-*.test.ts',
-  'test/protocols/etcd/watch-leader.test.ts',
-  'test/protocols/zookeeper/loading.test.ts',
-  'test/base/{complaints,host-lookup,timers}.test.ts',
-  'test/health/hanging-lookups.test.ts',
-  'test/client/{client,long-timeouts}.test.ts',
-  'test/storage/files/sync-note.test.ts',
-  'test/transport/{grpc,commit-notices}.test.ts',
+/** Left to `npm run test:all`: files that take long, or that need a program other than Node. */
+const long = [
+  'test/e2e/!(failover).test.ts',
+  'test/{demo,sim}/*.test.ts',
+  'test/console/{broken-demo,browser,documents,live,login,released,services,views}.test.ts',
+  'test/cli/examples.test.ts',
+  'test/client/grpc/channel.test.ts',
+  'test/fuzz/apply.test.ts',
+  'test/protocols/consul/{example,clients/python-consul}.test.ts',
+  'test/protocols/dns/dig.test.ts',
+  'test/protocols/etcd/{client-etcd3,commands,contract,fuzz}.test.ts',
+  'test/protocols/prometheus/prometheus-server.test.ts',
+  'test/server/config/canaries.test.ts',
+  'test/server/grpcurl.test.ts',
 ];
 
-/** Files that start real processes. Their workers stay small: to start a process takes the longer, the more memory its parent has. */
-const processes = ['test/{cli,console,consul,demo,docs,e2e,etcd}/**/*.test.ts'];
-
-/** `npm run test:all`: with these CI would take more than 15 minutes. */
-const slow = [
+/** Also left to `npm run test:all`. These measure memory, replace modules or depend on spare CPU time, so they run last, each in its own process. */
+const longAlone = [
   'test/e2e/{overload,pause,slow-disks}.test.ts',
-  'test/etcd/membership.test.ts',
-  'test/machine/footprint.test.ts',
+  'test/core/machine/footprint.test.ts',
+  'test/docs/examples.test.ts',
+  'test/protocols/etcd/membership.test.ts',
 ];
+
+/** Files that stop the clock, replace a module or count open sockets, so each needs its own process. */
+const alone = [
+  'test/base/{complaints,host-lookup,timers}.test.ts',
+  'test/client/{client,long-timeouts}.test.ts',
+  'test/protocols/etcd/watch-leader.test.ts',
+  'test/protocols/quorate/watch-*.test.ts',
+  'test/protocols/zookeeper/loading.test.ts',
+  'test/replica/transport/{grpc,commit-notices}.test.ts',
+  'test/server/registry/checks/hanging-lookups.test.ts',
+  'test/storage/leveldb-files/sync-note.test.ts',
+];
+
+/** Files that start processes. Their workers stay small, because a process with more memory takes longer to start another. */
+const processes = [
+  'test/{cli,console,docs,e2e}/**/*.test.ts',
+  'test/protocols/consul/{compare-run,clients/*}.test.ts',
+  'test/protocols/etcd/{auth-scenarios,gateway,refusals}.test.ts',
+];
+
+const project = (name: string, include: string[], exclude: string[], options = {}) =>
+  ({
+    extends: true,
+    test: { name, include, exclude: [...configDefaults.exclude, ...exclude], ...options },
+  }) as const;
 
 export default defineConfig({
   test: {
     globalSetup: 'test/support/build.ts',
-    // On two processors: tests wait a third of their time.
+    // For two cores: tests spend a third of their time waiting.
     maxWorkers: 3,
-    // Only for what hangs: on a busy machine everything takes many times as long.
+    // Only for tests that hang: on a busy host everything takes many times as long.
     testTimeout: 120_000,
     hookTimeout: 120_000,
-    // To load the program again for each file would take as long as most tests.
+    // Loading the program again for each file would take as long as most tests.
     isolate: false,
+    // Code that runs only in child processes, such as real members, is not counted.
+    coverage: {
+      include: ['src/**/*.ts'],
+      exclude: ['src/wire/proto/gen', 'src/console'],
+      reporter: ['text-summary', 'html', 'lcovonly'],
+    },
     projects: [
-      { extends: true, test: { name: 'alone', include: alone, isolate: true } },
-      { extends: true, test: { name: 'slow', include: slow, isolate: true } },
-      {
-        extends: true,
-        test: { name: 'processes', include: processes, exclude: [...configDefaults.exclude, ...alone, ...slow] },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'together',
-          include: ['test/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, ...alone, ...processes, ...slow],
-        },
-      },
+      project('quick-alone', alone, [], { isolate: true }),
+      project('quick-processes', processes, [...long, ...longAlone]),
+      project('quick-shared', ['test/**/*.test.ts'], [...alone, ...processes, ...long, ...longAlone]),
+      project('long', long, longAlone),
+      project('long-alone', longAlone, [], { isolate: true, sequence: { groupOrder: 1 } }),
     ],
   },
 });

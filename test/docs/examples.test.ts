@@ -2,7 +2,6 @@
 
 import { execFile, spawnSync } from 'node:child_process';
 
-import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
@@ -16,7 +15,7 @@ import { routeNames } from '../../src/wire/http/routes.js';
 import { FakeTerminal } from '../cli/fake-terminal.js';
 import { helpExamples } from '../cli/help-examples.js';
 import { TestCluster } from '../support/cluster.js';
-import { Page, root } from './page.js';
+import { Page } from './page.js';
 import { callsIn } from './shell.js';
 import { UserProject } from './user-project.js';
 
@@ -148,21 +147,8 @@ it('the help shows only command lines that the command takes', async () => {
     expect(await understand(line), line.join(' ')).toEqual([0]);
 });
 
-describe('every page', () => {
-  const pages = Page.all();
-
-  it.each(pages)('$file shows only command lines that the command takes', async (page) => {
-    const code = [...page.blocks('sh'), ...page.blocks('console')].join('\n');
-    for (const [name, ...line] of await callsIn(code))
-      if (name === 'quorate') expect(await understand(line), line.join(' ')).toEqual([0]);
-  });
-
-  it.each(pages)('$file links only to what is there', ({ links }) => {
-    const known = new Map(pages.map((page) => [page.file, page]));
-    const broken = links.filter(({ file, heading }) => {
-      if (!existsSync(path.join(root, file))) return true;
-      return heading !== undefined && known.get(file)?.headings.includes(heading) === false;
-    });
-    expect(broken).toEqual([]);
-  });
+it.each(Page.all())('$file shows only command lines that the command takes', async (page) => {
+  const code = [...page.blocks('sh'), ...page.blocks('console')].join('\n');
+  for (const [name, ...line] of await callsIn(code))
+    if (name === 'quorate') expect(await understand(line), line.join(' ')).toEqual([0]);
 });

@@ -33,22 +33,4 @@ export class Page {
       name === language && code !== undefined ? [code] : [],
     );
   }
-
-  /** What its links lead to, from the folder of the page; none of other sites. */
-  get links(): { readonly file: string; readonly heading: string | undefined }[] {
-    return [...this.text.matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].map(([, file = '', heading]) => ({
-      file: file === '' ? this.file : path.join(path.dirname(this.file), file),
-      heading,
-    }));
-  }
-
-  /** The names under which GitHub links to its headings. */
-  get headings(): string[] {
-    return [...this.text.matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
-      title
-        .toLowerCase()
-        .replace(/[^\p{L}\p{N}_ -]/gu, '')
-        .replaceAll(' ', '-'),
-    );
-  }
 }

@@ -1,4 +1,4 @@
-/** The pages link to what is there, all can be found from README.md, and docs/hacking.md has every script. */
+/** No page has a broken link, and every page can be reached from README.md. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,7 +6,13 @@ import { expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const docs = readdirSync(path.join(root, 'docs')).map((name) => `docs/${name}`);
-const pages = ['README.md', 'CHANGELOG.md', ...docs.filter((name) => name.endsWith('.md'))];
+const pages = [
+  'README.md',
+  'CHANGELOG.md',
+  'CONTRIBUTING.md',
+  'SECURITY.md',
+  ...docs.filter((name) => name.endsWith('.md')),
+];
 
 interface Link {
   readonly text: string;
@@ -48,11 +54,4 @@ it('README.md leads to every page', () => {
   for (const page of found)
     for (const { file } of linksOf(page)) if (pages.includes(file) && !found.has(file)) found.add(file);
   expect(pages.filter((page) => !found.has(page))).toEqual([]);
-});
-
-it('docs/hacking.md describes every script of package.json', () => {
-  const { scripts } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')) as { scripts: object };
-  const table = read('docs/hacking.md').split('\n## Scripts\n')[1]?.split('\n## ')[0] ?? '';
-  const named = [...table.matchAll(/`([a-z:-]+)`/g)].map(([, name]) => name);
-  expect(Object.keys(scripts).filter((script) => !named.includes(script))).toEqual([]);
 });

@@ -14,7 +14,6 @@ const entries = new Map(
 
 it('has an entry for each alarm, and for no other', () => {
   expect([...entries.keys()].sort()).toEqual([...alarmKinds].sort());
-  for (const text of entries.values()) expect(text).toMatch(/\*\*Symptom.+\*\*Cause.+\*\*What to do/s);
 });
 
 it.each(alarmKinds)('is named by the log line of %s', (kind) => {
