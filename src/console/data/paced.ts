@@ -1,5 +1,4 @@
 import { held } from './live.js';
-import { nextRestMs, shortestRestMs } from './rest.js';
 
 /** Work that changes what is shown: done as soon as it is due, but one at a time, with a rest in between, and not while the page is held. */
 export class Paced {
@@ -54,4 +53,12 @@ export class Paced {
       this.next();
     }
   }
+}
+
+const shortestRestMs = 1000;
+const longestRestMs = 8000;
+
+/** The pause after the next read. @param slowsDown it backs off, and became due again during the last pause */
+function nextRestMs(lastMs: number, slowsDown: boolean): number {
+  return slowsDown ? Math.min(longestRestMs, lastMs * 1.5) : shortestRestMs;
 }

@@ -19,7 +19,6 @@ import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { KeyDetails } from './key-details.js';
 import { chosenKey, keyQuery } from './key-query.js';
-import { isBusy, isDue } from './pace.js';
 
 /** Of 100 keys each. More than these are not read again unasked. */
 const livePages = 5;
@@ -114,4 +113,17 @@ function NoKeys({ filtered }: { filtered: boolean }) {
       There is no key yet.
     </Empty>
   );
+}
+
+/** Keys have no events: a list is read again when the store's revision has moved. A busy store, whose revision always has, is asked less often. */
+const calmRevisions = 100;
+const heartbeatsWhenBusy = 15;
+
+function isBusy(revisionsSinceRead: number): boolean {
+  return revisionsSinceRead > calmRevisions;
+}
+
+/** @param heartbeats counts up */
+function isDue(revisionsSinceRead: number, heartbeats: number): boolean {
+  return isBusy(revisionsSinceRead) ? heartbeats % heartbeatsWhenBusy === 0 : revisionsSinceRead > 0;
 }

@@ -1,7 +1,11 @@
+import { QuorateError } from '../../base/errors.js';
+import type { Revision } from '../../base/ids.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { Machine } from '../../core/machine/machine.js';
+import { checkRevision } from '../../core/model/validate.js';
 import type { SingleCall } from '../../net/grpc/call.js';
 import { CANCELLED, OK } from '../../net/grpc/status.js';
+import { Consistency } from '../../wire/proto/gen/quorate/v1/Consistency.js';
 import type { ReadOptions, ResponseHeaderIn } from '../../wire/proto/gen/quorate.js';
 import type { Message } from '../../wire/proto/schema.js';
 import { checkAnswerSize } from './answer-size.js';
@@ -10,7 +14,6 @@ import type { CountedCall, MethodCounts } from './call-counts.js';
 import type { Calls } from './calls.js';
 import type { Dialect } from './dialect.js';
 import { headerOf } from './header.js';
-import { checkReadOptions } from './read-options.js';
 import type { Failure } from './status.js';
 
 /** A call that is answered with a message. */
@@ -78,5 +81,26 @@ export class UnaryCall<Res extends object> extends Call<Res> {
     this.finish();
     this.counted?.onEnd(OK);
     this.call.respond(null, bytes);
+  }
+}
+
+/**
+ * What a read asks for: undefined for a linearizable one (the default), else the revision that the member must have reached, 0 for none.
+ * @throws QuorateError INVALID_FIELD
+ */
+function checkReadOptions(options: ReadOptions | null): Revision | undefined {
+  if (!options) return undefined;
+  const minRevision = checkRevision(options.minRevision, 'read.min_revision');
+  switch (options.consistency) {
+    case Consistency.LINEARIZABLE:
+      return undefined;
+    case Consistency.SERIALIZABLE:
+      return minRevision;
+    default:
+      throw new QuorateError(
+        'INVALID_FIELD',
+        `read.consistency ${String(options.consistency)} must be LINEARIZABLE (0) or SERIALIZABLE (1)`,
+        { field: 'read.consistency' },
+      );
   }
 }

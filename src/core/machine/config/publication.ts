@@ -2,9 +2,10 @@
 
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import { configKey, historyKey } from '../../model/config-keys.js';
+import { configKey, fullName, historyKey } from '../../model/config-keys.js';
 import { layersKey } from '../../model/layers.js';
 import type { Label, Publication } from '../../model/publication.js';
+import { isSecret } from '../../model/secret.js';
 import { failure } from '../failure.js';
 import { memoryOfKey } from '../footprint.js';
 import { type Growth, growthOfPut, plainGrowth } from '../growth.js';
@@ -15,8 +16,7 @@ import { checkNewLayers } from './layering.js';
 import { checkVersion, publish } from './publishing.js';
 import { checkAgainstReleases, takeBackReplaced } from './release-conflicts.js';
 import { checkReview } from './review.js';
-import { checkSealed } from './secrecy.js';
-import { checkFresh } from './staleness.js';
+import { checkFresh, stale } from './staleness.js';
 
 export interface Circumstances {
   /** It has waited in the state, and is published now. */
@@ -107,4 +107,12 @@ function checkDeletions(parts: Parts, { changes }: Publication): ErrorResult | u
     }
   }
   return undefined;
+}
+
+/** A secret stays one. */
+function checkSealed({ secrets }: Parts, { changes }: Publication): ErrorResult | undefined {
+  const open = changes.find(
+    ({ namespace, key, content }) => content !== 'delete' && !isSecret(content) && secrets.has(namespace, key),
+  );
+  return open && stale(`${fullName(open)} has become a secret meanwhile`);
 }
