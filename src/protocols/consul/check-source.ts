@@ -12,9 +12,9 @@ import type { Pool } from '../../server/registry/checks/shares.js';
 import type { CheckStore, StoredCheck } from '../../server/registry/checks/stored-check.js';
 import type { InstanceMirror, InstanceSubscriber } from '../../server/registry/mirror.js';
 import { planOf } from './check-plan.js';
-import { CheckWriter } from './check-writer.js';
 import { allNodes, nodeAndId, ttlKey, ttlSpan } from './names.js';
 import { ResultBatch } from './result-batch.js';
+import { ResultWriter } from './result-writer.js';
 
 export interface CheckSourceOptions {
   readonly replica: Replica;
@@ -36,7 +36,7 @@ interface Holder {
 export class CheckSource implements InstanceSubscriber {
   readonly task = 'consul-checks';
   private readonly pool: Pool;
-  private readonly writer: CheckWriter;
+  private readonly writer: ResultWriter;
   private readonly holders = new Map<Key, Holder>();
   /** The keys of the holders, by node. */
   private readonly onNode = new Map<string, Set<Key>>();
@@ -48,7 +48,7 @@ export class CheckSource implements InstanceSubscriber {
   constructor(private readonly options: CheckSourceOptions) {
     const { replica, engine, isEligible, log } = options;
     this.pool = { boundary: replica.faults.boundary(this.task), isEligible };
-    this.writer = new CheckWriter(replica, new CommandQueue(true), engine.clock, log, this.pool.boundary);
+    this.writer = new ResultWriter(replica, new CommandQueue(true), engine.clock, log, this.pool.boundary);
   }
 
   /** Call it after the replica has started. */

@@ -16,7 +16,7 @@ import { checksOfOwner, findPlaceOn, type Place, parseRegistration } from './reg
 import { deregisterService } from './service-writes.js';
 
 /** Writes what this member finds of checks, as far as it is still true when it is written. */
-export class CheckWriter {
+export class ResultWriter {
   constructor(
     private readonly replica: Replica,
     private readonly queue: CommandQueue,
