@@ -18,5 +18,6 @@ export function isInMaintenance(txn: RecordTxn, instance: Key): boolean {
 /** Deploy scripts enable maintenance, deregister, and expect the next registration to be healthy. */
 export function deregisterAndEndMaintenance(txn: RecordTxn, instance: Key): void {
   txn.deregister(instance);
-  if (isInMaintenance(txn, instance)) txn.delete(markKey(instance));
+  // Read through the txn now, so that an override which replaces it meanwhile is not deleted.
+  if (isInMaintenance(txn, instance) && txn.get(markKey(instance))) txn.delete(markKey(instance));
 }

@@ -122,6 +122,31 @@ describe('more dependent records than one write may change', () => {
 describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
   beforeEach(() => start(level));
 
+  it("does not end an operator's override that replaces maintenance during a deregistration", async () => {
+    await add('web');
+    await ok('agent/service/maintenance/web?enable=true');
+    const { namespace, service, id: instance } = instances()[0] ?? expect.fail('no instance');
+    const override = { namespace, service, instance, status: 'DOWN', reason: '', operatorName: 'ann', atMs: 1 };
+    await inFlight(
+      () => ok('agent/service/deregister/web'),
+      () => replica.apply({ kind: 'setStatus', ...override }),
+    );
+    expect(instances()).toEqual([]);
+    expect(records('/quorate/mark/')).toHaveLength(1);
+  });
+
+  it('keeps the maintenance of a service that one txn deletes and sets again', async () => {
+    await add('web');
+    await ok('agent/service/maintenance/web?enable=true');
+    const Service = { ID: 'web', Service: 'web' };
+    await ok(
+      'txn',
+      ['delete', 'set'].map((Verb) => ({ Service: { Verb, Node: 'localhost', Service } })),
+    );
+    expect(instances()[0]?.mark).toMatchObject({ operatorName: 'consul' });
+    expect(records('/quorate/mark/')).toHaveLength(1);
+  });
+
   it('sends only commands that the members know', async () => {
     await add('web', ttl('c'));
     const carriesInstances = replica.submitted.some((command) => command.kind === 'txn' && command.registry);
