@@ -7,6 +7,9 @@ import { Link } from './link.js';
 import type { DnsClient } from './wire/dns.js';
 import { hangMs } from './wire/http.js';
 
+/** The one error that is no bug: a later request has edited the document of a temporary change before its end. */
+const notUndone = /"msg":"the time of proposal \d+ has come, but /;
+
 export class Members {
   readonly links: readonly Link[];
   private shouldRun = false;
@@ -64,7 +67,9 @@ export class Members {
   problem(): string | undefined {
     const { cluster } = this;
     for (const name of cluster.started) {
-      const output = abridged(cluster.output(name).split('\n').slice(0, 3).join('\n').replaceAll('\\n', '\n'), 4_000);
+      const lines = cluster.output(name).split('\n');
+      const unexpected = lines.filter((line) => !notUndone.test(line)).slice(0, 3);
+      const output = abridged(unexpected.join('\n').replaceAll('\\n', '\n'), 4_000);
       if (this.shouldRun && !cluster.runs(name)) return `${name} exited: ${output}`;
       if (output !== '') return `${name} printed: ${output}`;
     }
