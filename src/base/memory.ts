@@ -21,11 +21,15 @@ const dataShare = 0.4;
 /** Up to this share there may be data in memory, of one state or two: they take less than is reckoned, and what is beside them is small at a start. */
 const startShare = 1.05;
 
-/**
- * Options of Node.js with which members are started (docs/operations.md#memory). Without the first, waking V8's helper threads for each small young collection
- * costs more than they save. Without the second, V8 allocates requests in the old generation once a few have outlived a collection while waiting for a commit.
- */
-export const memberGcFlags = ['--no-parallel-scavenge', '--no-allocation-site-pretenuring'];
+/** Options of Node.js with which members are started (docs/operations.md#memory). */
+export const memberGcFlags = [
+  // Waking V8's helper threads for each small young collection costs more than they save.
+  '--no-parallel-scavenge',
+  // V8 would allocate all requests in the old generation once a few have outlived a collection while waiting for a commit.
+  '--no-allocation-site-pretenuring',
+  // V8's own factor under heavy allocation. With its smaller ones, large values and responses cause a full collection every few MiB.
+  '--heap-growing-percent=300',
+];
 
 /** Bytes that this process may use: of the machine, or of its container (cgroup v1 and v2). */
 export function memoryThere(total = totalmem(), constrained = process.constrainedMemory()): number {

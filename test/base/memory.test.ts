@@ -59,5 +59,5 @@ test('Node.js accepts the garbage collector flags', () => {
 });
 
 test.each(['deploy/systemd/quorate.service', 'deploy/Containerfile'])('%s passes the same flags', (file) => {
-  expect(readFileSync(file, 'utf8').match(/--no-[a-z-]+/g)).toEqual(memberGcFlags);
+  expect(readFileSync(file, 'utf8').match(/--(?:no|heap)-[\w=-]+/g)).toEqual(memberGcFlags);
 });
