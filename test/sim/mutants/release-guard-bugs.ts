@@ -50,7 +50,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
         replace: 'last',
       },
     ],
-    seeds: 100,
+    seeds: 300,
     expect: ['judgements'],
   },
   {
@@ -58,7 +58,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
     plants: 'A release is taken back although the others fail, too.',
     why: 'docs/configuration.md: the guard is unsure when a fifth of the rest fails.',
     edits: [{ file: 'src/core/model/canary-analysis.ts', find: '5 * failing >= consumers', replace: 'false' }],
-    seeds: 100,
+    seeds: 300,
     expect: ['judgements'],
   },
   {
