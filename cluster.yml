@@ -26,14 +26,14 @@ data: data
 # Members refuse addresses that other machines can reach unless they have certificates, or you say here that the network is trusted. Default: false
 insecure: false
 
-# With certificates (docs/security.md): `tls: {}` looks for those that `quorate certs` makes. Its fields are cert, key, ca, clients (none, optional or
+# With certificates (docs/operations/security.md): `tls: {}` looks for those that `quorate certs` makes. Its fields are cert, key, ca, clients (none, optional or
 # required), plain, members (accept, prefer or require) and names. Default: no TLS
 
 # Memory that the data may take in each member (KiB, MiB or GiB): keys with their old versions, leases and instances; values are on disk. The smallest
 # quota of all members counts. When it is reached nothing new is taken, until something is deleted. `auto` is what V8's heap has room for. Default: auto
 quota: auto
 
-# What callers can make a member hold (docs/limits.md). Version 0.2.0 rejects this section, so leave it commented out while you may roll back.
+# What callers can make a member hold (docs/operations/tuning.md). Version 0.2.0 rejects this section, so leave it commented out while you may roll back.
 # limits:
 #   # Partly received requests, in all protocols together. Default: auto (a quarter of V8's heap, at most 256MiB)
 #   requestBuffers: auto
@@ -67,7 +67,7 @@ retention:
   log: 64MiB
 
 # With `snapshots: { directory: /var/backups/quorate, every: 1h, keep: 24 }` each member saves snapshots in a directory of its name there, verifies them and
-# keeps the newest (docs/operations.md). Default: none
+# keeps the newest (docs/operations/runbook.md). Default: none
 
 http:
   # Names under which members are reached over HTTP/1.1, beside their addresses and localhost: one that listens on a loopback address answers to no others.
@@ -80,14 +80,14 @@ dns:
   # How long resolvers may keep an answer, 0s to 5s. Default: 1s
   ttl: 1s
 
-# Where health checks may connect (docs/registry.md). `deny` wins over `allow`. Version 0.2.0 rejects this section. Default: anywhere
+# Where health checks may connect (docs/internals/registry.md). `deny` wins over `allow`. Version 0.2.0 rejects this section. Default: anywhere
 # checks:
 #   allow: [10.0.0.0/8]
 #   deny: [10.0.0.1]
 #   ports: [443, 8000-8999]
 
 # Each of etcd, consul, zookeeper, eureka, prometheus and console can be switched off with `enabled: false` in a section of its name, such as
-# `zookeeper: { enabled: false }` (docs/protocols.md). Version 0.2.0 rejects that field. Default: all are enabled
+# `zookeeper: { enabled: false }` (docs/operations/tuning.md). Version 0.2.0 rejects that field. Default: all are enabled
 
 etcd:
   # How long a watch of etcd's API with progress_notify is silent before it is told the revision. Kubernetes wants 5s. Default: 10m
@@ -113,11 +113,11 @@ eureka:
   peers: []
 
 secrets:
-  # The file of master keys, which "quorate secrets keygen" makes; only secrets need it (docs/config-secrets.md). Default: secrets.keys
+  # The file of master keys, which "quorate secrets keygen" makes; only secrets need it (docs/guides/secrets.md). Default: secrets.keys
   keys: secrets.keys
 
 audit:
-  # Who has changed what, and who was refused (docs/audit.md): auto (while users are on), always or off. Default: auto
+  # Who has changed what, and who was refused (docs/operations/audit.md): auto (while users are on), always or off. Default: auto
   mode: auto
   # Record reads, too. Default: false
   reads: false

@@ -1,5 +1,5 @@
 /**
- * What puts, reads and elections take when the three members of docs/deploying.md are far apart. One caller, close to the member that it calls.
+ * What puts, reads and elections take when the three members of docs/operations/deploy.md are far apart. One caller, close to the member that it calls.
  * Needs what `npm run verify -- deploy` needs.
  *
  *   npm run bench -- links [--seconds 2] [--rounds 1] [--election 1s] [--only '5 % loss']

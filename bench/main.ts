@@ -1,6 +1,6 @@
 /**
  * Quorate beside etcd: both on this machine, three members each, through the same API with the same calls. `npm run bench -- --help` tells the options,
- * docs/performance.md what the rows mean.
+ * docs/internals/performance.md what the rows mean.
  */
 import { parseBenchArguments, usageText } from './arguments.js';
 import { etcdWith } from './cluster/etcd.js';

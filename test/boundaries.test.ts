@@ -1,4 +1,4 @@
-/** Checks the import rules of src (docs/architecture.md) against the sources. */
+/** Checks the import rules of src (docs/internals/architecture.md) against the sources. */
 import { describe, expect, it } from 'vitest';
 import { parseSource, resolveImport, type SourceFile, sourceFiles } from './support/source-files.js';
 
@@ -50,7 +50,7 @@ const impure =
 const escapes = /\bas\s+any\b|[:<,|&]\s*any\b|\bany\s*\[|\bas\s+unknown\s+as\b/g;
 const suppressions = /@ts-(?:ignore|expect-error|nocheck)|biome-ignore|eslint-disable/g;
 
-/** Words that only this project would use, with those of the field: docs/glossary.md explains the latter. */
+/** Words that only this project would use, with those of the field: docs/start/concepts.md explains the latter. */
 const ownWords: Readonly<Record<string, string>> = {
   door: 'server, protocol',
   founder: 'bootstraps',

@@ -1,5 +1,5 @@
 /**
- * The one error type of Quorate and its stable reasons. Clients branch on `reason` (or the gRPC code), never on the text. docs/errors.md explains
+ * The one error type of Quorate and its stable reasons. Clients branch on `reason` (or the gRPC code), never on the text. docs/reference/errors.md explains
  * every reason; a test keeps the two equal.
  */
 
@@ -160,7 +160,7 @@ export class FatalError extends Error {
   }
 }
 
-/** Exit codes of the member process; listed in docs/errors.md. */
+/** Exit codes of the member process; listed in docs/reference/errors.md. */
 export const ExitCode = {
   OK: 0,
   BUG: 70,

@@ -7,7 +7,7 @@
 import { FatalError } from './errors.js';
 import type { Log } from './log.js';
 
-/** The values of the metric's `task` label. The runbook in docs/operations.md explains each. */
+/** The values of the metric's `task` label. The runbook in docs/operations/runbook.md explains each. */
 export const taskNames = [
   'requests',
   'watches',

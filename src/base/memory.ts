@@ -21,7 +21,7 @@ const dataShare = 0.4;
 /** Up to this share there may be data in memory, of one state or two: they take less than is reckoned, and what is beside them is small at a start. */
 const startShare = 1.05;
 
-/** Options of Node.js with which members are started (docs/operations.md#memory). */
+/** Options of Node.js with which members are started (docs/operations/runbook.md#memory). */
 export const memberGcFlags = [
   // Waking V8's helper threads for each small young collection costs more than they save.
   '--no-parallel-scavenge',

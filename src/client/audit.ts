@@ -1,4 +1,4 @@
-/** The audit of single members (docs/audit.md). */
+/** The audit of single members (docs/operations/audit.md). */
 import { limits } from '../base/limits.js';
 import {
   auditService,

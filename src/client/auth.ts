@@ -1,4 +1,4 @@
-/** Users, roles and tokens. Grants are text, such as `config read prod/web/*` (docs/security.md). */
+/** Users, roles and tokens. Grants are text, such as `config read prod/web/*` (docs/operations/security.md). */
 import { QuorateError } from '../base/errors.js';
 import { newTokenSecret, tokenHash } from '../base/token-secret.js';
 import {

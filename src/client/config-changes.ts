@@ -35,7 +35,7 @@ export interface ContentTypeOptions {
 }
 
 export interface PutOptions extends ConditionalOptions, LayerOptions, ContentTypeOptions {
-  /** Keep it sealed (docs/config-secrets.md). A secret stays one until it is deleted. */
+  /** Keep it sealed (docs/guides/secrets.md). A secret stays one until it is deleted. */
   readonly secret?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The keys that seal secrets (docs/config-secrets.md). */
+/** The keys that seal secrets (docs/guides/secrets.md). */
 import { type RotateDataKeyResponse, type SecretStatusResponse, secretService } from '../wire/proto/gen/quorate.js';
 import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';

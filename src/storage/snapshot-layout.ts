@@ -1,5 +1,5 @@
 /**
- * The layout of a snapshot file (docs/data-layout.md). What `etcdctl snapshot save` makes of our stream is the same without metadata:
+ * The layout of a snapshot file (docs/internals/storage.md). What `etcdctl snapshot save` makes of our stream is the same without metadata:
  *
  *     image | metadata, JSON | zeros | "quorate1" | length of the image, 8 bytes, big-endian | SHA-256 of all before, 32 bytes
  *

@@ -1,6 +1,6 @@
 /**
  * Chaos on real processes: faults by a seeded schedule while traffic of every kind goes through every member; what callers saw is then held against
- * docs/guarantees.md. Exits with 1 when anything is violated, and keeps the history then.
+ * docs/internals/guarantees.md. Exits with 1 when anything is violated, and keeps the history then.
  *
  *   npm run chaos -- [--minutes 1] [--seed N] [--members 3] [--tls] [--keep]
  *   npm run chaos -- --check DIRECTORY      judges the files of an earlier run again

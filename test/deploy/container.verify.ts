@@ -1,4 +1,4 @@
-/** The image of deploy/Containerfile on three machines, by the commands of docs/deploying.md. */
+/** The image of deploy/Containerfile on three machines, by the commands of docs/operations/deploy.md. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Machines } from '../support/machines.js';
 import { Desk } from './desk.js';

@@ -1,4 +1,4 @@
-/** A folder with what the commands of docs/deploying.md take from a checkout, and a shell in it. */
+/** A folder with what the commands of docs/operations/deploy.md take from a checkout, and a shell in it. */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

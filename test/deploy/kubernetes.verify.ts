@@ -1,4 +1,4 @@
-/** deploy/kubernetes by the commands of docs/deploying.md, with Kubernetes' own API server and controllers. */
+/** deploy/kubernetes by the commands of docs/operations/deploy.md, with Kubernetes' own API server and controllers. */
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { Running } from '../support/command.js';

@@ -1,4 +1,4 @@
-/** The cluster of docs/deploying.md on a bad network. */
+/** The cluster of docs/operations/deploy.md on a bad network. */
 import { randomBytes } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { underLoad } from './load.js';

@@ -1,4 +1,4 @@
-/** The life of a cluster under systemd, by the commands of docs/deploying.md, word for word. */
+/** The life of a cluster under systemd, by the commands of docs/operations/deploy.md, word for word. */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { until } from '../support/until.js';
 import { underLoad } from './load.js';

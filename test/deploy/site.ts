@@ -1,6 +1,6 @@
 /**
  * Debian machines with systemd and sshd, each with a network namespace, a file system and a clock of its own, and an operator who types what
- * docs/deploying.md says at one more.
+ * docs/operations/deploy.md says at one more.
  */
 import path from 'node:path';
 import { Page, root } from '../docs/page.js';
@@ -9,7 +9,7 @@ import { Line, type Quality } from './line.js';
 import { Members } from './members.js';
 import { images, podman } from './podman.js';
 
-export const page = new Page('docs/deploying.md');
+export const page = new Page('docs/operations/deploy.md');
 export const hosts = (...numbers: number[]) => numbers.map((number) => `10.0.0.${number}`);
 export const desk = '10.0.0.100';
 /** The address of this process. */

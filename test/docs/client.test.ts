@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import * as client from '../../src/client/index.js';
 import { Page, root } from './page.js';
 
-const reference = ['docs/client.md', 'docs/config-bind.md', 'docs/config-consumers.md']
+const reference = ['docs/guides/typescript.md', 'docs/guides/typescript.md', 'docs/guides/canary-releases.md']
   .map((file) => new Page(file).text)
   .join('\n');
 /** Every word that stands in code. */

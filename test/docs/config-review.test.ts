@@ -1,4 +1,4 @@
-/** The commands of docs/config-review.md from top to bottom. */
+/** The commands of docs/guides/review.md from top to bottom. */
 import { expect, it } from 'vitest';
 import { save } from '../cli/workplace.js';
 import { ruledMember } from '../server/config/ruled-member.js';
@@ -12,7 +12,7 @@ it('schedules, withdraws, reviews and overrides', async () => {
   // The days on the page will pass.
   let days = 1;
   const nextDay = () => new Date(Date.now() + ++days * 86_400_000).toISOString().slice(0, 10);
-  const code = new Page('docs/config-review.md')
+  const code = new Page('docs/guides/review.md')
     .blocks('sh')
     .join('')
     .replace(/\d{4}-\d\d-\d\d/g, nextDay);

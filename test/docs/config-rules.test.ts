@@ -6,7 +6,7 @@ import { Page } from './page.js';
 
 const { quorate } = ruledMember();
 
-it.each(['docs/config-schemas.md', 'docs/config-layers.md'])('%s', async (file) => {
+it.each(['docs/guides/schemas-and-layers.md', 'docs/guides/schemas-and-layers.md'])('%s', async (file) => {
   const steps = [
     ...new Page(file)
       .blocks('console')

@@ -1,4 +1,4 @@
-/** docs/configuration.md from top to bottom. Its program runs on while the commands between its parts are carried out. */
+/** docs/guides/configuration.md from top to bottom. Its program runs on while the commands between its parts are carried out. */
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -9,7 +9,7 @@ import { callsIn } from './shell.js';
 import { UserProject } from './user-project.js';
 
 it('leads from a first document to a release that the guard takes back', async () => {
-  const page = new Page('docs/configuration.md');
+  const page = new Page('docs/guides/configuration.md');
   const { endpoint, quorate, client, judge } = await guardedApi();
   const project = await UserProject.make();
   onTestFinished(() => project.remove());

@@ -23,12 +23,12 @@ vi.mock('../../src/cli/call.js', { spy: true });
 
 /** What pages take for granted before their examples, and leave to the reader after them. */
 const around: Readonly<Record<string, readonly [string, string]>> = {
-  'docs/config-review.md': [
+  'docs/guides/review.md': [
     `import { connect } from 'quorate';
     const quorate = connect({ endpoints: '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103' });`,
     'await quorate.close();',
   ],
-  'docs/calling-services.md': [
+  'docs/guides/load-balancing.md': [
     `import { Client as ComputeClient } from '@grpc/grpc-js';
     import { ServicePicker } from 'quorate';
     const quorate = connect({ endpoints: '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103' });
@@ -41,13 +41,13 @@ const around: Readonly<Record<string, readonly [string, string]>> = {
 describe('examples', () => {
   const programs = [
     'README.md',
-    'docs/client.md',
-    'docs/config-bind.md',
-    'docs/config-consumers.md',
-    'docs/config-review.md',
-    'docs/calling-services.md',
+    'docs/guides/typescript.md',
+    'docs/guides/typescript.md',
+    'docs/guides/canary-releases.md',
+    'docs/guides/review.md',
+    'docs/guides/load-balancing.md',
   ].map((file) => new Page(file));
-  const tours = ['README.md', 'docs/command.md'].map((file) => new Page(file));
+  const tours = ['README.md', 'docs/start/quick-start.md'].map((file) => new Page(file));
   let cluster: TestCluster;
   let project: UserProject;
   beforeAll(async () => {
@@ -97,7 +97,7 @@ describe('examples', () => {
   });
 
   it('of the HTTP API print with curl what the page shows, which names every route', async ({ skip }) => {
-    const page = new Page('docs/http-api.md');
+    const page = new Page('docs/reference/http.md');
     const text = page.text.replace('GET /api/v1', 'GET ');
     expect(routeNames.filter((name) => !text.includes(`\`${name.replace('...', '')}\``))).toEqual([]);
     skip(spawnSync('curl', ['--version']).status !== 0, 'curl is not installed');
@@ -120,7 +120,7 @@ describe('examples', () => {
   });
 
   it('of settings are taken', async () => {
-    const [settings = ''] = new Page('docs/security.md').blocks('yaml');
+    const [settings = ''] = new Page('docs/operations/security.md').blocks('yaml');
     const file = path.join(project.directory, 'cluster.yml');
     await writeFile(file, settings);
     expect(loadSettings(file)).toMatchObject({ insecure: false, tls: { members: 'require' } });

@@ -1,4 +1,4 @@
-/** Every test that docs/guarantees.md names is there. */
+/** Every test that docs/internals/guarantees.md names is there. */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,10 +7,10 @@ import { limits } from '../../src/base/limits.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-const text = readFileSync(path.join(root, 'docs/guarantees.md'), 'utf8');
+const text = readFileSync(path.join(root, 'docs/internals/guarantees.md'), 'utf8');
 const [promises = '', limited = ''] = text.split('\n## Limits\n');
 
-it('every promise of docs/guarantees.md names test files that exist', () => {
+it('every promise of docs/internals/guarantees.md names test files that exist', () => {
   const rows = promises.split('\n').filter((line) => /^\| (?!promise)/.test(line));
   expect(rows.length).toBeGreaterThan(10);
   for (const row of rows) {

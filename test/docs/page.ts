@@ -20,7 +20,9 @@ export class Page {
 
   /** README.md and all pages of docs/. */
   static all(): Page[] {
-    const names = readdirSync(path.join(root, 'docs')).filter((name) => name.endsWith('.md'));
+    const names = readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) =>
+      name.endsWith('.md'),
+    );
     return ['README.md', ...names.map((name) => `docs/${name}`)].map((file) => new Page(file));
   }
 

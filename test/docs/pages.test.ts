@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const docs = readdirSync(path.join(root, 'docs')).map((name) => `docs/${name}`);
+const docs = readdirSync(path.join(root, 'docs'), { recursive: true }).map((name) => `docs/${name}`);
 const pages = [
   'README.md',
   'CHANGELOG.md',

@@ -1,4 +1,4 @@
-/** The recipes of docs/security.md, word for word, and what each lets its program do. */
+/** The recipes of docs/operations/security.md, word for word, and what each lets its program do. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -26,7 +26,9 @@ it('each recipe allows what it is for, and not what its neighbour does', async (
     );
   };
   const root = { QUORATE_TOKEN: new Users(api.replica).enable().session('root') };
-  const recipes = new Page('docs/security.md').blocks('sh').filter((block) => block.includes('quorate user add'));
+  const recipes = new Page('docs/operations/security.md')
+    .blocks('sh')
+    .filter((block) => block.includes('quorate user add'));
   expect(recipes).toHaveLength(5);
   for (const [, ...words] of await callsIn(recipes.join('\n')))
     expect(await quorate(words, root), words.join(' ')).toBe(0);

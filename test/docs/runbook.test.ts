@@ -7,7 +7,7 @@ import { Alarms, alarmKinds } from '../../src/replica/monitor/alarms.js';
 import { sourceFiles } from '../support/source-files.js';
 
 const read = (file: string) => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8');
-const [, runbook = ''] = /^## Runbook\n(.*?)^## /ms.exec(read('docs/operations.md')) ?? [];
+const [, runbook = ''] = /^## Runbook\n(.*?)^## /ms.exec(read('docs/operations/runbook.md')) ?? [];
 const entries = new Map(
   [...runbook.matchAll(/^### Alarm `(\w+)`\n(.*?)(?=^#)/gms)].map(([, kind, text]) => [kind, text]),
 );
@@ -20,7 +20,7 @@ it.each(alarmKinds)('is named by the log line of %s', (kind) => {
   const lines: object[] = [];
   const alarms = new Alarms({ ...silentLog, warn: (fields) => lines.push(fields) }, () => 'n1');
   alarms.set(kind, [{ kind, member: 1 as MemberId, since: 0, message: 'something' }]);
-  expect(lines).toEqual([{ alarm: kind, members: ['n1'], runbook: `docs/operations.md#alarm-${kind}` }]);
+  expect(lines).toEqual([{ alarm: kind, members: ['n1'], runbook: `docs/operations/runbook.md#alarm-${kind}` }]);
 });
 
 it('quotes only what members really say', () => {

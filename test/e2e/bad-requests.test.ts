@@ -1,4 +1,4 @@
-/** Requests that a member must refuse, as docs/errors.md says: with code and reason, without any change, and nobody else notices. */
+/** Requests that a member must refuse, as docs/reference/errors.md says: with code and reason, without any change, and nobody else notices. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Code, type Reason, reasons } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';

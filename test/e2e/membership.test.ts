@@ -1,4 +1,4 @@
-/** Members come and go while the cluster works (docs/architecture.md, Changing the members). */
+/** Members come and go while the cluster works (docs/internals/architecture.md, Changing the members). */
 import { afterEach, describe, expect, it } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
 import type { ClusterMember } from '../../src/client/index.js';

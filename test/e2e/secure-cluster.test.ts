@@ -1,4 +1,4 @@
-/** A secure cluster on three machines, by the commands of docs/security.md, word for word; and who gets in. */
+/** A secure cluster on three machines, by the commands of docs/operations/security.md, word for word; and who gets in. */
 import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -14,7 +14,7 @@ const addresses = [first, second, third];
 
 /** The lines of the first block that begins a cluster. */
 async function documented(): Promise<string[]> {
-  const page = await readFile(new URL('../../docs/security.md', import.meta.url), 'utf8');
+  const page = await readFile(new URL('../../docs/operations/security.md', import.meta.url), 'utf8');
   const [, block = ''] = /```sh\n([^`]*quorate certs ca[^`]*)```/.exec(page) ?? [];
   return block.split('\n').filter((line) => line.startsWith('quorate '));
 }

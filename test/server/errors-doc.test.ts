@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { Code, ExitCode, reasons } from '../../src/base/errors.js';
 
-const text = readFileSync(fileURLToPath(new URL('../../docs/errors.md', import.meta.url)), 'utf8');
+const text = readFileSync(fileURLToPath(new URL('../../docs/reference/errors.md', import.meta.url)), 'utf8');
 
 /** Cells of the table rows below a heading, without header and rule. */
 function rows(heading: string): string[][] {
@@ -17,7 +17,7 @@ function rows(heading: string): string[][] {
   );
 }
 
-describe('docs/errors.md', () => {
+describe('docs/reference/errors.md', () => {
   const reasonRows = rows('Reasons');
 
   test('has every reason with its code, and no other', () => {

@@ -52,7 +52,7 @@ function judgeVersions(members: readonly MemberView[], answering: readonly Membe
       'cluster',
       stateOf(others.length > 0),
       found,
-      'update what is older, one member at a time (docs/upgrading.md)',
+      'update what is older, one member at a time (docs/operations/upgrade.md)',
     ),
     ...levelNote(members).map((note) => finding('versions', 'cluster', 'warning', 'an upgrade is not finished', note)),
   ];
@@ -80,7 +80,7 @@ function judgeSilent(view: MemberView): Finding {
       name ?? address,
       'failure',
       cause,
-      'close unused connections, or raise the limit (docs/limits.md)',
+      'close unused connections, or raise the limit (docs/operations/tuning.md)',
     );
   if (/certificate|SSL|TLS/.test(cause))
     return finding(

@@ -73,6 +73,6 @@ export function judgePlain(of: string, address: string): Finding {
     of,
     stateOf(!isLocal),
     found,
-    'nothing is encrypted: begin with "quorate certs ca" (docs/security.md)',
+    'nothing is encrypted: begin with "quorate certs ca" (docs/operations/security.md)',
   );
 }

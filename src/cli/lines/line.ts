@@ -1,5 +1,5 @@
 /**
- * The lines that `quorate export` writes and `quorate import` takes: one JSON object each (docs/export-format.md). Text that is valid UTF-8 stands as it
+ * The lines that `quorate export` writes and `quorate import` takes: one JSON object each (docs/reference/export-format.md). Text that is valid UTF-8 stands as it
  * is; other bytes as base64, under a name that ends in 64.
  */
 import { type MergeRules, mergeRules } from '../../base/merge-rules.js';

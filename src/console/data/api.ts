@@ -14,7 +14,7 @@ export class ApiError extends Error {
 
   /**
    * @param status of HTTP; 0: no answer came
-   * @param reason as in docs/errors.md; undefined if no member gave one
+   * @param reason as in docs/reference/errors.md; undefined if no member gave one
    */
   constructor(
     message: string,

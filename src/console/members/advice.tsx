@@ -141,8 +141,8 @@ export function LastResort({ cluster: { servedBy } }: { cluster: Cluster }) {
     <Section title="If they never come back" class="advice">
       <p class="quiet">
         First make sure that they do not work on without {servedBy}, behind a cut in the network. Then stop {servedBy},
-        save what its data directory holds, and make a new cluster from that, as docs/repairing.md describes. Writes
-        that only the others had are lost.
+        save what its data directory holds, and make a new cluster from that, as docs/operations/backup-and-repair.md
+        describes. Writes that only the others had are lost.
       </p>
       <Command words={['quorate', 'data', 'rescue', `data/${servedBy}`, 'rescued.snapshot']} />
     </Section>

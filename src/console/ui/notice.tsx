@@ -9,7 +9,7 @@ import { LoginLink } from './login-link.js';
 interface Props {
   readonly tone?: 'calm' | 'warn' | 'bad';
   readonly title?: ComponentChildren;
-  /** As in docs/errors.md. */
+  /** As in docs/reference/errors.md. */
   readonly reason?: string | undefined;
   readonly actions?: ComponentChildren;
   readonly children?: ComponentChildren;

@@ -1,4 +1,4 @@
-/** What a role or a token allows, and what a call needs: a kind, a verb, and names (docs/security.md). */
+/** What a role or a token allows, and what a call needs: a kind, a verb, and names (docs/operations/security.md). */
 import type { Key } from '../../base/ids.js';
 import { prefixRange, TO_THE_END } from '../../base/ranges.js';
 

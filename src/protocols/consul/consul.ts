@@ -1,4 +1,4 @@
-/** Consul's HTTP API under /v1/ (docs/consul-compatibility.md), on the registry and the key space that all protocols share. */
+/** Consul's HTTP API under /v1/ (docs/compatibility/consul.md), on the registry and the key space that all protocols share. */
 import type { Log } from '../../base/log.js';
 
 import type { Calls } from '../../server/call/calls.js';

@@ -51,7 +51,7 @@ function onMemberList({ linearizable }: MemberListRequest, call: UnaryCall<Membe
   else call.reply(membersAnswer(call));
 }
 
-/** The member has no name and no client address until it is started; see docs/etcd-compatibility.md for when it becomes a voter. */
+/** The member has no name and no client address until it is started; see docs/compatibility/etcd.md for when it becomes a voter. */
 function onMemberAdd({ peerURLs, isLearner }: MemberAddRequest, call: UnaryCall<MemberAddResponseIn>): void {
   const { replica } = call;
   const peerAddress = addressOf(peerURLs);

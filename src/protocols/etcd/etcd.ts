@@ -1,4 +1,4 @@
-/** etcd's API (docs/etcd-compatibility.md), over gRPC and as its JSON gateway. */
+/** etcd's API (docs/compatibility/etcd.md), over gRPC and as its JSON gateway. */
 import type { GrpcServer } from '../../net/grpc/server.js';
 import type { Calls } from '../../server/call/calls.js';
 import { type Handlers, HandlerTable } from '../../server/grpc/handlers.js';

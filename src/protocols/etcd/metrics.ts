@@ -1,4 +1,4 @@
-/** What dashboards and alerts for etcd read, under its names. docs/etcd-compatibility.md says what each means here. */
+/** What dashboards and alerts for etcd read, under its names. docs/compatibility/etcd.md says what each means here. */
 import type { Replica } from '../../replica/types.js';
 import type { MetricsPage } from '../../server/http/metrics-page.js';
 import type { Traffic } from '../../server/listener.js';

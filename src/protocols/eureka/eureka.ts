@@ -1,4 +1,4 @@
-/** Eureka's REST API under /eureka (docs/eureka-compatibility.md), on one namespace of the registry. */
+/** Eureka's REST API under /eureka (docs/compatibility/eureka.md), on one namespace of the registry. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Complaints } from '../../base/complaints.js';

@@ -1,6 +1,6 @@
 /**
  * Clients find instances by VIP address, so a VIP address is as good as a service's name. A *foreign* one differs from the instance's own application.
- * See "VIP addresses" in docs/eureka-compatibility.md.
+ * See "VIP addresses" in docs/compatibility/eureka.md.
  */
 import type { Details } from './entry.js';
 

@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes the message Put by hand, because src/replica/codec/txn-codec.ts needs that for the puts in a txn.
- * Single puts use the same code, which saves 1.9 µs of their 54 µs of CPU time (docs/performance.md).
+ * Single puts use the same code, which saves 1.9 µs of their 54 µs of CPU time (docs/internals/performance.md).
  */
 import { asBuffer } from '../../base/bytes.js';
 import { ANONYMOUS, type Key, type LeaseId } from '../../base/ids.js';

@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes the message Txn by hand, without protobufjs's intermediate objects. A txn is encoded once and
- * decoded by each of three members, and this saves 5.4 µs of its 76 µs of CPU time (docs/performance.md).
+ * decoded by each of three members, and this saves 5.4 µs of its 76 µs of CPU time (docs/internals/performance.md).
  */
 
 import { unreachable } from '../../base/assert.js';

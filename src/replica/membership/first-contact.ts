@@ -1,6 +1,6 @@
 /**
  * A member with an empty directory must take no part before it knows whether the others took part in a cluster already: then it may have voted there and
- * forgotten it, so it first catches up (docs/divergence.md).
+ * forgotten it, so it first catches up (docs/internals/design-decisions.md).
  */
 import type { MemberId } from '../../base/ids.js';
 import type { Ready } from '../../core/raft/types.js';

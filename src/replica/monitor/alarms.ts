@@ -2,7 +2,7 @@
 import type { MemberId } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
 
-/** Each has its entry in the runbook of docs/operations.md. */
+/** Each has its entry in the runbook of docs/operations/runbook.md. */
 export const alarmKinds = ['corrupt', 'nospace', 'clock', 'snapshot', 'fault', 'record', 'undo'] as const;
 export type AlarmKind = (typeof alarmKinds)[number];
 
@@ -33,7 +33,7 @@ export class Alarms {
     const before = this.present.filter((alarm) => alarm.kind === kind);
     this.present = [...this.present.filter((alarm) => alarm.kind !== kind), ...alarms];
     const messages = new Set(alarms.map(({ message }) => message));
-    const runbook = `docs/operations.md#alarm-${kind}`;
+    const runbook = `docs/operations/runbook.md#alarm-${kind}`;
     for (const message of messages)
       if (!before.some((alarm) => alarm.message === message))
         this.log.warn({ alarm: kind, members: this.names(alarms, message), runbook }, message);

@@ -27,7 +27,7 @@ const minuteMs = 60_000;
 const commitAtStopMs = 500;
 const closeMs = 1_000;
 
-/** The audit of one member: what its callers have changed, and what they were refused (docs/audit.md). */
+/** The audit of one member: what its callers have changed, and what they were refused (docs/operations/audit.md). */
 export class Audit {
   readonly lines: LineBuffer;
   readonly refusals = new Refusals((text) => this.lines.add(text));

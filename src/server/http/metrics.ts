@@ -1,4 +1,4 @@
-/** `/metrics`: what this member is and does, for Prometheus. docs/operations.md explains each. */
+/** `/metrics`: what this member is and does, for Prometheus. docs/operations/runbook.md explains each. */
 import { performance } from 'node:perf_hooks';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';

@@ -1,4 +1,4 @@
-/** All the cryptography of secrets. docs/config-secrets.md has the formats. */
+/** All the cryptography of secrets. docs/guides/secrets.md has the formats. */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
 import { asBuffer } from '../../base/bytes.js';
 import {

@@ -52,5 +52,8 @@ export const AuditEntry = z
     revision,
     count,
   })
-  .meta({ id: 'AuditEntry', description: 'docs/audit.md explains the fields. Those that it lacks are empty.' });
+  .meta({
+    id: 'AuditEntry',
+    description: 'docs/operations/audit.md explains the fields. Those that it lacks are empty.',
+  });
 export type AuditEntry = z.infer<typeof AuditEntry>;

@@ -17,7 +17,7 @@ export type Bytes = z.infer<typeof Bytes>;
 
 export const Failure = z
   .object({
-    reason: z.string().describe('What programs branch on; docs/errors.md has them all.'),
+    reason: z.string().describe('What programs branch on; docs/reference/errors.md has them all.'),
     message: z.string(),
     metadata: z.record(z.string(), z.string()),
   })

@@ -1,5 +1,5 @@
 /**
- * Operators change who the members are while traffic runs, and in most cases while another fault strikes. They go on asking until it is done, as docs/architecture.md
+ * Operators change who the members are while traffic runs, and in most cases while another fault strikes. They go on asking until it is done, as docs/internals/architecture.md
  * tells them that they may.
  */
 import { setTimeout as delay } from 'node:timers/promises';

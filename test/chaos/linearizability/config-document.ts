@@ -1,4 +1,4 @@
-/** One config document: versions count on over deletions, `ifVersion` compares and writes in one step (docs/guarantees.md). */
+/** One config document: versions count on over deletions, `ifVersion` compares and writes in one step (docs/internals/guarantees.md). */
 import type { Model } from './model.js';
 
 export interface DocumentState {

@@ -1,4 +1,4 @@
-/** "Leases and registrations" of docs/guarantees.md: never early, and not late while the cluster is healthy. */
+/** "Leases and registrations" of docs/internals/guarantees.md: never early, and not late while the cluster is healthy. */
 import type { Call, History, Sighting } from '../history.js';
 import type { Finding } from './finding.js';
 

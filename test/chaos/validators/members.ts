@@ -1,4 +1,4 @@
-/** "Members" of docs/guarantees.md: at an equal index the state of all members is equal to the byte. */
+/** "Members" of docs/internals/guarantees.md: at an equal index the state of all members is equal to the byte. */
 import type { History } from '../history.js';
 import type { Finding } from './finding.js';
 

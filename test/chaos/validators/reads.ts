@@ -1,4 +1,4 @@
-/** "Reads" of docs/guarantees.md: linearizable ones reflect all that was acknowledged before, serializable ones some earlier state, lists one revision. */
+/** "Reads" of docs/internals/guarantees.md: linearizable ones reflect all that was acknowledged before, serializable ones some earlier state, lists one revision. */
 import type { Call, History, Version } from '../history.js';
 import { checkDocuments } from './document-histories.js';
 import type { Finding } from './finding.js';

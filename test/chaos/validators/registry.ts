@@ -1,5 +1,5 @@
 /**
- * The watches of the registry, which "Watches" of docs/guarantees.md is about as well. What happened is what all of them together saw: they must agree,
+ * The watches of the registry, which "Watches" of docs/internals/guarantees.md is about as well. What happened is what all of them together saw: they must agree,
  * and each must have seen all of it in order.
  */
 import type { Call, History, InstanceState, WatchedRegistry } from '../history.js';

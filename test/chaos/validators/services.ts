@@ -1,4 +1,4 @@
-/** What "Leases and registrations" of docs/guarantees.md says of the guard and of drains, as consumers of services see it. */
+/** What "Leases and registrations" of docs/internals/guarantees.md says of the guard and of drains, as consumers of services see it. */
 import type { Call, History, Look } from '../history.js';
 import { fleet, fleetTtlMs, flock, flockSize } from '../traffic/services.js';
 import type { Finding } from './finding.js';

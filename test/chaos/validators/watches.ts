@@ -1,4 +1,4 @@
-/** "Watches" of docs/guarantees.md: in order, each change once, all of them, all of a revision in one message, resumable on any member. */
+/** "Watches" of docs/internals/guarantees.md: in order, each change once, all of them, all of a revision in one message, resumable on any member. */
 import type { History, Version, Watched } from '../history.js';
 import type { Finding } from './finding.js';
 import { nameOf, Timeline } from './timeline.js';

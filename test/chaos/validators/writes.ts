@@ -1,4 +1,4 @@
-/** "Writes" of docs/guarantees.md: durable once acknowledged, applied at most once, atomic, in one order that respects time. */
+/** "Writes" of docs/internals/guarantees.md: durable once acknowledged, applied at most once, atomic, in one order that respects time. */
 import type { Call, Change, History, Version } from '../history.js';
 import { checkConditions } from './conditions.js';
 import { checkDocuments } from './document-histories.js';

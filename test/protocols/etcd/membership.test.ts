@@ -1,4 +1,4 @@
-/** Members come, move and go as etcdctl asks for it (docs/etcd-compatibility.md, Cluster). */
+/** Members come, move and go as etcdctl asks for it (docs/compatibility/etcd.md, Cluster). */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';

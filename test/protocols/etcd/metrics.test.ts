@@ -89,7 +89,7 @@ test("etcd's names follow the member", async () => {
 
 test('the compatibility page explains each, and the dashboard reads only what is there', async () => {
   const names = [...(await scrape()).matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name);
-  const page = readFile('docs/etcd-compatibility.md');
+  const page = readFile('docs/compatibility/etcd.md');
   expect(names.filter((name) => name.startsWith('etcd_') && !page.includes(`\`${name}\``))).toEqual([]);
   const read = [...readFile('deploy/grafana/quorate.json').matchAll(/(\w+?)(?:_bucket)?\{job=/g)].map(
     ([, name]) => name,

@@ -35,7 +35,7 @@ describe('a data key', () => {
     }
   });
 
-  it("opens what Python's cryptography has made by docs/config-secrets.md", () => {
+  it("opens what Python's cryptography has made by docs/guides/secrets.md", () => {
     const master = new MasterKey('k1', Buffer.alloc(32, 1));
     const record = {
       namespace: 'prod',

@@ -18,7 +18,7 @@ export const proposalBugs: readonly Mutant[] = [
   {
     name: 'one-clock-publishes',
     plants: 'The fastest clock decides when a proposal is due.',
-    why: 'docs/config-review.md: it is time when the wall clocks of most voters say so.',
+    why: 'docs/guides/review.md: it is time when the wall clocks of most voters say so.',
     edits: [{ file: 'src/server/config/majority-time.ts', find: '[Math.floor(voters.length / 2)]', replace: '[0]' }],
     seeds: 100,
     expect: ['proposals'],
@@ -26,7 +26,7 @@ export const proposalBugs: readonly Mutant[] = [
   {
     name: 'proposal-overwrites-edit',
     plants: 'A proposal is published or undone over a newer edit of its document.',
-    why: 'docs/guarantees.md: a proposal is never published over a newer version.',
+    why: 'docs/internals/guarantees.md: a proposal is never published over a newer version.',
     edits: [
       {
         file: 'src/core/machine/config/proposal-table.ts',

@@ -4,7 +4,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
   {
     name: 'election-forgets-bad-judgement',
     plants: 'The unsure judgement of a new leader ends a row of bad ones.',
-    why: 'docs/configuration.md: a new leader goes on where the last one was.',
+    why: 'docs/guides/configuration.md: a new leader goes on where the last one was.',
     edits: [
       {
         file: 'src/core/machine/commands/release-judge.ts',
@@ -18,7 +18,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
   {
     name: 'taken-back-at-first-sight',
     plants: 'One bad judgement takes a release back.',
-    why: 'docs/configuration.md: health counts twice in a row.',
+    why: 'docs/guides/configuration.md: health counts twice in a row.',
     edits: [
       {
         file: 'src/core/machine/commands/release-judge.ts',
@@ -32,7 +32,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
   {
     name: 'unsure-time-counts',
     plants: 'Time in which the guard could not tell counts for a step.',
-    why: 'docs/configuration.md: good time lies between two good judgements.',
+    why: 'docs/guides/configuration.md: good time lies between two good judgements.',
     edits: [
       { file: 'src/core/machine/commands/release-judge.ts', find: 'timed?.verdict === verdict ?', replace: 'timed ?' },
     ],
@@ -42,7 +42,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
   {
     name: 'step-inherits-time',
     plants: 'A step begins with the good time of the one before.',
-    why: 'docs/configuration.md: each step has its own time.',
+    why: 'docs/guides/configuration.md: each step has its own time.',
     edits: [
       {
         file: 'src/core/machine/commands/release-judge.ts',
@@ -56,7 +56,7 @@ export const releaseGuardBugs: readonly Mutant[] = [
   {
     name: 'outage-blames-release',
     plants: 'A release is taken back although the others fail, too.',
-    why: 'docs/configuration.md: the guard is unsure when a fifth of the rest fails.',
+    why: 'docs/guides/configuration.md: the guard is unsure when a fifth of the rest fails.',
     edits: [{ file: 'src/core/model/canary-analysis.ts', find: '5 * failing >= consumers', replace: 'false' }],
     seeds: 300,
     expect: ['judgements'],

@@ -26,7 +26,7 @@ export function watchCommand(terminal: Terminal): Command {
       `
 One line per document: revision, name, version, author, value. With --json one event per line.
 
-A program of your own follows them with this package (docs/client.md in it has more). Save as follow.mjs:
+A program of your own follows them with this package (docs/guides/typescript.md in it has more). Save as follow.mjs:
   import { connect } from 'quorate';
   const quorate = connect({ endpoints: '127.0.0.1:7101' });
   for await (const event of quorate.config.watch({ namespace: 'prod' }))

@@ -11,7 +11,7 @@ import { changedAtMs, type Listed } from './instance-state.js';
 /** Versions and zones in a summary. */
 const mostLabels = 10;
 
-/** Which instances get calls, by the rule of the client (docs/calling-services.md). */
+/** Which instances get calls, by the rule of the client (docs/guides/load-balancing.md). */
 class Choice {
   readonly failOpen: boolean;
   private readonly chosen: ReadonlySet<Listed>;

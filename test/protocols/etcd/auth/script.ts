@@ -9,7 +9,7 @@ export interface Step {
   readonly text: string;
   /** As recorded. */
   readonly etcd: string;
-  /** Where Quorate answers otherwise: what, and the row of docs/etcd-compatibility.md that says why. */
+  /** Where Quorate answers otherwise: what, and the row of docs/compatibility/etcd.md that says why. */
   here?: { readonly answer: string; readonly row: string };
 }
 

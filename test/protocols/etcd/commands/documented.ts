@@ -1,4 +1,4 @@
-/** The differences in etcdctl's output that docs/etcd-compatibility.md lists. */
+/** The differences in etcdctl's output that docs/compatibility/etcd.md lists. */
 import type { Command } from './script.js';
 
 interface Documented {

@@ -1,4 +1,4 @@
-/** The differences from etcd that docs/etcd-compatibility.md lists, as far as the fuzzer meets them. */
+/** The differences from etcd that docs/compatibility/etcd.md lists, as far as the fuzzer meets them. */
 import type { RangeRequestIn, TxnRequestIn } from '../../../../src/wire/proto/gen/etcd.js';
 import { type Canonical, entry } from './canonical.js';
 import { overlooksDuplicates } from './overlooked.js';
