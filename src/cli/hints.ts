@@ -8,7 +8,6 @@ const otherWords: Readonly<Record<string, readonly string[]>> = {
   ui: ['console', 'dashboard', 'web', 'open'],
   config: ['kv', 'document', 'documents'],
   status: ['info', 'health', 'ps'],
-  snapshot: ['backup'],
   get: ['show', 'read'],
   put: ['set', 'add', 'create', 'write', 'publish'],
   push: ['apply', 'sync', 'upload'],
@@ -20,10 +19,9 @@ const otherWords: Readonly<Record<string, readonly string[]>> = {
   history: ['log', 'versions'],
   rollback: ['undo', 'revert'],
   release: ['gray', 'grey', 'beta', 'canary', 'rollout'],
-  back: ['abandon', 'abort', 'cancel'],
-  hold: ['pause'],
-  next: ['resume', 'continue'],
-  who: ['consumers', 'listeners', 'subscribers'],
+  abort: ['abandon', 'cancel'],
+  advance: ['resume', 'continue'],
+  consumers: ['listeners', 'subscribers'],
   check: ['validate'],
   propose: ['schedule'],
   withdraw: ['reject', 'cancel'],
@@ -36,7 +34,7 @@ const otherWords: Readonly<Record<string, readonly string[]>> = {
 
 /** Options that people look for at the wrong command. */
 const optionsElsewhere: Readonly<Record<string, { readonly options: RegExp; readonly meant: string }>> = {
-  'quorate config put': { options: /^--(?:to|where|by-hand)$/, meant: 'quorate config release' },
+  'quorate config put': { options: /^--(?:to|where|manual|by-hand)$/, meant: 'quorate config release' },
   'quorate config release': { options: /^--(?:at|propose|override)$/, meant: 'quorate config propose --to …' },
 };
 

@@ -4,9 +4,10 @@ import { packageVersion } from '../base/package.js';
 import { addCallOptions, prepareCall, sharedGroup } from './call.js';
 import { CommandExit, errorLine, exitCodeHelp, exitCodeOf, nextStep, ProgramExit } from './exit-codes.js';
 import { withHints } from './hints.js';
+import { addOldFlags } from './renamed-option.js';
 import {
   afterOptions,
-  aliases,
+  aliasOf,
   loadSubcommands,
   type Subcommands,
   subcommand,
@@ -103,8 +104,9 @@ First steps:
     );
   await loadSubcommands(withSubcommands(root, commands), line, terminal);
   for (const command of tree(root)) {
-    const alias = aliases[command.name()];
+    const alias = command.parent && aliasOf(command.parent, command.name());
     if (alias) command.alias(alias);
+    addOldFlags(command);
     command
       .exitOverride((error) => {
         throw error.message.startsWith('error: ') ? new WrongLine(error.message, command) : error;

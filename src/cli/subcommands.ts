@@ -5,14 +5,29 @@ import type { Terminal } from './terminal.js';
 /** By name, in the order of the help: what loads each command. */
 export type Subcommands = Readonly<Record<string, () => Promise<(terminal: Terminal) => Command>>>;
 
-/** In every group that has such a command. */
-export const aliases: Readonly<Record<string, string>> = {
+/** Short aliases, which apply in every group that has a command of that name. */
+const aliases: Readonly<Record<string, string>> = {
   list: 'ls',
   get: 'cat',
   delete: 'rm',
   remove: 'rm',
   deregister: 'rm',
 };
+
+/** Aliases of one command, by its group and name. Most are the command's old name, which scripts still use. */
+const aliasesInGroup: Readonly<Record<string, string>> = {
+  'quorate snapshot': 'backup',
+  'config promote': 'finish',
+  'config abort': 'back',
+  'config pause': 'hold',
+  'config advance': 'next',
+  'config consumers': 'who',
+  'config redact': 'forget',
+};
+
+export function aliasOf(group: Command, name: string): string | undefined {
+  return aliasesInGroup[`${group.name()} ${name}`] ?? aliases[name];
+}
 
 const declared = new WeakMap<Command, Subcommands>();
 
@@ -25,7 +40,7 @@ export function withSubcommands(group: Command, subcommands: Subcommands): Comma
 export async function loadSubcommands(group: Command, words: readonly string[], terminal: Terminal): Promise<void> {
   const all = Object.entries(declared.get(group) ?? {});
   const [first = '', ...rest] = afterOptions(group, words);
-  const named = all.find(([name]) => name === first || aliases[name] === first);
+  const named = all.find(([name]) => name === first || aliasOf(group, name) === first);
   for (const [name, load] of named ? [named] : all) {
     const command = subcommand(group, name) ?? (await load())(terminal);
     if (!command.parent) group.enablePositionalOptions().addCommand(command);

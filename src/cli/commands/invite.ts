@@ -5,6 +5,7 @@ import { replaceFile } from '../../base/replace-file.js';
 import { joinFileText } from '../../member/settings/join-file.js';
 import { answer, formatOf, localCommand } from '../call.js';
 import { endpoints, filePath, port } from '../parse.js';
+import { RenamedOption } from '../renamed-option.js';
 import type { Terminal } from '../terminal.js';
 import { host, type LastingOptions, nodeName, openAuthority, withDays } from './certs/folder.js';
 
@@ -27,7 +28,13 @@ export function inviteCommand(terminal: Terminal): Command {
     .option('--client-port <port>', 'where programs connect', port, 7101)
     .option('--peer-port <port>', 'where the other members connect', port, 7201)
     .option('--members <endpoints>', 'members that let it in (default: those that were invited before)', endpoints)
-    .option('--found', 'it founds the cluster, though others were invited: none of them has started')
+    .addOption(
+      new RenamedOption(
+        '--bootstrap',
+        '--found',
+        'bootstrap the cluster with this member; only if no member invited earlier has started',
+      ),
+    )
     .option('--stay-learner', 'it follows and serves reads, but never votes: for another site')
     .option('--out <file>', 'the file (default: NAME.join)', filePath)
     .addHelpText(

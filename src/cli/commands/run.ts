@@ -7,6 +7,7 @@ import { connect } from '../connect/connect.js';
 import { ProgramExit } from '../exit-codes.js';
 import { addInstanceOptions, type InstanceOptions, instanceData } from '../instance-options.js';
 import { duration, port, shortServiceName } from '../parse.js';
+import { RenamedOption } from '../renamed-option.js';
 import { inheritedCredentials } from '../run/inherited.js';
 import { freePort, ownAddress } from '../run/own-address.js';
 import { Program } from '../run/program.js';
@@ -37,9 +38,11 @@ export function runCommand(terminal: Terminal): Command {
   const command = addInstanceOptions(basics)
     .addOption(duringOption('--ttl <duration>', 'how long it stays registered without a sign of life', 10_000, '10s'))
     .addOption(
-      new Option('--start-within <duration>', 'stop it when it does not work by then (default: wait)').argParser(
-        duration,
-      ),
+      new RenamedOption(
+        '--startup-timeout <duration>',
+        '--start-within',
+        'stop the program if it is not ready within this time (default: no limit)',
+      ).argParser(duration),
     )
     .addOption(duringOption('--drain-wait <duration>', 'how long consumers may take to let go of it', 15_000, '15s'));
   return addCheckOptions(

@@ -20,7 +20,7 @@ function placesOf(root: Command): Place[] {
     spellings: namesOf(command).map((name) => `'${pathOf(command.parent)} ${name}'`),
     words: [
       ...command.createHelp().visibleCommands(command).flatMap(namesOf),
-      ...command.options.flatMap(({ long }) => long ?? []),
+      ...command.options.flatMap(({ long, hidden }) => (long && !hidden ? long : [])),
       '--help',
     ].join(' '),
   }));

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { AuditEntry, AuditQuery } from '../../../client/index.js';
 import { answer, callCommand, callSettings } from '../../call.js';
 import { positive } from '../../parse.js';
+import { RenamedOption } from '../../renamed-option.js';
 import { type Cell, table, time } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
 import { askAll, failIfSilent } from './all-members.js';
@@ -13,7 +14,7 @@ export function auditCommands(terminal: Terminal): Command {
     .option('--who <user>', 'only this user, or "anonymous"')
     .option('--what <name>', 'only this document, service, key, user, role or member; or a prefix and *')
     .option('--since <time>', 'how long ago, such as 2d, or a time such as 2026-03-01T09:30Z', since)
-    .option('--refused', 'only what was refused')
+    .addOption(new RenamedOption('--denied', '--refused', 'show only denied requests'))
     .option('--logins', 'also logins that succeeded')
     .option('--limit <count>', 'so many of the newest', positive, 100)
     .addCommand(verifyCommand(terminal))
@@ -24,7 +25,7 @@ Needs the grant "audit". If a member is silent, the others' entries are shown an
 
 Examples:
   quorate audit --who ann --what 'prod/web/*' --since 2d
-  quorate audit --refused --limit 20`,
+  quorate audit --denied --limit 20`,
     )
     .action(async ({ who, what, since, refused, logins, limit }: AuditQuery & { limit: number }, command: Command) => {
       const settings = callSettings(command, terminal);

@@ -5,7 +5,7 @@ import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 
 export function forgetCommand(terminal: Terminal): Command {
-  return callCommand('forget', 'empty an older version, such as a secret that was published in the open')
+  return callCommand('redact', 'empty an older version, such as a secret that was published in the open')
     .argument('<document>', 'namespace/key', documentName)
     .requiredOption('--version <n>', 'the version; not one that is in force', positive)
     .addHelpText(
@@ -14,7 +14,7 @@ export function forgetCommand(terminal: Terminal): Command {
 It cannot be undone, and is for administrators. History goes on showing who published the version, and when.
 
 Example:
-  quorate config forget prod/db/url --version 1`,
+  quorate config redact prod/db/url --version 1`,
     )
     .action((name: DocumentName, { version }: { version: number }, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {

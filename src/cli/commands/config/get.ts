@@ -6,6 +6,7 @@ import { revealedJson } from '../../document-shape.js';
 import { notFound } from '../../not-found.js';
 import { type DocumentName, documentName, positive } from '../../parse.js';
 import { writeContent } from '../../printable.js';
+import { RenamedOption } from '../../renamed-option.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { type SourceFlags, showSource } from './layering.js';
@@ -14,7 +15,7 @@ export function getCommand(terminal: Terminal): Command {
   return callCommand('get', 'print the value of a document, byte for byte')
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
     .option('--version <n>', 'an older version', positive)
-    .option('--own', 'of a layered document: only its own part')
+    .addOption(new RenamedOption('--overrides', '--own', 'print only the overrides of a layered document'))
     .addOption(new Option('--origins', 'of a layered document: where each value came from').conflicts('own'))
     .addOption(consumerOption())
     .addHelpText(

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { NamespaceSettings } from '../../../client/index.js';
 import { callCommand, hasOwnOptions } from '../../call.js';
 import { count, namespaceName } from '../../parse.js';
+import { RenamedOption } from '../../renamed-option.js';
 import { withClient } from '../../session.js';
 import { table } from '../../table.js';
 import type { Terminal } from '../../terminal.js';
@@ -10,8 +11,14 @@ import { mergeOption } from './layering.js';
 export function namespaceCommand(terminal: Terminal): Command {
   return callCommand('namespace', 'show or change what holds for all documents of a namespace')
     .argument('<namespace>', 'such as prod', namespaceName)
-    .option('--check-form', 'refuse JSON, YAML and TOML that is not well-formed, also without a schema')
-    .option('--no-check-form', 'take any bytes where no schema covers them')
+    .addOption(
+      new RenamedOption(
+        '--check-syntax',
+        '--check-form',
+        'reject malformed JSON, YAML and TOML, even if no schema applies',
+      ),
+    )
+    .addOption(new RenamedOption('--no-check-syntax', '--no-check-form', 'accept any value if no schema applies'))
     .option('--approvals <n>', 'every change needs the approval of so many other people; 0: of none', count)
     .addOption(mergeOption('the merge rules of documents that get their first layers from now on'))
     .addHelpText(
@@ -20,7 +27,7 @@ export function namespaceCommand(terminal: Terminal): Command {
 Only administrators change the settings. Documents that are there stay as they are.
 
 Examples:
-  quorate config namespace staging --check-form
+  quorate config namespace staging --check-syntax
   quorate config namespace prod --approvals 1
   quorate config namespace prod --merge spring
   quorate config namespace prod`,
@@ -32,7 +39,7 @@ Examples:
           : config.namespace(namespace));
         answer({ namespace, ...settings }, () =>
           table(
-            ['NAMESPACE', 'CHECK FORM', 'APPROVALS', ...(settings.merge ? ['MERGE'] : [])],
+            ['NAMESPACE', 'CHECK SYNTAX', 'APPROVALS', ...(settings.merge ? ['MERGE'] : [])],
             [
               [
                 namespace,

@@ -5,6 +5,7 @@ import type { PutSchemaOptions } from '../../../client/index.js';
 import { callCommand } from '../../call.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { type DocumentName, documentPrefix, filePath } from '../../parse.js';
+import { RenamedOption } from '../../renamed-option.js';
 import { withClient } from '../../session.js';
 import { withSubcommands } from '../../subcommands.js';
 import { table } from '../../table.js';
@@ -33,7 +34,7 @@ function putCommand(terminal: Terminal): Command {
   return callCommand('put', 'set the schema of a document, or of all under a prefix')
     .argument('<name>', nameHelp, schemaName)
     .argument('<file>', 'JSON Schema 2020-12 or draft-07; - reads it from standard input', filePath)
-    .option('--from-now-on', 'do not check the documents that are there')
+    .addOption(new RenamedOption('--skip-existing', '--from-now-on', 'do not validate existing documents'))
     .option('--dry-run', 'check, and set nothing')
     .addHelpText(
       'after',

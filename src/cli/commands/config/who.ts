@@ -8,7 +8,7 @@ import type { Terminal } from '../../terminal.js';
 import { requireAll, uptakeText, waitOption } from './uptake-text.js';
 
 export function whoCommand(terminal: Terminal): Command {
-  return callCommand('who', 'show who follows a document, and with which version')
+  return callCommand('consumers', 'show who follows a document, and with which version')
     .addArgument(new Argument('<document>', 'namespace/key').argParser(documentName))
     .addOption(waitOption())
     .addHelpText(
@@ -18,8 +18,8 @@ Counts the open watches, views and bindings on all members, and names up to 100:
 then who is behind. Who only reads it, or uses another protocol, is not known.
 
 Examples:
-  quorate config who prod/db/url
-  quorate config who prod/db/url --wait 30s && ./drop-old-database`,
+  quorate config consumers prod/db/url
+  quorate config consumers prod/db/url --wait 30s && ./drop-old-database`,
     )
     .action((name: DocumentName, { wait }: { wait?: number }, command: Command) =>
       withClient(command, terminal, async ({ client, answer }) => {

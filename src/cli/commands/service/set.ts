@@ -10,6 +10,7 @@ import { callCommand, hasOwnOptions } from '../../call.js';
 import { addCheckOptions, type CheckOptions, checksOf, withOptions } from '../../check-options.js';
 import { CommandError, CommandExit } from '../../exit-codes.js';
 import { duration, positive, type ServiceName, serviceName } from '../../parse.js';
+import { RenamedOption } from '../../renamed-option.js';
 import { withClient } from '../../session.js';
 import type { Terminal } from '../../terminal.js';
 import { serviceText } from './status.js';
@@ -27,15 +28,46 @@ interface Options extends CheckOptions {
 const policies = ['pick_first', 'round_robin', 'weighted_round_robin', 'least_request', 'consistent_hash'] as const;
 
 export function setCommand(terminal: Terminal): Command {
-  const guard = (flags: string, description: string) => new Option(flags, description).helpGroup('The guard:');
+  const preservation = (flags: string, oldFlag: string, description: string) =>
+    new RenamedOption(flags, oldFlag, description).helpGroup('Self-preservation:');
   const command = callCommand('set', 'change the settings of a service')
     .addArgument(new Argument('<service>', 'namespace/service').argParser(serviceName))
     .option('--policy <policy>', `how consumers choose that do not say it themselves: ${policies.join(', ')}`, policy)
-    .addOption(guard('--guard <on|off>', 'whether instances that end all at once stay listed').choices(['on', 'off']))
-    .addOption(guard('--guard-percent <n>', 'more than this share of them').argParser(positive))
-    .addOption(guard('--guard-at-least <n>', 'and at least so many').argParser(positive))
-    .addOption(guard('--guard-window <duration>', 'within this time').argParser(duration))
-    .addOption(guard('--guard-hold <duration>', 'stay listed for so long at most').argParser(duration));
+    .addOption(
+      preservation(
+        '--self-preservation <on|off>',
+        '--guard',
+        'keep instances listed as SUSPECT when many disappear at once',
+      ).choices(['on', 'off']),
+    )
+    .addOption(
+      preservation(
+        '--self-preservation-percent <n>',
+        '--guard-percent',
+        'trigger when more than this percentage of the instances disappear',
+      ).argParser(positive),
+    )
+    .addOption(
+      preservation(
+        '--self-preservation-min <n>',
+        '--guard-at-least',
+        'trigger only if at least this many instances disappear',
+      ).argParser(positive),
+    )
+    .addOption(
+      preservation(
+        '--self-preservation-window <duration>',
+        '--guard-window',
+        'time window in which lost instances are counted',
+      ).argParser(duration),
+    )
+    .addOption(
+      preservation(
+        '--self-preservation-hold <duration>',
+        '--guard-hold',
+        'maximum time that lost instances stay listed',
+      ).argParser(duration),
+    );
   return addCheckOptions(command, 'check of instances that name none')
     .addOption(
       new Option('--remove-checks', 'have no checks for instances that name none')
@@ -57,7 +89,7 @@ What is not named stays as it is: --check-interval without --check changes the c
 
 Examples:
   quorate service set prod/compute --policy least_request --check http/ready --check-interval 5s
-  quorate service set prod/compute --guard off`,
+  quorate service set prod/compute --self-preservation off`,
     )
     .action((name: ServiceName, options: Options, self: Command) =>
       withClient(self, terminal, async ({ client, answer }) => {

@@ -42,7 +42,7 @@ Examples:
   quorate config release prod/web/limits.json '{"limit": 5}'
   quorate config release prod/web/limits.json --file limits.json --to 2 --to 25% --for 10m --follow
   quorate config release prod/web/limits.json --file limits.json --to 1 --by zone --dry-run
-  quorate config release prod/web/banner.txt --delete --to 100% --where zone=eu-1 --by-hand`,
+  quorate config release prod/web/banner.txt --delete --to 100% --where zone=eu-1 --manual`,
     )
     .action(async (name: DocumentName, value: string | undefined, options: ReleaseOptions, self: Command) => {
       if (options.delete && value !== undefined)

@@ -1,4 +1,4 @@
-/** `config next`, `finish`, `back` and `hold`. */
+/** `config advance`, `promote`, `abort` and `pause`. */
 import { Argument, type Command } from 'commander';
 import type { ReleaseMove } from '../../../../client/index.js';
 import { callCommand } from '../../../call.js';
@@ -9,20 +9,20 @@ import { withClient } from '../../../session.js';
 import type { Terminal } from '../../../terminal.js';
 import { addAuthorOptions, type ChangeOptions, changeOptions } from '../change-options.js';
 
-const descriptions: Readonly<Record<ReleaseMove, string>> = {
-  NEXT: 'take the next step of a release; after the last one it is for all',
-  FINISH: 'give a release to all now',
-  BACK: 'take a release back: who had it gets what the others have',
-  HOLD: 'stop a release and its guard; who has it keeps it',
+const commands: Readonly<Record<ReleaseMove, readonly [name: string, description: string]>> = {
+  NEXT: ['advance', 'advance a canary release to its next step; after the last step, promote it'],
+  FINISH: ['promote', 'promote a canary release now: make it the stable version for all consumers'],
+  BACK: ['abort', 'abort a canary release and return its consumers to the stable version'],
+  HOLD: ['pause', 'pause a canary release and its analysis; consumers keep the version they have'],
 };
 
 export function moveCommand(move: ReleaseMove): (terminal: Terminal) => Command {
-  const word = move.toLowerCase();
+  const [name, description] = commands[move];
   return (terminal) =>
-    addAuthorOptions(callCommand(word, descriptions[move]))
+    addAuthorOptions(callCommand(name, description))
       .addArgument(new Argument('<document>', 'namespace/key of one of its documents').argParser(documentName))
       .option('--if-step <n>', 'only if it is at this step', positive)
-      .addHelpText('after', `\nExample:\n  quorate config ${word} prod/web/limits.json`)
+      .addHelpText('after', `\nExample:\n  quorate config ${name} prod/web/limits.json`)
       .action(({ namespace, key }: DocumentName, options: ChangeOptions & { ifStep?: number }, self: Command) =>
         withClient(self, terminal, async ({ client, ownName, answer }) => {
           const { releases } = client.config;

@@ -1,7 +1,9 @@
 /** Options that say how a release goes out. */
-import { type Command, InvalidArgumentError, Option } from 'commander';
+
+import { type Command, InvalidArgumentError } from 'commander';
 import type { ReleaseStep, RolloutOptions } from '../../../../client/index.js';
 import { count, duration, list } from '../../../parse.js';
+import { RenamedOption } from '../../../renamed-option.js';
 import { conditions } from '../../service/selector-options.js';
 
 export interface StepOptions {
@@ -32,12 +34,19 @@ export function addRolloutOptions(command: Command): Command {
       '--by <label>',
       'choose consumers with the same value of this label, or the same zone, version or instance, together',
     )
-    .option('--accept-refusals <n>', 'so many consumers may find it invalid', count)
     .addOption(
-      new Option('--by-hand', 'no guard: "config next", "finish" and "back" move it').conflicts([
-        'for',
-        'acceptRefusals',
-      ]),
+      new RenamedOption(
+        '--accept-rejections <n>',
+        '--accept-refusals',
+        'number of consumers that may reject the new version as invalid',
+      ).argParser(count),
+    )
+    .addOption(
+      new RenamedOption(
+        '--manual',
+        '--by-hand',
+        'disable canary analysis; control the release with "config advance", "promote" and "abort"',
+      ).conflicts(['for', 'acceptRefusals']),
     );
 }
 
