@@ -1,13 +1,20 @@
-# Settings of a Quorate cluster. Every member reads the same file. Durations are a number and a unit: ms, s, m, h or d.
+# Settings of a Quorate cluster. Every member reads the same file.
+# A duration is a number with a unit: ms, s, m, h or d. A size is a number with a unit: KiB, MiB or GiB.
 
-# Name of the cluster. A member refuses to talk to members, and to open data, of a cluster with another name.
+# Name of the cluster. A member rejects peers and data directories that belong to another cluster. Required.
 cluster: quorate
 
-# The members. `name` may not change once the member has data; `client` is where programs connect, `peer` where the other members do.
-# With `dns: 127.0.0.1:7301` too a member answers DNS queries there, over UDP and TCP: compute.prod.service.quorate is the service compute of namespace prod.
-# With `probes: 127.0.0.1:7401` it has a port of its own for /livez, /readyz and /metrics, which never asks for a certificate.
-# With `zookeeper: 127.0.0.1:2181` it has one for ZooKeeper's clients, which may use the client port, too.
-# Three members survive the loss of one, five the loss of two. The list founds the cluster; later changes go through `quorate cluster`.
+# The initial members, 1 to 7. Three members tolerate one failure, and five tolerate two. This list only bootstraps the
+# cluster; use `quorate cluster` to change the membership later. Required. Each member has these fields:
+# - `name`: must not change once the member has data. Required.
+# - `client`: host:port that clients connect to. Required.
+# - `peer`: host:port that the other members connect to. Required.
+# - `dns`: host:port for DNS queries over UDP and TCP, such as 127.0.0.1:7301. The name compute.prod.service.quorate
+#   resolves to the service compute in namespace prod. Default: none
+# - `probes`: host:port of a separate port for /livez, /readyz and /metrics that never requires a certificate, such as
+#   127.0.0.1:7401. Default: none
+# - `zookeeper`: host:port of a dedicated port for ZooKeeper clients, such as 127.0.0.1:2181. They can also use the
+#   client port. Default: none
 members:
   - name: n1
     client: 127.0.0.1:7101
@@ -19,115 +26,177 @@ members:
     client: 127.0.0.1:7103
     peer: 127.0.0.1:7203
 
-# Where data is kept, relative to this file, or to your home directory with ~/; each member has a directory of its own name in it. Variables
-# such as $HOME are not replaced. Default: data
+# Parent of the data directories; each member uses a subdirectory named after it. The path is relative to this file, or
+# to your home directory if it starts with ~/. Environment variables such as $HOME are not expanded. Default: data
 data: data
 
-# Members refuse addresses that other machines can reach unless they have certificates, or you say here that the network is trusted. Default: false
+# Allow non-loopback addresses without TLS. Set this only on a trusted network. Default: false
 insecure: false
 
-# With certificates (docs/operations/security.md): `tls: {}` looks for those that `quorate certs` makes. Its fields are cert, key, ca, clients (none, optional or
-# required), plain, members (accept, prefer or require) and names. Default: no TLS
+# TLS for clients and peers (docs/operations/security.md). `tls: {}` enables it with the files that `quorate certs`
+# creates. Paths are relative to this file, and {member} stands for the member's name. Default: no TLS
+# tls:
+#   # The member's certificate (PEM), with any intermediate certificates. Default: certs/{member}.crt
+#   cert: certs/{member}.crt
+#   # The member's private key (PEM). Default: certs/{member}.key
+#   key: certs/{member}.key
+#   # The trusted CA certificates (PEM). Default: certs/ca.crt
+#   ca: certs/ca.crt
+#   # Whether clients must present a certificate (mutual TLS): none, optional or required. Default: none
+#   clients: none
+#   # Addresses and networks from which clients may connect without TLS.
+#   # Default: loopback (none with `clients: required`, all with `insecure: true`)
+#   plain: [127.0.0.0/8, "::1"]
+#   # TLS between members. `accept` accepts TLS and plaintext and dials without TLS, `prefer` accepts both and dials
+#   # with TLS, and `require` uses only TLS. Default: require
+#   members: require
+#   # For certificates from your own PKI: the DNS name that identifies a member in its certificate.
+#   # Default: none (the URI spiffe://CLUSTER/member/NAME identifies the member)
+#   names: "{member}.quorate.example.com"
 
-# Memory that the data may take in each member (KiB, MiB or GiB): keys with their old versions, leases and instances; values are on disk. The smallest
-# quota of all members counts. When it is reached nothing new is taken, until something is deleted. `auto` is what V8's heap has room for. Default: auto
+# Memory quota for each member's data: keys and their old versions, leases and instances. Values are on disk and do not
+# count. The smallest quota of any member applies to the cluster. At the quota, writes that add data are rejected until
+# something is deleted. `auto` derives the quota from the V8 heap limit. Default: auto
 quota: auto
 
-# What callers can make a member hold (docs/operations/tuning.md). Version 0.2.0 rejects this section, so leave it commented out while you may roll back.
+# Limits on the resources that clients can use on a member (docs/operations/tuning.md). Version 0.2.0 rejects this
+# section, so leave it commented out for as long as you may need to downgrade.
 # limits:
-#   # Partly received requests, in all protocols together. Default: auto (a quarter of V8's heap, at most 256MiB)
+#   # Memory for partly received requests, across all protocols.
+#   # Default: auto (a quarter of the V8 heap, at most 256MiB)
 #   requestBuffers: auto
-#   # Responses that callers have not read yet. Default: auto (a quarter of V8's heap)
+#   # Memory for responses that clients have not read yet. Default: auto (a quarter of the V8 heap)
 #   responseBuffers: auto
-#   # The largest response of etcd's JSON gateway. Default: auto (1/32 of V8's heap, at most 256MiB)
+#   # Maximum size of a response from the etcd JSON gateway. Default: auto (1/32 of the V8 heap, at most 256MiB)
 #   gatewayResponse: auto
-#   # Fields and list items in one request. Default: 50000
+#   # Maximum number of fields and list items in one request. Default: 50000
 #   requestElements: 50000
-#   # Watches and open requests, in all protocols together. Default: auto (a quarter of V8's heap)
+#   # Memory for watches and in-flight requests, across all protocols. Default: auto (a quarter of the V8 heap)
 #   watchMemory: auto
-#   # Connections in use from one IP address. Default: auto (three quarters of those that the member has file descriptors for)
+#   # Maximum number of active connections from one IP address.
+#   # Default: auto (three quarters of the connections that the member has file descriptors for)
 #   connectionsPerAddress: auto
-#   # The largest Consul service or node record. Default: 128KiB
+#   # Maximum size of a Consul service or node record. Default: 128KiB
 #   consulRecord: 128KiB
 
 raft:
-  # How often a leader tells the others that it is alive. Must be less than a third of `election`. Default: 200ms
+  # The leader's heartbeat interval. Must be less than a third of `election`. Default: 200ms
   heartbeat: 200ms
-  # A member that has not heard from a leader for one to two times this long calls an election. Raise it for slow networks or disks. Default: 1s
+  # Election timeout. A member starts an election after one to two times this long without hearing from a leader.
+  # Raise it for slow networks or disks. Default: 1s
   election: 1s
 
 retention:
-  # Old revisions are forgotten once they are older than this; a watch cannot resume from before. `off` keeps all until somebody compacts.
-  # Compaction does not affect the history of config documents. Default: 1h
+  # Automatic compaction: revisions older than this are discarded, and watches can no longer resume from them. `off`
+  # keeps every revision until you compact manually. The history of config documents is not affected. Default: 1h
   compaction: 1h
-  # The history of a config document is purged once the document has been deleted for this long, such as 30d. Default: off
+  # Purge the history of a config document once the document has been deleted for this long, such as 30d. Default: off
   # deletedDocuments: off
-  # Size of the log that a member keeps for others that lack it (KiB, MiB or GiB), in 10,000 entries at most. A member that was away catches up from it; one
-  # that missed more gets an image of the whole state instead. Default: 64MiB
+  # How much Raft log a member retains for lagging members, up to 10,000 entries. A member that falls further behind
+  # catches up from a Raft snapshot instead. Default: 64MiB
   log: 64MiB
 
-# With `snapshots: { directory: /var/backups/quorate, every: 1h, keep: 24 }` each member saves snapshots in a directory of its name there, verifies them and
-# keeps the newest (docs/operations/runbook.md). Default: none
+# Scheduled backups (docs/operations/backup-and-repair.md). Each member saves and verifies snapshot files. Default: none
+# snapshots:
+#   # Parent of the backup directories; each member uses a subdirectory named after it. Required.
+#   directory: /var/backups/quorate
+#   # Interval between backups. Default: 1h
+#   every: 1h
+#   # Number of backups that each member keeps. Default: 24
+#   keep: 24
 
 http:
-  # Names under which members are reached over HTTP/1.1, beside their addresses and localhost: one that listens on a loopback address answers to no others.
-  # Web pages of these hosts may call the members, all others get 403. Example: [quorate.example.com]. Default: none
+  # Host names by which members are reached over HTTP/1.1, besides their addresses and localhost, such as
+  # [quorate.example.com]. A member that listens on a loopback address rejects any other name. Web pages from these
+  # hosts may call the members; other origins get 403. Default: none
   hosts: []
 
 dns:
-  # Namespace of the services in names that have none, such as compute.service.quorate. Default: default
+  # Namespace for DNS names that do not include one, such as compute.service.quorate. Default: default
   namespace: default
-  # How long resolvers may keep an answer, 0s to 5s. Default: 1s
+  # TTL of DNS records, in whole seconds from 0s to 5s. Default: 1s
   ttl: 1s
 
-# Where health checks may connect (docs/internals/registry.md). `deny` wins over `allow`. Version 0.2.0 rejects this section. Default: anywhere
+# Restricts the targets of health checks (docs/guides/service-discovery.md). Version 0.2.0 rejects this section.
+# Default: no restrictions
 # checks:
+#   # Addresses and networks that health checks may connect to. Default: all
 #   allow: [10.0.0.0/8]
+#   # Addresses and networks that health checks must not connect to. Takes precedence over `allow`. Default: none
 #   deny: [10.0.0.1]
+#   # Ports and port ranges that health checks may connect to. Default: all
 #   ports: [443, 8000-8999]
 
-# Each of etcd, consul, zookeeper, eureka, prometheus and console can be switched off with `enabled: false` in a section of its name, such as
-# `zookeeper: { enabled: false }` (docs/operations/tuning.md). Version 0.2.0 rejects that field. Default: all are enabled
-
 etcd:
-  # How long a watch of etcd's API with progress_notify is silent before it is told the revision. Kubernetes wants 5s. Default: 10m
+  # Serve the etcd API. Version 0.2.0 rejects this field. Default: true
+  # enabled: true
+  # Interval of progress notifications on an idle watch with progress_notify. Use 5s for Kubernetes. Default: 10m
   progress: 10m
-  # Web pages that may call etcd's JSON gateway, by CORS and WebSocket, such as [https://admin.example.com]. Default: none
+  # Origins that may call the etcd JSON gateway with CORS or WebSocket, such as [https://admin.example.com].
+  # Default: none
   origins: []
-  # `extensive` adds how long calls take (grpc_server_handling_seconds), for two readings of the clock a call. Default: basic
+  # basic or extensive. `extensive` adds request latency histograms (grpc_server_handling_seconds), at the cost of two
+  # clock reads per request. Default: basic
   metrics: basic
 
 consul:
-  # Consul's HTTP API is under /v1/ of each client address. Its clients call 127.0.0.1:8500 unless they are told otherwise, and 127.0.0.1:8600 for DNS: with
-  # `address: 127.0.0.1:8500` and `dns: 127.0.0.1:8600` one member of this machine answers there, and another takes over when it ends. Default: none
-  # What members say the datacenter is, and the namespace in which services are that Consul's clients register. Defaults: dc1, default
+  # Serve the Consul HTTP API under /v1/ on each client address. Version 0.2.0 rejects this field. Default: true
+  # enabled: true
+  # An additional loopback address for the Consul HTTP API; Consul clients use 127.0.0.1:8500 by default. One member on
+  # the host listens there, and another takes over when it stops. Default: none
+  # address: 127.0.0.1:8500
+  # A loopback address for Consul DNS, which the members on a host share in the same way. Default: none
+  # dns: 127.0.0.1:8600
+  # The datacenter name that members report. Default: dc1
   datacenter: dc1
+  # Namespace of the services that Consul clients register. Default: default
   namespace: default
-  # Connections that one address may have open on that port. Default: 200
+  # Maximum number of connections from one IP address to `consul.address`. Default: 200
   connections: 200
 
 eureka:
-  # Eureka's REST API is under /eureka/ of each client address. The namespace whose services are its applications. Default: default
+  # Serve the Eureka REST API under /eureka/ on each client address. Version 0.2.0 rejects this field. Default: true
+  # enabled: true
+  # Namespace whose services appear as Eureka applications. Default: default
   namespace: default
-  # Eureka servers to replicate with while applications move over, such as [http://eureka.example.com:8761/eureka/]. Default: none
+  # Eureka servers to replicate with during a migration, such as [http://eureka.example.com:8761/eureka/]. Default: none
   peers: []
 
+# zookeeper:
+#   # Serve the ZooKeeper protocol. Version 0.2.0 rejects this section. Default: true
+#   enabled: true
+
+# prometheus:
+#   # Serve Prometheus HTTP service discovery; /metrics is not affected. Version 0.2.0 rejects this section.
+#   # Default: true
+#   enabled: true
+
+# console:
+#   # Serve the web console. Version 0.2.0 rejects this section. Default: true
+#   enabled: true
+
 secrets:
-  # The file of master keys, which "quorate secrets keygen" makes; only secrets need it (docs/guides/secrets.md). Default: secrets.keys
+  # The master key file, which `quorate secrets keygen` creates. It is needed only for secrets (docs/guides/secrets.md).
+  # Default: secrets.keys
   keys: secrets.keys
 
 audit:
-  # Who has changed what, and who was refused (docs/operations/audit.md): auto (while users are on), always or off. Default: auto
+  # When to write the audit log of changes and denied requests (docs/operations/audit.md): auto (while authentication is
+  # enabled), always or off. Default: auto
   mode: auto
-  # Record reads, too. Default: false
+  # Also record reads. Default: false
   reads: false
-  # A file ends at this size, and each member keeps about so many full ones. Defaults: 64MiB, 10
-  # They are in audit/ of its data directory, or with `directory: /var/log/quorate` in a directory of its name there.
+  # Parent of the audit log directories; each member uses a subdirectory named after it.
+  # Default: audit/ in the member's data directory
+  # directory: /var/log/quorate
+  # Size at which an audit log file is rotated. Default: 64MiB
   size: 64MiB
+  # Approximate number of full audit log files that each member keeps. Default: 10
   files: 10
 
 log:
-  # debug, info, warn or error. Default: info
+  # Log level: debug, info, warn or error. Default: info
   level: info
-  # json (one object a line), pretty (for people) or auto (pretty on a terminal, otherwise json). Default: auto
+  # Log format: json (one object per line), pretty (human-readable) or auto (pretty on a terminal, otherwise json).
+  # Default: auto
   format: auto
