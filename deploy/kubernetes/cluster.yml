@@ -1,4 +1,4 @@
-# These three found the cluster. Further pods join it by themselves: do not list them here.
+# These three members bootstrap the cluster. Additional pods join automatically; do not list them here.
 cluster: quorate
 members:
   - name: quorate-0

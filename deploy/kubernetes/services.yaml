@@ -1,11 +1,11 @@
-# Gives each pod its host name.
+# Headless Service that gives each pod a stable DNS name.
 apiVersion: v1
 kind: Service
 metadata:
   name: members
 spec:
   clusterIP: None
-  # No member is ready before it has found the others.
+  # Members must resolve each other before any of them can become ready.
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: quorate
@@ -14,7 +14,7 @@ spec:
     - { name: peer, port: 7201 }
     - { name: probes, port: 7401 }
 ---
-# For programs: the members that are ready.
+# The Service for clients. It routes only to ready members.
 apiVersion: v1
 kind: Service
 metadata:

@@ -4,9 +4,9 @@ metadata:
   name: quorate
 spec:
   serviceName: members
-  # Three at least. Run "quorate cluster remove" before you lower it: a pod that ends stays a member.
+  # At least three. Run "quorate cluster remove" before scaling down, because a deleted pod is still a member.
   replicas: 3
-  # A pod is ready only with a majority, so the second must not wait for the first. Updates still go one by one.
+  # Readiness requires a quorum, so pods must start in parallel. Updates still roll one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: 5
   selector:
@@ -50,7 +50,7 @@ spec:
             - --name=$(POD)
             - --settings=/etc/quorate/settings/cluster.yml
             - --listen=0.0.0.0
-            # For the pods that the settings do not list.
+            # Addresses for pods that cluster.yml does not list.
             - --client=$(HOST):7101
             - --peer=$(HOST):7201
             - --probes=$(HOST):7401
@@ -61,10 +61,10 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: HOST
               value: $(POD).members.$(NAMESPACE).svc.cluster.local
-            # 60 % of the memory below.
+            # The heap is 60% of the memory limit below.
             - name: NODE_OPTIONS
               value: --max-old-space-size=1228
-            # To join where users are on.
+            # New pods need this token to join when authentication is enabled.
             - name: QUORATE_TOKEN
               valueFrom: { secretKeyRef: { name: quorate-join, key: token, optional: true } }
             # For "kubectl exec … quorate status".
@@ -76,7 +76,8 @@ spec:
             - { name: client, containerPort: 7101 }
             - { name: peer, containerPort: 7201 }
             - { name: probes, containerPort: 7401 }
-          # /livez asks nothing of other members or of the disk. Loading data may take 15 minutes, and a busy member may be silent for one.
+          # /livez does not depend on other members or the disk. The thresholds allow 15 minutes to load the data, and
+          # one minute for a busy member to respond.
           startupProbe:
             httpGet: { path: /livez, port: probes }
             periodSeconds: 2
@@ -87,13 +88,13 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
-          # /readyz is a linearizable read. An election is over before three of them have failed.
+          # /readyz performs a linearizable read. An election finishes before three probes can fail.
           readinessProbe:
             httpGet: { path: /readyz, port: probes }
             periodSeconds: 3
             timeoutSeconds: 3
             failureThreshold: 3
-          # No limit on the processor: a throttled leader misses heartbeats.
+          # No CPU limit, because a throttled leader misses heartbeats.
           resources:
             requests: { cpu: 250m, memory: 2Gi }
             limits: { memory: 2Gi }

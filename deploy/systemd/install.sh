@@ -1,7 +1,7 @@
 #!/bin/sh
 # Usage, as root: install.sh [JOIN-FILE]
-# Makes the version that this script is part of the one that the unit "quorate" runs from its next start on. With a join file, which it moves
-# to /etc/quorate, it also starts the member. It never restarts one, and never touches data or existing settings.
+# Installs this version for the "quorate" unit to run at its next start. Given a join file, the script moves the file to
+# /etc/quorate and starts the member. It never restarts a member, and never changes data or existing settings.
 set -eu
 
 fail() {
@@ -17,17 +17,17 @@ identity() {
 }
 
 [ "$(id -u)" = 0 ] || fail 'run this as root'
-# The PATH of systemd's units.
+# Look for Node.js on the PATH that systemd gives its units.
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 node -e 'const [major, minor] = process.versions.node.split("."); process.exit(major > 20 || (major == 20 && minor >= 15) ? 0 : 1)' 2> /dev/null ||
   fail 'install Node.js 20.15 or newer as /usr/bin/node or /usr/local/bin/node'
 case $home in
-  /home/* | /root/* | /tmp/* | /var/tmp/*) fail "the unit cannot see $home: unpack the archive in /opt" ;;
+  /home/* | /root/* | /tmp/* | /var/tmp/*) fail "the systemd unit cannot access $home: unpack the archive in /opt" ;;
 esac
 if [ $# -gt 0 ]; then
-  grep -qs '^key: ' "$1" || fail "$1 is not a join file: make one with \"quorate invite\""
+  grep -qs '^key: ' "$1" || fail "$1 is not a join file: create one with \"quorate invite\""
   [ ! -e $installed ] || [ "$(identity "$1")" = "$(identity $installed)" ] ||
-    fail "$1 is for another member than this machine's; if that one has left its cluster, delete $installed"
+    fail "$1 belongs to a different member than the one on this host; if that member was removed, delete $installed"
 fi
 
 id quorate > /dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/quorate --shell /usr/sbin/nologin quorate
@@ -35,20 +35,20 @@ install -d -m 755 /etc/quorate
 install -d -m 700 -o quorate -g quorate /var/backups/quorate
 umask 022
 [ -e /etc/quorate/settings.yml ] ||
-  echo '# Takes the fields of cluster.yml, except cluster, members and data. Read when the member starts.' > /etc/quorate/settings.yml
-# Whatever the umask was where the archive was made.
+  echo '# Accepts every setting of cluster.yml except cluster, members and data. Read at startup.' > /etc/quorate/settings.yml
+# The archive may have been built with a restrictive umask.
 chmod -R a+rX,go-w "$home"
 ln -sf "$home/dist/cli/main.js" /usr/local/bin/quorate
 install -m 644 "$home/deploy/systemd/quorate.service" /etc/systemd/system/
 systemctl daemon-reload
 [ $# -gt 0 ] || exit 0
 
-# In one step: a running member reads the file again for a new certificate.
+# Replace the join file atomically, because a running member reloads its certificate from it.
 install -m 640 -g quorate "$1" $installed.new
 rm "$1"
 mv $installed.new $installed
 systemctl enable --quiet quorate
 systemctl start quorate || {
   journalctl --unit quorate --lines 10 --output cat --no-pager >&2
-  fail 'the member did not start; when the cause is mended: systemctl start quorate'
+  fail 'the member did not start; fix the cause, then run: systemctl start quorate'
 }
