@@ -112,7 +112,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
   });
 
   test('new pods join by themselves', async () => {
-    await follow('Scaling up');
+    await follow('Scale up');
     await voters(5);
   });
 
@@ -125,14 +125,14 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
   });
 
   test('they are removed, and join again by a token once users are on', async () => {
-    await follow('Scaling down');
+    await follow('Scale down');
     await voters(3);
     await type(`as_root() { podman exec --env QUORATE_USER=root --env QUORATE_PASSWORD=of-the-tests quorate-0 quorate "$@"; }
       echo of-the-tests | podman exec --interactive quorate-0 quorate auth enable --new-password-file /dev/stdin --yes
       as_root token create join --grant members --ttl 1h --out join.token
       podman cp quorate-0:/var/lib/quorate/join.token .
       kubectl -n quorate create secret generic quorate-join --from-file=token=join.token`);
-    await follow('Scaling up');
+    await follow('Scale up');
     await voters(5, 'quorate-4');
   });
 });

@@ -84,7 +84,7 @@ test('after a power cut the first machine starts alone, and the cluster is back 
 test('a new version is installed under load', async () => {
   await site.type(`sed -i 's/"version": ".*"/"version": "99.0.0"/' checkout/package.json
     tar -czf quorate.tar.gz --owner=0 --group=0 --transform s/^checkout/quorate-99.0.0/ checkout`);
-  await underLoad(members.client(three), () => site.follow('Installing a new version'));
+  await underLoad(members.client(three), () => site.follow('Install a new version'));
   for (const host of three) expect((await members.only(host).cluster.status()).serverVersion).toBe('99.0.0');
 });
 
@@ -93,7 +93,7 @@ test('the founder burns down while it leads, and is replaced under load', async 
   await members.only(first).cluster.transferLeadership('n1');
   await underLoad(members.client(three), async () => {
     await site.powerOff(first);
-    await site.follow('Replacing a machine');
+    await site.follow('Replace a failed node');
     await members.settled(hosts(2, 3, 4));
   });
 });
@@ -107,13 +107,13 @@ test('when it comes back after all, it stops and stays down', async () => {
 
 test('a member that has lost its disk is replaced under its own name and address', async () => {
   await site.on('10.0.0.4', 'systemctl stop quorate; rm -r /var/lib/quorate /etc/quorate');
-  await site.type(page.blocks('sh', 'Replacing a machine').join('').replace('replace n1 n4', 'replace n4 n4'));
+  await site.type(page.blocks('sh', 'Replace a failed node').join('').replace('replace n1 n4', 'replace n4 n4'));
   await members.settled(hosts(2, 3, 4));
 });
 
 test('five machines survive the loss of two', async () => {
   await site.boot(hosts(5, 6));
-  await site.follow('Adding machines');
+  await site.follow('Add a node');
   const { leader, followers } = await members.settled(five);
   await underLoad(members.client(five), () =>
     Promise.all([leader, ...followers.slice(0, 1)].map((host) => site.powerOff(host))),

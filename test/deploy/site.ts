@@ -34,7 +34,7 @@ export class Site {
     this.machines.enter(programs);
     await this.openDesk();
     await this.boot(hosts(1, 2, 3));
-    await this.follow('Three machines in ten minutes');
+    await this.follow('Install with systemd');
     this.members = new Members(await this.type('cat certs/ca.crt'));
     return this.members;
   }

@@ -14,9 +14,14 @@ const pages = [
   ...docs.filter((name) => name.endsWith('.md')),
 ];
 
+/** Paths that version 0.2.0 prints in its logs, help and `cluster.yml`. Each is now a stub that links to the new page. */
+const moved = ['audit', 'client', 'config-secrets', 'errors', 'operations', 'repairing', 'security', 'upgrading'].map(
+  (name) => `docs/${name}.md`,
+);
+
 interface Link {
   readonly text: string;
-  /** From the root of the project. */
+  /** Relative to the project root. */
   readonly file: string;
   readonly heading: string | undefined;
 }
@@ -31,7 +36,7 @@ function linksOf(page: string): Link[] {
   }));
 }
 
-/** As GitHub names them. */
+/** Returns the anchors that GitHub generates for the page's headings. */
 function headingsOf(page: string): string[] {
   return [...read(page).matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
     title
@@ -41,7 +46,7 @@ function headingsOf(page: string): string[] {
   );
 }
 
-it.each(pages)('%s links to files and headings that are there', (page) => {
+it.each(pages)('%s has no broken links', (page) => {
   const broken = linksOf(page).filter(
     ({ file, heading }) =>
       !existsSync(path.join(root, file)) || (heading !== undefined && !headingsOf(file).includes(heading)),
@@ -49,9 +54,23 @@ it.each(pages)('%s links to files and headings that are there', (page) => {
   expect(broken.map(({ text }) => text)).toEqual([]);
 });
 
-it('README.md leads to every page', () => {
+it('every page is reachable from README.md', () => {
   const found = new Set(['README.md']);
   for (const page of found)
     for (const { file } of linksOf(page)) if (pages.includes(file) && !found.has(file)) found.add(file);
-  expect(pages.filter((page) => !found.has(page))).toEqual([]);
+  expect(pages.filter((page) => !found.has(page) && !moved.includes(page))).toEqual([]);
+});
+
+it.each(moved)('%s, which 0.2.0 prints, links to a current page', (page) => {
+  const targets = linksOf(page).map(({ file }) => file);
+  expect(targets).not.toEqual([]);
+  expect(targets.filter((file) => !pages.includes(file) || moved.includes(file))).toEqual([]);
+});
+
+it.each(['nospace', 'corrupt', 'clock', 'snapshot'])('the runbook link that 0.2.0 logs for %s still works', (kind) => {
+  const heading = `alarm-${kind}`;
+  expect(headingsOf('docs/operations.md')).toContain(heading);
+  expect(linksOf('docs/operations.md')).toContainEqual(
+    expect.objectContaining({ file: 'docs/operations/runbook.md', heading }),
+  );
 });

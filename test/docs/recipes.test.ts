@@ -1,4 +1,4 @@
-/** The recipes of docs/operations/security.md, word for word, and what each lets its program do. */
+/** Runs the examples in docs/operations verbatim. test/deploy runs those that install a cluster. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -6,11 +6,30 @@ import { expect, it, onTestFinished } from 'vitest';
 import { run } from '../../src/cli/program.js';
 import { FakeTerminal } from '../cli/fake-terminal.js';
 import { startApi } from '../server/api-client.js';
+import { TestCluster } from '../support/cluster.js';
 import { Users } from '../support/users.js';
 import { Page } from './page.js';
 import { callsIn } from './shell.js';
 
-it('each recipe allows what it is for, and not what its neighbour does', async () => {
+it('the console examples succeed against a running cluster', async () => {
+  const cluster = await TestCluster.start();
+  onTestFinished(() => cluster.stop());
+  const directory = await mkdtemp(path.join(tmpdir(), 'quorate-recipes-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  // The deploy page comes last, because it transfers leadership.
+  for (const name of ['monitoring', 'backup-and-repair', 'upgrade', 'tuning', 'runbook', 'deploy']) {
+    const calls = await callsIn(new Page(`docs/operations/${name}.md`).blocks('console').join(''));
+    expect(calls, name).not.toEqual([]);
+    for (const [, ...words] of calls) {
+      const terminal = new FakeTerminal();
+      terminal.environment.QUORATE_ENDPOINTS = cluster.endpoints.join(',');
+      const line = words.map((word) => (word.endsWith('.snapshot') ? path.join(directory, word) : word));
+      expect([await run(line, terminal), ...terminal.errors], words.join(' ')).toEqual([0]);
+    }
+  }
+});
+
+it('each access control example grants its own permissions and no others', async () => {
   const api = await startApi();
   onTestFinished(() => api.stop());
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-recipes-'));

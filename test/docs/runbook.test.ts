@@ -1,4 +1,4 @@
-/** The runbook and the log lead to each other. */
+/** Log lines link to runbook entries, and the runbook quotes real log messages. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { MemberId } from '../../src/base/ids.js';
@@ -7,7 +7,7 @@ import { Alarms, alarmKinds } from '../../src/replica/monitor/alarms.js';
 import { sourceFiles } from '../support/source-files.js';
 
 const read = (file: string) => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8');
-const [, runbook = ''] = /^## Runbook\n(.*?)^## /ms.exec(read('docs/operations/runbook.md')) ?? [];
+const runbook = read('docs/operations/runbook.md');
 const entries = new Map(
   [...runbook.matchAll(/^### Alarm `(\w+)`\n(.*?)(?=^#)/gms)].map(([, kind, text]) => [kind, text]),
 );
@@ -16,14 +16,14 @@ it('has an entry for each alarm, and for no other', () => {
   expect([...entries.keys()].sort()).toEqual([...alarmKinds].sort());
 });
 
-it.each(alarmKinds)('is named by the log line of %s', (kind) => {
+it.each(alarmKinds)('is linked from the log line of the %s alarm', (kind) => {
   const lines: object[] = [];
   const alarms = new Alarms({ ...silentLog, warn: (fields) => lines.push(fields) }, () => 'n1');
   alarms.set(kind, [{ kind, member: 1 as MemberId, since: 0, message: 'something' }]);
   expect(lines).toEqual([{ alarm: kind, members: ['n1'], runbook: `docs/operations/runbook.md#alarm-${kind}` }]);
 });
 
-it('quotes only what members really say', () => {
+it('quotes only messages that exist in the source', () => {
   const sources = sourceFiles('src').map(({ path }) => read(path));
   const quotes = [...runbook.matchAll(/^\| "(.+?)"/gm)].flatMap(([, quote = '']) => quote.split(' … '));
   expect(quotes.length).toBeGreaterThan(10);
