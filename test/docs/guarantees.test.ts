@@ -1,4 +1,4 @@
-/** Every test that docs/internals/guarantees.md names is there. */
+/** The tests that docs/internals/guarantees.md names exist, and docs/reference/limits.md matches the code. */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,11 +7,11 @@ import { limits } from '../../src/base/limits.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-const text = readFileSync(path.join(root, 'docs/internals/guarantees.md'), 'utf8');
-const [promises = '', limited = ''] = text.split('\n## Limits\n');
+const guarantees = readFileSync(path.join(root, 'docs/internals/guarantees.md'), 'utf8');
+const limitsPage = readFileSync(path.join(root, 'docs/reference/limits.md'), 'utf8');
 
-it('every promise of docs/internals/guarantees.md names test files that exist', () => {
-  const rows = promises.split('\n').filter((line) => /^\| (?!promise)/.test(line));
+it('every guarantee names test files that exist', () => {
+  const rows = guarantees.split('\n').filter((line) => /^\| (?!Guarantee )/.test(line));
   expect(rows.length).toBeGreaterThan(10);
   for (const row of rows) {
     const files = [...row.matchAll(/`(test\/[^`]+)`/g)].map(([, file = '']) => file);
@@ -20,23 +20,23 @@ it('every promise of docs/internals/guarantees.md names test files that exist', 
   }
 });
 
-it('its table of limits has the numbers of the product', () => {
+it('the documented limits match the code', () => {
   const MiB = 1024 * 1024;
-  const said = (start: string) => limited.split('\n').find((line) => line.startsWith(`| ${start}`));
+  const said = (start: string) => limitsPage.split('\n').find((line) => line.startsWith(`| ${start}`));
   const { commandBytes, configValueBytes, metadataBytes, queueBytes, pendingBytes } = limits;
-  expect(said('Value of a document')).toContain(` ${configValueBytes / MiB} MiB `);
-  expect(said('A write as a whole')).toContain(` ${commandBytes / MiB} MiB `);
-  expect(said('Changes of a publication')).toContain(` ${limits.changesPerPublish} `);
-  expect(said('Message of bulk writes')).toContain(` ${limits.bulkOperations} operations`);
-  expect(said('Versions of a document')).toContain(` last ${limits.keptVersions} `);
-  expect(said('Name of a namespace')).toContain(` ${limits.nameLength} characters`);
-  expect(said('Key of a document')).toContain(` ${limits.configKeyLength} characters`);
-  expect(said('Metadata of an instance')).toContain(` ${limits.metadataEntries} entries, ${metadataBytes / 1024} KiB`);
-  expect(said('Services of one watch')).toContain(` ${limits.servicesPerWatch} `);
+  expect(said('Document value')).toContain(` ${configValueBytes / MiB} MiB `);
+  expect(said('Write request')).toContain(` ${commandBytes / MiB} MiB `);
+  expect(said('Changes per publish request')).toContain(` ${limits.changesPerPublish} `);
+  expect(said('Bulk write packet')).toContain(` ${limits.bulkOperations} operations`);
+  expect(said('Version history')).toContain(` last ${limits.keptVersions} `);
+  expect(said('Namespace, service or instance name')).toContain(` ${limits.nameLength} characters`);
+  expect(said('Document key')).toContain(` ${limits.configKeyLength} characters`);
+  expect(said('Instance metadata')).toContain(` ${limits.metadataEntries} entries, ${metadataBytes / 1024} KiB`);
+  expect(said('Services per watch')).toContain(` ${limits.servicesPerWatch} `);
   const waiting = [limits.queueCommands, limits.pendingCommands, limits.pendingReads].map((n) =>
     n.toLocaleString('en'),
   );
   for (const number of [...waiting, `${queueBytes / MiB} MiB`, `${pendingBytes / MiB} MiB`])
-    expect(said('Waiting writes')).toContain(number);
-  expect(said('Members')).toContain(` ${limits.members}, ${limits.voters} of them voters`);
+    expect(said('Queued requests')).toContain(number);
+  expect(said('Members')).toContain(` ${limits.members}, of which ${limits.voters} voters`);
 });
