@@ -23,9 +23,11 @@ it.each(alarmKinds)('is linked from the log line of the %s alarm', (kind) => {
   expect(lines).toEqual([{ alarm: kind, members: ['n1'], runbook: `docs/operations/runbook.md#alarm-${kind}` }]);
 });
 
-it('quotes only messages that exist in the source', () => {
+it.each(['runbook', 'backup-and-repair'])('%s.md quotes only messages that exist in the source', (name) => {
   const sources = sourceFiles('src').map(({ path }) => read(path));
-  const quotes = [...runbook.matchAll(/^\| "(.+?)"/gm)].flatMap(([, quote = '']) => quote.split(' … '));
-  expect(quotes.length).toBeGreaterThan(10);
+  const quotes = [...read(`docs/operations/${name}.md`).matchAll(/^\| "(.+?)"/gm)].flatMap(([, quote = '']) =>
+    quote.split(' … '),
+  );
+  expect(quotes.length).toBeGreaterThan(name === 'runbook' ? 10 : 5);
   expect(quotes.filter((quote) => !sources.some((source) => source.includes(quote)))).toEqual([]);
 });
