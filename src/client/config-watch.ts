@@ -41,12 +41,18 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
   /** @param use.isBound by config.bind: it reports also without facts, and its snapshots have the deletions of releases */
   constructor(
     private readonly connection: Connection,
-    { namespace, key, keys, prefix, forAll }: ConfigSelection,
+    { namespace, key, keys, prefix, stable, forAll }: ConfigSelection,
     use = { isBound: false },
   ) {
     this.isBound = use.isBound;
     // Key and prefix are one field on the wire: the key is the narrower wish.
-    this.selection = { namespace, key, keys: keysOf(keys), prefix: key === undefined ? prefix : undefined, forAll };
+    this.selection = {
+      namespace,
+      key,
+      keys: keysOf(keys),
+      prefix: key === undefined ? prefix : undefined,
+      stable: stable ?? forAll,
+    };
     this.reporter = new Reporter(connection, `${subscriberPrefix()}config`);
     this.follower = new Follower(connection, {
       method: configService.watch,
@@ -102,8 +108,8 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
   }
 
   private request(afterRevision: number | undefined): WatchConfigRequestIn {
-    const { forAll, ...selection } = this.selection;
-    const facts = this.connection.consumer.message(selection.namespace, { forAll });
+    const { stable, ...selection } = this.selection;
+    const facts = this.connection.consumer.message(selection.namespace, { stable });
     const others = afterRevision === undefined ? [...this.inherited, ...(facts?.holds ?? [])] : [];
     const consumer = facts && {
       ...facts,

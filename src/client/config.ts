@@ -16,7 +16,6 @@ import {
   type PutConfigResponse,
   type RollbackResponse,
 } from '../wire/proto/gen/quorate.js';
-import type { RolloutOptions } from '../wire/proto/plain-release.js';
 import { type BindOptions, ConfigBinding } from './binding/binding.js';
 import type { Place } from './binding/document-tree.js';
 import { SecretReferences } from './binding/secret-references.js';
@@ -57,7 +56,7 @@ import type { CallOptions, ReadOptions } from './options.js';
 import { ProposalClient } from './proposals.js';
 import { type Purged, type PurgeOptions, purge } from './purge.js';
 import { readMessage } from './read.js';
-import { type BegunRelease, ReleaseClient } from './releases.js';
+import { type BegunRelease, type CanaryOptions, ReleaseClient } from './releases.js';
 import { SchemaClient } from './schemas.js';
 import { type Uptake, uptakeOf, type WaitOptions, waitingCall } from './uptake.js';
 import { LiveView, type ViewOptions } from './view.js';
@@ -68,7 +67,7 @@ export interface GetOptions extends ReadOptions, ForAllOption {
   readonly version?: number;
 }
 
-export interface ReleaseOptions extends Omit<PutOptions, 'waitMs'>, RolloutOptions {}
+export interface ReleaseOptions extends Omit<PutOptions, 'waitMs'>, CanaryOptions {}
 
 /** A mutation that was committed. */
 export interface Published {
@@ -327,10 +326,15 @@ export class ConfigClient {
   }
 
   /** Empties an older version for good; for administrators. @throws QuorateError VERSION_NOT_FOUND, VERSION_IN_FORCE */
-  async forget(name: DocumentName, version: number, options?: CallOptions): Promise<Published> {
+  async redact(name: DocumentName, version: number, options?: CallOptions): Promise<Published> {
     const ref = parseDocumentName(name);
     if (!ref) return refused(name);
     return this.connection.unary(procedures.forget, { namespace: ref.namespace, key: ref.key, version }, options);
+  }
+
+  /** @deprecated Use `redact`. */
+  forget(name: DocumentName, version: number, options?: CallOptions): Promise<Published> {
+    return this.redact(name, version, options);
   }
 
   /** Permanently removes the history of a namespace's deleted documents, which frees their quota; for administrators. */

@@ -13,7 +13,9 @@ export const consumerVariable = 'QUORATE_CONSUMER';
 const factNames = ['name', 'service', 'instance', 'zone', 'version', 'labels'];
 
 export interface ForAllOption {
-  /** What is for all, also where this client is in a release. */
+  /** Reads the stable version, even if a canary release has selected this client. */
+  readonly stable?: boolean | undefined;
+  /** @deprecated Use `stable`. */
   readonly forAll?: boolean | undefined;
 }
 
@@ -37,7 +39,7 @@ export class OwnConsumer {
 
   /** Undefined: it reads what is for all. */
   message(namespace: string, options: ForAllOption | undefined): ConsumerIn | undefined {
-    if (!this.facts || options?.forAll) return undefined;
+    if (!this.facts || (options?.stable ?? options?.forAll)) return undefined;
     return { ...this.facts, clientId: this.clientId, holds: this.holds.of(namespace) };
   }
 

@@ -133,6 +133,7 @@ export type { RegistrySelection } from './registry-watch.js';
 export type {
   BeginReleaseOptions,
   BegunRelease,
+  CanaryOptions,
   ListReleasesOptions,
   MoveReleaseOptions,
   ReleaseClient,

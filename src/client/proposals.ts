@@ -7,14 +7,13 @@ import {
   proposalService,
 } from '../wire/proto/gen/quorate.js';
 import { type PlainProposal, plainProposal } from '../wire/proto/plain-proposal.js';
-import type { RolloutOptions } from '../wire/proto/plain-release.js';
 import { wrong } from './checks.js';
 import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 import type { Connection } from './connection.js';
 import { ConfigDocument } from './document.js';
 import type { CallOptions, ReadOptions } from './options.js';
 import { readMessage } from './read.js';
-import { checkedRollout } from './releases.js';
+import { type CanaryOptions, checkedRollout } from './releases.js';
 
 export type Proposal = PlainProposal<ConfigDocument>;
 
@@ -28,7 +27,7 @@ export interface ProposeOptions extends MutationOptions, Pick<PublishOptions, 'a
   /** A reason to go without approvals. Needs the grant `config override`. */
   readonly override?: string;
   /** It begins a release instead of going to all at once. */
-  readonly rollout?: RolloutOptions;
+  readonly rollout?: CanaryOptions;
   /** A proposal that is withdrawn for this one. Its authors stay, and what is not given here; its approvals do not. */
   readonly replaces?: number;
 }

@@ -26,7 +26,19 @@ import { readMessage } from './read.js';
 export type ReleaseRef = Pick<Release, 'namespace' | 'id'>;
 export type ReleaseMove = (typeof releaseMoves)[number];
 
-export interface BeginReleaseOptions extends Omit<PublishOptions, 'waitMs'>, RolloutOptions {}
+/** The steps of a canary release and the rules for moving through them. */
+export interface CanaryOptions extends RolloutOptions {
+  /** Disables canary analysis, so that the release moves only when you advance, promote or abort it. */
+  readonly manual?: boolean;
+  /** How many consumers may reject the new version before the release is rolled back. */
+  readonly acceptRejections?: number;
+  /** @deprecated Use `manual`. */
+  readonly byHand?: boolean;
+  /** @deprecated Use `acceptRejections`. */
+  readonly acceptRefusals?: number;
+}
+
+export interface BeginReleaseOptions extends Omit<PublishOptions, 'waitMs'>, CanaryOptions {}
 
 export interface BegunRelease extends Release {
   /** The first step reaches so many of so many processes. */
@@ -69,7 +81,42 @@ export class ReleaseClient {
     return this.connection.unary(procedures.preview, { release: this.beginRequest(changes, options) }, options);
   }
 
-  /** @throws QuorateError RELEASE_NOT_FOUND, RELEASE_MOVED */
+  /**
+   * Advances a release to its next step, or promotes it if it is at the last step.
+   * @throws QuorateError RELEASE_NOT_FOUND, RELEASE_MOVED
+   */
+  advance(release: ReleaseRef, options?: MoveReleaseOptions): Promise<Release> {
+    return this.move(release, 'NEXT', options);
+  }
+
+  /**
+   * Promotes a release: its versions become the stable versions, which all consumers receive.
+   * @throws QuorateError RELEASE_NOT_FOUND, RELEASE_MOVED
+   */
+  promote(release: ReleaseRef, options?: MoveReleaseOptions): Promise<Release> {
+    return this.move(release, 'FINISH', options);
+  }
+
+  /**
+   * Aborts a release: its canaries return to the stable versions.
+   * @throws QuorateError RELEASE_NOT_FOUND, RELEASE_MOVED
+   */
+  abort(release: ReleaseRef, options?: MoveReleaseOptions): Promise<Release> {
+    return this.move(release, 'BACK', options);
+  }
+
+  /**
+   * Pauses a release at its current step until it is advanced, promoted or aborted.
+   * @throws QuorateError RELEASE_NOT_FOUND, RELEASE_MOVED
+   */
+  pause(release: ReleaseRef, options?: MoveReleaseOptions): Promise<Release> {
+    return this.move(release, 'HOLD', options);
+  }
+
+  /**
+   * The general form of `advance` (NEXT), `promote` (FINISH), `abort` (BACK) and `pause` (HOLD).
+   * @throws QuorateError RELEASE_NOT_FOUND, RELEASE_MOVED
+   */
   async move({ namespace, id }: ReleaseRef, move: ReleaseMove, options: MoveReleaseOptions = {}): Promise<Release> {
     const { ifStep, author, comment } = options;
     const requestId = this.connection.nextRequestId();
@@ -112,11 +159,12 @@ export class ReleaseClient {
 }
 
 /** A step whose field is misspelt would be for everybody. @throws TypeError */
-export function checkedRollout(options: RolloutOptions): RolloutIn {
+export function checkedRollout(options: CanaryOptions): RolloutIn {
   for (const [i, step] of list(options.steps ?? [], 'steps').entries())
     if (typeof step !== 'object' || !step || Object.keys(step).some((name) => !stepFields.includes(name)))
       throw wrong(`steps[${i}]`, `an object with nothing but ${stepFields.join(', ')}`, step);
-  return rolloutRequest(options);
+  const { manual = options.byHand, acceptRejections = options.acceptRefusals } = options;
+  return rolloutRequest({ ...options, byHand: manual, acceptRefusals: acceptRejections });
 }
 
 function unlessPassing(error: unknown): undefined {

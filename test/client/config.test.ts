@@ -1,6 +1,12 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ConfigClient } from '../../src/client/config.js';
-import { configService, type ListConfigRequest, type PublishRequest } from '../../src/wire/proto/gen/quorate.js';
+import {
+  configService,
+  type ListConfigRequest,
+  type PublishRequest,
+  releaseService,
+} from '../../src/wire/proto/gen/quorate.js';
+import { moveNumbers } from '../../src/wire/proto/plain-release.js';
 import { FakeCluster, type FakeMember } from './fake-server.js';
 
 const header = { revision: 12 };
@@ -39,6 +45,51 @@ describe('config calls', () => {
     expect(found?.name).toBe('prod/db/url');
     expect(found?.text()).toBe('"grüß"');
     expect(found?.json()).toBe('grüß');
+  });
+
+  test.each([
+    ['advance', 'NEXT'],
+    ['promote', 'FINISH'],
+    ['abort', 'BACK'],
+    ['pause', 'HOLD'],
+  ] as const)('releases.%s sends the move %s', async (method, move) => {
+    member.onUnary(releaseService.move, (request, call) => {
+      expect(request).toMatchObject({ namespace: 'prod', id: 7, move: moveNumbers[move], ifStep: 2 });
+      call.answer({ header, release: { namespace: 'prod', id: 7 } });
+    });
+    expect(await config.releases[method]({ namespace: 'prod', id: 7 }, { ifStep: 2 })).toMatchObject({ id: 7 });
+  });
+
+  test.each([
+    { manual: true, acceptRejections: 2 },
+    { byHand: true, acceptRefusals: 2 },
+    { manual: true, acceptRejections: 2, byHand: false, acceptRefusals: 9 },
+  ])('release accepts the options %j', async (options) => {
+    member.onUnary(releaseService.begin, (request, call) => {
+      expect(request.rollout).toMatchObject({ byHand: true, acceptRefusals: 2 });
+      call.answer({ header, release: { namespace: 'prod', id: 7 } });
+    });
+    expect(await config.release('prod/db/url', 'x', options)).toMatchObject({ id: 7 });
+  });
+
+  test.each(['redact', 'forget'] as const)('%s erases one version', async (method) => {
+    member.onUnary(configService.forget, (request, call) => {
+      expect(request).toMatchObject({ namespace: 'prod', key: 'db/url', version: 3 });
+      call.answer({ header });
+    });
+    expect(await config[method]('prod/db/url', 3)).toMatchObject({ revision: 12 });
+  });
+
+  test.each([
+    [{}, 'canary'],
+    [{ stable: true }, undefined],
+    [{ forAll: true }, undefined],
+  ])('get with %j sends the consumer name %s', async (options, name) => {
+    member.onUnary(configService.get, (request, call) => {
+      expect(request.consumer?.name).toBe(name);
+      call.answer({ header, document });
+    });
+    expect(await cluster.client({ consumer: { name: 'canary' } }).config.get('prod/db/url', options)).toBeDefined();
   });
 
   test('get passes on how to read', async () => {
