@@ -1,4 +1,4 @@
-/** Tells the member that serves a watch how far its consumer acts by it, so that a drain knows for whom to wait. */
+/** Acknowledges applied revisions to the member that serves a registry watch, so that drains know whom to wait for. */
 import { type AcknowledgeResponse, registryService } from '../wire/proto/gen/quorate.js';
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
@@ -11,13 +11,13 @@ const procedure = {
 };
 
 export class Acknowledger implements Feedback {
-  /** Serves the watch; undefined: nobody does just now. */
+  /** The member that serves the watch, or undefined while disconnected. */
   private endpoint: Endpoint | undefined;
-  /** The consumer acts by everything up to here. */
+  /** The latest revision that the consumer has applied. */
   private acted = 0;
-  /** What the member has heard of. */
+  /** The latest revision that the member has received an acknowledgment for. */
   private told = 0;
-  /** Number of the call whose answer counts; 0: none is under way. One to a member that was left does not hold up the next. */
+  /** The ID of the request in flight, or 0. A request to a previous member is abandoned so that it blocks nothing. */
   private call = 0;
   private calls = 0;
   private timer: NodeJS.Timeout | undefined;
@@ -27,7 +27,7 @@ export class Acknowledger implements Feedback {
     private readonly subscriber: string,
   ) {}
 
-  /** This member serves the watch from now on, and knows nothing of the consumer yet. */
+  /** Called when a member starts serving the watch. That member has received no acknowledgments yet. */
   onOpened(endpoint: Endpoint): void {
     this.endpoint = endpoint;
     this.told = 0;
@@ -35,20 +35,20 @@ export class Acknowledger implements Feedback {
     this.sendSoon();
   }
 
-  /** No member serves it any more. */
+  /** Called when the watch is disconnected. */
   onLost(): void {
     this.endpoint = undefined;
     this.stopTimer();
   }
 
-  /** @param urgent somebody may be waiting; otherwise several revisions are acknowledged together */
+  /** @param urgent Sends immediately, because a drain may be waiting. Otherwise acknowledgments are batched. */
   onActed(revision: number, urgent: boolean): void {
     if (revision > this.acted) this.acted = revision;
     if (urgent) this.send();
     else this.sendSoon();
   }
 
-  /** The consumer goes on purpose. Best effort: a member forgets by itself who is gone. */
+  /** Reports a clean shutdown. This is best effort, because members also expire subscribers that disappear. */
   leave(): void {
     const request = procedure.method.request.encode({ subscriber: this.subscriber, leaving: true });
     const deadline = Date.now() + this.connection.ring.tuning.closeMs;
@@ -71,9 +71,9 @@ export class Acknowledger implements Feedback {
     this.connection.unary(procedure, request, {}, endpoint).then(
       (known) => this.onAnswer(call, known ? acted : this.told),
       (error: unknown) => {
-        // A member of an older version drains without asking.
+        // Older members do not implement Acknowledge and drain without waiting.
         const heard = reasonOf(error) === 'UNIMPLEMENTED' ? Number.POSITIVE_INFINITY : this.told;
-        this.connection.ring.log.debug({ error: messageOf(error) }, 'an acknowledgement of a watch failed');
+        this.connection.ring.log.debug({ error: messageOf(error) }, 'failed to send a watch acknowledgment');
         this.onAnswer(call, heard);
       },
     );
@@ -84,7 +84,7 @@ export class Acknowledger implements Feedback {
     this.call = 0;
     const progress = told > this.told;
     if (progress) this.told = told;
-    // What came meanwhile goes at once; what was not understood, or the word to the next member, after a pause.
+    // Send newer revisions immediately. Delay the retry if the last acknowledgment did not get through.
     if (progress && this.acted > told) this.send();
     else this.sendSoon();
   }

@@ -1,4 +1,4 @@
-/** The audit of single members (docs/operations/audit.md). */
+/** Reads and verifies the audit log of individual members (see docs/operations/audit.md). */
 import { limits } from '../base/limits.js';
 import {
   auditService,
@@ -10,79 +10,103 @@ import { wrong } from './checks.js';
 import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';
 
+/** One entry in a member's audit log. docs/operations/audit.md explains the fields. */
 export interface AuditEntry {
   readonly time: Date;
+  /** The member that recorded the entry. */
   readonly member: string;
+  /** The authenticated user, if any. */
   readonly user: string | undefined;
-  /** `password`, `token`, `certificate`, `anonymous`, `invalid`, `local` or `member`. */
+  /** How the caller authenticated: `password`, `token`, `certificate`, `anonymous`, `invalid`, `local` or `member`. */
   readonly via: string;
-  /** Its name. */
+  /** The name of the token that was used, if any. */
   readonly token: string | undefined;
+  /** The client's address. */
   readonly from: string | undefined;
   readonly protocol: string | undefined;
+  /** The gRPC method or HTTP route. */
   readonly call: string | undefined;
-  /** Such as `config put`. */
+  /** The action, such as `config put`. */
   readonly action: string;
+  /** The name of the affected resource. */
   readonly name: string | undefined;
   readonly detail: string | undefined;
-  /** `ok`, `unknown`, or the reason of an error. */
+  /** `ok`, `unknown`, or an error reason. */
   readonly outcome: string;
+  /** The store revision of the change, if any. */
   readonly revision: number | undefined;
-  /** More than 1 where refusals are folded. */
+  /** The number of occurrences. Greater than 1 if repeated denials were combined into one entry. */
   readonly count: number;
 }
 
+/** Options for `audit.verify` and `audit.list`. */
 export interface AuditOptions extends CallOptions {
+  /** Ignores audit data from before this time. */
   readonly since?: Date | undefined;
 }
 
+/** Filters for `audit.list`. */
 export interface AuditQuery extends AuditOptions {
-  /** A user, or `anonymous`. */
+  /** Filters by user name, or by `anonymous`. */
   readonly who?: string | undefined;
-  /** A name, or a prefix and `*`. */
+  /** Filters by resource name, or by a prefix followed by `*`. */
   readonly what?: string | undefined;
+  /** Returns only requests that were denied or failed. */
   readonly refused?: boolean | undefined;
-  /** Also logins that succeeded. */
+  /** Includes successful logins. */
   readonly logins?: boolean | undefined;
-  /** So many of the newest; 100 unless told. */
+  /** The maximum number of entries to return, counting back from the newest. Default: 100. */
   readonly limit?: number | undefined;
 }
 
+/** The result of `audit.list`. */
 export interface AuditList {
-  /** The member's audit is on. */
+  /** True if auditing is enabled on the member. */
   readonly recording: boolean;
-  /** Oldest first. */
+  /** The entries, oldest first. */
   readonly entries: readonly AuditEntry[];
 }
 
+/** A problem found in an audit file. */
 export interface AuditFinding {
   readonly file: string;
-  /** `changed`, `cut`, `added`, `rewritten`, `missing` or `unknown`. */
+  /** The kind of problem: `changed`, `cut`, `added`, `rewritten`, `missing` or `unknown`. */
   readonly kind: string;
-  /** From 1; 0: no lines are known. */
+  /** The first affected line, counting from 1, or 0 if unknown. */
   readonly firstLine: number;
+  /** The last affected line. */
   readonly lastLine: number;
 }
 
+/** The result of `audit.verify`. */
 export interface AuditVerification {
-  /** The member's audit is on. */
+  /** True if auditing is enabled on the member. */
   readonly recording: boolean;
+  /** The number of verified files. */
   readonly files: number;
+  /** The total number of lines that those files should have. */
   readonly lines: number;
-  /** When the oldest of these files was begun. */
+  /** When the oldest verified file was created. */
   readonly since: Date | undefined;
+  /** The problems found. Empty if all files are intact. */
   readonly findings: readonly AuditFinding[];
 }
 
-/** `quorate.audit`. Each member records its own callers, so ask all. Needs the grant `audit`; `timeoutMs` is for each page or file. */
+/**
+ * Reads audit logs. Available as `quorate.audit`. Each member records only its own clients, so query every member.
+ * Requires the `audit` permission. `timeoutMs` applies to each page or file.
+ */
 export class AuditClient {
-  /** Made by connect(). */
+  /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {}
 
-  /** @param endpoint one of the client's */
+  /**
+   * Lists the latest audit entries of one member.
+   * @param endpoint One of the client's endpoints.
+   */
   async list(endpoint: string, query: AuditQuery = {}): Promise<AuditList> {
     const { who, what, refused, logins, limit = 100 } = query;
-    if (!Number.isSafeInteger(limit) || limit < 1) throw wrong('limit', 'a whole number from 1 on', limit);
+    if (!Number.isSafeInteger(limit) || limit < 1) throw wrong('limit', 'a positive integer', limit);
     const only = this.connection.endpointAt(endpoint);
     const filter = { who, what, refused, logins, sinceMs: sinceMsOf(query) };
     const entries: AuditEntry[] = [];
@@ -95,7 +119,10 @@ export class AuditClient {
     }
   }
 
-  /** Whether its files are as the member wrote them. @param endpoint one of the client's */
+  /**
+   * Verifies that a member's audit files have not been modified.
+   * @param endpoint One of the client's endpoints.
+   */
   async verify(endpoint: string, options: AuditOptions = {}): Promise<AuditVerification> {
     const only = this.connection.endpointAt(endpoint);
     const sinceMs = sinceMsOf(options);

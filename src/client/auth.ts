@@ -1,4 +1,7 @@
-/** Users, roles and tokens. Grants are text, such as `config read prod/web/*` (docs/operations/security.md). */
+/**
+ * Manages users, roles and tokens. Grants are strings such as `config read prod/web/*` (see
+ * docs/operations/security.md).
+ */
 import { QuorateError } from '../base/errors.js';
 import { newTokenSecret, tokenHash } from '../base/token-secret.js';
 import {
@@ -17,44 +20,55 @@ import type { Connection } from './connection.js';
 import { secretText } from './credentials.js';
 import type { CallOptions } from './options.js';
 
+/** A user account. */
 export interface UserInfo {
   readonly name: string;
   readonly roles: readonly string[];
   readonly hasPassword: boolean;
-  /** Whose account it is, where an administrator has said so. */
+  /** The person who owns the account, if an administrator has set one. */
   readonly person?: string;
 }
 
+/** A role: a named set of grants. */
 export interface RoleInfo {
   readonly name: string;
+  /** The role's permissions, such as `config read prod/web/*`. */
   readonly grants: readonly string[];
 }
 
+/** An API token, without its secret. */
 export interface TokenInfo {
+  /** The user who owns the token. */
   readonly user: string;
   readonly name: string;
-  /** It may do what these allow and its user may, too. */
+  /** The token allows an action only if both these grants and its user's roles allow it. */
   readonly grants: readonly string[];
   readonly expiresAt: Date;
 }
 
+/** The caller's identity, as returned by `auth.whoAmI`. */
 export interface Caller {
-  /** False: users are off, and everybody may do everything. */
+  /** True if authentication is enabled. Otherwise every client has full access. */
   readonly enabled: boolean;
+  /** The user name, or undefined if the caller is anonymous. */
   readonly user: string | undefined;
-  /** `password`, `token` or `certificate`. */
+  /** How the caller authenticated: `password`, `token` or `certificate`. */
   readonly by: string | undefined;
-  /** Those of the user, and `anonymous`, which everybody has. */
+  /** The user's roles, plus the `anonymous` role that every caller has. */
   readonly roles: readonly RoleInfo[];
+  /** The token that the caller authenticated with, if any. */
   readonly token: TokenInfo | undefined;
 }
 
+/** The callers that have a permission, as returned by `auth.whoCan`. */
 export interface Allowed {
+  /** True if authentication is enabled. Otherwise every client has full access. */
   readonly enabled: boolean;
-  /** Callers without a name, and so everybody. */
+  /** True if anonymous callers, and therefore everyone, have the permission. */
   readonly anonymous: boolean;
-  /** DNS tells it. */
+  /** True if the data is also available through DNS. */
   readonly dns: boolean;
+  /** The users who have the permission, with the roles and tokens that grant it. */
   readonly users: readonly {
     readonly name: string;
     readonly roles: readonly string[];
@@ -62,46 +76,59 @@ export interface Allowed {
   }[];
 }
 
+/** A client that sent requests without credentials. */
 export interface AnonymousCaller {
   readonly address: string;
   readonly protocol: string;
-  /** The method or route. */
+  /** The gRPC method or HTTP route. */
   readonly call: string;
+  /** The number of requests since the client was last idle for 24 hours. */
   readonly count: number;
+  /** The time of the latest request. */
   readonly lastAt: Date;
 }
 
+/** Options for methods that act on the caller or on another user. */
 export interface UserOptions extends CallOptions {
-  /** Whose it is; by default the caller's. */
+  /** The user to act on. Defaults to the caller. */
   readonly user?: string | undefined;
 }
 
+/** Options for `auth.addUser`. */
 export interface NewUserOptions extends CallOptions {
-  /** Without one it logs in by certificate or token. */
+  /** Without a password, the user can authenticate only with a certificate or a token. */
   readonly password?: string | undefined;
+  /** The user's initial roles. */
   readonly roles?: readonly string[] | undefined;
 }
 
+/** Options for `auth.createToken`. */
 export interface NewTokenOptions extends UserOptions {
-  /** By default the documents, services, keys, sessions and metrics of its user. */
+  /** The token's grants. Defaults to its user's permissions for documents, services, keys, sessions and metrics. */
   readonly grants?: readonly string[] | undefined;
-  /** 90 days unless told. */
+  /** The token's lifetime in milliseconds. Default: 90 days. */
   readonly ttlMs?: number | undefined;
 }
 
 type Grants = string | readonly string[];
 
-/** `quorate.auth`. Every call fails with a QuorateError. Where nothing else is said it needs the grant `admin`. */
+/**
+ * Manages users, roles and tokens. Available as `quorate.auth`. Methods reject with a `QuorateError` and require the
+ * `admin` permission unless stated otherwise.
+ */
 export class AuthClient {
-  /** Made by connect(). */
+  /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {}
 
-  /** For everybody. */
+  /** Returns the caller's identity and roles. Requires no permission. */
   whoAmI(options?: CallOptions): Promise<Caller> {
     return this.connection.unary(procedures.whoAmI, {}, options);
   }
 
-  /** A session for another program, which shows it as a token. This client stays who it is. For everybody. */
+  /**
+   * Creates a session that another program can use as a token. This client's own identity does not change. Requires no
+   * permission.
+   */
   async login(
     user: string,
     password: string,
@@ -111,97 +138,119 @@ export class AuthClient {
     return withHidden({ session, expiresAt: new Date(expiresAtMs) }, 'session');
   }
 
-  /** Turns users on. This user is made if need be, and gets the password and the role `root`. */
+  /** Enables authentication. Creates the user if necessary, sets the password and grants the `root` role. */
   async enable(user: string, password: string, options?: CallOptions): Promise<void> {
     await this.change({ enable: { user, password: secretText(password, 'password') } }, options);
   }
 
-  /** Turns users off; they are kept. */
+  /** Disables authentication. Users are kept. */
   async disable(options?: CallOptions): Promise<void> {
     await this.change({ disable: true }, options);
   }
 
+  /** Creates a user. */
   async addUser(user: string, options?: NewUserOptions): Promise<void> {
     const password = secretText(options?.password ?? '', 'password');
     await this.change({ addUser: { user, password, roles: list(options?.roles ?? [], 'roles') } }, options);
   }
 
-  /** Ends the user's sessions. An empty password takes it away. Users may set their own. */
+  /**
+   * Sets a password and ends the user's sessions. An empty password disables password login. Users may set their own
+   * password.
+   */
   async setPassword(password: string, options?: UserOptions): Promise<void> {
     await this.change({ setPassword: { user: options?.user, password: secretText(password, 'password') } }, options);
   }
 
-  /** With its tokens. */
+  /** Deletes a user and the user's tokens. */
   async deleteUser(user: string, options?: CallOptions): Promise<void> {
     await this.change({ deleteUser: user }, options);
   }
 
-  /** In the review of a proposal, the accounts of one person count as one. Empty: the person is called like the user. */
+  /**
+   * Assigns an account to a person. When proposals are reviewed, all accounts of one person count as one. If `person`
+   * is empty, the user name identifies the person.
+   */
   async setPerson(user: string, person: string, options?: CallOptions): Promise<void> {
     await this.change({ setPerson: { user, person } }, options);
   }
 
+  /** Assigns a role to a user. */
   async grantRole(user: string, role: string, options?: CallOptions): Promise<void> {
     await this.change({ grantRole: { user, role } }, options);
   }
 
+  /** Removes a role from a user. */
   async revokeRole(user: string, role: string, options?: CallOptions): Promise<void> {
     await this.change({ revokeRole: { user, role } }, options);
   }
 
+  /** Creates a role with the given grants. */
   async addRole(name: string, grants: Grants = [], options?: CallOptions): Promise<void> {
     await this.change({ addRole: { name, grants: list(grants, 'grants') } }, options);
   }
 
+  /** Deletes a role. */
   async deleteRole(name: string, options?: CallOptions): Promise<void> {
     await this.change({ deleteRole: name }, options);
   }
 
+  /** Adds grants to a role. */
   async grant(role: string, grants: Grants, options?: CallOptions): Promise<void> {
     await this.change({ addGrants: { name: role, grants: list(grants, 'grants') } }, options);
   }
 
+  /** Removes grants from a role. */
   async revoke(role: string, grants: Grants, options?: CallOptions): Promise<void> {
     await this.change({ revokeGrants: { name: role, grants: list(grants, 'grants') } }, options);
   }
 
-  /** Users may make their own. The cluster learns only a hash of `secret`, which is not enumerable: logging the result does not show it. */
+  /**
+   * Creates a token. Users may create their own tokens. The cluster receives only a hash of `secret`. The `secret`
+   * property is not enumerable, so logging the result does not reveal it.
+   */
   async createToken(name: string, options?: NewTokenOptions): Promise<TokenInfo & { readonly secret: string }> {
     const secret = newTokenSecret();
     const { user, grants = [], ttlMs } = options ?? {};
     const addToken = { user, name, sha256: tokenHash(secret), grants: list(grants, 'grants'), ttlMs };
     const token = await this.change({ addToken }, options);
     if (!token)
-      throw new QuorateError('TOKEN_NOT_FOUND', 'the token was made, and has ended or was taken back already');
+      throw new QuorateError('TOKEN_NOT_FOUND', 'the token was created but has already expired or been revoked');
     return withHidden({ ...tokenOf(token), secret }, 'secret');
   }
 
-  /** Users may take back their own. */
+  /** Revokes a token. Users may revoke their own tokens. */
   async revokeToken(name: string, options?: UserOptions): Promise<void> {
     await this.change({ revokeToken: { user: options?.user, name } }, options);
   }
 
+  /** Lists all users, or only the user with the given `name`. */
   users(options?: CallOptions & { readonly name?: string }): Promise<UserInfo[]> {
     return this.all('users', options?.name, options, ({ users }) =>
       users.map(({ name, roles, hasPassword, person }) => ({ name, roles, hasPassword, ...(person && { person }) })),
     );
   }
 
+  /** Lists all roles, or only the role with the given `name`. */
   roles(options?: CallOptions & { readonly name?: string }): Promise<RoleInfo[]> {
     return this.all('roles', options?.name, options, ({ roles }) => roles.map(roleOf));
   }
 
-  /** Without `user`: all for an administrator, and their own for others. */
+  /** Lists tokens. Without `user`, administrators get all tokens and other users get their own. */
   tokens(options?: UserOptions): Promise<TokenInfo[]> {
     return this.all('tokens', options?.user, options, ({ tokens }) => tokens.map(tokenOf));
   }
 
-  /** Needs `audit`. */
+  /** Lists the users who have a permission. Requires the `audit` permission. */
   whoCan(grant: string, options?: CallOptions): Promise<Allowed> {
     return this.connection.unary(procedures.whoCan, { grant }, options);
   }
 
-  /** Who has called one member without a name, during the last day or since it was started. Needs `audit`. @param endpoint one of the client's */
+  /**
+   * Lists the anonymous clients that called one member in the last 24 hours, or since the member started. Requires the
+   * `audit` permission.
+   * @param endpoint One of the client's endpoints.
+   */
   async anonymousCallers(
     endpoint: string,
     options?: CallOptions,

@@ -1,6 +1,6 @@
 import type { Random } from '../base/random.js';
 
-/** Exponential back-off with full jitter: each wait is random between 0 and a ceiling that doubles up to the cap. */
+/** Exponential backoff with full jitter. Each delay is random between 0 and a ceiling that doubles up to a cap. */
 export class Backoff {
   private ceilingMs: number;
 
@@ -13,8 +13,9 @@ export class Backoff {
   }
 
   /**
-   * Milliseconds to wait now.
-   * @param askedMs what the other side asked for: never sooner, and up to half of it later, or all who were asked would come back together
+   * Returns the next delay in milliseconds.
+   * @param retryAfterMs The minimum delay that the server requested. Up to 50% jitter is added so that clients do not
+   * all retry at once.
    */
   next(askedMs = 0): number {
     const chance = this.random();

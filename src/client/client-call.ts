@@ -1,4 +1,4 @@
-/** One logical call: its attempts on one member after the other, and on a second one when the first hangs. */
+/** One logical RPC, including its retries on other members and a hedged request if a member is slow to respond. */
 
 import { isDenial, QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
@@ -13,51 +13,51 @@ import type { Answer, Ring } from './ring.js';
 import type { Cancellable } from './transport.js';
 import type { WaitingCall, WaitingCalls } from './waiting.js';
 
-/** A method as the client calls it. */
+/** Describes how the client calls an RPC method. */
 export interface Procedure<Req extends object, Res extends Answer, Result> {
   readonly method: Method<Req, object, object, Res>;
-  /** Makes the caller's result of the response. */
+  /** Converts the response into the caller's result. */
   convert(response: Res): Result;
-  /** The answer takes its time: only after so many milliseconds without one is another member asked. */
+  /** For slow methods, how many milliseconds to wait before sending a hedged request to another member. */
   readonly hedgeAfterMs?: number;
-  /** It changes something. Without this, those do whose requests have an id. */
+  /** True if the method is a write. By default, methods whose requests have a request ID are writes. */
   readonly writes?: boolean;
-  /** It waits for no login, and shows nothing. */
+  /** True for the Login RPC, which does not wait for a session and sends no credentials. */
   readonly isLogin?: boolean;
-  /** Turns refusals that are no error to the caller into a result; throws the others. */
+  /** Converts expected errors, such as "not found", into a result. Rethrows all others. */
   recover?(error: QuorateError): Result;
 }
 
 interface Attempt {
   readonly endpoint: Endpoint;
-  /** performance.now() milliseconds. */
+  /** When the attempt started, by performance.now(). */
   readonly begun: number;
   readonly shown: SentMetadata;
   call: Cancellable | undefined;
 }
 
 export class ClientCall<Res extends Answer, Result> implements WaitingCall {
-  /** Encoded once, sent as often as it takes. */
+  /** The encoded request, reused for every attempt. */
   private request: Buffer | undefined;
   private timeoutMs = 0;
-  /** performance.now() milliseconds. */
+  /** The deadline, by performance.now(). */
   private deadline = 0;
   private signal: AbortSignal | undefined;
   private only: Endpoint | undefined;
-  /** Those without an answer yet, oldest first. */
+  /** The attempts in flight, oldest first. */
   private readonly attempts: Attempt[] = [];
-  /** Attempts begun since the last pause. */
+  /** The number of attempts since the last backoff. */
   private triedInRound = 0;
-  /** Failures of which nobody knows whether asking again helps: one for each endpoint. */
+  /** The number of errors that may or may not be retryable. Such errors are retried once per endpoint. */
   private doubtful = 0;
   private hedgeAt = 0;
   private backoff: Backoff | undefined;
   private pause: Timer | undefined;
-  /** The failure that tells the caller most, should time run out. */
+  /** The most informative error so far, reported if the call times out. */
   private telling: QuorateError | undefined;
   private done = false;
   private writes = false;
-  /** An attempt has failed that may have been applied. */
+  /** True if a failed attempt may nevertheless have been applied. */
   private hasLostAttempt = false;
   private wasNameless = true;
   private awaitsLogin = false;
@@ -72,7 +72,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     private readonly reject: (error: unknown) => void,
   ) {}
 
-  /** @param only ask this endpoint alone, once */
+  /** @param only Sends the request only to this endpoint, without retries. */
   start(
     request: Buffer,
     timeoutMs: number,
@@ -108,7 +108,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     if (this.awaitsLogin) return;
     const newest = this.attempts[this.attempts.length - 1];
     if (!newest || this.only || now < this.hedgeAt) return;
-    this.ring.leave(newest.endpoint, 'no answer in time');
+    this.ring.leave(newest.endpoint, 'timed out waiting for a response');
     const next = this.idleAfter(newest.endpoint);
     if (next) this.attempt(next);
   }
@@ -126,7 +126,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     if (login !== undefined) {
       this.awaitsLogin = true;
       const wasPreferred = !this.only && endpoint === this.ring.preferred;
-      // The login may have found that member dead.
+      // The login may have found the member to be down and changed the preferred endpoint.
       void login.then((failure) => this.afterLogin(wasPreferred ? this.ring.preferred : endpoint, failure));
       return;
     }
@@ -140,7 +140,8 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     const attempt: Attempt = { endpoint, begun: now, shown, call: undefined };
     this.attempts.push(attempt);
     this.triedInRound++;
-    // A large request may still be on a slow line, which a copy would share with it.
+    // Delay hedging for a large request. It may still be uploading over a slow link, where a copy would only compete
+    // with it.
     const travelMs = Math.min(this.timeoutMs / 3, (1_000 * this.request.length) / limits.slowestLineBytes);
     this.hedgeAt = now + travelMs + (this.procedure.hedgeAfterMs ?? this.ring.tuning.hedgeAfterMs);
     // grpc-js cannot time a distant deadline, and throws an uncatchable error for a very distant one. sweep() enforces those.
@@ -172,8 +173,8 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     if (++this.denials > this.ring.size || !this.identity.renew(error, shown)) this.fail(error);
     else if (this.denials === 1 || this.only) this.attempt(endpoint);
     else {
-      // It may be cut off, and not know of the password.
-      this.ring.leave(endpoint, 'it refuses a new session');
+      // The member may be partitioned and not know the current password.
+      this.ring.leave(endpoint, 'the member rejected a new session');
       this.attempt(this.idleAfter(endpoint) ?? endpoint);
     }
   }
@@ -189,7 +190,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     }
   }
 
-  /** The answer is final and negative. */
+  /** Handles an error that must not be retried. */
   private onRefusal(error: QuorateError): void {
     if (!this.procedure.recover) {
       this.fail(error);
@@ -224,7 +225,9 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     }
   }
 
-  /** Everyone was asked, or the one that was asked wants to be left alone for so long: wait a little before asking again. */
+  /**
+   * Backs off before the next round, after all members have been tried or a member has asked the client to retry later.
+   */
   private pauseRound(retryAfterMs: number | undefined): void {
     if (this.pause) return;
     this.backoff ??= this.ring.backoff();
@@ -242,7 +245,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     }, delay);
   }
 
-  /** The next endpoint in the ring on which this call is not waiting already. */
+  /** Returns the next endpoint in the ring that has no attempt of this call in flight. */
   private idleAfter(endpoint: Endpoint): Endpoint | undefined {
     let next = endpoint;
     for (let tried = 0; tried < this.ring.size; tried++) {
@@ -260,13 +263,16 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     this.attempts.splice(this.attempts.indexOf(attempt), 1);
   }
 
-  /** Time is up. A failure that was heard says more than silence, unless the silence was most of it. */
+  /**
+   * Fails the call at its deadline. Reports an earlier error instead of a timeout, unless an attempt has been pending
+   * for long.
+   */
   private timeOut(): void {
     const { telling } = this;
     const oldest = this.attempts[0];
     const silent = oldest !== undefined && performance.now() - oldest.begun > this.timeoutMs / 4;
     if (telling && (!silent || saysMost(telling))) this.fail(telling);
-    else this.fail(new QuorateError('DEADLINE_EXCEEDED', `no answer within ${Math.round(this.timeoutMs)} ms`));
+    else this.fail(new QuorateError('DEADLINE_EXCEEDED', `no response within ${Math.round(this.timeoutMs)} ms`));
   }
 
   private fail(error: QuorateError): void {
@@ -286,7 +292,7 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
   }
 }
 
-/** Of all failures that may pass by themselves, the ones that a caller should hear of first. */
+/** Returns true for the retryable errors that are most important to report to the caller. */
 function saysMost(error: QuorateError): boolean {
   return error.reason === 'NO_QUORUM' || error.reason === 'OUTCOME_UNKNOWN';
 }

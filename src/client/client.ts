@@ -1,4 +1,4 @@
-/** How programs come by a client. */
+/** The entry point for creating a client. */
 import { Connection } from './connection.js';
 import { grpcJsTransport } from './grpc-js-transport.js';
 import type { ConnectOptions, Tuning } from './options.js';
@@ -7,14 +7,14 @@ import { QuorateClient } from './quorate-client.js';
 export { QuorateClient };
 
 /**
- * Makes a client of a cluster. Nothing is sent before the first call.
- * @throws QuorateError INVALID_FIELD when an endpoint is not host:port, or the credentials cannot be used
+ * Creates a client for a cluster. It connects lazily, on the first request.
+ * @throws QuorateError INVALID_FIELD if an endpoint is not host:port or the credentials are unusable
  */
 export function connect(options: ConnectOptions): QuorateClient {
   return connectWith(options, {});
 }
 
-/** connect() at another pace. @internal */
+/** Like connect(), but with custom timing parameters. @internal */
 export function connectWith(options: ConnectOptions, tuning: Partial<Tuning>): QuorateClient {
   return new QuorateClient(new Connection(options, grpcJsTransport, tuning));
 }

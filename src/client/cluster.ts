@@ -1,4 +1,4 @@
-/** The cluster itself: its members, its leader, its upkeep. */
+/** Cluster administration: membership, leadership, upgrades, compaction and backups. */
 import { QuorateError } from '../base/errors.js';
 import { since } from '../base/levels.js';
 import {
@@ -17,52 +17,68 @@ import { cancelled, failureOf } from './errors.js';
 import type { CallOptions } from './options.js';
 import type { Answer } from './ring.js';
 
+/** Options for `cluster.status`. */
 export interface StatusOptions extends CallOptions {
-  /** One of the endpoints: that member alone is asked, once. Otherwise any member answers. */
+  /**
+   * Queries only this endpoint, without retries. It must be one of the client's endpoints. By default, any member
+   * responds.
+   */
   readonly endpoint?: string;
-  /** Also compute the hash of the whole state, which reads all of it. */
+  /** Also computes the state hash, which reads all of the data. */
   readonly withStateHash?: boolean;
 }
 
-/** What a member says about itself. */
+/** The status of one member. */
 export interface MemberStatus extends Omit<StatusResponse, 'header'> {
   readonly clusterId: number;
   readonly memberId: number;
+  /** The member's current Raft term. */
   readonly term: number;
+  /** The latest store revision that the member has applied. */
   readonly revision: number;
 }
 
+/** A member of the cluster. */
 export interface ClusterMember {
   readonly id: number;
-  /** Empty, like its client address, if it was added by its peer address alone (by an etcd client) and never started. */
+  /**
+   * The name and client address are empty if an etcd client added the member by peer address and it has never started.
+   */
   readonly name: string;
+  /** The host:port that clients connect to. */
   readonly clientAddress: string;
+  /** The host:port that other members connect to. */
   readonly peerAddress: string;
-  /** It answers reads and watches but does not vote. */
+  /** True if the member serves reads and watches but does not vote. */
   readonly learner: boolean;
 }
 
-/** A member that is to be added. */
+/** A member to add to the cluster. */
 export interface NewMember {
   readonly name: string;
-  /** host:port where programs connect. */
+  /** The host:port that clients connect to. */
   readonly clientAddress: string;
-  /** host:port where the other members connect. */
+  /** The host:port that other members connect to. */
   readonly peerAddress: string;
 }
 
+/** The result of `cluster.invalidRecords`. */
 export interface InvalidRecords {
-  /** The first 1,000, the unusable ones first. The others are still served, with the invalid field converted or ignored. */
+  /**
+   * The first 1,000 invalid records, unusable ones first. Usable ones are still served, with the invalid field
+   * converted or ignored.
+   */
   readonly records: readonly { readonly key: string; readonly problem: string; readonly unusable: boolean }[];
+  /** The total number of invalid records. */
   readonly total: number;
 }
 
-/** `quorate.cluster`. Every call fails with a QuorateError. */
+/** Administers the cluster. Available as `quorate.cluster`. Methods reject with a `QuorateError`. */
 export class ClusterClient {
-  /** Made by connect(). */
+  /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {}
 
-  /** The state of one member; works without a quorum. */
+  /** Returns the status of one member. Works without a quorum. */
   async status(options?: StatusOptions): Promise<MemberStatus> {
     const { endpoint } = options ?? {};
     const only = endpoint === undefined ? undefined : this.connection.endpointAt(endpoint);
@@ -70,18 +86,18 @@ export class ClusterClient {
     return this.connection.unary(procedures.status, request, options, only);
   }
 
-  /** The members and which of them leads (0: none known). */
+  /** Lists the members. `leaderId` is 0 if no leader is known. */
   members(options?: CallOptions): Promise<{ readonly members: readonly ClusterMember[]; readonly leaderId: number }> {
     return this.connection.unary(procedures.members, {}, options);
   }
 
-  /** Which cluster this is. The name is empty if the member that answers does not know it. */
+  /** Returns the cluster's ID and name. The name is empty if the responding member does not know it. */
   identity(options?: CallOptions): Promise<{ readonly id: number; readonly name: string }> {
     return this.connection.unary(procedures.identity, {}, options);
   }
 
   /**
-   * Hands leadership to a member, or to the most up-to-date one.
+   * Transfers leadership to the named member or, by default, to the most up-to-date member.
    * @throws QuorateError TRANSFER_FAILED, MEMBER_NOT_FOUND
    */
   transferLeadership(
@@ -92,7 +108,8 @@ export class ClusterClient {
   }
 
   /**
-   * Adds a member as a learner; it becomes a voter once it has caught up, unless `stayLearner`. Adding what is there already is no error.
+   * Adds a member as a learner. It is promoted to voter once it has caught up, unless `stayLearner` is set. Adding the
+   * same member again succeeds.
    * @throws QuorateError MEMBER_EXISTS, TOO_MANY_MEMBERS
    */
   addMember(member: NewMember, options?: CallOptions & { readonly stayLearner?: boolean }): Promise<ClusterMember> {
@@ -101,7 +118,7 @@ export class ClusterClient {
   }
 
   /**
-   * Makes a learner a voter.
+   * Promotes a learner to voter.
    * @throws QuorateError MEMBER_NOT_FOUND, MEMBER_NOT_READY, QUORUM_AT_RISK
    */
   promoteMember(name: string, options?: CallOptions): Promise<void> {
@@ -109,17 +126,18 @@ export class ClusterClient {
   }
 
   /**
-   * Removes a member, also the leader or a dead one. It stops by itself. One without a name is called by its id in hexadecimal digits.
+   * Removes a member, even if it is the leader or is down. The removed member shuts itself down. For an unnamed member,
+   * pass its ID in hex.
    * @throws QuorateError MEMBER_NOT_FOUND, QUORUM_AT_RISK
    */
   async removeMember(name: string, options?: CallOptions): Promise<void> {
-    // By id, so that a repeated call means the same member.
+    // Remove by ID, so that a retry cannot remove a different member with the same name.
     const id = await this.idOf(name, options);
     await this.connection.unary(procedures.remove, { id }, options);
   }
 
   /**
-   * Adds a learner that takes the place of a voter once it has caught up. Returns the learner.
+   * Adds a learner that replaces a voter once it has caught up. Returns the learner.
    * @throws QuorateError MEMBER_NOT_FOUND, MEMBER_EXISTS
    */
   async replaceMember(name: string, successor: NewMember, options?: CallOptions): Promise<ClusterMember> {
@@ -137,7 +155,8 @@ export class ClusterClient {
   }
 
   /**
-   * Raises the level of the cluster to the highest that a member knows, after all of them were updated. Going back to the old version is over then.
+   * Raises the cluster's feature level to the highest level that a member supports. Call it after upgrading all
+   * members. Afterward, members cannot be downgraded.
    * @throws QuorateError LEVEL_NOT_KNOWN
    */
   upgrade(options?: CallOptions): Promise<{ readonly level: number }> {
@@ -145,7 +164,8 @@ export class ClusterClient {
   }
 
   /**
-   * Forgets all revisions below the one given (or the current one), except the newest version of each live key.
+   * Discards all revisions below `revision` (by default the current revision), except the latest version of each
+   * existing key.
    * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
    */
   compact(revision?: number, options?: CallOptions): Promise<{ readonly compactedRevision: number }> {
@@ -153,23 +173,25 @@ export class ClusterClient {
     return this.connection.unary(procedures.compact, request, options);
   }
 
-  /** Lists stored records that this version would not accept. For administrators. */
+  /** Lists stored records that this version considers invalid. Requires the `admin` permission. */
   invalidRecords(options?: CallOptions): Promise<InvalidRecords> {
     return this.connection.unary(procedures.invalidRecords, {}, options);
   }
 
-  /** Deletes a record if it is invalid. Returns false if it is valid or does not exist. For administrators. */
+  /**
+   * Deletes an invalid record. Returns false if the record is valid or does not exist. Requires the `admin` permission.
+   */
   deleteInvalidRecord(key: string, options?: CallOptions): Promise<boolean> {
     return this.connection.unary(procedures.deleteInvalidRecord, { key }, options);
   }
 
   /**
-   * A consistent image of a member's state, in chunks. Returns its SHA-256, lower-case hex. A member that fails on the way ends it with
-   * UNREACHABLE: an image cannot be continued on another member.
+   * Streams a consistent backup in chunks. The generator returns the backup's SHA-256 in lowercase hex.
+   * @throws QuorateError UNREACHABLE if the member fails midway. A backup cannot be resumed on another member.
    */
   async *snapshot(options?: { readonly signal?: AbortSignal }): AsyncGenerator<Uint8Array, string, undefined> {
     if (this.connection.closed) throw cancelled('the client is closed');
-    // An image is not asked for twice: a small call logs in first, or anew.
+    // The stream is not retried, so first make a cheap request that logs in or renews the session.
     const { identity } = this.connection;
     if (identity.hasSecret) await this.members(options);
     const endpoint = this.connection.ring.preferred;
@@ -183,14 +205,14 @@ export class ClusterClient {
         if (chunk.length > 0) yield chunk;
         if (sha256 !== '') return sha256;
       }
-      throw new QuorateError('UNREACHABLE', `${endpoint.address}: the image ended early`);
+      throw new QuorateError('UNREACHABLE', `${endpoint.address}: the snapshot stream ended early`);
     } catch (error) {
       if (options?.signal?.aborted || this.connection.closed) throw cancelled('the snapshot was aborted');
       throw isCallFailure(error) ? failureOf(error, endpoint.address).error : error;
     } finally {
       options?.signal?.removeEventListener('abort', stop.close);
       this.connection.release(stop);
-      // Nobody reads any more that it was cancelled.
+      // Ignore the error that canceling the stream emits.
       stream.on('error', () => {});
       stream.cancel();
     }
@@ -207,11 +229,11 @@ function clusterMember({ id, name, clientAddress, peerAddress, learner }: Member
 
 function added({ member }: Answer & { readonly member: Member | null }): ClusterMember {
   if (!member)
-    throw new QuorateError('UNKNOWN', 'the member was added, but the one that was asked does not know it yet');
+    throw new QuorateError('UNKNOWN', 'the member was added, but the responding member has not applied the change yet');
   return clusterMember(member);
 }
 
-/** What version 0.1.0 does not send. */
+/** Defaults for the status fields that version 0.1.0 does not send. */
 const unknownSurroundings: Partial<StatusResponse> = {
   wallClockMs: 0,
   syncMeanMs: 0,
@@ -232,7 +254,7 @@ const procedures = {
       return {
         ...unknownSurroundings,
         ...status,
-        // Version 0.1.0 knows nothing of levels.
+        // Version 0.1.0 does not report feature levels.
         level: status.level || since.first,
         knownLevel: status.knownLevel || since.first,
         clusterId: header?.clusterId ?? 0,

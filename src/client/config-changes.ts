@@ -1,4 +1,4 @@
-/** The options of document writes, and the request fields that publications, releases and proposals share. */
+/** Options for writing documents, and the request fields that publishes, releases and proposals share. */
 
 import { QuorateError } from '../base/errors.js';
 import type { ConfigChangeIn } from '../wire/proto/gen/quorate.js';
@@ -9,40 +9,52 @@ import { type LayerOptions, layeringMessage } from './layers.js';
 import type { CallOptions } from './options.js';
 import type { WaitOptions } from './uptake.js';
 
-/** Said with every mutation. */
+/** Options that every document write accepts. */
 export interface MutationOptions extends CallOptions {
+  /** The author to record in the history. */
   readonly author?: string;
+  /** A description of the change to record in the history. */
   readonly comment?: string;
 }
 
+/** Options that force a write that a canary release would otherwise block. */
 export interface InsistOptions {
-  /** Take back the release that has the document, instead of RELEASE_RUNNING. */
+  /** Aborts the document's open release instead of failing with RELEASE_RUNNING. */
   readonly replace?: boolean;
-  /** Also a content that a guard has taken back, instead of TAKEN_BACK. */
+  /** Allows content that canary analysis has rolled back instead of failing with TAKEN_BACK. */
   readonly again?: boolean;
 }
 
+/** Options for a write to one document, with an optional version check (compare-and-swap). */
 export interface ConditionalOptions extends MutationOptions, InsistOptions, WaitOptions {
-  /** Only if this is the current version (0: only if the document does not exist), else VERSION_MISMATCH. */
+  /** Fails with VERSION_MISMATCH unless this is the current version. 0 means that the document must not exist. */
   readonly ifVersion?: number;
 }
 
+/** Options that set a document's content type. */
 export interface ContentTypeOptions {
-  /** If omitted, text and bytes keep the type of the existing document. An empty string removes the type. */
+  /**
+   * The content type. If omitted, strings and bytes keep the existing document's type. An empty string removes the
+   * type.
+   */
   readonly contentType?: string;
   /** The type for a document that does not exist yet, if `contentType` is omitted. */
   readonly defaultContentType?: string;
 }
 
+/** Options for `config.put` and `config.putJson`. */
 export interface PutOptions extends ConditionalOptions, LayerOptions, ContentTypeOptions {
-  /** Keep it sealed (docs/guides/secrets.md). A secret stays one until it is deleted. */
+  /** Stores the value encrypted (see docs/guides/secrets.md). A secret stays a secret until it is deleted. */
   readonly secret?: boolean;
 }
 
-/** Text, bytes, or any other object, which is written as JSON (content type application/json unless told otherwise). */
+/**
+ * A document's content: a string, bytes, or any other object. Objects are stored as JSON, by default with the content
+ * type application/json.
+ */
 export type DocumentValue = string | Uint8Array | object;
 
-/** One change of a publication: new content (`put`), or `delete: true`. */
+/** One change in an atomic publish: either new content (`put`) or `delete: true`. */
 export type PublishChange = {
   readonly name: DocumentName;
   readonly ifVersion?: number;
@@ -51,8 +63,11 @@ export type PublishChange = {
   | { readonly delete: true }
 );
 
+/** Options for `config.publish`. */
 export interface PublishOptions extends MutationOptions, InsistOptions, WaitOptions {
-  /** Conditions on documents that the publication does not change; version 0: must not exist. */
+  /**
+   * Version checks on documents that this publish does not change. Version 0 means that the document must not exist.
+   */
   readonly preconditions?: readonly { readonly name: DocumentName; readonly version: number }[];
 }
 
@@ -64,7 +79,7 @@ export function publishRequest(connection: Connection, changes: readonly Publish
   };
 }
 
-/** What every request has that changes documents. */
+/** Returns the fields that all document write requests share. */
 export function mutationFields(connection: Connection, options?: MutationOptions & InsistOptions) {
   return {
     author: options?.author,
@@ -75,7 +90,10 @@ export function mutationFields(connection: Connection, options?: MutationOptions
   };
 }
 
-/** A member that does not know these fields passes over them: it would store a secret in the open, and an own part as the whole. */
+/**
+ * Returns true if the options use fields that older members ignore. Such a member would store a secret in plain text,
+ * or overrides as the whole document.
+ */
 export function needsNewMembers({
   secret,
   layers,
@@ -117,7 +135,7 @@ export function refOf(name: DocumentName): DocumentRef {
 }
 
 export function invalidName(name: DocumentName): QuorateError {
-  return new QuorateError('INVALID_NAME', `'${String(name)}' is not the name of a document: namespace/key is`);
+  return new QuorateError('INVALID_NAME', `'${String(name)}' is not a valid document name: use namespace/key`);
 }
 
 export function bytesOf(value: string | Uint8Array): Uint8Array {

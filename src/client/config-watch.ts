@@ -1,4 +1,4 @@
-/** How config documents are watched. */
+/** Watches of config documents. */
 
 import { limits } from '../base/limits.js';
 import {
@@ -19,33 +19,45 @@ import { Reporter } from './reporter.js';
 import { subscriberPrefix } from './subscriber-prefix.js';
 import type { ViewModel } from './view.js';
 
-/** A document (`key`), up to 128 (`keys`), those under a `prefix`, or (with none of these) all of a namespace. */
+/**
+ * Selects documents in a namespace: one `key`, up to 128 `keys`, or a `prefix`. With none of these, all documents are
+ * selected.
+ */
 export interface ConfigSelection extends ForAllOption {
   readonly namespace: string;
+  /** Selects one document. */
   readonly key?: string;
+  /** Selects up to 128 documents. */
   readonly keys?: readonly string[];
+  /** Selects the documents whose keys start with this prefix. */
   readonly prefix?: string;
 }
 
-/** Follows documents for a program: says who that is, which releases it holds, and what it acts by. */
+/** Watches documents for a consumer, and reports its identity, its releases and the revision that it has applied. */
 export class ConfigSource implements WatchSource<ConfigEvent> {
   readonly reporter: Reporter;
   private readonly follower: Follower<WatchConfigRequestIn, WatchConfigResponse, ConfigDocument, ConfigChangesEvent>;
   private readonly selection: ConfigSelection & { readonly keys?: string[] };
   private readonly isBound: boolean;
-  /** Of this watch alone: to resume, it must not name a release that only another one was sent. */
+  /**
+   * The releases that this watch has received. When resuming, it must not list a release that only another watch
+   * received.
+   */
   private held = new Holds();
   private inherited: readonly number[] = [];
   private stopListening: (() => void) | undefined;
 
-  /** @param use.isBound by config.bind: it reports also without facts, and its snapshots have the deletions of releases */
+  /**
+   * @param use.isBound True for config.bind. The watch then reports even without a consumer identity, and its snapshots
+   * include documents that a release deleted.
+   */
   constructor(
     private readonly connection: Connection,
     { namespace, key, keys, prefix, stable, forAll }: ConfigSelection,
     use = { isBound: false },
   ) {
     this.isBound = use.isBound;
-    // Key and prefix are one field on the wire: the key is the narrower wish.
+    // Key and prefix are a oneof on the wire. Prefer the key, which is more specific.
     this.selection = {
       namespace,
       key,
@@ -73,12 +85,12 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
     return this.follower.drifts;
   }
 
-  /** The releases that it has been sent. */
+  /** The IDs of the releases that this watch has received. */
   get holds(): readonly number[] {
     return this.held.of(this.selection.namespace);
   }
 
-  /** Before the start: an earlier run of the program had these releases. */
+  /** Restores the releases from a previous run of the process. Call it before start(). */
   inherit(holds: readonly number[]): void {
     this.inherited = holds;
   }
@@ -122,7 +134,7 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
 
   private documentsOf(documents: readonly Document[]): ConfigDocument[] {
     const { keys } = this.selection;
-    // A member of an older version knows no `keys`, and sends the whole namespace.
+    // Older members ignore `keys` and send the whole namespace.
     const selected = keys ? documents.filter(({ key }) => keys.includes(key)) : documents;
     return selected.map((document) => new ConfigDocument(document));
   }
@@ -141,12 +153,12 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
 
 function keysOf(given: ConfigSelection['keys']): string[] | undefined {
   const keys = given == null ? undefined : list<string>(given, 'keys');
-  // On the wire none means all.
-  if (keys?.length === 0) throw wrong('keys', 'a list of one key or more', given);
+  // On the wire, an empty list would select every document.
+  if (keys?.length === 0) throw wrong('keys', 'a non-empty array', given);
   return keys;
 }
 
-/** A view of documents is a map by key. */
+/** Indexes a view of documents by key. */
 export const configViewModel: ViewModel<ConfigDocument, ConfigChangesEvent> = {
   keyOf: (document) => document.key,
   differ: (held, document) => held.withheld !== document.withheld,

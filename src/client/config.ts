@@ -1,4 +1,4 @@
-/** Config documents: read, publish, follow. */
+/** Reads, publishes and watches config documents. */
 
 import { present } from '../base/assert.js';
 import { QuorateError } from '../base/errors.js';
@@ -62,82 +62,96 @@ import { type Uptake, uptakeOf, type WaitOptions, waitingCall } from './uptake.j
 import { LiveView, type ViewOptions } from './view.js';
 import { Watch } from './watch.js';
 
+/** Options for `config.get`. */
 export interface GetOptions extends ReadOptions, ForAllOption {
-  /** One of the kept versions instead of the newest. */
+  /** Reads this version from the history instead of the latest version. */
   readonly version?: number;
 }
 
+/** Options for `config.release`. */
 export interface ReleaseOptions extends Omit<PutOptions, 'waitMs'>, CanaryOptions {}
 
-/** A mutation that was committed. */
+/** The result of a committed document write. */
 export interface Published {
   /** The new version of the document. */
   readonly version: number;
-  /** The revision of the key space in which it was published. */
+  /** The store revision of the write. */
   readonly revision: number;
-  /** Only with `waitMs`. */
+  /** Adoption by consumers. Set only if `waitMs` was given. */
   readonly uptake?: Uptake;
-  /** The layered documents that were published with it, if any. */
+  /** The layered documents that this write merged and published, if any. */
   readonly merged?: readonly Merged[];
 }
 
+/** Options for `config.list`. */
 export interface ListOptions extends ReadOptions, ForAllOption {
-  /** Only keys that begin with this. */
+  /** Returns only keys that start with this prefix. */
   readonly prefix?: string;
-  /** Leave the values out. */
+  /** Omits the values. */
   readonly keysOnly?: boolean;
-  /** Documents of one page, at most 1000; 100 unless told. */
+  /** The number of documents per page, at most 1,000. Default: 100. */
   readonly pageSize?: number;
 }
 
+/** Options for `config.listPage`. */
 export interface ListPageOptions extends ListOptions {
-  /** `nextPageToken` of the page before. */
+  /** The `nextPageToken` of the previous page. */
   readonly pageToken?: string;
 }
 
+/** One page of documents. */
 export interface ConfigPage {
   readonly documents: readonly ConfigDocument[];
-  /** Undefined on the last page. */
+  /** The token for the next page, or undefined on the last page. */
   readonly nextPageToken: string | undefined;
-  /** All pages show the state of the first page's revision. */
+  /** The store revision. All pages reflect the revision of the first page. */
   readonly revision: number;
 }
 
+/** A namespace with its document and service counts. */
 export interface NamespaceSummary {
   readonly name: string;
   readonly documents: number;
   readonly services: number;
 }
 
+/** Options for `config.history`. */
 export interface HistoryOptions extends ReadOptions {
-  /** At most 100. By default, all kept versions. */
+  /** The maximum number of versions to return, at most 100. By default, all retained versions are returned. */
   readonly limit?: number;
-  /** Only versions below this one. */
+  /** Returns only versions below this one. */
   readonly beforeVersion?: number;
-  /** Leave the values out. */
+  /** Omits the values. */
   readonly withoutValues?: boolean;
 }
 
-/** Documents by key. */
+/** A live map of documents by key. */
 export type ConfigView = LiveView<ConfigDocument, ConfigChangesEvent>;
 
+/** Options for `config.watch`. */
 export interface ConfigWatchOptions extends ConfigSelection, WatchOptions {}
 
-/** `quorate.config`. Every call fails with a QuorateError; mutations are never applied twice, whatever happens on the way. */
+/**
+ * Reads, publishes and watches config documents. Available as `quorate.config`. Methods reject with a `QuorateError`.
+ * Retried writes are deduplicated, so a write is never applied twice.
+ */
 export class ConfigClient {
+  /** Canary releases. */
   readonly releases: ReleaseClient;
+  /** Reviewed and scheduled changes. */
   readonly proposals: ProposalClient;
+  /** JSON Schemas that validate documents. */
   readonly schemas: SchemaClient;
   private hasNewMembers = false;
 
-  /** Made by connect(). */
+  /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {
     this.releases = new ReleaseClient(connection);
     this.proposals = new ProposalClient(connection);
     this.schemas = new SchemaClient(connection);
   }
 
-  /** The document in its newest or in an older version; undefined when there is none. */
+  /** Reads the latest or a specific version of a document. Returns undefined if it does not exist. */
   async get(name: DocumentName, options?: GetOptions): Promise<ConfigDocument | undefined> {
     const ref = parseDocumentName(name);
     if (!ref) return refused(name);
@@ -154,8 +168,8 @@ export class ConfigClient {
   }
 
   /**
-   * Publishes a document. Text is stored as UTF-8, an object as JSON.
-   * @throws TypeError for a value that is neither, such as a number: `String(5)` and `putJson` say what is meant
+   * Publishes a document. Strings are stored as UTF-8, bytes as they are, and other objects as JSON.
+   * @throws TypeError for any other value, such as a number. Use `String(5)` or `putJson` instead.
    * @throws QuorateError VERSION_MISMATCH, INVALID_NAME, INVALID_KEY, VALUE_TOO_LARGE
    */
   async put(name: DocumentName, value: DocumentValue, options?: PutOptions): Promise<Published> {
@@ -180,7 +194,10 @@ export class ConfigClient {
     return this.requireNewMembers([{ ...options, name, put: value, contentType }], options).then(send);
   }
 
-  /** A check of secrets or layers passes only when all members know them, and from then on they always do. */
+  /**
+   * Verifies that all members support secrets and layers. The result is cached, because the feature level never
+   * decreases.
+   */
   private async requireNewMembers(changes: readonly PublishChange[], options?: CallOptions): Promise<void> {
     const usesSpring = changes.some((change) => 'put' in change && change.merge === 'spring');
     if (this.hasNewMembers && !usesSpring) return;
@@ -189,12 +206,15 @@ export class ConfigClient {
       else await this.check(changes, options);
     } catch (error) {
       if (!(error instanceof QuorateError) || error.reason !== 'UNIMPLEMENTED') throw error;
-      throw new QuorateError('LEVEL_NOT_KNOWN', 'secrets and layers need all members to know them: update all first');
+      throw new QuorateError(
+        'LEVEL_NOT_KNOWN',
+        'not all members support secrets and layers: upgrade all members first',
+      );
     }
     this.hasNewMembers = true;
   }
 
-  /** Publishes a value as JSON text, with content type application/json unless told otherwise. */
+  /** Publishes any value as JSON. The content type defaults to application/json. */
   async putJson(name: DocumentName, value: unknown, options?: PutOptions): Promise<Published> {
     if (value === undefined || typeof value === 'function' || typeof value === 'symbol')
       throw new QuorateError('INVALID_FIELD', `a ${typeof value} cannot be written as JSON`);
@@ -202,7 +222,7 @@ export class ConfigClient {
   }
 
   /**
-   * Deletes a document; its history stays.
+   * Deletes a document and keeps its history.
    * @throws QuorateError CONFIG_NOT_FOUND, VERSION_MISMATCH
    */
   delete(name: DocumentName, options?: ConditionalOptions): Promise<Published> {
@@ -217,7 +237,7 @@ export class ConfigClient {
     return waitingCall(this.connection, procedures.delete, request, options);
   }
 
-  /** Publishes up to 128 changes in one revision: all of them or none. `versions` are in the order of the changes. */
+  /** Publishes up to 128 changes atomically, in one revision. The returned `versions` are in the order of `changes`. */
   async publish(
     changes: readonly PublishChange[],
     options?: PublishOptions,
@@ -228,17 +248,26 @@ export class ConfigClient {
     return waitingCall(this.connection, procedures.publish, request, options);
   }
 
-  /** As `put`, but to some consumers first. `releases.begin` takes several documents, and deletions. */
+  /**
+   * Like `put`, but starts a canary release that reaches some consumers first. Use `releases.begin` for several
+   * documents or for deletions.
+   */
   release(name: DocumentName, value: DocumentValue, options?: ReleaseOptions): Promise<BegunRelease> {
     return this.releases.begin([{ ...options, name, put: value }], options);
   }
 
-  /** Merges and checks changes as `publish` would, and publishes nothing. @throws QuorateError SCHEMA_MISMATCH, DOCUMENT_MALFORMED */
+  /**
+   * A dry run of `publish`: merges and validates the changes without publishing them.
+   * @throws QuorateError SCHEMA_MISMATCH, DOCUMENT_MALFORMED
+   */
   async check(changes: readonly PublishChange[], options?: CallOptions): Promise<Pick<Published, 'merged'>> {
     return this.connection.unary(check, publishRequest(this.connection, changes), options);
   }
 
-  /** What a document is made of, and what builds on it. @throws QuorateError CONFIG_NOT_FOUND, VERSION_NOT_FOUND */
+  /**
+   * Returns a document's layers, overrides and dependents.
+   * @throws QuorateError CONFIG_NOT_FOUND, VERSION_NOT_FOUND
+   */
   async source(name: DocumentName, options?: SourceOptions): Promise<DocumentSource> {
     const request = {
       ...refOf(name),
@@ -249,11 +278,12 @@ export class ConfigClient {
     return this.connection.unary(getSource, request, options);
   }
 
+  /** Returns a namespace's settings, or the defaults if none were set. */
   async namespace(namespace: string, options?: ReadOptions): Promise<NamespaceSettings> {
     return this.connection.unary(getNamespace, { namespace, read: readMessage(options) }, options);
   }
 
-  /** For administrators. What is left out stays as it is. */
+  /** Updates a namespace's settings. Omitted settings are unchanged. Requires the `admin` permission. */
   async putNamespace(
     namespace: string,
     settings: Partial<NamespaceSettings>,
@@ -266,14 +296,14 @@ export class ConfigClient {
     return stored;
   }
 
-  /** Those with documents or services that the caller may read, by name. */
+  /** Lists the namespaces that contain documents or services that the caller may read, sorted by name. */
   async namespaces(options?: ReadOptions): Promise<readonly NamespaceSummary[]> {
     return this.connection.unary(procedures.namespaces, { read: readMessage(options) }, options);
   }
 
-  /** All documents of a namespace (or those under a prefix) in key order, as of one revision; pages are fetched as needed. */
+  /** Iterates over the documents in a namespace in key order, as of one revision. Pages are fetched on demand. */
   async *list(namespace: string, options?: ListOptions): AsyncGenerator<ConfigDocument, void, undefined> {
-    // The same facts for all pages, or a release could be seen in part.
+    // Use the same consumer identity for all pages. Otherwise the listing could include only part of a release.
     const consumer = this.connection.consumer.message(namespace, options);
     let pageToken: string | undefined;
     do {
@@ -283,7 +313,7 @@ export class ConfigClient {
     } while (pageToken !== undefined);
   }
 
-  /** One page of `list`. */
+  /** Returns one page of `list`. */
   async listPage(namespace: string, options?: ListPageOptions): Promise<ConfigPage> {
     return this.pageFor(this.connection.consumer.message(namespace, options), namespace, options);
   }
@@ -303,14 +333,17 @@ export class ConfigClient {
     return page;
   }
 
-  /** Who follows a document, on all members, and with which version. */
+  /** Lists the consumers that watch a document on any member, and the version that each one uses. */
   async consumers(name: DocumentName, options?: WaitOptions): Promise<Uptake> {
     const ref = parseDocumentName(name);
     if (!ref) return refused(name);
     return waitingCall(this.connection, procedures.consumers, { namespace: ref.namespace, key: ref.key }, options);
   }
 
-  /** The kept versions of a document, newest first. @throws QuorateError CONFIG_NOT_FOUND */
+  /**
+   * Returns the retained versions of a document, newest first.
+   * @throws QuorateError CONFIG_NOT_FOUND
+   */
   async history(name: DocumentName, options?: HistoryOptions): Promise<readonly ConfigDocument[]> {
     const ref = parseDocumentName(name);
     if (!ref) return refused(name);
@@ -325,7 +358,10 @@ export class ConfigClient {
     return this.connection.unary(procedures.history, request, options);
   }
 
-  /** Empties an older version for good; for administrators. @throws QuorateError VERSION_NOT_FOUND, VERSION_IN_FORCE */
+  /**
+   * Permanently erases the value of an older version. Requires the `admin` permission.
+   * @throws QuorateError VERSION_NOT_FOUND, VERSION_IN_FORCE
+   */
   async redact(name: DocumentName, version: number, options?: CallOptions): Promise<Published> {
     const ref = parseDocumentName(name);
     if (!ref) return refused(name);
@@ -337,12 +373,18 @@ export class ConfigClient {
     return this.redact(name, version, options);
   }
 
-  /** Permanently removes the history of a namespace's deleted documents, which frees their quota; for administrators. */
+  /**
+   * Permanently removes the history of a namespace's deleted documents to free their quota. Requires the `admin`
+   * permission.
+   */
   purge(namespace: string, options?: PurgeOptions): Promise<Purged> {
     return purge(this.connection, namespace, options);
   }
 
-  /** Publishes the content of an older version as a new version. @throws QuorateError VERSION_NOT_FOUND, VERSION_MISMATCH */
+  /**
+   * Publishes the content of an older version as a new version.
+   * @throws QuorateError VERSION_NOT_FOUND, VERSION_MISMATCH
+   */
   rollback(name: DocumentName, toVersion: number, options?: ConditionalOptions): Promise<Published> {
     const ref = parseDocumentName(name);
     if (!ref) return refused(name);
@@ -357,25 +399,28 @@ export class ConfigClient {
   }
 
   /**
-   * Follows one document, a prefix or a namespace: first the full state, then every change once and in order, across failures of
-   * members. Begins when iterated; ends with `break`, the signal, its close() or the client's.
+   * Watches a document, a prefix or a namespace. Yields a snapshot, then every change exactly once and in order, even
+   * across failovers. The watch starts when it is iterated. It ends on `break`, when its signal is aborted, or when it
+   * or the client is closed.
    */
   watch(options: ConfigWatchOptions): Watch<ConfigEvent> {
     return new Watch(new ConfigSource(this.connection, options), options);
   }
 
-  /** A map of the selected documents by key that keeps itself up to date. */
+  /** Returns a map of the selected documents by key, which updates automatically. */
   view(selection: ConfigSelection, options?: ViewOptions): ConfigView {
     const { log } = this.connection.ring;
     return new LiveView(new ConfigSource(this.connection, selection), configViewModel, log, options?.signal);
   }
 
   /**
-   * Configuration as a typed value that keeps itself up to date, validated by a schema of any make (zod, valibot, arktype: Standard Schema). What is
-   * invalid never comes into force: the last good state stays, and `onProblem` hears of it.
+   * Binds configuration to a typed value that updates automatically. Any Standard Schema library (zod, valibot,
+   * arktype) can validate it. Invalid configuration is never applied: the binding keeps the last valid value and calls
+   * its `onProblem` listeners.
    *
-   * @param at documents under a prefix, as an object in which every slash of a key begins another object (`app` and `app/` both mean the keys below
-   *   `app/`; empty: the whole namespace); or the value of the one document `key`, undefined while there is none
+   * @param at A prefix or `{ key }`. Documents under a prefix form one object, in which slashes in keys become nesting.
+   * `app` and `app/` both select the keys below `app/`, and an empty string selects the whole namespace. `{ key }`
+   * binds the value of one document, which is undefined while it does not exist.
    */
   bind<Schema extends StandardSchema>(
     namespace: string,
@@ -383,7 +428,7 @@ export class ConfigClient {
     schema: Schema,
     options: BindOptions = {},
   ): ConfigBinding<SchemaOutput<Schema>> {
-    if (typeof schema?.['~standard']?.validate !== 'function') throw wrong('schema', 'one of Standard Schema', schema);
+    if (typeof schema?.['~standard']?.validate !== 'function') throw wrong('schema', 'a Standard Schema', schema);
     const place = placeOf(namespace, at);
     const secrets = this.referencesOf(options);
     const typed = schema as StandardSchema<unknown, SchemaOutput<Schema>>;
@@ -393,7 +438,10 @@ export class ConfigClient {
 
   private referencesOf({ secrets, file }: BindOptions): SecretReferences | undefined {
     if (secrets == null) return undefined;
-    if (file != null) throw new TypeError('secrets and file cannot both be given: the file would lack the secrets');
+    if (file != null)
+      throw new TypeError(
+        'the secrets and file options cannot be combined, because the file would not contain the secrets',
+      );
     const allowed = list(secrets, 'secrets').map((name, i) => text(name, `secrets[${i}]`));
     return new SecretReferences(allowed, (document) => new ConfigSource(this.connection, document, { isBound: true }));
   }
@@ -453,7 +501,8 @@ const procedures = {
   },
   consumers: {
     method: configService.consumers,
-    convert: ({ uptake }: ConsumersResponse) => uptakeOf(present(uptake ?? undefined, 'an answer has its uptake')),
+    convert: ({ uptake }: ConsumersResponse) =>
+      uptakeOf(present(uptake ?? undefined, 'the response includes the adoption')),
   },
   list: { method: configService.list, convert: pageOf },
   namespaces: {

@@ -1,4 +1,7 @@
-/** What config, registry and cluster calls share: the members, request ids, and everything that ends when the client is closed. */
+/**
+ * State that all parts of a client share: endpoints, credentials, request IDs and the resources to close with the
+ * client.
+ */
 
 import { randomBytes } from 'node:crypto';
 import { QuorateError } from '../base/errors.js';
@@ -25,7 +28,7 @@ import { secureContext, tlsFromEnvironment } from './tls.js';
 import type { OpenTransport } from './transport.js';
 import { WaitingCalls } from './waiting.js';
 
-/** Something that lives until the client is closed, such as a watch. */
+/** A resource that is closed together with the client, such as a watch. */
 export interface Closable {
   close(): void;
 }
@@ -35,7 +38,7 @@ const noOptions: CallOptions = {};
 const listMembers = {
   method: clusterService.listMembers,
   convert: ({ header, members }: ListMembersResponse) => ({
-    // One that was never started has none.
+    // A member that has never started has no client address.
     addresses: members.map(({ clientAddress }) => clientAddress).filter((address) => address !== ''),
     hash: header?.membersHash ?? 0,
   }),
@@ -47,9 +50,9 @@ export class Connection {
   readonly ring: Ring;
   readonly identity: Identity;
   readonly consumer: OwnConsumer;
-  /** Time for one call unless it says otherwise. */
+  /** The default timeout of a request. */
   readonly timeoutMs: number;
-  /** Called before each unary call that changes something. */
+  /** Called before each unary write. */
   beforeWrite: (() => void) | undefined;
   private readonly waiting: WaitingCalls;
   private readonly adopted = new Set<Closable>();
@@ -57,18 +60,21 @@ export class Connection {
   private requests = 0;
   private isClosed = false;
   private asking = false;
-  /** Not before this; performance.now() milliseconds. */
+  /** The earliest time for the next membership refresh, by performance.now(). */
   private askMembersAt = 0;
 
-  /** @throws QuorateError INVALID_FIELD for endpoints that are none, TypeError for what cannot be options */
+  /**
+   * @throws QuorateError INVALID_FIELD for invalid endpoints
+   * @throws TypeError for options of the wrong type
+   */
   constructor(options: ConnectOptions, open: OpenTransport, tuning: Partial<Tuning> = {}) {
     const fullTuning = { ...defaultTuning, ...tuning };
     const log = options?.log ?? silentLog;
     const addresses = parseEndpoints(options?.endpoints);
-    if (typeof log.warn !== 'function') throw wrong('log', 'a log with debug, info, warn and error', log);
+    if (typeof log.warn !== 'function') throw wrong('log', 'a logger with debug, info, warn and error methods', log);
     const tls = options.tls ?? (wantTls(options.endpoints) ? tlsFromEnvironment(process.env) : undefined);
     const random = options.random ?? Math.random;
-    // What is wrong with it is said at once.
+    // Fail fast on invalid TLS options.
     secureContext(tls);
     this.ring = new Ring(
       addresses,
@@ -92,7 +98,7 @@ export class Connection {
     return this.isClosed;
   }
 
-  /** A new id for a mutation: the members apply it once however often it is sent. */
+  /** Returns a new idempotency key. Members use it to deduplicate retries of a write. */
   nextRequestId(): string {
     this.requestPrefix ??= `${randomBytes(9).toString('base64url')}-`;
     this.requests++;
@@ -100,10 +106,10 @@ export class Connection {
   }
 
   /**
-   * Calls a unary method, on as many members as it takes.
-   * @param request holds the request id if the method is a mutation
-   * @param only ask this endpoint alone, once
-   * @throws TypeError as a rejection, when something in the request or the options has a type that it cannot have
+   * Calls a unary method, failing over to other members as needed.
+   * @param request For a write, must include the request ID.
+   * @param only Sends the request only to this endpoint, without retries.
+   * @throws TypeError (as a rejection) if a field of the request or an option has the wrong type
    */
   unary<Req extends object, Res extends Answer, Result>(
     procedure: Procedure<Req, Res, Result>,
@@ -129,19 +135,22 @@ export class Connection {
   login(user: string, password: string, options?: CallOptions, only?: Endpoint): Promise<LoginResponse> {
     return this.unary(login, { user, password }, options, only).catch((error: unknown) => {
       if (reasonOf(error) !== 'LOGIN_FAILED' || password === password.trim()) throw error;
-      // No editor shows them.
-      throw new QuorateError('LOGIN_FAILED', `${messageOf(error)} (spaces around a password count)`);
+      // Surrounding whitespace is easy to miss in an editor.
+      throw new QuorateError('LOGIN_FAILED', `${messageOf(error)} (the password has leading or trailing whitespace)`);
     });
   }
 
   /** @throws QuorateError INVALID_FIELD */
   endpointAt(address: string): Endpoint {
     const found = this.ring.find(parseEndpoint(address));
-    if (!found) throw new QuorateError('INVALID_FIELD', `'${address}' is none of the client's endpoints`);
+    if (!found) throw new QuorateError('INVALID_FIELD', `'${address}' is not one of the client's endpoints`);
     return found;
   }
 
-  /** Members come and go: calls go to those that are there. In the background, and nobody hears of it when it fails: the next answer asks again. */
+  /**
+   * Refreshes the endpoints from the cluster's membership in the background. Failures are ignored, because the next
+   * response triggers another refresh.
+   */
   private askMembers(): void {
     const now = performance.now();
     const { membersMs } = this.ring.tuning;
@@ -155,7 +164,7 @@ export class Connection {
     const giveUp = () => {
       this.asking = false;
     };
-    // A client that was made for one call is closed by then.
+    // Defer the refresh, so that a client that is closed after one request skips it.
     setImmediate(() => {
       if (this.isClosed) return;
       new ClientCall(this.ring, this.waiting, this.identity, listMembers, learn, giveUp).start(
@@ -167,7 +176,7 @@ export class Connection {
     });
   }
 
-  /** Takes in something that is to be closed with the client. False: the client is closed already. */
+  /** Registers a resource to close with the client. Returns false if the client is already closed. */
   adopt(closable: Closable): boolean {
     if (this.isClosed) return false;
     this.adopted.add(closable);
@@ -178,7 +187,10 @@ export class Connection {
     this.adopted.delete(closable);
   }
 
-  /** Ends every call, stream, timer and channel. The promise is for last words that are on their way. */
+  /**
+   * Closes all calls, streams, timers and channels. The promise resolves once any final shutdown requests have
+   * finished.
+   */
   close(): Promise<unknown> | undefined {
     if (this.isClosed) return undefined;
     this.isClosed = true;

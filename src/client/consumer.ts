@@ -1,4 +1,4 @@
-/** Who a client says it is when it reads documents, and which releases it holds. */
+/** The consumer identity that a client sends when it reads documents, and the releases that have selected it. */
 import { randomBytes } from 'node:crypto';
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
@@ -12,6 +12,7 @@ import type { ConnectOptions, ConsumerOptions } from './options.js';
 export const consumerVariable = 'QUORATE_CONSUMER';
 const factNames = ['name', 'service', 'instance', 'zone', 'version', 'labels'];
 
+/** The option to read the stable version regardless of canary releases. */
 export interface ForAllOption {
   /** Reads the stable version, even if a canary release has selected this client. */
   readonly stable?: boolean | undefined;
@@ -20,7 +21,7 @@ export interface ForAllOption {
 }
 
 export class OwnConsumer {
-  /** By all reads and watches of the client. */
+  /** The releases received by any read or watch of this client. */
   readonly holds = new Holds();
   private facts: ConsumerOptions | undefined;
   private readonly isTold: boolean;
@@ -37,18 +38,20 @@ export class OwnConsumer {
     this.facts = told === undefined || told === false ? undefined : checked(told, 'consumer');
   }
 
-  /** Undefined: it reads what is for all. */
+  /** Returns the consumer identity for a request, or undefined to read the stable version. */
   message(namespace: string, options: ForAllOption | undefined): ConsumerIn | undefined {
     if (!this.facts || (options?.stable ?? options?.forAll)) return undefined;
     return { ...this.facts, clientId: this.clientId, holds: this.holds.of(namespace) };
   }
 
-  /** The open registrations of this client. A release can break any of them, so the health of all counts. */
+  /** This client's open registrations. A release can break any of them, so canary analysis checks them all. */
   get instances(): ConsumerInstance[] {
     return this.facts ? [...this.registered.values()].slice(0, limits.consumerInstances) : [];
   }
 
-  /** The store has taken this instance. The first registration names the consumer until it is closed. */
+  /**
+   * Called when the cluster accepts a registration. The first registration identifies the consumer until it is closed.
+   */
   onRegistered(registration: { readonly state: string }, instance: InstanceData): void {
     if (!this.registered.has(registration)) {
       this.registered.set(registration, {
@@ -81,7 +84,7 @@ export class OwnConsumer {
   }
 }
 
-/** An instance may have more metadata than a consumer has room for: it keeps what fits, in order. */
+/** Derives a consumer identity from an instance. Metadata entries that exceed the consumer size limits are dropped. */
 export function consumerOf({ namespace, service, id, zone, version, metadata }: InstanceData): ConsumerOptions {
   const facts = { service: `${namespace}/${service}`, instance: id, zone, version };
   let room = limits.consumerBytes - Buffer.byteLength(Object.values(facts).join(''));
@@ -95,7 +98,10 @@ export function consumerOf({ namespace, service, id, zone, version, metadata }: 
   return { ...facts, labels: Object.fromEntries(labels) };
 }
 
-/** A name, or the facts as JSON. @throws QuorateError INVALID_FIELD */
+/**
+ * Parses a consumer name or a JSON object of consumer options.
+ * @throws QuorateError INVALID_FIELD
+ */
 export function parseConsumer(text: string, field: string): ConsumerOptions {
   if (!text.trim().startsWith('{')) return { name: text.trim() };
   try {
@@ -106,30 +112,33 @@ export function parseConsumer(text: string, field: string): ConsumerOptions {
   }
 }
 
-/** A fact with a wrong name would keep the program out of releases without a word. The member checks the values. */
+/**
+ * Rejects unknown fields, because a typo would silently exclude the consumer from releases. The member validates the
+ * values.
+ */
 function checked(facts: ConsumerOptions, field: string): ConsumerOptions {
   if (typeof facts !== 'object') throw wrong(field, "an object such as { name: 'worker-1' }, or false", facts);
   const unknown = Object.keys(facts).find((name) => !factNames.includes(name));
   if (unknown === undefined) return { ...facts };
-  const text = `${field} has ${JSON.stringify(unknown)}, which is none of ${factNames.join(', ')}`;
+  const text = `${field} has the unknown field ${JSON.stringify(unknown)}; valid fields are ${factNames.join(', ')}`;
   throw new QuorateError('INVALID_FIELD', text, { field });
 }
 
-/** The releases of documents that were received, until something later has come for them. */
+/** Tracks which release each received document belongs to. */
 export class Holds {
-  /** By the name of the document. */
+  /** Keyed by document name. */
   private readonly held = new Map<string, Pick<ConfigDocument, 'namespace' | 'release'>>();
 
   note(documents: readonly ConfigDocument[]): void {
     for (const { name, namespace, release, since } of documents) {
-      // From a member that lags: the id of a release is the revision in which it began.
+      // Ignore stale data from a lagging member. A release ID is the revision at which the release started.
       if (since < (this.held.get(name)?.release ?? 0)) continue;
       if (release === 0) this.held.delete(name);
       else this.held.set(name, { namespace, release });
     }
   }
 
-  /** Newest first. To name one that has ended does no harm. */
+  /** Returns the release IDs in a namespace, newest first. Including a release that has ended is harmless. */
   of(namespace: string): number[] {
     const ids = [...this.held.values()].filter((each) => each.namespace === namespace).map(({ release }) => release);
     return [...new Set(ids)].sort((a, b) => b - a).slice(0, limits.consumerHolds);

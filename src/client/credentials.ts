@@ -1,14 +1,22 @@
-/** Who a client says that it is: by its options, or else by the environment. */
+/** Resolves a client's credentials from its options and the environment. */
 import path from 'node:path';
 import { QuorateError } from '../base/errors.js';
 import { readSecretFile } from './secret-file.js';
 
-/** A user and its password, or a token. Files must be closed to other users, and are read again when what they held is refused. */
+/**
+ * A user and password, or a token. Credential files must not be accessible to other users. They are reread when their
+ * content is rejected.
+ */
 export interface Credentials {
+  /** The user name. Default: QUORATE_USER. */
   readonly user?: string | undefined;
+  /** The user's password. Default: QUORATE_PASSWORD. */
   readonly password?: string | undefined;
+  /** The path of a file that contains the password. Default: QUORATE_PASSWORD_FILE. */
   readonly passwordFile?: string | undefined;
+  /** A token to use instead of a user and password. Default: QUORATE_TOKEN. */
   readonly token?: string | undefined;
+  /** The path of a file that contains the token. Default: QUORATE_TOKEN_FILE. */
   readonly tokenFile?: string | undefined;
 }
 
@@ -23,8 +31,10 @@ export const credentialVariables = {
 type Field = keyof Credentials;
 
 /**
- * The environment adds only what the options lack: the password of their user, the user of their password, or everything. A user may be left without a password.
- * @throws QuorateError INVALID_FIELD for what contradicts itself, TypeError for what is no text
+ * Fills in missing credentials from the environment: the password for a given user, the user for a given password, or
+ * everything if no option is set. The result may have a user but no password.
+ * @throws QuorateError INVALID_FIELD for conflicting settings
+ * @throws TypeError for values that are not strings
  */
 export function chooseCredentials(given: Credentials, environment: NodeJS.ProcessEnv): Credentials {
   const option = (field: Field) => secretText(given[field] ?? '', field) || undefined;
@@ -43,9 +53,12 @@ export function chooseCredentials(given: Credentials, environment: NodeJS.Proces
   const nameOf = (field: Field): string => (option(field) ? field : credentialVariables[field]);
   for (const [one, other] of exclusive)
     if (chosen[one] && chosen[other])
-      throw new QuorateError('INVALID_FIELD', `give ${nameOf(one)} or ${nameOf(other)}, not both`);
+      throw new QuorateError('INVALID_FIELD', `specify ${nameOf(one)} or ${nameOf(other)}, not both`);
   if ((chosen.password || chosen.passwordFile) && !chosen.user)
-    throw new QuorateError('INVALID_FIELD', `a password needs a user: name one, or set ${credentialVariables.user}`);
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `a password requires a user: specify one, or set ${credentialVariables.user}`,
+    );
   return chosen;
 }
 
@@ -56,19 +69,22 @@ const exclusive = [
   ['user', 'tokenFile'],
 ] as const;
 
-/** Unlike the other checks it does not say what it was given. */
+/** Validates a string without including the value in the error message. */
 export function secretText(value: unknown, field: string): string {
   if (typeof value === 'string') return value;
-  throw new TypeError(`${field} must be text`);
+  throw new TypeError(`${field} must be a string`);
 }
 
-/** A password or token, where neither inspect() nor JSON finds it. */
+/** Holds a password or token and hides it from inspect() and JSON.stringify(). */
 export class Secret {
   #value: string;
-  /** Where a newer one may be found. */
+  /** The file to reload the secret from. */
   readonly file: string | undefined;
 
-  /** Undefined: there is none. @throws QuorateError INVALID_FIELD */
+  /**
+   * Returns undefined if the credentials contain no password or token.
+   * @throws QuorateError INVALID_FIELD
+   */
   static of({ password, passwordFile, token, tokenFile }: Credentials): Secret | undefined {
     if (token || tokenFile) return new Secret(token, tokenFile, checkToken);
     return password || passwordFile ? new Secret(password, passwordFile, (text) => text) : undefined;
@@ -88,7 +104,10 @@ export class Secret {
     return this.#value;
   }
 
-  /** Whether its file holds another one now. @throws QuorateError INVALID_FIELD */
+  /**
+   * Rereads the file and returns true if the secret changed.
+   * @throws QuorateError INVALID_FIELD
+   */
   reload(): boolean {
     const before = this.#value;
     if (this.file !== undefined) this.#value = this.check(readSecretFile(this.file).secret);
@@ -96,9 +115,12 @@ export class Secret {
   }
 }
 
-/** grpc-js would quote what a header cannot hold. */
+/** Validates a token here, because grpc-js would include an invalid header value in its error message. */
 function checkToken(text: string): string {
   const token = text.trim();
   if (/^[!-~]{1,4096}$/.test(token)) return token;
-  throw new QuorateError('INVALID_FIELD', 'a token is one word of printable ASCII, of at most 4096 characters');
+  throw new QuorateError(
+    'INVALID_FIELD',
+    'a token must be printable ASCII without spaces, at most 4096 characters long',
+  );
 }

@@ -1,11 +1,14 @@
-/** Config documents as callers see them. */
+/** The client's representation of config documents. */
 
 import { QuorateError } from '../base/errors.js';
 import { markedEncoding, readPeopleText } from '../base/people-text.js';
 import type { Document } from '../wire/proto/gen/quorate.js';
 import { parseExactJson } from './exact-json.js';
 
-/** Names a document: `{ namespace, key }`, or the two joined by the first slash: `prod/db/url` is key `db/url` of namespace `prod`. */
+/**
+ * A document name, either `{ namespace, key }` or a string that is split at the first slash. For example, `prod/db/url`
+ * is the key `db/url` in the namespace `prod`.
+ */
 export type DocumentName = string | { readonly namespace: string; readonly key: string };
 
 export interface DocumentRef {
@@ -13,7 +16,7 @@ export interface DocumentRef {
   readonly key: string;
 }
 
-/** Programs may make documents of their own, so fields that came after these are optional. */
+/** The required constructor fields. Applications may construct documents, so fields added later must be optional. */
 type FirstFields =
   | 'namespace'
   | 'key'
@@ -27,7 +30,7 @@ type FirstFields =
   | 'revision'
   | 'deleted';
 
-/** A version of a document that another builds on. */
+/** A document version that another document uses as a layer. */
 export interface Layer extends DocumentRef {
   readonly version: number;
 }
@@ -38,32 +41,43 @@ const nothing = Buffer.alloc(0);
 export class ConfigDocument {
   readonly namespace: string;
   readonly key: string;
-  /** Exactly the bytes that were published; empty when the read left values out. */
+  /** The exact bytes that were published. Empty if the read omitted values. */
   readonly value: Uint8Array;
-  /** Counts publications and deletions of this document; a number is never used again. */
+  /** Increases with every publish and deletion of this document. Version numbers are never reused. */
   readonly version: number;
+  /** The media type, such as application/json. May be empty. */
   readonly contentType: string;
-  /** SHA-256 of the value, lower-case hex. */
+  /** The SHA-256 of the value, in lowercase hex. */
   readonly sha256: string;
-  /** It is kept sealed. Its `sha256` is a keyed hash, and comes only with its value. */
+  /**
+   * True if the value is stored encrypted. `sha256` is then a keyed hash and is returned only together with the value.
+   */
   declare readonly secret?: true;
-  /** A secret without its value: the grant `config secrets` is lacking, or the read left values out. */
+  /**
+   * True if a secret's value was omitted, because the caller lacks the `config secrets` permission or the read omitted
+   * values.
+   */
   declare readonly withheld?: true;
-  /** This version was emptied by `forget`. */
+  /** True if this version's value was erased with `redact`. */
   declare readonly forgotten?: true;
+  /** The author of this version. */
   readonly author: string;
+  /** The comment that this version was published with. */
   readonly comment: string;
-  /** What the value was merged from, the lowest first; absent if the document is not layered. */
+  /** The layers that the value was merged from, lowest precedence first. Absent if the document has no layers. */
   declare readonly layers?: readonly Layer[];
-  /** Wall-clock time of the publication, milliseconds since 1970. */
+  /** When the version was published, in Unix milliseconds. */
   readonly publishedAtMs: number;
-  /** Revision of the key space in which this version was published. */
+  /** The store revision at which this version was published. */
   readonly revision: number;
-  /** This version records a deletion. */
+  /** True if this version records a deletion. */
   readonly deleted: boolean;
-  /** A revision that never falls for one reader, while `version` and `revision` do when a release is taken back. */
+  /**
+   * A revision for ordering updates. It never decreases for a given reader, whereas `version` and `revision` decrease
+   * when a release is rolled back.
+   */
   readonly since: number;
-  /** The release that has this version, or took it back; 0: it is or was for all. */
+  /** The ID of the open or rolled-back release that this version belongs to. 0 if the version is or was stable. */
   readonly release: number;
 
   constructor(document: Pick<Document, FirstFields> & Partial<Document>) {
@@ -87,21 +101,24 @@ export class ConfigDocument {
     this.release = document.release ?? 0;
   }
 
-  /** `namespace/key`, as every call takes it. */
+  /** The document's name as `namespace/key`, which every method accepts. */
   get name(): string {
     return `${this.namespace}/${this.key}`;
   }
 
-  /** The value as UTF-8 text. @throws QuorateError if it is withheld or forgotten */
+  /**
+   * Returns the value as UTF-8 text.
+   * @throws QuorateError if the value was withheld or redacted
+   */
   text(): string {
     checkHasValue(this);
     return Buffer.from(this.value.buffer, this.value.byteOffset, this.value.byteLength).toString('utf8');
   }
 
   /**
-   * The value parsed as JSON; it may begin with a byte order mark, which also says when it is UTF-16.
-   * An integer that a number cannot hold exactly becomes a bigint.
-   * @throws SyntaxError if it is not JSON
+   * Parses the value as JSON. A byte order mark is allowed and may indicate UTF-16. Integers that a number cannot
+   * represent exactly become bigints.
+   * @throws SyntaxError if the value is not JSON
    * @throws RangeError if any other number would be rounded
    */
   json(): unknown {
@@ -118,17 +135,20 @@ export function jsonTextOf(document: ConfigDocument): string {
   return markedEncoding(document.value) ? readPeopleText(document.value).text : document.text();
 }
 
-/** So that nobody takes a missing value for an empty password. @throws QuorateError PERMISSION_DENIED, VERSION_NOT_FOUND */
+/**
+ * Throws if the value is unavailable, so that it cannot be mistaken for an empty password.
+ * @throws QuorateError PERMISSION_DENIED, VERSION_NOT_FOUND
+ */
 export function checkHasValue({ name, version, withheld, forgotten }: ConfigDocument): void {
   if (withheld)
     throw new QuorateError(
       'PERMISSION_DENIED',
-      `${name} is a secret: its value needs the grant "config secrets ${name}"`,
+      `${name} is a secret: reading its value requires the permission "config secrets ${name}"`,
     );
-  if (forgotten) throw new QuorateError('VERSION_NOT_FOUND', `version ${version} of ${name} is forgotten`);
+  if (forgotten) throw new QuorateError('VERSION_NOT_FOUND', `version ${version} of ${name} has been redacted`);
 }
 
-/** Takes a document's name apart; undefined when a string has no slash. The member checks the grammar of both parts. */
+/** Splits a document name. Returns undefined if a string has no slash. The member validates both parts. */
 export function parseDocumentName(name: DocumentName): DocumentRef | undefined {
   if (typeof name !== 'string') return name;
   const slash = name.indexOf('/');

@@ -1,4 +1,4 @@
-/** How an instance is drained. */
+/** Drains an instance. */
 import { type DrainRequestIn, type DrainResponse, registryService } from '../wire/proto/gen/quorate.js';
 import { milliseconds } from './checks.js';
 import type { Procedure } from './client-call.js';
@@ -6,33 +6,38 @@ import type { Connection } from './connection.js';
 import type { InstanceRef } from './instance.js';
 import type { CallOptions } from './options.js';
 
+/** Options for draining an instance. */
 export interface DrainOptions extends CallOptions {
-  /** How long to wait for the subscribers, milliseconds: up to 600,000; 30,000 unless told. */
+  /** How long to wait for subscribers, in milliseconds, up to 600,000. Default: 30,000. */
   readonly waitMs?: number;
-  /** Why, in at most 256 characters. */
+  /** The reason for the drain, at most 256 characters. */
   readonly reason?: string;
-  /** Name of the operator who asks: the instance stays DRAINING until an operator sets it UP, whatever its owner does. */
+  /**
+   * The operator's name. If set, the drain is a status override: the instance stays DRAINING until an operator sets it
+   * UP.
+   */
   readonly operator?: string;
-  /** The owner asks: only while the instance hangs on this lease, else LEASE_MISMATCH. */
+  /** The owner's lease. Fails with LEASE_MISMATCH unless the instance is still attached to it. */
   readonly lease?: string;
 }
 
-/** What became of a drain. */
+/** The result of a drain. */
 export interface Drained {
-  /** Of the change to DRAINING. */
+  /** The revision of the change to DRAINING. */
   readonly revision: number;
-  /** Live subscribers of the service, and how many of them send nothing new to the instance. */
+  /** The number of live subscribers of the service. */
   readonly subscribers: number;
+  /** The number of subscribers that have stopped sending new requests to the instance. */
   readonly acknowledged: number;
-  /** Names of some that may still do. */
+  /** Some of the subscribers that have not acknowledged the drain and may still send requests. */
   readonly missing: readonly string[];
-  /** Members that did not say what their subscribers do. */
+  /** Members that did not report on their subscribers. */
   readonly silentMembers: readonly string[];
 }
 
 const defaultWaitMs = 30_000;
 
-/** A call that takes as long as it waits: other members are asked only when the first is late. */
+/** Builds a drain request. The wait time is added to the timeout and the hedging delay. */
 export function drainCall(
   connection: Connection,
   { namespace, service, id }: InstanceRef,
@@ -46,7 +51,7 @@ export function drainCall(
       convert: drainedOf,
       hedgeAfterMs: waitMs + connection.ring.tuning.hedgeAfterMs,
     },
-    // On the wire 0 is the default.
+    // Send a waitMs of at least 1, because 0 selects the server's default.
     request: {
       namespace,
       service,

@@ -1,4 +1,4 @@
-/** One member's address and the channel to it, opened when it is first needed. */
+/** A member's address and a lazily opened channel to it. */
 
 import type { SentMetadata } from '../net/grpc/call-headers.js';
 import type { Method } from '../wire/proto/schema.js';
@@ -6,13 +6,13 @@ import type { Transport } from './transport.js';
 
 export class Endpoint {
   private opened: Transport | undefined;
-  /** Last words that are on their way. */
+  /** The number of final requests in flight. */
   private farewells = 0;
   private onLastWord: () => void = () => {};
 
   constructor(
     readonly address: string,
-    /** In the ring. */
+    /** The endpoint's index in the ring. */
     public position: number,
     private readonly open: (address: string) => Transport,
   ) {}
@@ -22,7 +22,7 @@ export class Endpoint {
     return this.opened;
   }
 
-  /** Sends something that is still to arrive when the client is closed at once; nobody hears of the answer. */
+  /** Sends a final request that close() waits for. The response is ignored. */
   farewell<Res extends object>(
     method: Method<object, object, object, Res>,
     request: Buffer,
@@ -36,7 +36,7 @@ export class Endpoint {
     });
   }
 
-  /** The promise is for last words that are on their way. */
+  /** Closes the channel. Returns a promise if it must first wait for final requests. */
   close(): Promise<void> | undefined {
     const { opened } = this;
     this.opened = undefined;

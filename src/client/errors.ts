@@ -1,4 +1,4 @@
-/** Turns what gRPC says about a failed call into a QuorateError and into what to do next. */
+/** Converts gRPC failures into a QuorateError and a retry decision. */
 
 import { Code, isDenial, QuorateError, type Reason, reasons } from '../base/errors.js';
 import type { CallEnd } from '../net/grpc/call-headers.js';
@@ -11,20 +11,23 @@ export interface CallFailure extends Omit<CallEnd, 'metadata'> {
 export interface Failure {
   readonly error: QuorateError;
   /**
-   * never: the answer is final · elsewhere: ask another member at once · later: ask again after a pause · once: every member may be
-   * asked one more time, since nobody knows whether it helps.
+   * How to retry:
+   * - `never`: the error is final.
+   * - `elsewhere`: retry on another member immediately.
+   * - `later`: retry after a backoff.
+   * - `once`: the error may or may not be transient, so try each member once.
    */
   readonly retry: 'never' | 'elsewhere' | 'later' | 'once';
-  /** The member asks not to be asked again before so many milliseconds have passed. */
+  /** The minimum retry delay that the member requested, in milliseconds. */
   readonly retryAfterMs?: number;
 }
 
 const errorInfoType = 'type.googleapis.com/google.rpc.ErrorInfo';
 const retryInfoType = 'type.googleapis.com/google.rpc.RetryInfo';
-/** A member that asks for more patience than this is not believed. */
+/** The cap on the retry delay that a member may request. */
 const longestRetryMs = 60_000;
 
-/** Reads the rich details of a failed call; a failure without them was made by the transport. */
+/** Decodes the error details of a failed call. A failure without details comes from the transport. */
 export function failureOf(failed: CallFailure, address: string): Failure {
   const rich = richDetails(failed);
   if (rich?.error) {
@@ -33,12 +36,12 @@ export function failureOf(failed: CallFailure, address: string): Failure {
   }
   const text = `${address}: ${failed.details || `${failed.code} ${nameOf(failed.code)}`}`;
   switch (failed.code) {
-    // A connection that goes away under a call shows as UNAVAILABLE or, depending on the moment, as CANCELLED.
+    // A connection that is lost during a call is reported as UNAVAILABLE or CANCELLED, depending on timing.
     case Code.UNAVAILABLE:
     case Code.CANCELLED:
       return { error: new QuorateError('UNREACHABLE', text), retry: 'elsewhere' };
     case Code.RESOURCE_EXHAUSTED:
-      // gRPC itself refuses a message over the size limit, with this code and no details; repeating it does not help.
+      // gRPC itself rejects oversized messages with this code and no details. Retrying does not help.
       if (/ larger /.test(failed.details))
         return { error: new QuorateError('REQUEST_TOO_LARGE', text), retry: 'never' };
       return { error: new QuorateError('OVERLOADED', text), retry: 'later', retryAfterMs: rich?.retryAfterMs };
@@ -54,16 +57,19 @@ export function failureOf(failed: CallFailure, address: string): Failure {
   }
 }
 
-/** Members of version 0.1.0 do not say that a program has come to the port for the other members. Every version knows these calls. */
+/**
+ * Returns a hint if the client seems to have connected to the peer port, which version 0.1.0 does not report itself.
+ * Every version implements these methods on the client port.
+ */
 function otherPort(details: string): string {
   return /\/quorate\.v1\.(?:ConfigService|RegistryService|ClusterService)\/(?:Get|Put|Watch|Register|Status|ListMembers)$/.test(
     details,
   )
-    ? ': this may be the port for the other members; programs connect to the one called "client" in cluster.yml'
+    ? ': this may be the peer port; clients must connect to the "client" address in cluster.yml'
     : '';
 }
 
-/** UNAVAILABLE always means: not here, not now; a newer member may say so with a reason that this version does not know. */
+/** UNAVAILABLE is always retryable on another member, even if a newer member sends an unknown reason. */
 function retryOf(reason: Reason, code: number): Failure['retry'] {
   if (code === Code.UNAVAILABLE) return 'elsewhere';
   return reason === 'OVERLOADED' ? 'later' : 'never';
@@ -85,7 +91,7 @@ function richDetails(failed: CallFailure): RichDetails | undefined {
       else if (type === retryInfoType) rich.retryAfterMs = retryAfter(RetryInfo.decode(value));
     }
   } catch {
-    // Details of another make: the code alone has to do.
+    // The details are in an unknown format, so rely on the status code alone.
   }
   return rich;
 }
@@ -110,35 +116,35 @@ function unknown(code: number, text: string, metadata: Record<string, string> = 
   return new QuorateError('UNKNOWN', text, { ...metadata, code: nameOf(code) });
 }
 
-/** With the two that no reason of ours has. */
+/** Returns the name of a gRPC status code, including the two codes that Quorate never uses. */
 function nameOf(code: number): string {
   const all = Object.entries({ ...Code, ALREADY_EXISTS: 6, DATA_LOSS: 15 });
   return all.find(([, value]) => value === code)?.[0] ?? String(code);
 }
 
-/** The caller ended the call, or the client was closed. */
+/** Creates the error for a call that was aborted or whose client was closed. */
 export function cancelled(what: string): QuorateError {
   return new QuorateError('CANCELLED', what);
 }
 
-/** For callers that got something thrown which need not be an Error. */
+/** Returns the message of any thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** The reason of a failed call; undefined for anything else that was thrown. */
+/** Returns the reason of a QuorateError, or undefined for any other thrown value. */
 export function reasonOf(error: unknown): Reason | undefined {
   return error instanceof QuorateError ? error.reason : undefined;
 }
 
-/** Final, and no fault of the member. */
+/** Returns true for a final authentication or authorization error. */
 export function isDenied({ error, retry }: Failure): boolean {
   return retry === 'never' && isDenial(error.reason);
 }
 
-/** Of a failure after which a write is sent again: whether that attempt may have been applied, or still be. */
+/** Returns true if a write that failed with this retryable error may have been applied, or may still be. */
 export function leavesDoubt({ reason, message }: QuorateError): boolean {
-  // Only by its words does a transport tell that nothing was sent.
+  // Only the transport's message reveals that the request was never sent.
   if (reason === 'UNREACHABLE') return !/No connection established|Name resolution failed/.test(message);
   return (
     reason !== 'OVERLOADED' &&
@@ -148,18 +154,20 @@ export function leavesDoubt({ reason, message }: QuorateError): boolean {
   );
 }
 
-/** A denial alone would say that nothing was written. */
+/** Reports OUTCOME_UNKNOWN, because a plain access error would imply that no earlier attempt was applied. */
 export function deniedInDoubt({ reason, message, metadata }: QuorateError): QuorateError {
-  return new QuorateError('OUTCOME_UNKNOWN', `${message}; what was sent before may have been applied`, {
+  return new QuorateError('OUTCOME_UNKNOWN', `${message}; an earlier attempt may have been applied`, {
     ...metadata,
     denial: reason,
   });
 }
 
-/** Members know a repeated write by its user: sent once with a name and once without, it would be applied twice. */
+/**
+ * Members deduplicate writes per user, so retrying an anonymous write as a user (or vice versa) could apply it twice.
+ */
 export function renamedInDoubt(): QuorateError {
   return new QuorateError(
     'OUTCOME_UNKNOWN',
-    'users were turned on or off meanwhile; what was sent before may have been applied',
+    'authentication was enabled or disabled during the request; an earlier attempt may have been applied',
   );
 }

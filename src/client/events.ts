@@ -1,37 +1,41 @@
-/** What watches yield. */
+/** The events that watches yield. */
 import type { ConfigDocument } from './document.js';
 import type { Instance, InstanceRef } from './instance.js';
 
-/** The full selected state at a revision: it replaces everything seen before. */
+/** All selected items as of one revision. A snapshot replaces everything received before. */
 export interface SnapshotEvent<Item> {
   readonly kind: 'snapshot';
   readonly revision: number;
-  /** Not the first snapshot of this watch: changes in between were skipped, because they are compacted. */
+  /** True if this snapshot replaces missed changes, for example because they were compacted. */
   readonly resync: boolean;
   readonly items: readonly Item[];
 }
 
-/** All selected documents that were published or deleted (`deleted` is set) in one revision. */
+/** The selected documents that were published or deleted in one revision. Deletions have `deleted` set. */
 export interface ConfigChangesEvent {
   readonly kind: 'changes';
   readonly revision: number;
   readonly items: readonly ConfigDocument[];
-  /** The consumer was slow: of several changes to a key only the newest is here, and revisions were joined. */
+  /**
+   * True if the consumer fell behind, so several revisions were combined and only the latest change to each key is
+   * included.
+   */
   readonly conflated: boolean;
 }
 
-/** What became of the selected instances in one revision. */
+/** The changes to the selected instances in one revision. */
 export interface RegistryChangesEvent {
   readonly kind: 'changes';
   readonly revision: number;
-  /** Added or changed, or matched by the selector now. */
+  /** Instances that were added or changed, or that now match the selector. */
   readonly updated: readonly Instance[];
-  /** Gone, or no longer matched. */
+  /** Instances that were removed or no longer match the selector. */
   readonly removed: readonly InstanceRef[];
+  /** True if the consumer fell behind, so several revisions were combined into this event. */
   readonly conflated: boolean;
 }
 
-/** Nothing changed up to `revision`; only with `progress: true`. */
+/** Confirms that nothing changed up to `revision`. Yielded only with `progress: true`. */
 export interface ProgressEvent {
   readonly kind: 'progress';
   readonly revision: number;
@@ -39,15 +43,17 @@ export interface ProgressEvent {
   readonly leaderContactAgeMs: number;
 }
 
+/** An event from `config.watch`. */
 export type ConfigEvent = SnapshotEvent<ConfigDocument> | ConfigChangesEvent | ProgressEvent;
+/** An event from `registry.watch`. */
 export type RegistryEvent = SnapshotEvent<Instance> | RegistryChangesEvent | ProgressEvent;
 
-/** Accepted by every watch. */
+/** Options that every watch accepts. */
 export interface WatchOptions {
-  /** Begin with the changes after this revision instead of a snapshot. */
+  /** Starts with the changes after this revision instead of a snapshot. */
   readonly afterRevision?: number;
-  /** Also yield progress events. */
+  /** Also yields progress events. */
   readonly progress?: boolean;
-  /** Aborting ends the iteration. */
+  /** Ends the iteration when aborted. */
   readonly signal?: AbortSignal;
 }

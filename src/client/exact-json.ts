@@ -1,8 +1,9 @@
-/** JSON whose numbers keep their value. JSON.parse rounds 1805193908859179009 to 1805193908859179000. */
+/** JSON parsing without loss of numeric precision. JSON.parse rounds 1805193908859179009 to 1805193908859179000. */
 import { randomUUID } from 'node:crypto';
 
 /**
- * Converts a number in JSON syntax. Returns a bigint for an integer that a double would change, and the text itself for any other such number.
+ * Converts a JSON number. If a double would change the value, returns a bigint for an integer and the original text
+ * otherwise.
  */
 export function exactNumber(text: string): number | bigint | string {
   const double = Number(text);
@@ -16,22 +17,22 @@ export function exactNumber(text: string): number | bigint | string {
   const digits = digitsOf(text);
   if (digits === '') return double;
   if (!Number.isFinite(double) || digits.length > 100) return text;
-  // The second form is that of programs which print doubles with 17 or more digits, such as 0.10000000000000001.
+  // The second form accepts doubles that were printed with 17 or more digits, such as 0.10000000000000001.
   return [String(double), double.toPrecision(digits.length)].some((form) => digitsOf(form) === digits) ? double : text;
 }
 
-/** The significant digits. */
+/** Returns the significant digits of a number. */
 function digitsOf(text: string): string {
   return /[1-9](?:\d*[1-9])?/.exec(text.replace(/\.|e.*/gi, ''))?.[0] ?? '';
 }
 
-/** A double holds every number of up to 15 digits with an exponent of up to two. */
+/** A double represents every number that has at most 15 digits and at most a two-digit exponent. */
 const mayBeInexact = /[\d.]{16}|\d[eE][-+]?\d{3}/;
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.eE+-]*)/g;
 
 /**
- * Parses JSON with {@link exactNumber}.
- * @param onDecimal supplies the value for a non-integer that a double would change
+ * Parses JSON, converting numbers with {@link exactNumber}.
+ * @param onDecimal Supplies the value for a non-integer that a double would change.
  */
 export function parseExactJson(text: string, onDecimal: (text: string, key: string) => unknown = String): unknown {
   const parsed: unknown = JSON.parse(text);

@@ -1,6 +1,6 @@
 /**
- * Follows a watch stream from member to member: asks for what came after the last revision it has passed on, so that nothing is skipped or
- * repeated however often a stream breaks.
+ * Keeps a watch running across members. Each new stream resumes after the last delivered revision, so no event is
+ * skipped or repeated.
  */
 
 import { QuorateError } from '../base/errors.js';
@@ -23,29 +23,29 @@ export interface ChangesEvent {
 
 export type WatchEvent<Item, Changes extends ChangesEvent> = SnapshotEvent<Item> | Changes | ProgressEvent;
 
-/** Takes what a source passes on. */
+/** Receives the events of a WatchSource. */
 export interface WatchSink<Event> {
   onEvent(event: Event): void;
-  /** True: ask again until it is allowed. Otherwise a denial is the end. */
+  /** Return true to keep retrying after an access error. Otherwise the error ends the watch. */
   outlasts?(denial: QuorateError): boolean;
-  /** Comes last, and not after close(). No error: the client was closed. */
+  /** Called once when the watch ends, but not after close(). The error is undefined if the client was closed. */
   onEnd(error: QuorateError | undefined): void;
 }
 
-/** Where events come from; does nothing until started. */
+/** A source of watch events. It does nothing until it is started. */
 export interface WatchSource<Event> {
   start(sink: WatchSink<Event>, afterRevision: number | undefined): void;
-  /** Stops reading: the member then conflates what it cannot send. */
+  /** Stops reading, for backpressure. The member then coalesces the changes that it cannot send. */
   pause(): void;
   resume(): void;
   close(): void;
-  /** The consumer acts by everything up to this revision. */
+  /** Records that the consumer has applied all events up to this revision. */
   acknowledge(revision: number): void;
-  /** How often what this source had told differed from what the store has; each time it began anew with a snapshot. */
+  /** How often the delivered state diverged from the store. Each time, the watch restarted with a snapshot. */
   readonly drifts: number;
 }
 
-/** What the responses of the two watches have in common. */
+/** The fields that config and registry watch responses share. */
 export interface WatchResponse {
   readonly header: ResponseHeader | null;
   readonly snapshot?: { readonly resync: boolean; readonly more: boolean } | null;
@@ -54,26 +54,29 @@ export interface WatchResponse {
   readonly checksum?: number;
 }
 
-/** Proves that what was told is what the store has. */
+/** A running checksum of the delivered state, to compare with the member's checksum. */
 export interface ContentSum<Item, Changes extends ChangesEvent> {
-  /** Undefined: it is not known what there is. */
+  /** The checksum, or undefined if the full state is not known. */
   readonly value: number | undefined;
   onSnapshot(items: readonly Item[]): void;
   onChanges(changes: Changes): void;
   forget(): void;
 }
 
-/** Tells the member that serves a watch how far its consumer is. */
+/** Reports a consumer's progress to the member that serves its watch. */
 export interface Feedback {
-  /** This member serves it from now on. @param after the revision that it resumes after */
+  /**
+   * Called when a member starts serving the watch.
+   * @param after The revision that the watch resumes after.
+   */
   onOpened(endpoint: Endpoint, after: number | undefined): void;
   onLost(): void;
-  /** @param urgent somebody may be waiting */
+  /** @param urgent True if a drain may be waiting for this acknowledgment. */
   onActed(revision: number, urgent: boolean): void;
   leave(): void;
 }
 
-/** What differs between the watches. */
+/** The parts that differ between config and registry watches. */
 export interface WatchProtocol<Req extends object, Res extends WatchResponse, Item, Changes extends ChangesEvent> {
   readonly method: Method<Req, object, object, Res>;
   request(afterRevision: number | undefined): Req;
@@ -81,9 +84,9 @@ export interface WatchProtocol<Req extends object, Res extends WatchResponse, It
   changes(revision: number, changes: NonNullable<Res['changes']>): Changes;
   readonly sum?: ContentSum<Item, Changes>;
   readonly feedback?: Feedback | undefined;
-  /** Sees each message, also those that are not passed on. */
+  /** Called for every response, including those that produce no event. */
   hear?(response: Res): void;
-  /** Somebody may be waiting until the consumer acts by it. */
+  /** Returns true if a drain may be waiting for the consumer to apply this event. */
   isAwaited?(event: SnapshotEvent<Item> | Changes): boolean;
 }
 
@@ -93,25 +96,25 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   private sink: WatchSink<WatchEvent<Item, Changes>> | undefined;
   private endpoint: Endpoint;
   private stream: ResponseStream<Res> | undefined;
-  /** Everything up to here was passed on; undefined: a snapshot is needed. */
+  /** The last delivered revision, or undefined if a snapshot is needed. */
   private revision: number | undefined;
-  /** A snapshot was passed on before. */
+  /** True once a snapshot or change has been received. */
   private begun = false;
-  /** Items of a snapshot whose last part has not come yet. */
+  /** The items of a snapshot whose last chunk has not arrived yet. */
   private parts: Item[] | undefined;
   private partsRevision = 0;
-  /** Of which the revision is. */
+  /** The cluster that `revision` belongs to. */
   private clusterId: number | undefined;
   private paused = false;
   private heardAt = 0;
   private openedAt = 0;
-  /** Streams that broke since the last sign of health. */
+  /** The number of stream failures since the last delivered event. */
   private failures = 0;
-  /** Members left in a row because they had no contact to a leader. */
+  /** The number of consecutive failovers from members that had lost contact with the leader. */
   private staleMoves = 0;
-  /** Since when members say that the revision lies in the future. */
+  /** When members first reported that the resume revision is in the future. */
   private aheadSince: number | undefined;
-  /** The last revision of those passed on for which somebody may wait; 0: all of them are acknowledged. */
+  /** The latest delivered revision that a drain may be waiting for, or 0 if all such revisions are acknowledged. */
   private awaited = 0;
   private driftCount = 0;
   private readonly backoff: Backoff;
@@ -120,12 +123,12 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   private reopening: Timer | undefined;
   private watchdog: NodeJS.Timeout | undefined;
 
-  /** @throws TypeError when something in the selection has a type that it cannot have */
+  /** @throws TypeError if a field of the selection has the wrong type */
   constructor(
     private readonly connection: Connection,
     private readonly protocol: WatchProtocol<Req, Res, Item, Changes>,
   ) {
-    // So that who made it hears of a wrong type, and not who listens to it.
+    // Encode once now, so that a type error is thrown to the caller instead of ending the watch later.
     encodeRequest(protocol.method.request, protocol.request(undefined));
     this.endpoint = connection.ring.preferred;
     this.backoff = connection.ring.backoff();
@@ -144,7 +147,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.sink = sink;
     this.revision = afterRevision;
     this.endpoint = this.connection.ring.preferred;
-    // Unreferenced: the stream keeps the process alive.
+    // The timer is unref'd because the stream keeps the process alive.
     this.watchdog = setInterval(() => this.onWatchdog(), this.connection.ring.tuning.watchQuietMs / 4).unref();
     this.open();
   }
@@ -166,7 +169,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.protocol.feedback?.onActed(revision, urgent);
   }
 
-  /** What its requests say has changed: it resumes with a new one. */
+  /** Reopens the stream because the request has changed. */
   renew(): void {
     if (!this.stream) return;
     this.drop();
@@ -191,7 +194,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     this.stream = stream;
     this.openedAt = performance.now();
     this.heardAt = this.openedAt;
-    // The listeners stay when the stream is dropped: a cancelled stream still emits an error.
+    // Keep the listeners after the stream is dropped, because a canceled stream still emits an error.
     stream.on('data', (response: Res) => {
       if (this.stream === stream) this.onResponse(response);
     });
@@ -236,7 +239,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     else if (progress) this.onProgress(revision, progress.leaderContactAgeMs, checksum);
   }
 
-  /** One that was restored from a snapshot gives the revisions after that to other changes. */
+  /** Detects a cluster that was restored from a backup. It reuses later revision numbers for different changes. */
   private isOtherCluster(clusterId: number | undefined): boolean {
     const known = this.clusterId ?? clusterId;
     this.clusterId = clusterId ?? known;
@@ -245,7 +248,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
 
   private onSnapshot(revision: number, snapshot: NonNullable<Res['snapshot']>, checksum: number | undefined): void {
     const part = this.protocol.items(snapshot);
-    // Parts of another revision: a compaction overtook the server, which has begun the snapshot anew.
+    // A chunk with a different revision means that a compaction made the member restart the snapshot.
     if (this.parts && this.partsRevision === revision) for (const item of part) this.parts.push(item);
     else this.parts = part;
     this.partsRevision = revision;
@@ -256,13 +259,13 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     }
     const items = this.parts;
     this.parts = undefined;
-    // Also when the caller asked for changes: it gets a state instead.
+    // It is also a resync if the caller asked for changes and received a snapshot instead.
     const resync = snapshot.resync || this.begun || this.revision !== undefined;
     this.begun = true;
     this.protocol.sum?.onSnapshot(items);
     if (this.differs(checksum)) {
-      // Another snapshot would say the same: it is all there is.
-      this.onDrift(revision, 'a snapshot of a watch is not what its checksum says');
+      // Requesting another snapshot would return the same data, so accept this one.
+      this.onDrift(revision, 'a watch snapshot does not match its checksum');
       this.protocol.sum?.forget();
     }
     this.passOn(revision, { kind: 'snapshot', revision, resync, items });
@@ -283,7 +286,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   }
 
   private beginAnew(revision: number): void {
-    this.onDrift(revision, 'a watch differs from the store: it begins anew');
+    this.onDrift(revision, 'a watch has diverged from the store; restarting it with a snapshot');
     this.askForSnapshot();
   }
 
@@ -303,10 +306,10 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     const { ring } = this.connection;
     const limit = ring.tuning.leaderContactLimitMs;
     if (leaderContactAgeMs > limit && ring.size > 1) {
-      // Once all were found cut off, look at each for a while instead of running in circles.
+      // If every member has lost the leader, stay on each for a while instead of cycling through them rapidly.
       if (this.staleMoves < ring.size - 1 || performance.now() - this.openedAt > limit) {
         this.staleMoves++;
-        this.moveOn(`it has not heard from the leader for ${leaderContactAgeMs} ms`, false);
+        this.moveOn(`the member has not heard from the leader for ${leaderContactAgeMs} ms`, false);
         return;
       }
     } else {
@@ -317,7 +320,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
       this.beginAnew(revision);
       return;
     }
-    // A member that lags may be behind what another one has told.
+    // A lagging member may report an older revision than the previous member did.
     const reached = Math.max(revision, this.revision);
     this.passOn(reached, { kind: 'progress', revision: reached, leaderContactAgeMs });
   }
@@ -338,7 +341,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     else this.open();
   }
 
-  /** The secret's file may be replaced, or the grant come back. */
+  /** Retries after an access error if the sink wants to, because the credentials file or the permissions may change. */
   private waitOrEnd(denial: QuorateError): void {
     if (!this.sink?.outlasts?.(denial)) {
       this.end(denial);
@@ -346,7 +349,7 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
     }
     const { ring } = this.connection;
     this.login.reset();
-    // This member may be cut off, and never hear of it.
+    // Switch members, because this one may be partitioned and never learn of the change.
     this.endpoint = ring.after(this.endpoint);
     this.reopening = setLongTimeout(() => this.open(), this.backoff.next(ring.tuning.deniedMs));
   }
@@ -361,8 +364,9 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   }
 
   /**
-   * The member has not reached the revision that this watch is at: most likely it lags, and another one does not. If all say so for long, either
-   * the caller named a revision that does not exist, or the cluster has lost its data and only a new snapshot can help.
+   * Handles a member that has not reached the watch's revision. Usually the member is lagging and another one can serve
+   * the watch. If all members keep reporting this, either the caller passed a revision that does not exist, or the
+   * cluster has lost data and the watch needs a new snapshot.
    */
   private onAhead(error: QuorateError): void {
     const now = performance.now();
@@ -373,7 +377,10 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
         this.end(error);
         return;
       }
-      ring.log.warn({ revision: this.revision }, 'no member knows the revision of a watch: it begins anew');
+      ring.log.warn(
+        { revision: this.revision },
+        'no member has reached the revision of a watch; restarting it with a snapshot',
+      );
       this.revision = undefined;
     }
     this.moveOn(error.message, false);
@@ -382,18 +389,18 @@ export class Follower<Req extends object, Res extends WatchResponse, Item, Chang
   private onWatchdog(): void {
     if (!this.stream || this.paused) return;
     if (performance.now() - this.heardAt > this.connection.ring.tuning.watchQuietMs)
-      this.moveOn('it fell silent', false);
+      this.moveOn('the member stopped sending on a watch', false);
   }
 
   private moveOn(why: string, later: boolean): void {
     this.drop();
     const { ring } = this.connection;
-    ring.log.debug({ from: this.endpoint.address, why }, 'a watch moves on');
+    ring.log.debug({ from: this.endpoint.address, why }, 'reconnecting a watch');
     ring.leave(this.endpoint, why);
     this.endpoint = ring.after(this.endpoint);
     this.failures++;
     if (this.failures < ring.size && !later) this.open();
-    // Referenced: somebody waits for events, though there is no stream just now.
+    // This timer keeps the process alive, because a caller is waiting for events and no stream is open.
     else this.reopening = setLongTimeout(() => this.open(), this.backoff.next());
   }
 

@@ -10,11 +10,12 @@ import type { OpenTransport } from './transport.js';
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** For the longest message on the slowest line. */
+/** A ping timeout that allows the largest message to cross the slowest supported link. */
 const slowPingAnswerMs = (1_000 * limits.clientMessageBytes) / limits.slowestLineBytes;
 /**
- * Requests whose connection was dropped after a long wait. grpc-js drops one whose ping is answered late, also while data flow, and on a slow line the ping
- * waits behind a large value. So that the next attempt does not end the same way, it takes a connection that waits longer.
+ * Requests whose connection was dropped after a long wait. grpc-js drops a connection when a ping is acknowledged late,
+ * even while data is flowing, and on a slow link the ping queues behind a large value. These requests are retried on a
+ * connection with a longer ping timeout.
  */
 const dropped = new WeakSet<Buffer>();
 
@@ -24,10 +25,10 @@ function openClient(address: string, tls: TlsOptions | undefined, tuning: Tuning
     ...options,
     'grpc.enable_channelz': 0,
     'grpc.enable_http_proxy': 0,
-    // The client retries by itself, on other members too.
+    // The client does its own retries, which can fail over to other members.
     'grpc.enable_retries': 0,
     'grpc.service_config_disable_resolution': 1,
-    // A shared pool would let one client's closed or backing-off connection slow another's.
+    // With a shared pool, one client's closed or backing-off connection would delay other clients.
     'grpc.use_local_subchannel_pool': 1,
     'grpc.initial_reconnect_backoff_ms': tuning.reconnectStartMs,
     'grpc.max_reconnect_backoff_ms': tuning.reconnectCapMs,
@@ -80,7 +81,7 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
   };
 };
 
-/** grpc-js copies the metadata of every call, so that all calls may share one. */
+/** Caches Metadata objects. Calls can share one because grpc-js copies the metadata for each call. */
 const known = new WeakMap<SentMetadata, Metadata>();
 
 function metadataOf(sent: SentMetadata): Metadata {
@@ -93,7 +94,7 @@ function metadataOf(sent: SentMetadata): Metadata {
   return metadata;
 }
 
-/** What a channel to one address is made with. */
+/** The credentials and options for a channel to one address. */
 export interface ChannelSecurity {
   readonly credentials: ChannelCredentials;
   readonly options: ChannelOptions;
@@ -101,12 +102,12 @@ export interface ChannelSecurity {
 
 /**
  * @param address "host:port"
- * @param tls undefined: nothing is encrypted
- * @throws QuorateError INVALID_FIELD for what is no certificate or no key
+ * @param tls Undefined for a plaintext connection.
+ * @throws QuorateError INVALID_FIELD for an invalid certificate or key
  */
 export function secureChannel(address: string, tls: TlsOptions | undefined): ChannelSecurity {
   if (tls === undefined) return { credentials: credentials.createInsecure(), options: {} };
-  // Says what is wrong with it.
+  // Throws a descriptive error if the TLS options are invalid.
   secureContext(tls);
   const host = hostOf(address);
   const isName = isIP(host) === 0;
@@ -119,5 +120,5 @@ export function secureChannel(address: string, tls: TlsOptions | undefined): Cha
   };
 }
 
-/** grpc-js would send an address as the name of the server, which RFC 6066 §3 forbids, and Node.js warns of that. */
+/** grpc-js would send the IP address as the SNI server name, which RFC 6066 §3 forbids and Node.js warns about. */
 const noServerName: ChannelOptions = { 'grpc.ssl_target_name_override': 'quorate' };

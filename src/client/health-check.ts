@@ -1,65 +1,75 @@
-/** Health checks as callers write and see them. */
+/** Health check types, and their conversion to and from protobuf. */
 import type {
   HealthCheck as HealthCheckMessage,
   HealthCheckIn as HealthCheckMessageIn,
 } from '../wire/proto/gen/quorate.js';
 import { wrong } from './checks.js';
 
+/** The settings that all kinds of health checks share. */
 interface HealthCheckPace {
-  /** The instance's own port unless told. */
+  /** The port to check. Defaults to the instance's port. */
   readonly port?: number;
-  /** From the begin of one check to the begin of the next, milliseconds: 500 to 3,600,000; 10,000 unless told. */
+  /** The time between the starts of two checks, from 500 to 3,600,000 ms. Default: 10,000. */
   readonly intervalMs?: number;
-  /** 100 to 60,000 ms; 2,000 unless told. */
+  /** The timeout of one check, from 100 to 60,000 ms. Default: 2,000. */
   readonly timeoutMs?: number;
-  /** Checks in a row that must pass before a failing instance passes; 2 unless told. An unchecked one passes with the first. */
+  /**
+   * The number of consecutive successes after which a failing instance passes. An unchecked instance passes after one.
+   * Default: 2.
+   */
   readonly rise?: number;
-  /** Checks in a row that must fail before a passing instance fails; 3 unless told. */
+  /** The number of consecutive failures after which a passing instance fails. Default: 3. */
   readonly fall?: number;
 }
 
+/** The TLS options of gRPC and HTTP health checks. */
 interface TlsOptions {
-  /** Verify the certificate against the CAs that the members trust. Needs `tls`. */
+  /** Verifies the certificate against the CAs that the members trust. Requires `tls`. */
   readonly verifyTls?: boolean;
-  /** For SNI and verification; the instance's address by default. Needs `tls`. */
+  /** The host name for SNI and certificate verification. Defaults to the instance's address. Requires `tls`. */
   readonly serverName?: string;
 }
 
+/** The request options of an HTTP health check. */
 interface RequestOptions {
-  /** GET by default. */
+  /** The HTTP method. Default: GET. */
   readonly method?: string;
-  /** Responses show `[hidden]` for each value and for the body, except in the settings of a service that you may manage. */
+  /**
+   * The request headers. Responses show `[hidden]` for each value and for the body, except in the settings of a service
+   * that you may manage.
+   */
   readonly headers?: Readonly<Record<string, string>>;
+  /** The request body. */
   readonly body?: string;
-  /** Follow up to 10 redirects. */
+  /** Follows up to 10 redirects. */
   readonly followRedirects?: boolean;
 }
 
-/** grpc.health.v1.Health/Check: passes with SERVING. */
+/** Calls grpc.health.v1.Health/Check and passes if the status is SERVING. */
 export interface GrpcHealthCheck extends HealthCheckPace {
   readonly kind: 'grpc';
-  /** The server as a whole unless told. */
+  /** The gRPC service to check. By default, the whole server is checked. */
   readonly service?: string;
-  /** Over TLS. The certificate is not verified unless `verifyTls` is set. */
+  /** Connects with TLS. The certificate is not verified unless `verifyTls` is set. */
   readonly tls?: boolean;
 }
 
-/** Passes with 200 to 299. */
+/** Sends an HTTP request and passes on a 2xx status. */
 export interface HttpHealthCheck extends HealthCheckPace {
   readonly kind: 'http';
-  /** Path and query; "/" unless told. */
+  /** The path and query string. Default: "/". */
   readonly path?: string;
-  /** Over TLS. The certificate is not verified unless `verifyTls` is set. */
+  /** Connects with TLS. The certificate is not verified unless `verifyTls` is set. */
   readonly tls?: boolean;
 }
 
-/** Passes when a connection can be opened. */
+/** Passes if a TCP connection can be opened. */
 export interface TcpHealthCheck extends HealthCheckPace {
   readonly kind: 'tcp';
 }
 
-// The options have types of their own so that a check in a response, which omits those that are not set, remains a
-// `Required<HealthCheck>`, as in release 0.2.0.
+// The options are in separate types for compatibility with 0.2.0. Responses omit unset options, and a check in a
+// response must remain assignable to `Required<HealthCheck>`.
 
 /** A gRPC check with TLS options. */
 export interface GrpcHealthCheckWithOptions extends GrpcHealthCheck, TlsOptions {}
@@ -67,7 +77,7 @@ export interface GrpcHealthCheckWithOptions extends GrpcHealthCheck, TlsOptions 
 /** An HTTP check with TLS and request options. */
 export interface HttpHealthCheckWithOptions extends HttpHealthCheck, TlsOptions, RequestOptions {}
 
-/** What a member of the cluster does, now and then, to see whether an instance works. */
+/** A health check that a cluster member runs periodically against an instance. */
 export type HealthCheck =
   | GrpcHealthCheck
   | GrpcHealthCheckWithOptions
@@ -81,7 +91,7 @@ export type ResolvedHealthCheck =
   | (Required<HttpHealthCheck> & TlsOptions & RequestOptions)
   | Required<TcpHealthCheck>;
 
-/** The check of a request. */
+/** Converts a health check to its protobuf message. */
 export function healthCheckMessage(check: HealthCheck): HealthCheckMessageIn {
   const { port, intervalMs, timeoutMs, rise, fall } = check;
   const pace = { port, intervalMs, timeoutMs, rise, fall };
@@ -96,11 +106,11 @@ export function healthCheckMessage(check: HealthCheck): HealthCheckMessageIn {
     case 'tcp':
       return { ...pace, tcp: {} };
     default:
-      throw wrong('kind of a check', 'grpc, http or tcp', (check as { readonly kind?: unknown }).kind);
+      throw wrong('the kind of a health check', 'grpc, http or tcp', (check as { readonly kind?: unknown }).kind);
   }
 }
 
-/** The check of an answer; undefined for a kind that this client does not know. */
+/** Converts a health check from protobuf. Returns undefined for a kind that this client does not know. */
 export function healthCheckOf(message: HealthCheckMessage): ResolvedHealthCheck | undefined {
   const { port, intervalMs, timeoutMs, rise, fall } = message;
   const pace = { port, intervalMs, timeoutMs, rise, fall };
@@ -111,7 +121,7 @@ export function healthCheckOf(message: HealthCheckMessage): ResolvedHealthCheck 
   return message.tcp ? { kind: 'tcp', ...pace } : undefined;
 }
 
-/** Checks of an answer that this client knows. */
+/** Converts health checks from protobuf, skipping unknown kinds. */
 export function healthChecksOf(messages: readonly HealthCheckMessage[]): ResolvedHealthCheck[] {
   return messages.map(healthCheckOf).filter((check) => check !== undefined);
 }

@@ -1,4 +1,4 @@
-/** What a client shows with its calls, and how it comes by something new when that is refused. */
+/** Provides the credentials for each request, and renews them when they are rejected. */
 
 import { isDenial, QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
@@ -9,23 +9,31 @@ import type { Endpoint } from './endpoint.js';
 import { type Failure, messageOf } from './errors.js';
 import { opaque } from './opaque.js';
 
-/** Gives a session. @param only ask this endpoint alone, once */
+/**
+ * Logs in and returns a session.
+ * @param only Sends the request only to this endpoint, without retries.
+ */
 export type Login = (user: string, password: string, only: Endpoint | undefined) => Promise<string>;
 
 export const nameless: SentMetadata = {};
 
-/** A wrong password is tried again, since its user may be made later; but after a wait that doubles. */
+/** Failed logins are retried with exponential backoff, because the user may be created later. */
 const firstWaitMs = 5_000;
 const longestWaitMs = 300_000;
 
 export class Identity {
-  /** Never changed, only replaced: so a call knows whether what it has shown is still the newest. */
+  /**
+   * The current credentials. The object is replaced, never mutated, so a call can tell whether it used the latest ones.
+   */
   metadata = nameless;
   private readonly user: string | undefined;
   private readonly secret: Secret | undefined;
-  /** Milliseconds since 1970. While users are off no denial tells that a session has ended, and the client would count as nameless. */
+  /**
+   * When to log in again, in Unix milliseconds. While authentication is disabled, an expired session causes no error
+   * and the client would silently become anonymous.
+   */
   private loginAt = 0;
-  /** Under way. A call for one member logs in there, so that it tells of that member and of no other. */
+  /** The logins in flight. A request pinned to one member logs in there, so that any error describes that member. */
   private readonly logins = new Map<Endpoint | undefined, Promise<Failure | undefined>>();
   private barred: { readonly failure: Failure; readonly until: number } | undefined;
   private waitMs = firstWaitMs;
@@ -40,7 +48,7 @@ export class Identity {
     this.secret = Secret.of(credentials);
     if (this.user !== undefined && !this.secret) {
       const ways = `password, passwordFile, ${credentialVariables.password} or ${credentialVariables.passwordFile}`;
-      throw new QuorateError('INVALID_FIELD', `a user needs a password: give ${ways}`);
+      throw new QuorateError('INVALID_FIELD', `a user requires a password: set ${ways}`);
     }
     if (this.secret && this.user === undefined) this.metadata = bearer(this.secret.reveal());
   }
@@ -49,7 +57,10 @@ export class Identity {
     return this.secret !== undefined;
   }
 
-  /** What a call must wait for before it is sent: a login, and why that failed. Undefined: nothing. */
+  /**
+   * Returns the login that a request must wait for, or undefined if none is needed. The promise resolves with the
+   * failure, if any.
+   */
   pending(only?: Endpoint): Promise<Failure | undefined> | undefined {
     const { user, secret } = this;
     if (user === undefined || !secret || Date.now() < this.loginAt) return undefined;
@@ -67,7 +78,7 @@ export class Identity {
     return login;
   }
 
-  /** Whether a call that was denied may fare better once more, after pending(). */
+  /** Renews the credentials after an access error. Returns true if the request should be retried after pending(). */
   renew({ reason }: QuorateError, shown: SentMetadata): boolean {
     if (!this.secret || reason === 'LOGIN_FAILED' || reason === 'LOGIN_DELAYED') return false;
     if (this.user === undefined) {
@@ -104,18 +115,26 @@ export class Identity {
     return failure;
   }
 
-  /** A file that is being replaced may be missing or empty for a moment. */
+  /**
+   * Rereads the credentials file. Errors are only logged, because a file that is being replaced may briefly be missing
+   * or empty.
+   */
   private reload(): boolean {
     try {
       return this.secret?.reload() ?? false;
     } catch (error) {
-      this.log.warn({ error: messageOf(error) }, 'the password or token stays as it was');
+      this.log.warn(
+        { error: messageOf(error) },
+        'cannot reload the credentials file; keeping the current password or token',
+      );
       return false;
     }
   }
 }
 
-/** A port that wants TLS says so with UNAUTHENTICATED and no reason. */
+/**
+ * Returns true if a login error may be transient. UNAUTHENTICATED without a reason means that the port requires TLS.
+ */
 function passes({ reason, metadata }: QuorateError): boolean {
   return reason !== 'REQUEST_TOO_LARGE' && metadata.code !== 'UNAUTHENTICATED';
 }

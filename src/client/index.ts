@@ -1,4 +1,4 @@
-/** The TypeScript client of Quorate: what `import … from 'quorate'` gives. */
+/** The Quorate client for TypeScript and JavaScript. This is the entry point of `import … from 'quorate'`. */
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
 export type { MergeRules } from '../base/merge-rules.js';

@@ -1,4 +1,4 @@
-/** The instances of a service, fetched page by page: many do not fit into one message. */
+/** Fetches a service's instances in pages, because a large service does not fit into one message. */
 import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { ListInstancesResponse } from '../wire/proto/gen/quorate.js';
@@ -6,26 +6,28 @@ import { type Instance, instanceOf } from './instance.js';
 
 export interface InstancePage {
   readonly instances: readonly Instance[];
-  /** Undefined: there are no more. */
+  /** The token for the next page, or undefined on the last page. */
   readonly next: string | undefined;
-  /** False: the member knows no pages, and these are all instances. */
+  /** False if the member does not support pagination and returned all instances. */
   readonly paged: boolean;
 }
 
-/** What is asked for. */
 export interface PageWish {
   readonly pageSize: number;
   readonly pageToken: string;
 }
 
-/** How often a list may begin anew because its revision was compacted meanwhile. */
+/** How often a listing may restart because its revision was compacted. */
 const restarts = 3;
 
 export function instancePageOf({ instances, nextPageToken, paged }: ListInstancesResponse): InstancePage {
   return { instances: instances.map(instanceOf), next: nextPageToken || undefined, paged };
 }
 
-/** All pages, of one revision. @param ask asks any member */
+/**
+ * Reads all pages as of one revision.
+ * @param fetchPage Requests one page from any member.
+ */
 export async function allInstances(ask: (wish: PageWish) => Promise<InstancePage>): Promise<Instance[]> {
   for (let left = restarts; ; left--) {
     try {
@@ -40,7 +42,7 @@ async function readPages(ask: (wish: PageWish) => Promise<InstancePage>): Promis
   const all: Instance[] = [];
   for (let pageToken: string | undefined = ''; pageToken !== undefined; ) {
     const page: InstancePage = await ask({ pageSize: limits.pageItems, pageToken });
-    // While a cluster is updated, the next page may be asked of a member that knows none.
+    // During a rolling upgrade, the next page may come from a member that does not support pagination.
     if (!page.paged) return [...page.instances];
     all.push(...page.instances);
     pageToken = page.next;

@@ -3,9 +3,9 @@ import type { RegistryChangesEvent } from './events.js';
 import type { ContentSum } from './follower.js';
 import { type Instance, instanceName } from './instance.js';
 
-/** The checksum of the instances that a watch has told of, reckoned from what it told. */
+/** Computes the checksum of the instances that a watch has delivered. */
 export class InstanceSum implements ContentSum<Instance, RegistryChangesEvent> {
-  /** What each adds; undefined: it is not known which instances there are. */
+  /** Each instance's term in the sum, or undefined if the full set of instances is not known. */
   private shares: Map<string, number> | undefined;
   private sum = 0;
 

@@ -1,4 +1,4 @@
-/** Service instances as callers see them. */
+/** The client's representation of service instances. */
 import type { StatusMark__Output as StatusMarkMessage } from '../wire/proto/gen/quorate/v1/StatusMark.js';
 import type {
   Instance as InstanceMessage,
@@ -8,112 +8,140 @@ import type {
 import { list, oneOf } from './checks.js';
 import { type HealthCheck, healthCheckMessage, healthChecksOf, type ResolvedHealthCheck } from './health-check.js';
 
-/** What an instance says of itself. STARTING: not ready yet; DRAINING: finish what runs, send nothing new. */
+/**
+ * The status of an instance. STARTING means that it is not ready yet. DRAINING means that it finishes current requests
+ * but should receive no new ones.
+ */
 export type InstanceStatus = 'UP' | 'DRAINING' | 'DOWN' | 'STARTING';
 
 /**
- * What the cluster knows of an instance: PASSING, its lease is renewed and its checks (if any) pass; FAILING, its checks fail; SUSPECT, its lease has
- * ended together with those of most others, so it is kept listed; UNCHECKED, its checks have not been carried out yet.
+ * The health of an instance, as observed by the cluster:
+ * - PASSING: its lease is being renewed and its health checks, if any, pass.
+ * - FAILING: its health checks fail.
+ * - SUSPECT: its lease expired together with many others, so self-preservation keeps it listed.
+ * - UNCHECKED: its health checks have no result yet.
  */
 export type Health = 'PASSING' | 'FAILING' | 'SUSPECT' | 'UNCHECKED';
 
-/** Names an instance. */
+/** Identifies an instance. */
 export interface InstanceRef {
   readonly namespace: string;
   readonly service: string;
+  /** The instance ID, unique within its service. */
   readonly id: string;
 }
 
-/** What an operator has set of an instance. */
+/** A status override set by an operator. */
 export interface StatusMark {
   readonly status: InstanceStatus;
   readonly reason: string;
-  /** Who set it. */
+  /** The operator who set the override. */
   readonly operator: string;
-  /** Wall-clock time, milliseconds since 1970. */
+  /** When the override was set, in Unix milliseconds. */
   readonly setAtMs: number;
 }
 
-/** What a provider says about itself. */
+/** The data that an instance registers with. */
 export interface InstanceData extends InstanceRef {
-  /** Host name or IP address that consumers call. */
+  /** The host name or IP address that consumers connect to. */
   readonly address: string;
+  /** The main port that consumers connect to. */
   readonly port: number;
-  /** Share of the load relative to the other instances, 1 to 10,000; 100 unless told. */
+  /** The load balancing weight, relative to other instances, from 1 to 10,000. Default: 100. */
   readonly weight?: number;
+  /** The instance's availability zone, used for zone-aware load balancing. */
   readonly zone?: string;
+  /** The application's version. */
   readonly version?: string;
+  /** Custom labels, at most 64 entries and 16 KiB in total. */
   readonly metadata?: Readonly<Record<string, string>>;
-  /** UP unless told. */
+  /** The instance's status. Default: UP. */
   readonly status?: InstanceStatus;
-  /** All must pass; at most 4. Those of the service's settings when there are none. */
+  /** Up to 4 health checks, all of which must pass. Defaults to the checks in the service's settings. */
   readonly checks?: readonly HealthCheck[];
-  /** Further ports by name, such as "metrics": at most 16. */
+  /** Up to 16 additional named ports, such as "metrics". */
   readonly ports?: Readonly<Record<string, number>>;
 }
 
 /** A registered instance. */
 export interface Instance extends Required<InstanceData> {
+  /** The instance's health checks, with defaults filled in. */
   readonly checks: readonly ResolvedHealthCheck[];
-  /** The lease that keeps it registered (or kept, when it is SUSPECT), lower-case hex. */
+  /** The ID of the instance's lease, in lowercase hex. If the instance is SUSPECT, this lease has expired. */
   readonly lease: string;
+  /** The store revision at which the instance was registered. */
   readonly createRevision: number;
+  /** The store revision of the instance's last change. */
   readonly revision: number;
-  /** Wall-clock time of the registration, milliseconds since 1970. */
+  /** When the instance registered, in Unix milliseconds. */
   readonly registeredAtMs: number;
+  /** The instance's health, as observed by the cluster. */
   readonly health: Health;
-  /** In words, such as "grpc check on port 5000: no answer within 2000 ms". */
+  /** Explains the health, for example by naming the check that timed out. */
   readonly healthReason: string;
-  /** Wall-clock time, as the others. */
+  /** When the health last changed, in Unix milliseconds. */
   readonly healthChangedAtMs: number;
-  /** Given by who changed the status. */
+  /** The reason given for the last status change. */
   readonly statusReason: string;
+  /** When the status last changed, in Unix milliseconds. */
   readonly statusChangedAtMs: number;
-  /** Set by an operator, until an operator ends it; `status` is the worse of this one and what the owner says. Absent: nobody has. */
+  /**
+   * The operator's status override, if any. It lasts until an operator removes it. `status` is the worse of the
+   * override and the owner's status.
+   */
   readonly mark?: StatusMark;
 }
 
-/** All conditions given must hold; nothing given selects everything. */
+/** Filters instances. All given conditions must match, and an empty selector matches every instance. */
 export interface InstanceSelector {
+  /** Matches instances with any of these statuses. */
   readonly statuses?: readonly InstanceStatus[];
+  /** Matches instances in any of these zones. */
   readonly zones?: readonly string[];
+  /** Matches instances with any of these versions. */
   readonly versions?: readonly string[];
+  /** Matches instances with any of these health states. */
   readonly healths?: readonly Health[];
-  /** Every entry must be present with this value. */
+  /** The instance's metadata must contain all of these entries. */
   readonly metadata?: Readonly<Record<string, string>>;
-  /** Over metadata: "key=value", "key!=value" (also without the key), "key in (a, b)", "key notin (a, b)", "key", "!key". At most 32. */
+  /**
+   * Up to 32 metadata expressions: "key=value", "key!=value" (also matches if the key is absent), "key in (a, b)", "key
+   * notin (a, b)", "key" or "!key".
+   */
   readonly expressions?: readonly string[];
 }
 
+/** A service with its instance counts. */
 export interface ServiceSummary {
   readonly name: string;
+  /** The number of registered instances. */
   readonly instances: number;
-  /** Of them UP. */
+  /** The number of instances with status UP. */
   readonly up: number;
 }
 
 const statusNames: readonly InstanceStatus[] = ['UP', 'UP', 'DRAINING', 'DOWN', 'STARTING'];
-/** A server that knows no health says 0. */
+/** Servers that do not support health checks send 0, which counts as PASSING. */
 const healthNames: readonly Health[] = ['PASSING', 'PASSING', 'FAILING', 'SUSPECT', 'UNCHECKED'];
 
-/** Of a number on the wire. */
+/** Converts a protobuf enum value to a status. */
 export function statusOf(status: number): InstanceStatus {
   return statusNames[status] ?? 'DOWN';
 }
 
-/** Number of a status on the wire. */
+/** The protobuf enum value of each status. */
 export const statusNumber = { UP: 1, DRAINING: 2, DOWN: 3, STARTING: 4 } as const satisfies Record<
   InstanceStatus,
   number
 >;
 
-/** Number of a health on the wire. */
+/** The protobuf enum value of each health state. */
 export const healthNumber = { PASSING: 1, FAILING: 2, SUSPECT: 3, UNCHECKED: 4 } as const satisfies Record<
   Health,
   number
 >;
 
-/** Whether it may be called: it says that it is up, and nothing says that it does not work. */
+/** Returns true if an instance should receive requests: its status is UP and its health is PASSING or SUSPECT. */
 export function isUsable({ status, health }: Pick<Instance, 'status' | 'health'>): boolean {
   return status === 'UP' && (health === 'PASSING' || health === 'SUSPECT');
 }
@@ -149,12 +177,12 @@ function markOf({ status, reason, operatorName, setAtMs }: StatusMarkMessage): S
   return { status: statusOf(status), reason, operator: operatorName, setAtMs };
 }
 
-/** Key of an instance in maps: no part may contain a slash. */
+/** Returns a unique map key for an instance. None of the parts can contain a slash. */
 export function instanceName(ref: InstanceRef): string {
   return `${ref.namespace}/${ref.service}/${ref.id}`;
 }
 
-/** The instance of a request. */
+/** Converts instance data to its protobuf message. */
 export function instanceMessage(data: InstanceData): InstanceMessageIn {
   return {
     namespace: data.namespace,

@@ -1,4 +1,4 @@
-/** Renews all leases of a client over one stream, on whichever member answers. */
+/** Renews all of a client's leases over one stream, failing over between members. */
 
 import { setLongTimeout, type Timer } from '../base/timers.js';
 import { type KeepAliveRequestIn, type KeepAliveResponse, registryService } from '../wire/proto/gen/quorate.js';
@@ -12,14 +12,17 @@ import type { DuplexStream } from './transport.js';
 
 interface KeptLease {
   ttlMs: number;
-  /** performance.now() milliseconds of the next keep-alive, of the one that waits for its answer (0: none does). */
+  /**
+   * When the next keep-alive is due, and when the pending one was sent (0 if none is pending). Both use
+   * performance.now().
+   */
   dueAt: number;
   sentAt: number;
   readonly instance: InstanceRef;
   readonly onEnded: (how: Ended) => void;
 }
 
-/** The lease is gone, or a newer registration has the instance. */
+/** Why a lease is no longer renewed: it expired, or a newer registration replaced the instance. */
 export type Ended = 'lost' | 'replaced';
 
 type Stream = DuplexStream<KeepAliveRequestIn, KeepAliveResponse>;
@@ -29,11 +32,11 @@ export class KeepAlives implements Closable {
   private endpoint: Endpoint;
   private stream: Stream | undefined;
   private timer: Timer | undefined;
-  /** Streams that broke since the last answer. */
+  /** The number of stream failures since the last response. */
   private failures = 0;
   private readonly backoff: Backoff;
   private readonly login: StreamLogin;
-  /** Not before this is a new stream opened; performance.now() milliseconds. */
+  /** The earliest time to open a new stream, by performance.now(). */
   private reopenAt = 0;
 
   constructor(private readonly connection: Connection) {
@@ -42,7 +45,7 @@ export class KeepAlives implements Closable {
     this.login = new StreamLogin(connection);
   }
 
-  /** @param onEnded called once, when a member says that the lease does not keep the instance registered; it is no longer kept then */
+  /** @param onEnded Called once if the lease no longer keeps the instance registered. Renewal then stops. */
   keep(lease: string, ttlMs: number, { namespace, service, id }: InstanceRef, onEnded: (how: Ended) => void): void {
     if (this.leases.size === 0) {
       if (!this.connection.adopt(this)) return;
@@ -80,14 +83,14 @@ export class KeepAlives implements Closable {
     const now = performance.now();
     for (const lease of this.leases.values()) {
       if (lease.sentAt !== 0 && now - lease.sentAt >= this.answerLimit(lease)) {
-        this.moveOn('it does not answer keep-alives');
+        this.moveOn('the member does not respond to keep-alives');
         return;
       }
     }
     const stream = this.stream ?? (now >= this.reopenAt ? this.open() : undefined);
     if (stream) {
       for (const [id, lease] of this.leases) {
-        // A little early is fine: many leases then share a wake-up.
+        // Renew slightly early, so that many leases share one timer wake-up.
         if (lease.sentAt !== 0 || lease.dueAt > now + lease.ttlMs / 30) continue;
         lease.sentAt = now;
         stream.write({ lease: id, instance: lease.instance });
@@ -101,7 +104,7 @@ export class KeepAlives implements Closable {
     if (!metadata) return undefined;
     const stream = this.endpoint.transport.duplexStream(registryService.keepAlive, metadata);
     this.stream = stream;
-    // The listeners stay when the stream is dropped: a cancelled stream still emits an error.
+    // Keep the listeners after the stream is dropped, because a canceled stream still emits an error.
     stream.on('data', (response: KeepAliveResponse) => {
       if (this.stream === stream) this.onResponse(response);
     });
@@ -141,18 +144,18 @@ export class KeepAlives implements Closable {
     else this.reopenIn(0);
   }
 
-  /** The leases will run out. Their owners hear of it now, and register anew as soon as they may. */
+  /** Reports all leases as lost, since they will expire. Their owners re-register as soon as they have access again. */
   private giveUp(why: string): void {
-    this.connection.ring.log.error({ error: why }, 'keep-alives are denied');
+    this.connection.ring.log.error({ error: why }, 'access denied for lease keep-alives');
     const leases = [...this.leases.values()];
     this.close();
     for (const lease of leases) lease.onEnded('lost');
   }
 
-  /** Renews what is unanswered on the next member. */
+  /** Fails over to the next member and resends pending keep-alives. */
   private moveOn(why: string): void {
     const { ring } = this.connection;
-    ring.log.debug({ from: this.endpoint.address, why }, 'keep-alives move on');
+    ring.log.debug({ from: this.endpoint.address, why }, 'reconnecting the keep-alive stream');
     ring.leave(this.endpoint, why);
     this.endpoint = ring.after(this.endpoint);
     this.failures++;
@@ -162,7 +165,7 @@ export class KeepAlives implements Closable {
   private reopenIn(ms: number): void {
     this.drop();
     this.reopenAt = performance.now() + ms;
-    // What waits for an answer is overdue as soon as it no longer does.
+    // Pending keep-alives are already due, so clearing sentAt makes them go out again immediately.
     for (const lease of this.leases.values()) lease.sentAt = 0;
     this.schedule();
   }

@@ -1,4 +1,4 @@
-/** Documents that build on others. */
+/** Layered documents, which merge their overrides on top of other documents. */
 import { QuorateError } from '../base/errors.js';
 import type { MergeRules } from '../base/merge-rules.js';
 import {
@@ -12,50 +12,66 @@ import { list, oneOf } from './checks.js';
 import type { DocumentName, Layer } from './document.js';
 import type { ReadOptions } from './options.js';
 
+/** Options for writing a layered document. */
 export interface LayerOptions {
-  /** What the document builds on from now on, the lowest first. The value is its own part. */
+  /** Sets the document's layers, lowest precedence first. The value then holds the overrides. */
   readonly layers?: readonly DocumentName[];
-  /** Needed for a document that has layers: the value is its own part, or the whole, which ends the layering. */
+  /**
+   * Required when writing a document that has layers. With `own`, the value holds the overrides. With `whole`, it is
+   * the complete document and the layers are removed.
+   */
   readonly part?: 'own' | 'whole';
-  /** The merge rules from now on; the value is the own part. By default a layered document keeps its rules, and any other takes those of its namespace. */
+  /**
+   * Sets the merge rules. The value then holds the overrides. By default, a layered document keeps its rules and any
+   * other document uses the namespace's rules.
+   */
   readonly merge?: MergeRules;
 }
 
-/** A layered document that a publication has merged. */
+/** A layered document that was merged during a publish. */
 export interface Merged {
+  /** The document's name, as `namespace/key`. */
   readonly name: string;
-  /** JSON Pointers of the values that a null has removed; the first 20. */
+  /** JSON Pointers to the first 20 values that were removed by a null. */
   readonly removed: readonly string[];
-  /** Under the patch rules: properties that Spring would read differently from the separate files, if any; the first 20. */
+  /**
+   * With the patch rules, the first 20 properties that Spring would resolve differently if it read the separate files.
+   */
   readonly springDiffers?: readonly string[];
 }
 
+/** Options for `config.source`. */
 export interface SourceOptions extends ReadOptions {
-  /** One of the kept versions instead of the one for all. */
+  /** Reads this version from the history instead of the stable version. */
   readonly version?: number;
+  /** Also reports which document set each value. */
   readonly origins?: boolean;
 }
 
+/** The document that set one value of a layered document. */
 export interface Origin {
-  /** JSON Pointer of a value, and the beginning of that as JSON. */
+  /** A JSON Pointer to the value. */
   readonly path: string;
+  /** The value as JSON, truncated to 64 characters. */
   readonly value: string;
-  /** The document that has set it. */
+  /** The name of the document that set the value. */
   readonly name: string;
+  /** The version of the document that set the value. */
   readonly version: number;
 }
 
+/** The layers, overrides and dependents of a document, as returned by `config.source`. */
 export interface DocumentSource {
   readonly version: number;
-  /** The lowest first; none if the document is not layered. */
+  /** The layers, lowest precedence first. Empty if the document has no layers. */
   readonly layers: readonly Layer[];
-  /** What it lays over them. */
+  /** The document's overrides, exactly as written. */
   readonly own: string;
-  /** Absent for `patch`. */
+  /** The merge rules. Absent for `patch`. */
   readonly merge?: MergeRules;
-  /** Only if they were asked for. */
+  /** The origin of each value. Empty unless the `origins` option was set. */
   readonly origins: readonly Origin[];
-  /** Documents that name it as a layer. */
+  /** The documents that use this document as a layer. */
   readonly dependents: readonly string[];
 }
 
@@ -70,7 +86,7 @@ export function layeringMessage(options: LayerOptions | undefined) {
   };
 }
 
-/** Nothing where no layers are concerned. */
+/** Returns the `merged` field of a result, or an empty object if no layered documents were involved. */
 export function mergedOf(merged: readonly Merged[]): { readonly merged?: readonly Merged[] } {
   if (merged.length === 0) return {};
   return {
@@ -104,5 +120,8 @@ export const checkMergeRules = {
 };
 
 export function mergeRulesNotKnown(): QuorateError {
-  return new QuorateError('LEVEL_NOT_KNOWN', "Spring's merge rules need all members to support them: update all first");
+  return new QuorateError(
+    'LEVEL_NOT_KNOWN',
+    'not all members support the Spring merge rules: upgrade all members first',
+  );
 }

@@ -1,13 +1,16 @@
 import type { MergeRules } from '../base/merge-rules.js';
 import { configService, type NamespaceResponse } from '../wire/proto/gen/quorate.js';
 
-/** What holds for all documents of a namespace. */
+/** Settings that apply to all documents in a namespace. */
 export interface NamespaceSettings {
-  /** JSON, YAML and TOML must be well-formed, also where no schema covers them. */
+  /** Rejects JSON, YAML and TOML documents with syntax errors, even if no schema applies to them. */
   readonly checkForm: boolean;
-  /** Above 0, documents change only by proposals that so many other people approve. */
+  /**
+   * The number of required approvals. Above 0, documents can change only through proposals that this many other people
+   * approve.
+   */
   readonly approvals: number;
-  /** The merge rules of documents that get their first layers from now on. Absent for `patch`. */
+  /** The default merge rules for documents that get their first layers. Absent for `patch`. */
   readonly merge?: MergeRules;
 }
 

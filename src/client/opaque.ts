@@ -1,6 +1,9 @@
 import { inspect } from 'node:util';
 
-/** Keeps what an object holds out of inspect() and JSON: calls under way have sessions and passwords in them, and people log their clients. */
+/**
+ * Hides an object's content from inspect() and JSON. Calls in flight contain sessions and passwords, and applications
+ * may log their client.
+ */
 export function opaque<T extends object>(holder: T): T {
   const name = { value: () => `[${holder.constructor.name}]` };
   return Object.defineProperties(holder, { [inspect.custom]: name, toJSON: name });

@@ -1,96 +1,107 @@
-/** What callers may say when they connect and with each call, and the pace at which the client works by itself. */
+/** Options for connecting and for each request, and the client's internal timing. */
 
 import type { Log } from '../base/log.js';
 import type { Random } from '../base/random.js';
 import type { Credentials } from './credentials.js';
 import type { TlsOptions } from './tls.js';
 
+/** Identifies an application that reads documents, so that canary releases can select it. */
 export interface ConsumerOptions {
-  /** Needed without `instance`; it should outlive a restart. */
+  /** A name that should be stable across restarts. Required unless `instance` is set. */
   readonly name?: string | undefined;
-  /** `namespace/service`. */
+  /** The consumer's service, as `namespace/service`. */
   readonly service?: string | undefined;
-  /** Its id in that service. */
+  /** The consumer's instance ID in that service. */
   readonly instance?: string | undefined;
+  /** The consumer's availability zone. */
   readonly zone?: string | undefined;
+  /** The application's version. */
   readonly version?: string | undefined;
-  /** At most 32. */
+  /** Up to 32 labels that release steps can select on. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
 }
 
+/** Options for `connect`. */
 export interface ConnectOptions extends Credentials {
-  /** Shows no password or token. Otherwise QUORATE_USER, QUORATE_PASSWORD, QUORATE_TOKEN and their _FILE stand in for the options. */
+  /**
+   * Sends no credentials. Otherwise, missing credentials are read from QUORATE_USER, QUORATE_PASSWORD,
+   * QUORATE_PASSWORD_FILE, QUORATE_TOKEN and QUORATE_TOKEN_FILE.
+   */
   readonly anonymous?: boolean;
   /**
-   * Client addresses of members, `host:port`, or `https://host:port` with TLS: a list, or one string with commas. All members is best; one is enough to
-   * begin.
+   * The members' client addresses, as an array or a comma-separated string. Use `host:port`, or `https://host:port` for
+   * TLS. Listing all members is best, but the client can discover the others from one.
    */
   readonly endpoints: readonly string[] | string;
-  /** Encrypts. With `https://` endpoints alone the files are used that QUORATE_CACERT, QUORATE_CERT and QUORATE_KEY name. */
+  /**
+   * Enables TLS. If this is omitted and an endpoint uses `https://`, the files named by QUORATE_CACERT, QUORATE_CERT
+   * and QUORATE_KEY are used.
+   */
   readonly tls?: TlsOptions | undefined;
   /**
-   * Who the program is, so that releases can choose it. Unless told: what QUORATE_CONSUMER says, which `quorate run` sets, or else the instance that this
-   * client has registered first. False: it always gets what is for all.
+   * Identifies the application so that canary releases can select it. Defaults to QUORATE_CONSUMER (which `quorate run`
+   * sets), or else to the first instance that this client registers. With `false`, the client always reads the stable
+   * versions.
    */
   readonly consumer?: ConsumerOptions | false | undefined;
-  /** Time for one call over all its attempts, milliseconds; 10,000 unless told. */
+  /** The timeout of each request, including retries, in milliseconds. Default: 10,000. */
   readonly timeoutMs?: number;
-  /** Hears about fail-overs and lost registrations. Silent without one. */
+  /** A logger for events such as failovers and lost registrations. By default, nothing is logged. */
   readonly log?: Log;
-  /** Chooses the first endpoint and spreads retries; Math.random unless told. */
+  /** The random source for choosing the first endpoint and for retry jitter. Default: `Math.random`. */
   readonly random?: Random;
 }
 
-/** Accepted by every call. */
+/** Options that every request accepts. */
 export interface CallOptions {
-  /** Aborting ends the call with CANCELLED. A mutation that was already sent may still be applied. */
+  /** Cancels the request with CANCELLED when aborted. A write that was already sent may still be applied. */
   readonly signal?: AbortSignal;
-  /** Time for this call over all its attempts, milliseconds. */
+  /** The timeout of this request, including retries, in milliseconds. Defaults to the client's `timeoutMs`. */
   readonly timeoutMs?: number;
 }
 
-/** Accepted by every read. */
+/** Options that every read accepts. */
 export interface ReadOptions extends CallOptions {
   /**
-   * `linearizable` (default): the answer reflects every write acknowledged before. `serializable`: the applied state of the member that
-   * is asked; needs no quorum and may be old.
+   * With `linearizable` (the default), the response reflects every previously acknowledged write. With `serializable`,
+   * a member responds from its local state, which needs no quorum but may be stale.
    */
   readonly consistency?: 'linearizable' | 'serializable';
-  /** With `serializable`: wait until the member has reached this revision. */
+  /** With `serializable`, waits until the member has applied this revision. */
   readonly minRevision?: number;
 }
 
-/** Paces and limits of the client, milliseconds; tests shorten them. */
+/** The client's internal timeouts and intervals, in milliseconds. Tests shorten them. */
 export interface Tuning {
-  /** A call without an answer for so long is also sent to another member (its request id keeps it from being applied twice). */
+  /** How long to wait before sending a hedged request to another member. The request ID deduplicates writes. */
   readonly hedgeAfterMs: number;
-  /** How often waiting calls are looked at. */
+  /** How often pending calls are checked for hedging and deadlines. */
   readonly sweepMs: number;
-  /** Answers that tell of other members than before make the client ask for them, at most so often. */
+  /** The minimum interval between membership refreshes. */
   readonly membersMs: number;
-  /** Full-jitter back-off between rounds over all endpoints. */
+  /** The initial and maximum backoff (with full jitter) between rounds over all endpoints. */
   readonly backoffStartMs: number;
   readonly backoffCapMs: number;
-  /** A view or binding that is denied asks again, not sooner than this. */
+  /** The minimum delay before a view or binding retries after an access error. */
   readonly deniedMs: number;
-  /** A watch on which nothing arrived for so long, not even progress, moves on. */
+  /** A watch fails over if it receives nothing, not even a progress message, for this long. */
   readonly watchQuietMs: number;
-  /** A watch moves on from a member that has not heard from the leader for so long. */
+  /** A watch fails over if its member has not heard from the leader for this long. */
   readonly leaderContactLimitMs: number;
-  /** A watch at a revision that every member calls the future for so long begins anew. */
+  /** A watch restarts with a snapshot if all members report its revision as in the future for this long. */
   readonly aheadLimitMs: number;
-  /** A member that does not answer a keep-alive for so long is left. */
+  /** The keep-alive stream fails over if a response takes longer than this. */
   readonly keepAliveAnswerMs: number;
-  /** How long reports gather, and acknowledgements of a watch for which nobody waits. */
+  /** The batching delay for reports and for non-urgent watch acknowledgments. */
   readonly acknowledgeMs: number;
-  /** How often consumers of a service look at its settings: nobody watches them. */
+  /** How often load balancers poll a service's settings, which cannot be watched. */
   readonly settingsMs: number;
-  /** Time that close() gives to deregistrations. */
+  /** How long close() waits for deregistrations. */
   readonly closeMs: number;
-  /** Reconnect back-off of a channel: first and longest. */
+  /** The initial and maximum reconnect backoff of a channel. */
   readonly reconnectStartMs: number;
   readonly reconnectCapMs: number;
-  /** HTTP/2 pings on a connection with calls, and how long their answer may take. */
+  /** The interval and timeout of HTTP/2 pings on connections that have active calls. */
   readonly pingMs: number;
   readonly pingAnswerMs: number;
 }

@@ -1,6 +1,7 @@
 /**
- * `quorate/parsers`: values for the `parse` option of `config.bind`. They use the readers that layers and schemas use, and are a separate import so that
- * other programs do not load them. Errors never quote from the document, because a binding reports them to the cluster.
+ * `quorate/parsers` provides functions for the `parse` option of `config.bind`. They use the same parsers as the
+ * server's layers and schemas, and are a separate import so that other applications do not load them. Errors never
+ * quote the document, because bindings report them to the cluster.
  */
 import { declaredFormat } from '../base/content-type.js';
 import { readProperties } from '../base/formats/assignments.js';
@@ -20,7 +21,7 @@ export function parseYaml(document: ConfigDocument): unknown {
   });
 }
 
-/** Dates and times become RFC 3339 strings, since a Date would lose microseconds and the offset. */
+/** Parses TOML. Dates and times become RFC 3339 strings, because a Date would lose microseconds and the offset. */
 export function parseToml(document: ConfigDocument): unknown {
   return parsing(document, (text) => plain(readToml(text)));
 }
@@ -32,7 +33,10 @@ export function parseProperties(document: ConfigDocument): Record<string, string
   );
 }
 
-/** Parses JSON, YAML, TOML or properties, by the content type or else the extension of the key. Other documents stay text. */
+/**
+ * Parses JSON, YAML, TOML or Java properties, based on the content type or else the key's extension. Other documents
+ * are returned as text.
+ */
 export function parseByFormat(document: ConfigDocument): unknown {
   const format = declaredFormat(document);
   if (format === 'JSON') return parsing(document, parseExactJson);
@@ -53,7 +57,10 @@ function parsing<Value>(document: ConfigDocument, parse: (text: string) => Value
   }
 }
 
-/** Sections usually belong to different Spring profiles, and a binding has no profile to choose by. */
+/**
+ * Rejects multiple sections. They usually belong to different Spring profiles, and a binding has no profile to select
+ * one.
+ */
 function onlySection<Section>(sections: readonly Section[]): Section | undefined {
   if (sections.length > 1)
     throw new Malformed(`has ${sections.length} sections separated by ---, and a binding needs one`);

@@ -1,4 +1,4 @@
-/** Proposals: changes of documents that wait for approvals, for a time, or both. */
+/** Manages proposals: document changes that wait for approvals, for a scheduled time, or both. */
 
 import {
   type ListProposalsResponse,
@@ -15,35 +15,47 @@ import type { CallOptions, ReadOptions } from './options.js';
 import { readMessage } from './read.js';
 import { type CanaryOptions, checkedRollout } from './releases.js';
 
+/** A set of document changes that waits for approvals or for a scheduled time. */
 export type Proposal = PlainProposal<ConfigDocument>;
 
+/** Options for `proposals.propose`. */
 export interface ProposeOptions extends MutationOptions, Pick<PublishOptions, 'again'> {
-  /** Not before this time. Text is RFC 3339 with an offset, `2027-03-01 09:00 Europe/Paris`, or `+90m`. */
+  /**
+   * The earliest time to publish. A string can be RFC 3339 with an offset, `2027-03-01 09:00 Europe/Paris` or `+90m`.
+   */
   readonly at?: Date | string;
-  /** At this time the values from before come back. */
+  /** Makes the change temporary: the previous values are restored at this time. */
   readonly until?: Date | string;
-  /** At least so many. By default what the namespace asks for, and 1 if it has no time. */
+  /** The number of required approvals. Defaults to the namespace's setting, and to at least 1 if no time is given. */
   readonly approvals?: number;
-  /** A reason to go without approvals. Needs the grant `config override`. */
+  /** A reason for bypassing approval. Requires the `config override` permission. */
   readonly override?: string;
-  /** It begins a release instead of going to all at once. */
+  /** Starts a canary release instead of publishing to all consumers at once. */
   readonly rollout?: CanaryOptions;
-  /** A proposal that is withdrawn for this one. Its authors stay, and what is not given here; its approvals do not. */
+  /**
+   * The ID of a proposal to withdraw and replace. Its authors and any options not set here carry over; its approvals do
+   * not.
+   */
   readonly replaces?: number;
 }
 
+/** Options for `proposals.list`. */
 export interface ListProposalsOptions extends ReadOptions {
+  /** Returns only proposals in this namespace. */
   readonly namespace?: string;
-  /** Also those that have ended. */
+  /** Includes proposals that have ended. */
   readonly all?: boolean;
 }
 
-/** `quorate.config.proposals`. */
+/** Manages proposals for reviewed and scheduled changes. Available as `quorate.config.proposals`. */
 export class ProposalClient {
-  /** Made by connect(). */
+  /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {}
 
-  /** Up to 128 changes of one namespace, checked as by a publish. With `replaces` and no changes, that proposal is renewed. */
+  /**
+   * Proposes up to 128 changes in one namespace. They are validated as in `publish`. With `replaces` and no changes,
+   * the replaced proposal is renewed.
+   */
   async propose(changes: readonly PublishChange[], options: ProposeOptions = {}): Promise<Proposal> {
     const { approvals, override, rollout, replaces } = options;
     const request = {
@@ -58,23 +70,32 @@ export class ProposalClient {
     return this.connection.unary(procedures.propose, request, options);
   }
 
-  /** @throws QuorateError CANNOT_APPROVE, PROPOSAL_OUTDATED, PROPOSAL_ENDED */
+  /**
+   * Approves a proposal. The last required approval publishes it, unless it is scheduled for later.
+   * @throws QuorateError CANNOT_APPROVE, PROPOSAL_OUTDATED, PROPOSAL_ENDED
+   */
   async approve(id: number, options?: CallOptions): Promise<Proposal> {
     return this.connection.unary(procedures.approve, { id, requestId: this.connection.nextRequestId() }, options);
   }
 
-  /** Drops one that is not published, or ends a temporary one now. @throws QuorateError PROPOSAL_ENDED */
+  /**
+   * Withdraws an unpublished proposal, or reverts a temporary change now.
+   * @throws QuorateError PROPOSAL_ENDED
+   */
   async withdraw(id: number, options: MutationOptions = {}): Promise<Proposal> {
     const request = { id, author: options.author, reason: options.comment, requestId: this.connection.nextRequestId() };
     return this.connection.unary(procedures.withdraw, request, options);
   }
 
-  /** With its contents; those of secrets only with `reveal`. @throws QuorateError PROPOSAL_NOT_FOUND */
+  /**
+   * Returns a proposal, including the proposed content. The values of secrets are included only with `reveal`.
+   * @throws QuorateError PROPOSAL_NOT_FOUND
+   */
   async get(id: number, options?: ReadOptions & { readonly reveal?: boolean }): Promise<Proposal> {
     return this.connection.unary(procedures.get, { id, reveal: options?.reveal, read: readMessage(options) }, options);
   }
 
-  /** Newest first; pages are fetched as needed. */
+  /** Iterates over proposals, newest first. Pages are fetched on demand. */
   async *list(options?: ListProposalsOptions): AsyncGenerator<Proposal, void, undefined> {
     const request = { namespace: options?.namespace, all: options?.all, read: readMessage(options) };
     let pageToken = '';
@@ -90,11 +111,11 @@ export class ProposalClient {
   }
 }
 
-/** Empty text, as of a variable that is not set, must not mean "now" or "for ever". */
+/** Rejects an empty string, so that an unset variable is not taken to mean "now" or "forever". */
 function timeText(time: Date | string | undefined, field: string): string | undefined {
   if (time === undefined || (typeof time === 'string' && time !== '')) return time;
   if (time instanceof Date && !Number.isNaN(time.getTime())) return time.toISOString();
-  throw wrong(field, 'a valid Date, or a time as text', time);
+  throw wrong(field, 'a valid Date or a time string', time);
 }
 
 function proposalOf(message: ProposalMessage | null): Proposal {

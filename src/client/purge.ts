@@ -3,17 +3,19 @@ import { flag, text, wholeNumber } from './checks.js';
 import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';
 
+/** Options for `config.purge`. */
 export interface PurgeOptions extends CallOptions {
-  /** Only this document. */
+  /** Purges only this document. */
   readonly key?: string;
-  /** Only the documents whose keys start with this. */
+  /** Purges only documents whose keys start with this prefix. */
   readonly prefix?: string;
-  /** Only documents that were deleted at least this long ago. */
+  /** Purges only documents that were deleted at least this many milliseconds ago. */
   readonly olderThanMs?: number;
-  /** Count, and remove nothing. */
+  /** Returns the counts without removing anything. */
   readonly dryRun?: boolean;
 }
 
+/** The number of documents and versions that a purge removed, or would remove in a dry run. */
 export interface Purged {
   readonly documents: number;
   readonly versions: number;

@@ -1,4 +1,4 @@
-/** The client as a whole. */
+/** The top-level client object. */
 
 import { AuditClient } from './audit.js';
 import { AuthClient } from './auth.js';
@@ -10,16 +10,23 @@ import type { Connection } from './connection.js';
 import { RegistryClient } from './registry.js';
 import { SecretsClient } from './secrets.js';
 
+/** A client for a Quorate cluster. Create it with `connect`, and call `close` when you are done. */
 export class QuorateClient {
+  /** Configuration documents, canary releases, proposals and schemas. */
   readonly config: ConfigClient;
+  /** Service registration and discovery. */
   readonly registry: RegistryClient;
+  /** Cluster administration. */
   readonly cluster: ClusterClient;
+  /** The keys that encrypt secrets. */
   readonly secrets: SecretsClient;
+  /** Users, roles and tokens. */
   readonly auth: AuthClient;
+  /** The members' audit logs. */
   readonly audit: AuditClient;
   private closing: Promise<void> | undefined;
 
-  /** Made by connect(). */
+  /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {
     this.config = new ConfigClient(connection);
     this.registry = new RegistryClient(connection);
@@ -29,14 +36,14 @@ export class QuorateClient {
     this.auth = new AuthClient(connection);
   }
 
-  /** Many small writes, acknowledged in order. */
+  /** Creates a writer that streams many small writes and acknowledges them in order. */
   bulk(options?: BulkOptions): BulkWriter {
     return new BulkWriter(this.connection, options);
   }
 
   /**
-   * Closes registrations (which removes their instances, for two seconds at most), then ends every call, watch, timer and connection, so
-   * that the process can exit. Never fails.
+   * Deregisters this client's instances, waiting at most two seconds. Then closes all requests, watches, timers and
+   * connections so that the process can exit. Never rejects.
    */
   close(): Promise<void> {
     this.closing ??= this.shutDown();
@@ -44,7 +51,7 @@ export class QuorateClient {
   }
 
   private async shutDown(): Promise<void> {
-    // Without registrations and views everything has ended when close() returns.
+    // Await only if necessary, so that close() completes synchronously when there are no registrations or views.
     const registrations = this.registry.closeRegistrations(this.connection.ring.tuning.closeMs);
     if (registrations !== undefined) await registrations;
     const partings = this.connection.close();

@@ -5,7 +5,7 @@ import type { ReadOptions } from './options.js';
 
 const consistencies = { linearizable: Consistency.LINEARIZABLE, serializable: Consistency.SERIALIZABLE } as const;
 
-/** The read options of a request; none for the default, which is linearizable. */
+/** Converts read options to protobuf. Returns undefined for the default, a linearizable read. */
 export function readMessage(options: ReadOptions | undefined): ReadOptionsMessage | undefined {
   if (!options) return undefined;
   const consistency = oneOf(consistencies, options.consistency ?? 'linearizable', 'consistency');

@@ -1,4 +1,4 @@
-/** An instance that stays registered until its handle is closed. */
+/** Keeps an instance registered until the registration is closed. */
 
 import { Code, QuorateError, type Reason } from '../base/errors.js';
 import { setLongTimeout } from '../base/timers.js';
@@ -11,23 +11,31 @@ import type { InstanceData, InstanceRef, InstanceStatus } from './instance.js';
 import type { KeepAlives } from './keep-alive.js';
 import type { CallOptions } from './options.js';
 
+/** The state of a registration. It is `lost` from the expiry of its lease until it has been re-registered. */
 export type RegistrationState = 'registered' | 'lost' | 'reregistered' | 'closed';
 
+/** Options for `registry.register`. */
 export interface RegistrationOptions extends CallOptions {
-  /** The instance disappears this long after its owner fell silent, milliseconds: 1,000 to 86,400,000; 10,000 unless told. */
+  /**
+   * The lease's time to live, from 1,000 to 86,400,000 ms. The instance is removed this long after its last keep-alive.
+   * Default: 10,000.
+   */
   readonly ttlMs?: number;
-  /** Remove the instance on close (default), or leave it until its lease runs out. */
+  /** Whether `close()` deregisters the instance. If false, it stays until its lease expires. Default: true. */
   readonly deregisterOnClose?: boolean;
-  /** Hears of every change of the state: `lost` when the lease was gone, `reregistered` when a new one is held. */
+  /**
+   * Called on every state change. `lost` means that the lease expired, and `reregistered` that the instance has a new
+   * lease.
+   */
   readonly onStateChange?: (state: RegistrationState) => void;
   /**
-   * Called when a newer registration has taken the instance over, such as that of the next process in a rolling restart. This one is `closed` then, and its
-   * calls fail with LEASE_MISMATCH.
+   * Called when a newer registration replaces this one, for example in a rolling restart. This registration is then
+   * `closed`, and its methods fail with LEASE_MISMATCH.
    */
   readonly onReplaced?: () => void;
 }
 
-/** The calls that a registration makes; the registry client has them. */
+/** The registry client methods that a registration uses. */
 export interface RegistryCalls {
   grant(
     instance: InstanceData,
@@ -38,28 +46,29 @@ export interface RegistryCalls {
   drain(ref: InstanceRef, options?: DrainOptions): Promise<Drained>;
 }
 
-/** Pause before a refused re-registration is tried again; failures of members are retried by the call itself. */
+/** The backoff for retrying a rejected re-registration. Member failures are retried within each request. */
 const retryStartMs = 100;
 const retryCapMs = 5_000;
 
+/** A handle that keeps an instance registered until it is closed. Created by `registry.register`. */
 export class Registration {
   private data: InstanceData;
-  /** What the store has taken last. */
+  /** The last data that the cluster accepted. */
   private accepted: InstanceData;
-  /** What it refused while it was registered anew. */
+  /** Data that the cluster rejected as invalid during re-registration. */
   private refused: { readonly data: InstanceData; readonly error: unknown } | undefined;
   private leaseId: string;
   private readonly ttlMs: number;
   private current: RegistrationState = 'registered';
-  /** Registering anew; settles when that has succeeded or the handle is closed, and never fails. */
+  /** The re-registration in progress. Resolves on success or close, and never rejects. */
   private restoring: Promise<void> | undefined;
   private endPause: (() => void) | undefined;
-  /** close() was called. */
+  /** True once close() has been called or the registration has been replaced. */
   private ending = false;
   private closing: Promise<void> | undefined;
   private isReplaced = false;
 
-  /** Made by register(). */
+  /** @internal Created by `registry.register()`. */
   constructor(
     private readonly calls: RegistryCalls,
     private readonly keepAlives: KeepAlives,
@@ -78,33 +87,34 @@ export class Registration {
     this.tell('registered');
   }
 
-  /** The instance as its owner wants it. */
+  /** The desired instance data, including any updates. */
   get instance(): InstanceData {
     return this.data;
   }
 
-  /** The lease that it hangs on; changes when it is registered anew. */
+  /** The ID of the instance's lease. It changes when the instance is re-registered. */
   get lease(): string {
     return this.leaseId;
   }
 
+  /** The current state of the registration. */
   get state(): RegistrationState {
     return this.current;
   }
 
-  /** A newer registration has the instance. */
+  /** True if a newer registration has replaced this one. */
   get replaced(): boolean {
     return this.isReplaced;
   }
 
-  /** Changes the status, also for later re-registrations. */
+  /** Changes the instance's status. Later re-registrations keep the new status. */
   async setStatus(status: InstanceStatus, options?: CallOptions): Promise<void> {
     await this.change({ status }, 'INSTANCE_NOT_FOUND', options, (data) =>
       this.calls.setStatus(data, status, { ...options, lease: this.leaseId }),
     );
   }
 
-  /** Drains the instance, which stays registered as DRAINING until the handle is closed: see drain() of the registry client. */
+  /** Drains the instance (see `registry.drain`). It stays registered as DRAINING until the registration is closed. */
   async drain(options?: DrainOptions): Promise<Drained> {
     this.mustBeOpen();
     this.data = { ...this.data, status: 'DRAINING' };
@@ -121,14 +131,14 @@ export class Registration {
     return this.calls.drain(this.data, { ...options, lease: this.leaseId });
   }
 
-  /** Changes what is said about the instance, all but its name. */
+  /** Updates any of the instance's data except its namespace, service and ID. */
   async update(changes: Partial<Omit<InstanceData, keyof InstanceRef>>, options?: CallOptions): Promise<void> {
     await this.change(changes, 'LEASE_NOT_FOUND', options, (data) =>
       this.calls.grant(data, { ...options, lease: this.leaseId }),
     );
   }
 
-  /** @param gone the reason of a refusal that means: it is not registered any more */
+  /** @param gone The error reason that means that the instance is no longer registered. */
   private async change(
     changes: Partial<InstanceData>,
     gone: Reason,
@@ -145,7 +155,7 @@ export class Registration {
         this.accept(data);
         return;
       } catch (error) {
-        // What the store will never take must not stand in the way of what comes later.
+        // Revert invalid data, so that it does not break later updates and re-registrations.
         if (isWrong(error) && this.data === data) this.data = before;
         if (reasonOf(error) === 'LEASE_MISMATCH') this.onReplaced();
         if (reasonOf(error) !== gone) throw error;
@@ -157,8 +167,8 @@ export class Registration {
   }
 
   /**
-   * Ends the keep-alives and removes the instance, unless another owner has taken its name. Never fails: what cannot be removed now goes when
-   * the lease runs out.
+   * Stops the keep-alives and deregisters the instance, unless a newer registration has replaced it. Never rejects: if
+   * deregistration fails, the instance is removed when its lease expires.
    */
   close(options?: CallOptions): Promise<void> {
     this.closing ??= this.shutDown(options?.timeoutMs ?? this.connection.timeoutMs, options?.signal);
@@ -171,7 +181,7 @@ export class Registration {
     this.endPause?.();
     const { log } = this.connection.ring;
     const { namespace, service, id } = this.data;
-    // A re-registration under way may still succeed and would then outlive this handle.
+    // Wait for a re-registration in flight, which could otherwise succeed after the deregistration.
     const settled = this.restoring === undefined || (await within(this.restoring, timeoutMs));
     if (settled && this.options?.deregisterOnClose !== false) {
       try {
@@ -179,7 +189,10 @@ export class Registration {
       } catch (error) {
         const reason = reasonOf(error);
         if (reason !== 'INSTANCE_NOT_FOUND' && reason !== 'LEASE_MISMATCH')
-          log.warn({ namespace, service, id, error: messageOf(error) }, 'not deregistered: its lease will run out');
+          log.warn(
+            { namespace, service, id, error: messageOf(error) },
+            'failed to deregister an instance; it will be removed when its lease expires',
+          );
       }
     }
     this.connection.consumer.onClosed(this);
@@ -202,13 +215,13 @@ export class Registration {
     if (this.ending || this.restoring !== undefined) return;
     this.keepAlives.forget(this.leaseId);
     const { namespace, service, id } = this.data;
-    this.connection.ring.log.warn({ namespace, service, id }, 'a registration was lost: registering anew');
-    // In this order, so that a listener which calls update() finds the restoring under way.
+    this.connection.ring.log.warn({ namespace, service, id }, 'a registration was lost; re-registering');
+    // Start restoring before notifying, so that a listener that calls update() sees the re-registration in progress.
     this.restoring = this.restore();
     this.tell('lost');
   }
 
-  /** Only one can have it, and the newest is wanted: to register again would take it from that one, which would do the same. */
+  /** Yields to the newer registration. Re-registering would make the two replace each other forever. */
   private onReplaced(): void {
     if (this.ending) return;
     this.ending = true;
@@ -217,7 +230,7 @@ export class Registration {
     this.keepAlives.forget(this.leaseId);
     this.endPause?.();
     const { namespace, service, id } = this.data;
-    this.connection.ring.log.warn({ namespace, service, id }, 'a newer registration has taken the instance over');
+    this.connection.ring.log.warn({ namespace, service, id }, 'a newer registration has replaced this instance');
     this.connection.consumer.onClosed(this);
     this.onClosed();
     this.tell('closed');
@@ -228,7 +241,7 @@ export class Registration {
     const backoff = new Backoff(retryStartMs, retryCapMs, this.connection.ring.random);
     let lease: string | undefined;
     let sent: InstanceData | undefined;
-    // Once more on the new lease when the data changed meanwhile.
+    // Repeat with the new lease if the data changed during the request.
     while (sent !== this.data && !this.ending && !this.connection.closed) {
       const data = this.data;
       try {
@@ -250,7 +263,7 @@ export class Registration {
           if (this.data === data) this.data = this.accepted;
           continue;
         }
-        this.connection.ring.log.warn({ error: messageOf(error) }, 'registering anew failed');
+        this.connection.ring.log.warn({ error: messageOf(error) }, 're-registration failed');
         await this.pause(backoff.next());
       }
     }
@@ -275,12 +288,12 @@ export class Registration {
     const timeoutMs = milliseconds(options?.timeoutMs ?? this.connection.timeoutMs, 'timeoutMs');
     const settled = this.restoring === undefined || (await within(this.restoring, timeoutMs));
     if (this.ending) throw cancelled('the registration was closed');
-    if (!settled) throw new QuorateError('DEADLINE_EXCEEDED', `not registered anew within ${timeoutMs} ms`);
+    if (!settled)
+      throw new QuorateError('DEADLINE_EXCEEDED', `the instance was not re-registered within ${timeoutMs} ms`);
   }
 
   private mustBeOpen(): void {
-    if (this.isReplaced)
-      throw new QuorateError('LEASE_MISMATCH', 'a newer registration has taken the instance over: this one has ended');
+    if (this.isReplaced) throw new QuorateError('LEASE_MISMATCH', 'this registration has been replaced by a newer one');
     if (this.ending) throw cancelled('the registration is closed');
   }
 
@@ -293,17 +306,17 @@ export class Registration {
     try {
       listener?.();
     } catch (error) {
-      this.connection.ring.log.error({ error: messageOf(error) }, 'a listener of a registration failed');
+      this.connection.ring.log.error({ error: messageOf(error) }, 'a registration listener threw an error');
     }
   }
 }
 
-/** The store will never take it, or it was never sent. */
+/** Returns true if the data itself is invalid, so that retrying cannot succeed. */
 function isWrong(error: unknown): boolean {
   return error instanceof TypeError || (error instanceof QuorateError && error.code === Code.INVALID_ARGUMENT);
 }
 
-/** Whether the promise, which never fails, settles in time. */
+/** Returns true if the promise resolves within the timeout. The promise must not reject. */
 function within(promise: Promise<void>, ms: number): Promise<boolean> {
   return new Promise((resolve) => {
     const timer = setLongTimeout(() => resolve(false), ms);

@@ -1,4 +1,4 @@
-/** How service instances are watched. */
+/** Watches of service instances. */
 
 import {
   type RegistryChanges,
@@ -16,16 +16,18 @@ import { type Instance, type InstanceSelector, instanceOf, selectorMessage } fro
 import { InstanceSum } from './instance-sum.js';
 import type { ViewModel } from './view.js';
 
+/** Selects the instances to watch. */
 export interface RegistrySelection {
   readonly namespace: string;
-  /** None: every service of the namespace. At most 128. */
+  /** Up to 128 services. By default, all services in the namespace are watched. */
   readonly services?: readonly string[];
+  /** Filters the instances. */
   readonly selector?: InstanceSelector;
 }
 
 export type RegistryFollower = Follower<WatchRegistryRequestIn, WatchRegistryResponse, Instance, RegistryChangesEvent>;
 
-/** @param subscriber says how far it acts; undefined: nobody waits for it */
+/** @param subscriber The name under which the watch acknowledges changes. If undefined, drains do not wait for it. */
 export function registryFollower(
   connection: Connection,
   selection: RegistrySelection,
@@ -47,7 +49,7 @@ export function registryFollower(
     }),
     sum: new InstanceSum(),
     feedback: subscriber === undefined ? undefined : new Acknowledger(connection, subscriber),
-    // Whatever may be the end of an instance: only for that does anybody wait.
+    // Drains wait only for events that may take an instance out of service.
     isAwaited: (event) =>
       event.kind === 'snapshot'
         ? event.resync
@@ -56,7 +58,7 @@ export function registryFollower(
   return new Follower(connection, protocol);
 }
 
-/** A view of one service's instances is a map by id. */
+/** Indexes a view of one service's instances by ID. */
 export const registryViewModel: ViewModel<Instance, RegistryChangesEvent> = {
   keyOf: (instance) => instance.id,
   updated: (changes) => changes.updated,

@@ -1,4 +1,4 @@
-/** Services and their instances: register, discover, follow. */
+/** Registers, discovers and watches service instances. */
 
 import {
   type DeregisterResponse,
@@ -36,83 +36,104 @@ import { subscriberPrefix } from './subscriber-prefix.js';
 import { LiveView, type ViewOptions } from './view.js';
 import { Watch } from './watch.js';
 
+/** Options for `registry.grant`. */
 export interface GrantOptions extends CallOptions {
-  /** Time to live of a new lease, milliseconds: 1,000 to 86,400,000; 10,000 unless told. */
+  /** The time to live of a new lease, from 1,000 to 86,400,000 ms. Default: 10,000. */
   readonly ttlMs?: number;
-  /** An existing lease to hang on instead of a new one. */
+  /** An existing lease to attach the instance to. By default, a new lease is created. */
   readonly lease?: string;
 }
 
-/** An instance hangs on a lease. */
+/** The lease that an instance was attached to, and the revision of the registration. */
 export interface Granted {
+  /** The lease ID, in lowercase hex. */
   readonly lease: string;
   readonly ttlMs: number;
   readonly revision: number;
 }
 
+/** Options for `registry.deregister`. */
 export interface DeregisterOptions extends CallOptions {
-  /** Only while the instance hangs on this lease, else LEASE_MISMATCH: an owner cannot remove its successor. */
+  /**
+   * Fails with LEASE_MISMATCH unless the instance is still attached to this lease, so that a previous owner cannot
+   * remove its replacement.
+   */
   readonly lease?: string;
 }
 
+/** Options for `registry.setStatus`. */
 export interface SetStatusOptions extends CallOptions {
-  /** Why, for people to read: at most 256 characters. */
+  /** A human-readable reason, at most 256 characters. */
   readonly reason?: string;
-  /** Name of the operator who sets it: it stays until an operator sets UP, whatever the owner does. */
+  /**
+   * The operator's name. If set, the status is an override that lasts until an operator sets UP, whatever the owner
+   * does.
+   */
   readonly operator?: string;
-  /** The owner sets it: only while the instance hangs on this lease, else LEASE_MISMATCH. */
+  /** The owner's lease. Fails with LEASE_MISMATCH unless the instance is still attached to it. */
   readonly lease?: string;
 }
 
-/** What became of a new status. */
+/** The result of a status change. */
 export interface StatusSet {
   readonly revision: number;
-  /** What counts now: another one where the owner, or an operator, says worse. Absent: the instance is not registered, or the member is an old one. */
+  /**
+   * The effective status, which differs from the requested one if the owner or an operator has set a worse one. Absent
+   * if the instance is not registered or the member is too old to report it.
+   */
   readonly status?: InstanceStatus;
 }
 
+/** Options for `registry.putService`. */
 export interface PutServiceOptions extends CallOptions {
-  /** Only if the settings have this version (0: only if there are none), else VERSION_MISMATCH. */
+  /** Fails with VERSION_MISMATCH unless the settings have this version. 0 means that they must never have been set. */
   readonly ifVersion?: number;
 }
 
+/** Options and filters for `registry.listInstances`. */
 export interface ListInstancesOptions extends ReadOptions, InstanceSelector {}
 
+/** Options for `registry.watch`. */
 export interface RegistryWatchOptions extends RegistrySelection, WatchOptions {
   /**
-   * A unique name: drains wait until this watch has taken in the change, which it has when it is asked for the next event. 1 to 128 characters
-   * [A-Za-z0-9._:-]. Nobody waits for a watch without one.
+   * A unique name of 1 to 128 characters from `[A-Za-z0-9._:-]`. If set, drains wait until this watch has processed the
+   * change. An event counts as processed when the next one is requested.
    */
   readonly subscriber?: string;
 }
 
+/** Options for `registry.view`. */
 export interface RegistryViewOptions extends ViewOptions {
+  /** Filters the instances. */
   readonly selector?: InstanceSelector;
   /**
-   * Drains wait until the listeners of this view were called. The name by which they know it, unique; made of host and process unless told. False:
-   * nobody waits for it.
+   * A unique name for this view. Drains wait until the view's listeners have been called. Defaults to a name based on
+   * the host and process ID. With `false`, drains do not wait for this view.
    */
   readonly subscriber?: string | false;
 }
 
-/** Instances of one service by id. */
+/** A live map of one service's instances by ID. */
 export type RegistryView = LiveView<Instance, RegistryChangesEvent>;
 
-/** `quorate.registry`. Every call fails with a QuorateError; mutations are never applied twice, whatever happens on the way. */
+/**
+ * Registers and discovers service instances. Available as `quorate.registry`. Methods reject with a `QuorateError`.
+ * Retried writes are deduplicated, so a write is never applied twice.
+ */
 export class RegistryClient {
   private readonly keepAlives: KeepAlives;
   private readonly registrations = new Set<Registration>();
   private subscriberPrefix: string | undefined;
   private subscribers = 0;
 
-  /** Made by connect(). */
+  /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {
     this.keepAlives = new KeepAlives(connection);
   }
 
   /**
-   * Registers an instance (or replaces the one of the same id) and keeps it registered until the handle is closed: through failures of
-   * members, and anew if its lease is lost.
+   * Registers an instance, replacing any instance with the same ID, and keeps it registered until the registration is
+   * closed. Keep-alives fail over between members, and the instance is re-registered if its lease expires.
    * @throws QuorateError INVALID_NAME, INVALID_FIELD, INVALID_TTL
    */
   async register(instance: InstanceData, options?: RegistrationOptions): Promise<Registration> {
@@ -124,7 +145,10 @@ export class RegistryClient {
     return registration;
   }
 
-  /** Registers an instance once; keeping it alive is left to others. @throws QuorateError LEASE_NOT_FOUND */
+  /**
+   * Registers an instance once, without sending keep-alives.
+   * @throws QuorateError LEASE_NOT_FOUND
+   */
   async grant(instance: InstanceData, options?: GrantOptions): Promise<Granted> {
     const request = {
       instance: instanceMessage(instance),
@@ -135,14 +159,20 @@ export class RegistryClient {
     return this.connection.unary(procedures.register, request, options);
   }
 
-  /** Removes an instance at once. @throws QuorateError INSTANCE_NOT_FOUND, LEASE_MISMATCH */
+  /**
+   * Removes an instance immediately.
+   * @throws QuorateError INSTANCE_NOT_FOUND, LEASE_MISMATCH
+   */
   deregister(ref: InstanceRef, options?: DeregisterOptions): Promise<{ readonly revision: number }> {
     const { namespace, service, id } = ref;
     const request = { namespace, service, id, lease: options?.lease, requestId: this.connection.nextRequestId() };
     return this.connection.unary(procedures.deregister, request, options);
   }
 
-  /** Changes the status of an instance. @throws QuorateError INSTANCE_NOT_FOUND, LEASE_MISMATCH */
+  /**
+   * Changes the status of an instance.
+   * @throws QuorateError INSTANCE_NOT_FOUND, LEASE_MISMATCH
+   */
   async setStatus(ref: InstanceRef, status: InstanceStatus, options?: SetStatusOptions): Promise<StatusSet> {
     const { namespace, service, id } = ref;
     const requestId = this.connection.nextRequestId();
@@ -160,8 +190,9 @@ export class RegistryClient {
   }
 
   /**
-   * Marks an instance DRAINING, and resolves when every live subscriber of its service acts by that, or when the time is up: then `missing` says who may
-   * still send to it. What a call asks for meanwhile goes on.
+   * Sets an instance to DRAINING and waits until every live subscriber of its service has acknowledged the change. On
+   * timeout it also resolves, and `missing` lists subscribers that may still send requests. Requests in flight are not
+   * interrupted.
    * @throws QuorateError INSTANCE_NOT_FOUND
    */
   async drain(ref: InstanceRef, options?: DrainOptions): Promise<Drained> {
@@ -169,7 +200,10 @@ export class RegistryClient {
     return this.connection.unary(procedure, request, { ...options, timeoutMs });
   }
 
-  /** Sets the settings of a service, all of them: what is left out has its default. @throws QuorateError VERSION_MISMATCH */
+  /**
+   * Replaces a service's settings. Omitted settings are reset to their defaults.
+   * @throws QuorateError VERSION_MISMATCH
+   */
   async putService(
     namespace: string,
     name: string,
@@ -184,17 +218,17 @@ export class RegistryClient {
     return this.connection.unary(procedures.putService, request, options);
   }
 
-  /** The settings of a service, and how it is. One that nobody knows has the default settings and no instances. */
+  /** Returns a service's settings and instance counts. An unknown service has the default settings and no instances. */
   async getService(namespace: string, name: string, options?: ReadOptions): Promise<ServiceInfo> {
     return this.connection.unary(procedures.getService, { namespace, name, read: readMessage(options) }, options);
   }
 
-  /** The services of a namespace that have instances. */
+  /** Lists the services in a namespace that have instances. */
   async listServices(namespace: string, options?: ReadOptions): Promise<readonly ServiceSummary[]> {
     return this.connection.unary(procedures.listServices, { namespace, read: readMessage(options) }, options);
   }
 
-  /** The instances of a service in id order, as of one revision: all, or those that the selector matches. */
+  /** Lists a service's instances as of one revision, ordered by ID. The options can filter them. */
   async listInstances(
     namespace: string,
     service: string,
@@ -203,7 +237,7 @@ export class RegistryClient {
     const request = { namespace, service, selector: selectorMessage(options), read: readMessage(options) };
     const begun = performance.now();
     return allInstances((wish) => {
-      // All pages together have the time of one call.
+      // One timeout covers all pages.
       const passedMs = wish.pageToken === '' ? 0 : performance.now() - begun;
       const timeoutMs = options?.timeoutMs ?? this.connection.timeoutMs;
       const left = passedMs === 0 ? options : { ...options, timeoutMs: Math.max(1, timeoutMs - passedMs) };
@@ -212,19 +246,20 @@ export class RegistryClient {
   }
 
   /**
-   * Follows one, many or all services of a namespace: first the full state, then every change once and in order, across failures of
-   * members. Begins when iterated; ends with `break`, the signal, its close() or the client's.
+   * Watches some or all services in a namespace. Yields a snapshot, then every change exactly once and in order, even
+   * across failovers. The watch starts when it is iterated. It ends on `break`, when its signal is aborted, or when it
+   * or the client is closed.
    */
   watch(options: RegistryWatchOptions): Watch<RegistryEvent> {
     return new Watch(registryFollower(this.connection, options, options.subscriber), options);
   }
 
-  /** How often consumers of a service look at its settings, milliseconds. @internal */
+  /** The interval for polling service settings, in milliseconds. @internal */
   get settingsMs(): number {
     return this.connection.ring.tuning.settingsMs;
   }
 
-  /** A map of a service's instances by id that keeps itself up to date. */
+  /** Returns a map of a service's instances by ID, which updates automatically. */
   view(namespace: string, service: string, options?: RegistryViewOptions): RegistryView {
     const selection = { namespace, services: [service], selector: options?.selector };
     const subscriber = options?.subscriber ?? this.nextSubscriber();
@@ -238,7 +273,7 @@ export class RegistryClient {
     return `${this.subscriberPrefix}${this.subscribers}`;
   }
 
-  /** Closes all registrations, giving each this long. Called by the client's close(). */
+  /** @internal Closes all registrations, each with this timeout. Called by the client's `close()`. */
   closeRegistrations(timeoutMs: number): Promise<unknown> | undefined {
     if (this.registrations.size === 0) return undefined;
     return Promise.all([...this.registrations].map((registration) => registration.close({ timeoutMs })));

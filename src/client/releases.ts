@@ -1,4 +1,4 @@
-/** Releases: changes of documents that go to some consumers first. */
+/** Manages canary releases, which deliver document changes to some consumers first. */
 import { Code, QuorateError } from '../base/errors.js';
 import {
   type BeginReleaseResponse,
@@ -23,7 +23,9 @@ import type { Connection } from './connection.js';
 import type { CallOptions, ReadOptions } from './options.js';
 import { readMessage } from './read.js';
 
+/** Identifies a release. Any `Release` can be passed as one. */
 export type ReleaseRef = Pick<Release, 'namespace' | 'id'>;
+/** An action on a release: NEXT (advance), FINISH (promote), BACK (abort) or HOLD (pause). */
 export type ReleaseMove = (typeof releaseMoves)[number];
 
 /** The steps of a canary release and the rules for moving through them. */
@@ -38,45 +40,53 @@ export interface CanaryOptions extends RolloutOptions {
   readonly acceptRefusals?: number;
 }
 
+/** Options for `releases.begin` and `releases.preview`. */
 export interface BeginReleaseOptions extends Omit<PublishOptions, 'waitMs'>, CanaryOptions {}
 
+/** A release that has just started. */
 export interface BegunRelease extends Release {
-  /** The first step reaches so many of so many processes. */
+  /** The number of processes that the first step selects. */
   readonly chosen: number;
+  /** The number of processes in the first step's audience. */
   readonly of: number;
-  /** Members whose consumers are not counted. */
+  /** Members that did not respond. Their consumers are not counted. */
   readonly silent: readonly string[];
-  /** See ReleaseClient.ended. */
+  /** Waits until the release is promoted, rolled back or paused. See `ReleaseClient.ended`. */
   ended(options?: Pick<CallOptions, 'signal'>): Promise<Release>;
 }
 
+/** Options for advancing, promoting, aborting or pausing a release. */
 export interface MoveReleaseOptions extends MutationOptions {
-  /** Only if this is the last step that was taken, else RELEASE_MOVED. */
+  /** Fails with RELEASE_MOVED unless the release is at this step. */
   readonly ifStep?: number;
 }
 
+/** Options for `releases.list`. */
 export interface ListReleasesOptions extends ReadOptions {
-  /** Only those of this document. */
+  /** Returns only releases of this document. */
   readonly key?: string;
-  /** Only those that have not ended. */
+  /** Returns only releases that have not ended. */
   readonly open?: boolean;
 }
 
 const pollMs = 500;
 const stepFields = ['count', 'percent', 'services', 'zones', 'versions', 'expressions', 'by', 'forMs'];
 
-/** `quorate.config.releases`. */
+/** Manages canary releases. Available as `quorate.config.releases`. */
 export class ReleaseClient {
-  /** Made by connect(). */
+  /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {}
 
-  /** Up to 128 changes of one namespace, which go out together. @throws QuorateError RELEASE_RUNNING, TAKEN_BACK, and as a publish */
+  /**
+   * Starts a canary release of up to 128 changes in one namespace. Consumers receive the changes together.
+   * @throws QuorateError RELEASE_RUNNING, TAKEN_BACK, or any error of `config.publish`
+   */
   async begin(changes: readonly PublishChange[], options: BeginReleaseOptions = {}): Promise<BegunRelease> {
     const begun = await this.connection.unary(procedures.begin, this.beginRequest(changes, options), options);
     return { ...begun, ended: (waiting) => this.ended(begun, waiting) };
   }
 
-  /** A dry run of `begin`: throws as that would, or lists who would get each step. */
+  /** A dry run of `begin`. Throws the same errors, or lists the consumers that each step would select. */
   async preview(changes: readonly PublishChange[], options: BeginReleaseOptions = {}): Promise<ReleasePreview> {
     return this.connection.unary(procedures.preview, { release: this.beginRequest(changes, options) }, options);
   }
@@ -124,12 +134,15 @@ export class ReleaseClient {
     return this.connection.unary(procedures.move, request, options);
   }
 
-  /** @throws QuorateError RELEASE_NOT_FOUND */
+  /**
+   * Returns the current state of a release.
+   * @throws QuorateError RELEASE_NOT_FOUND
+   */
   async get({ namespace, id }: ReleaseRef, options?: ReadOptions): Promise<Release> {
     return this.connection.unary(procedures.get, { namespace, id, read: readMessage(options) }, options);
   }
 
-  /** Newest first; pages are fetched as needed. */
+  /** Iterates over the releases in a namespace, newest first. Pages are fetched on demand. */
   async *list(namespace: string, options?: ListReleasesOptions): AsyncGenerator<Release, void, undefined> {
     const request = { namespace, key: options?.key, open: options?.open, read: readMessage(options) };
     let beforeId = 0;
@@ -144,7 +157,10 @@ export class ReleaseClient {
     } while (beforeId > 0);
   }
 
-  /** Resolves when it no longer runs: it is for all, taken back, or WAITING for a person. Outlasts failures of the cluster. */
+  /**
+   * Resolves when the release stops running because it was promoted (FOR_ALL), rolled back (TAKEN_BACK) or paused
+   * (WAITING). Keeps waiting through temporary cluster failures.
+   */
   async ended(release: ReleaseRef, options?: Pick<CallOptions, 'signal'>): Promise<Release> {
     for (;;) {
       const found = await this.get(release, options).catch(unlessPassing);
@@ -158,11 +174,14 @@ export class ReleaseClient {
   }
 }
 
-/** A step whose field is misspelt would be for everybody. @throws TypeError */
+/**
+ * Rejects unknown step fields, because a misspelled filter would select every consumer.
+ * @throws TypeError
+ */
 export function checkedRollout(options: CanaryOptions): RolloutIn {
   for (const [i, step] of list(options.steps ?? [], 'steps').entries())
     if (typeof step !== 'object' || !step || Object.keys(step).some((name) => !stepFields.includes(name)))
-      throw wrong(`steps[${i}]`, `an object with nothing but ${stepFields.join(', ')}`, step);
+      throw wrong(`steps[${i}]`, `an object with only the fields ${stepFields.join(', ')}`, step);
   const { manual = options.byHand, acceptRejections = options.acceptRefusals } = options;
   return rolloutRequest({ ...options, byHand: manual, acceptRefusals: acceptRejections });
 }

@@ -1,4 +1,7 @@
-/** Tells the member that serves a watch of documents what its program acts by, what it refuses, and how its calls fare. */
+/**
+ * Reports a consumer's applied revision, rejected documents and request counts to the member that serves its config
+ * watch.
+ */
 import { setLongTimeout, type Timer } from '../base/timers.js';
 import {
   configService,
@@ -14,16 +17,16 @@ import type { Feedback } from './follower.js';
 
 const procedure = { method: configService.report, convert: ({ known }: ReportResponse): boolean => known };
 const unpaced: ReportPace = { spreadMs: 0, everyMs: 0 };
-/** What the message has room for. */
+/** The largest count that fits into the uint32 fields of a report. */
 const mostCounted = 2 ** 32 - 1;
 
 export class Reporter implements Feedback {
-  /** The watch's request says that it reports. */
+  /** True if the watch request set `reports`. */
   isOn = false;
-  /** Undefined: nobody serves the watch just now, or nobody who takes reports. */
+  /** The member to report to. Undefined while disconnected or if the member does not accept reports. */
   private endpoint: Endpoint | undefined;
   private pace = unpaced;
-  /** Revision of the last snapshot or change, and since when the program has had news to act on. */
+  /** The revision of the last snapshot or change, and when the consumer first had unapplied changes. */
   private news = 0;
   private behindSinceMs = 0;
   private resumedAfter = 0;
@@ -32,7 +35,7 @@ export class Reporter implements Feedback {
   private heldBack: HeldBack[] = [];
   private calls = 0;
   private errors = 0;
-  /** The part of the calls that was served before the program acted by the last change. */
+  /** The counts for requests that were served before the last change was applied. */
   private earlier: { readonly calls: number; readonly errors: number } | undefined;
   private soon: Timer | undefined;
   private counting: Timer | undefined;
@@ -45,7 +48,7 @@ export class Reporter implements Feedback {
   onOpened(endpoint: Endpoint, after: number | undefined): void {
     if (this.isOn) this.endpoint = endpoint;
     this.resumedAfter = after ?? 0;
-    // After a restore the revisions of a snapshot may be lower than those before.
+    // Reset for a new snapshot, whose revision may be lower than before if the cluster was restored.
     if (after === undefined) [this.acted, this.news] = [0, 0];
     else this.sendSoon();
   }
@@ -64,7 +67,7 @@ export class Reporter implements Feedback {
     this.news = revision;
   }
 
-  /** Goes with the next revision that the program acts by. */
+  /** Sets the rejected documents to include in the next report. */
   holdBack(heldBack: HeldBack[]): void {
     this.heldBack = heldBack;
   }
@@ -84,7 +87,7 @@ export class Reporter implements Feedback {
     this.sendCountsLater();
   }
 
-  /** Best effort. Without it, the guard of a release takes the end of the watch for a crash. */
+  /** Reports a clean shutdown, best effort. Without it, canary analysis treats the end of the watch as a crash. */
   leave(): void {
     if (!this.endpoint) return;
     const request = procedure.method.request.encode({ ...this.takeReport(), leaving: true });
@@ -108,10 +111,10 @@ export class Reporter implements Feedback {
     this.stopTimers();
     if (!endpoint) return;
     this.connection.unary(procedure, this.takeReport(), {}, endpoint).then(
-      // It may have overtaken the watch.
+      // Retry if the member does not know the watch, because the report may have arrived first.
       (known) => known || this.sendSoon(),
       (error: unknown) => {
-        this.connection.ring.log.debug({ error: messageOf(error) }, 'a report of a watch failed');
+        this.connection.ring.log.debug({ error: messageOf(error) }, 'failed to send a watch report');
         if (reasonOf(error) === 'UNIMPLEMENTED' && this.endpoint === endpoint) this.onLost();
         else this.sendSoon();
       },
@@ -119,15 +122,15 @@ export class Reporter implements Feedback {
     if (this.calls > 0) this.sendCountsLater();
   }
 
-  /** Calls are told once at most: a share does not change when some are lost. */
+  /** Builds the next report. Counts are sent at most once, because losing some does not change the error rate. */
   private takeReport(): ReportRequestIn {
     const { subscriber, acted, heldBack } = this;
-    // The member counts them for the previous revision, so calls since a change wait for the next report.
+    // The member attributes counts to the previous revision, so requests since a change go into the next report.
     const { calls, errors } = this.earlier ?? { calls: this.calls, errors: this.errors };
     this.earlier = undefined;
     this.calls -= calls;
     this.errors -= errors;
-    // Nothing has come between the last news and the revision that the watch resumed after.
+    // No changes occurred between the last one received and the revision that the watch resumed after.
     const revision = acted >= this.news ? Math.max(acted, this.resumedAfter) : acted;
     const { instances } = this.connection.consumer;
     return { subscriber, revision, heldBack, calls, errors, instances, tookMs: Math.min(this.tookMs, mostCounted) };

@@ -1,14 +1,15 @@
 /**
- * Checks requests by the types of their fields in the .proto files before they are encoded: the encoder would make 0 of '80a', and nothing of an object.
+ * Validates requests against the field types in the .proto files. The encoder would silently turn '80a' into 0 and drop
+ * objects.
  */
 import { nativeSchema } from '../wire/proto/native-schema.js';
 import type { Field, Message } from '../wire/proto/schema.js';
 import { flag, milliseconds, text, wholeNumber, wrong } from './checks.js';
 
-/** Returns what is to be sent, which is the value itself where it has the right type. `path` and `name` say where it is. */
+/** Validates a value and returns it, coerced if necessary. `path` and `name` identify the field in error messages. */
 type Check = (value: unknown, path: string, name: string) => unknown;
 
-/** By name of the message. */
+/** Cached checks, by message name. */
 const known = new Map<string, Check>();
 
 /** @throws TypeError that names the field */
@@ -36,7 +37,7 @@ function messageCheck(fields: readonly Field[]): Check {
       if (given === undefined || given === null) continue;
       const taken = field.check(given, inside, field.name);
       if (taken === given) continue;
-      // Callers keep their objects as they are.
+      // Copy on write, so that the caller's object is not modified.
       if (checked === value) checked = { ...value };
       checked[field.name] = taken;
     }
@@ -45,7 +46,7 @@ function messageCheck(fields: readonly Field[]): Check {
 }
 
 function fieldCheck({ name, type, message, shape }: Field): Check {
-  // Looked up when it is first needed: messages may hold others of their own kind.
+  // Resolve message types lazily, because they may be recursive.
   const check: Check =
     message === undefined
       ? scalarCheck(type, name.endsWith('Ms'))
@@ -56,15 +57,14 @@ function fieldCheck({ name, type, message, shape }: Field): Check {
 
 function listCheck(check: Check): Check {
   return (value, path, name) => {
-    if (!Array.isArray(value)) throw wrong(path + name, 'a list', value);
+    if (!Array.isArray(value)) throw wrong(path + name, 'an array', value);
     return value.map((item: unknown, i) => check(item, path, `${name}[${i}]`));
   };
 }
 
 function mapCheck(check: Check): Check {
   return (value, path, name) => {
-    if (!isRecord(value) || Symbol.iterator in value)
-      throw wrong(path + name, 'an object with a value for each name', value);
+    if (!isRecord(value) || Symbol.iterator in value) throw wrong(path + name, 'a plain object', value);
     const inside = `${path}${name}.`;
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, check(item, inside, key)]));
   };
@@ -72,7 +72,7 @@ function mapCheck(check: Check): Check {
 
 const mostOf32Bits = 0xffff_ffff;
 
-/** @param isTime a third of a second is 333 ms */
+/** @param isTime True for durations, which are truncated to whole milliseconds. */
 function scalarCheck(type: string, isTime: boolean): Check {
   if (isTime) {
     const check = scalarCheck(type, false);
@@ -84,7 +84,7 @@ function scalarCheck(type: string, isTime: boolean): Check {
     case 'bool':
       return (value, path, name) => (typeof value === 'boolean' ? value : flag(value, path + name));
     case 'bytes':
-      // Made by the client itself.
+      // Bytes fields are always produced by the client, so they need no check.
       return (value) => value;
     case 'int64':
     case 'uint64':
@@ -93,17 +93,16 @@ function scalarCheck(type: string, isTime: boolean): Check {
         return isLong(value) ? value : wholeNumber(value, path + name);
       };
     default:
-      // Whether it may be negative is for the member to say.
+      // The member decides whether negative values are allowed.
       return (value, path, name) => {
         const found = wholeNumber(value, path + name);
-        if (Math.abs(found) > mostOf32Bits)
-          throw wrong(path + name, `a whole number of at most ${mostOf32Bits}`, value);
+        if (Math.abs(found) > mostOf32Bits) throw wrong(path + name, `an integer of at most ${mostOf32Bits}`, value);
         return found;
       };
   }
 }
 
-/** A 64-bit number as other libraries of protobuf have it. */
+/** Returns true for a Long, the 64-bit integer type of other protobuf libraries. */
 function isLong(value: unknown): boolean {
   return isRecord(value) && typeof value.low === 'number' && typeof value.high === 'number';
 }

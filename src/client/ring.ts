@@ -1,4 +1,4 @@
-/** The endpoints of a client in a ring: which one to ask, and which one next. */
+/** A client's endpoints, arranged in a ring for failover. */
 
 import type { Log } from '../base/log.js';
 import type { Random } from '../base/random.js';
@@ -8,34 +8,34 @@ import { Endpoint } from './endpoint.js';
 import type { Tuning } from './options.js';
 import type { Transport } from './transport.js';
 
-/** What all answers have. */
+/** The fields that all responses share. */
 export interface Answer {
   readonly header?: ResponseHeader | null;
 }
 
 export class Ring {
   private endpoints: Endpoint[];
-  /** Those that the caller named: they stay, whatever the members say of themselves. */
+  /** The addresses that the caller configured. They are kept even if the membership does not list them. */
   private readonly given: ReadonlySet<string>;
-  /** No longer used for new calls; open ones may still end. */
+  /** Endpoints that receive no new calls. Their calls in flight may still finish. */
   private readonly retired: Endpoint[] = [];
   private position: number;
-  /** Of the members that this ring was made of; 0: of none that a member named. */
+  /** The hash of the membership that the endpoints came from, or 0 before the first refresh. */
   private membersHash = 0;
 
-  /** @param addresses at least one */
+  /** @param addresses Must not be empty. */
   constructor(
     addresses: readonly string[],
     private readonly open: (address: string) => Transport,
     readonly tuning: Tuning,
     readonly log: Log,
     readonly random: Random,
-    /** The members are no longer those that the ring knows. */
+    /** Called when a response shows that the membership has changed. */
     private readonly onOtherMembers: () => void,
   ) {
     this.endpoints = addresses.map((address, position) => new Endpoint(address, position, open));
     this.given = new Set(addresses);
-    // Clients that begin at random spread over the members.
+    // Start at a random endpoint, so that clients spread across the members.
     this.position = Math.floor(random() * addresses.length);
   }
 
@@ -43,18 +43,18 @@ export class Ring {
     return this.endpoints.length;
   }
 
-  /** The endpoint that new calls and streams begin with. */
+  /** The endpoint that new calls and streams try first. */
   get preferred(): Endpoint {
     return this.at(this.position);
   }
 
-  /** Every answer tells whether the members are still the same. */
+  /** Checks a response's header for a membership change. */
   hear({ header }: Answer): void {
     const hash = header?.membersHash ?? 0;
     if (hash !== 0 && hash !== this.membersHash) this.onOtherMembers();
   }
 
-  /** The members said who they are: new ones are used from now on, and those that are gone are not. */
+  /** Updates the endpoints from the membership, adding new members and retiring removed ones. */
   learn(addresses: readonly string[], membersHash: number): void {
     if (addresses.length === 0) return;
     this.membersHash = membersHash;
@@ -68,7 +68,7 @@ export class Ring {
     this.position = Math.max(0, kept.indexOf(preferred));
   }
 
-  /** The endpoint after this one. */
+  /** Returns the next endpoint in the ring. */
   after(endpoint: Endpoint): Endpoint {
     return this.at(endpoint.position + 1);
   }
@@ -77,18 +77,18 @@ export class Ring {
     return this.endpoints.find((endpoint) => endpoint.address === address);
   }
 
-  /** This endpoint failed or hangs: new calls begin elsewhere. */
+  /** Moves new calls away from an endpoint that failed or timed out. */
   leave(endpoint: Endpoint, why: string): void {
     if (endpoint.position !== this.position || this.size === 1) return;
     this.position = this.after(endpoint).position;
-    this.log.info({ from: endpoint.address, to: this.preferred.address, why }, 'moved on to another member');
+    this.log.info({ from: endpoint.address, to: this.preferred.address, why }, 'failed over to another member');
   }
 
   backoff(): Backoff {
     return new Backoff(this.tuning.backoffStartMs, this.tuning.backoffCapMs, this.random);
   }
 
-  /** The promise is for last words that are on their way. */
+  /** Closes all endpoints. Returns a promise if it must first wait for final requests. */
   close(): Promise<unknown> | undefined {
     const partings = [...this.endpoints, ...this.retired].flatMap((endpoint) => endpoint.close() ?? []);
     return partings.length === 0 ? undefined : Promise.all(partings);

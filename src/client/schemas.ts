@@ -1,4 +1,4 @@
-/** JSON Schemas that the cluster holds documents to. */
+/** Manages the JSON Schemas that the cluster validates documents against. */
 import { QuorateError } from '../base/errors.js';
 import {
   type GetSchemaResponse,
@@ -11,30 +11,40 @@ import { type DocumentName, parseDocumentName } from './document.js';
 import type { CallOptions, ReadOptions } from './options.js';
 import { readMessage } from './read.js';
 
+/** A schema's name and revision. */
 export interface SchemaSummary {
-  /** `namespace/key`, or `namespace/prefix*`. */
+  /** The schema's name: `namespace/key` or `namespace/prefix*`. */
   readonly name: string;
-  /** In which it was set. */
+  /** The revision at which the schema was set. */
   readonly revision: number;
 }
 
+/** A schema, including its text. */
 export interface ConfigSchema extends SchemaSummary {
+  /** The JSON Schema, exactly as written. */
   readonly text: string;
 }
 
+/** Options for `schemas.put`. */
 export interface PutSchemaOptions extends CallOptions {
-  /** Do not check the documents that are there. */
+  /** Skips validating existing documents. */
   readonly fromNowOn?: boolean;
-  /** Check, and set nothing. */
+  /** Validates without storing the schema. */
   readonly dryRun?: boolean;
 }
 
-/** `quorate.config.schemas`. A schema is named like the document that it covers, or by a prefix and a star: `prod/web/*`. */
+/**
+ * Manages JSON Schemas for documents. Available as `quorate.config.schemas`. A schema is named after the document that
+ * it validates, or after a prefix followed by `*`, such as `prod/web/*`.
+ */
 export class SchemaClient {
-  /** Made by connect(). */
+  /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {}
 
-  /** @throws QuorateError SCHEMA_INVALID; SCHEMA_MISMATCH if documents are there that do not fit */
+  /**
+   * Creates or replaces a schema.
+   * @throws QuorateError SCHEMA_INVALID, or SCHEMA_MISMATCH if existing documents violate the schema
+   */
   async put(
     name: DocumentName,
     schema: string | object,
@@ -50,18 +60,21 @@ export class SchemaClient {
     return this.connection.unary(procedures.put, request, options);
   }
 
-  /** Undefined when there is none. */
+  /** Returns a schema, or undefined if it does not exist. */
   async get(name: DocumentName, options?: ReadOptions): Promise<ConfigSchema | undefined> {
     return this.connection.unary(procedures.get, { ...nameMessage(name), read: readMessage(options) }, options);
   }
 
-  /** @throws QuorateError SCHEMA_NOT_FOUND */
+  /**
+   * Deletes a schema.
+   * @throws QuorateError SCHEMA_NOT_FOUND
+   */
   async delete(name: DocumentName, options?: CallOptions): Promise<{ readonly revision: number }> {
     const request = { ...nameMessage(name), requestId: this.connection.nextRequestId() };
     return this.connection.unary(procedures.delete, request, options);
   }
 
-  /** Those of a namespace; with `key`, those that cover this document. */
+  /** Lists the schemas in a namespace. With `key`, lists only those that apply to that document. */
   async list(namespace: string, options?: ReadOptions & { readonly key?: string }): Promise<readonly SchemaSummary[]> {
     return this.connection.unary(
       procedures.list,
@@ -76,7 +89,7 @@ function nameMessage(name: DocumentName): { namespace: string; pattern: string }
   if (!ref)
     throw new QuorateError(
       'INVALID_NAME',
-      `'${String(name)}' is not the name of a schema: namespace/key or namespace/prefix* is`,
+      `'${String(name)}' is not a valid schema name: use namespace/key or namespace/prefix*`,
     );
   return { namespace: ref.namespace, pattern: ref.key };
 }

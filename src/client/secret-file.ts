@@ -1,4 +1,4 @@
-/** A password or token in a file. No error shows anything of what is in it. */
+/** Reads a password or token from a file. Errors never include the file's content. */
 
 import { closeSync, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { QuorateError } from '../base/errors.js';
@@ -10,11 +10,11 @@ import { messageOf } from './errors.js';
 export const mostSecretBytes = 16_384;
 
 /**
- * @returns `lasts`: it can be read again, which a pipe cannot
+ * Reads a credentials file. `lasts` is true if the file can be reread, which a pipe cannot.
  * @throws QuorateError INVALID_FIELD
  */
 export function readSecretFile(file: string): { readonly secret: string; readonly lasts: boolean } {
-  if (isTokenSecret(file)) throw refusal('a token', 'was given where the name of its file belongs');
+  if (isTokenSecret(file)) throw refusal('a token', 'was given instead of the path of a token file');
   let descriptor: number | undefined;
   try {
     descriptor = openSync(file, 'r');
@@ -22,7 +22,7 @@ export function readSecretFile(file: string): { readonly secret: string; readonl
     if (isExposed(stats))
       throw refusal(
         file,
-        `is open to other users: run chmod 600 ${shellWord(file)} (for a secret that Kubernetes mounts: defaultMode 0440, and fsGroup)`,
+        `is accessible to other users: run chmod 600 ${shellWord(file)} (for a Kubernetes secret volume, set defaultMode 0440 and fsGroup)`,
       );
     return { secret: secretIn(beginningOf(descriptor), file), lasts: stats.isFile() };
   } catch (error) {
@@ -32,18 +32,21 @@ export function readSecretFile(file: string): { readonly secret: string; readonl
   }
 }
 
-/** The one line, without its end. Spaces may be a part of a password. @throws QuorateError INVALID_FIELD */
+/**
+ * Returns the single non-blank line. It is not trimmed, because spaces may be part of a password.
+ * @throws QuorateError INVALID_FIELD
+ */
 export function secretIn(bytes: Uint8Array, source: string): string {
   if (bytes.length > mostSecretBytes) throw refusal(source, 'is too long for a password or token');
   const { text, problem } = readPeopleText(bytes);
   if (problem !== undefined) throw refusal(source, problem);
   const [secret, ...more] = text.split(/[\r\n]/).filter((line) => line.trim() !== '');
   if (secret === undefined) throw refusal(source, 'is empty');
-  if (more.length > 0) throw refusal(source, 'must have one line: the password or token');
+  if (more.length > 0) throw refusal(source, 'must contain exactly one line: the password or token');
   return secret;
 }
 
-/** Root may hand a file to a group, as Kubernetes and systemd do. Windows has no such modes. */
+/** Root-owned files may be group-readable, as Kubernetes and systemd create them. Windows has no file modes. */
 function isExposed(stats: Stats): boolean {
   if (process.platform === 'win32' || !stats.isFile()) return false;
   return (stats.mode & (stats.uid === 0 ? 0o027 : 0o077)) !== 0;

@@ -1,4 +1,4 @@
-/** Settings of services as callers write and see them. */
+/** Service settings, and their conversion to and from protobuf. */
 import type {
   GetServiceResponse,
   ServiceSettings as ServiceSettingsMessage,
@@ -8,7 +8,7 @@ import { list } from './checks.js';
 import { type HealthCheck, healthCheckMessage, healthChecksOf, type ResolvedHealthCheck } from './health-check.js';
 import type { Health, InstanceStatus } from './instance.js';
 
-/** How consumers choose among the instances of a service. */
+/** The load balancing policy that consumers use to choose among a service's instances. */
 export type BalancingPolicy =
   | 'pick_first'
   | 'round_robin'
@@ -16,49 +16,58 @@ export type BalancingPolicy =
   | 'least_request'
   | 'consistent_hash';
 
-/** Keeps a service from losing most of its instances at once when they did not go by themselves. */
+/**
+ * Self-preservation settings. Self-preservation keeps instances listed when many leases of a service expire at once,
+ * for example during a network partition.
+ */
 export interface GuardSettings {
+  /** Disables self-preservation. */
   readonly off?: boolean;
-  /** When more than this share of the instances has ended within the window, they stay listed as SUSPECT; 50 unless told. */
+  /**
+   * If more than this percentage of the instances expire within the window, they stay listed as SUSPECT. Default: 50.
+   */
   readonly percent?: number;
-  /** And at least so many; 3 unless told. */
+  /** The minimum number of expired instances that triggers self-preservation. Default: 3. */
   readonly atLeast?: number;
-  /** 1,000 to 600,000 ms; 30,000 unless told. */
+  /** The window in which expirations are counted, from 1,000 to 600,000 ms. Default: 30,000. */
   readonly windowMs?: number;
-  /** The longest time that an instance is listed as SUSPECT: 1,000 to 86,400,000 ms; 600,000 unless told. */
+  /** The maximum time that an instance stays listed as SUSPECT, from 1,000 to 86,400,000 ms. Default: 600,000. */
   readonly holdMs?: number;
 }
 
-/** What is settled for all instances and consumers of a service; what is left out has its default. */
+/** Settings for all instances and consumers of a service. Omitted settings use their defaults. */
 export interface ServiceSettings {
+  /** The self-preservation settings. */
   readonly guard?: GuardSettings;
-  /** For consumers that do not say it themselves; weighted_round_robin unless told. */
+  /** The load balancing policy for consumers that do not set their own. Default: weighted_round_robin. */
   readonly policy?: BalancingPolicy;
-  /** For instances that name none; at most 4. */
+  /** Up to 4 default health checks for instances that define none. */
   readonly checks?: readonly HealthCheck[];
 }
 
-/** A service: what is settled for it, and how it is. */
+/** A service's settings and instance counts. */
 export interface ServiceInfo {
   readonly namespace: string;
   readonly name: string;
-  /** Settings with their defaults. */
+  /** The self-preservation settings, with defaults filled in. */
   readonly guard: Required<GuardSettings>;
-  /** May be one that this client does not know. */
+  /** The load balancing policy. A newer cluster may return one that this client does not know. */
   readonly policy: string;
+  /** The default health checks for instances that define none. */
   readonly checks: readonly ResolvedHealthCheck[];
-  /** Counts the changes of the settings from 1; 0: never set. */
+  /** The version of the settings, starting at 1. 0 if they were never set. */
   readonly version: number;
-  /** Instances by status and by health. */
+  /** The number of instances by status. */
   readonly statuses: Readonly<Partial<Record<InstanceStatus, number>>>;
+  /** The number of instances by health. */
   readonly healths: Readonly<Partial<Record<Health, number>>>;
-  /** Instances that have ended within the guard's window and are not listed. */
+  /** The number of instances that expired within the self-preservation window and are no longer listed. */
   readonly ended: number;
-  /** Since when the guard holds instances, milliseconds since 1970; undefined: it does not. */
+  /** When self-preservation started keeping instances, in Unix milliseconds. Undefined if it is not active. */
   readonly guardingSinceMs: number | undefined;
 }
 
-/** The settings of a request. */
+/** Converts service settings to their protobuf message. */
 export function settingsMessage(namespace: string, name: string, settings: ServiceSettings): ServiceSettingsMessageIn {
   const { guard, policy, checks } = settings;
   return { namespace, name, guard, policy, checks: checks && list(checks, 'checks').map(healthCheckMessage) };

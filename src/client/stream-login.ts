@@ -1,4 +1,4 @@
-/** What a stream that is opened again and again has to do with logins. */
+/** Handles logins and session renewal for a stream that reconnects. */
 
 import type { QuorateError } from '../base/errors.js';
 import type { SentMetadata } from '../net/grpc/call-headers.js';
@@ -7,11 +7,11 @@ import type { Failure } from './errors.js';
 import { nameless } from './identity.js';
 
 export class StreamLogin {
-  /** With the stream that was opened last. */
+  /** The credentials that the latest stream was opened with. */
   shown = nameless;
-  /** Stands for the wait whose end counts. */
+  /** Identifies the current wait for a login, so that superseded waits are ignored. */
   private wait: object | undefined;
-  /** Since the last answer. */
+  /** The number of access errors since the last response. */
   private denials = 0;
 
   constructor(private readonly connection: Connection) {}
@@ -20,12 +20,15 @@ export class StreamLogin {
     return this.wait !== undefined;
   }
 
-  /** A new session was refused, too: the member may be cut off and not know of it. */
+  /** True if a renewed session was also rejected. The member may be partitioned and not know the session. */
   get doubtsMember(): boolean {
     return this.denials > 1;
   }
 
-  /** What to open the stream with. Undefined: not yet, and `then` is called when the login is over. */
+  /**
+   * Returns the metadata to open the stream with. If a login is needed first, returns undefined and calls `then`
+   * afterward.
+   */
   metadata(then: (failure: Failure | undefined) => void): SentMetadata | undefined {
     if (this.wait) return undefined;
     const { identity } = this.connection;
@@ -44,14 +47,14 @@ export class StreamLogin {
     return undefined;
   }
 
-  /** Whether it is worth opening the stream again. */
+  /** Renews the credentials after an access error. Returns true if the stream should be reopened. */
   renew(denial: QuorateError): boolean {
     const { ring, identity } = this.connection;
-    // One more than there are members: a stream that rests may see two sessions end.
+    // Allow one more retry than there are members, because an idle stream may outlive two sessions.
     return this.denials++ <= ring.size && identity.renew(denial, this.shown);
   }
 
-  /** After an answer, and after the end. */
+  /** Call after each response and when the stream is closed. */
   reset(): void {
     this.denials = 0;
     this.wait = undefined;

@@ -1,19 +1,20 @@
-/** How a client encrypts: what its options say, or else files that the environment names. */
+/** Resolves a client's TLS settings from its options or from files named in the environment. */
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { QuorateError } from '../base/errors.js';
 import { wrong } from './checks.js';
 
-/** PEM, as the files hold it. */
+/** TLS certificates and keys. Each value is PEM content, not a file path. */
 export interface TlsOptions {
-  /** The CAs whose members are trusted; by default those that Node.js trusts. */
+  /** The CA certificates to trust. Defaults to the CAs that Node.js trusts. */
   readonly ca?: string | Uint8Array | undefined;
-  /** A certificate of the program's own, where members ask for one, and its key. */
+  /** The client certificate, for members that require mutual TLS. */
   readonly cert?: string | Uint8Array | undefined;
+  /** The private key of the client certificate. */
   readonly key?: string | Uint8Array | undefined;
 }
 
-/** Variables of the environment that name files. */
+/** The environment variables that hold the paths of the PEM files. */
 export const tlsVariables = { ca: 'QUORATE_CACERT', cert: 'QUORATE_CERT', key: 'QUORATE_KEY' } as const;
 
 /** @throws QuorateError INVALID_FIELD when a file cannot be read */
@@ -31,13 +32,13 @@ export function readPem(file: string, name: string): Buffer {
     return readFileSync(file);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new QuorateError('INVALID_FIELD', `${name} names ${file}, which cannot be read: ${why}`);
+    throw new QuorateError('INVALID_FIELD', `cannot read ${file} (from ${name}): ${why}`);
   }
 }
 
 /**
- * @param tls undefined: nothing is encrypted
- * @throws QuorateError INVALID_FIELD for what is no certificate or no key
+ * @param tls Undefined for a plaintext connection.
+ * @throws QuorateError INVALID_FIELD for an invalid certificate or key
  */
 export function secureContext(tls: TlsOptions | undefined): SecureContext | undefined {
   if (tls === undefined) return undefined;
@@ -48,11 +49,11 @@ export function secureContext(tls: TlsOptions | undefined): SecureContext | unde
     return createSecureContext({ ca: pem(tls.ca), key: pem(tls.key), cert: pem(tls.cert) });
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new QuorateError('INVALID_FIELD', `tls holds something else than certificates and a key in PEM form: ${why}`);
+    throw new QuorateError('INVALID_FIELD', `tls must contain PEM certificates and a PEM key: ${why}`);
   }
 }
 
-/** Of "host:port", without the brackets of IPv6. */
+/** Returns the host of "host:port", without IPv6 brackets. */
 export function hostOf(address: string): string {
   return address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
 }

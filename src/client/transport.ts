@@ -1,6 +1,7 @@
 /**
- * What carries calls to one member. For programs that is grpc-js (grpc-js-transport.ts). The command brings a lighter one, since to load grpc-js and make one
- * call takes nearly twice as long again as to start Node.js. test/client/transport.test.ts holds both to this contract.
+ * The transport interface for calls to one member. Applications use grpc-js (grpc-js-transport.ts). The CLI uses a
+ * lighter transport, because loading grpc-js and making one call adds nearly twice Node's own startup time.
+ * test/client/transport.test.ts tests both against this contract.
  */
 import type { SentMetadata } from '../net/grpc/call-headers.js';
 import type { Method } from '../wire/proto/schema.js';
@@ -9,14 +10,14 @@ import type { Tuning } from './options.js';
 import type { TlsOptions } from './tls.js';
 
 export interface Cancellable {
-  /** The call fails with CANCELLED. */
+  /** Makes the call fail with CANCELLED. */
   cancel(): void;
 }
 
 export interface ResponseStream<Res> extends Cancellable, AsyncIterable<Res> {
   on(event: 'data', listener: (response: Res) => void): unknown;
   on(event: 'error', listener: (failure: CallFailure) => void): unknown;
-  /** It may follow an error. */
+  /** `end` may be emitted after `error`. */
   on(event: 'end', listener: () => void): unknown;
   pause(): void;
   resume(): void;
@@ -27,11 +28,11 @@ export interface DuplexStream<Req, Res> extends ResponseStream<Res> {
   end(): void;
 }
 
-/** It connects when there is a call, and repeats nothing. */
+/** A transport connects on demand and never retries. */
 export interface Transport {
   /**
-   * Sends one call with an already encoded request.
-   * @param deadline milliseconds since 1970
+   * Sends a unary call with an already encoded request.
+   * @param deadline Unix time in milliseconds.
    */
   unary<Res extends object>(
     method: Method<object, object, object, Res>,

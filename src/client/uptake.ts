@@ -1,4 +1,4 @@
-/** How far the consumers of documents are, and calls that wait for them. */
+/** Adoption of document changes by consumers, and requests that wait for it. */
 import type { Uptake as UptakeMessage } from '../wire/proto/gen/quorate.js';
 import { milliseconds } from './checks.js';
 import type { Procedure } from './client-call.js';
@@ -6,38 +6,51 @@ import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';
 import type { Answer } from './ring.js';
 
+/** Options for waiting until consumers adopt a change. */
 export interface WaitOptions extends CallOptions {
-  /** Resolve only when each consumer has the change or has refused it, or after so many milliseconds, up to 600,000. The uptake says which it was. */
+  /**
+   * Waits up to this many milliseconds (at most 600,000) for every consumer to adopt or reject the change. The returned
+   * `Uptake` shows whether they did.
+   */
   readonly waitMs?: number | undefined;
 }
 
+/** One consumer's adoption of a document. */
 export interface ConsumerState {
-  /** `namespace/service/instance`, else its name as a consumer, else that of its watch. */
+  /** The first available of: `namespace/service/instance`, the consumer name, the subscriber name. */
   readonly name: string;
+  /** The member that serves the consumer's watch. */
   readonly member: string;
+  /** True if the consumer uses its target version. */
   readonly current: boolean;
-  /** That it works with; 0: none, or not known. */
+  /** The version that the consumer uses, or 0 if it has none or the version is unknown. */
   readonly version: number;
-  /** That this version belongs to; 0: none. */
+  /** The ID of the release that this version belongs to, or 0. */
   readonly release: number;
-  /** Empty: it has refused nothing. */
+  /** Why the consumer rejected its target version. Empty if it did not. */
   readonly refusal: string;
-  /** From the arrival of the last change until it acted by it. */
+  /** How long the consumer took to apply the last change after receiving it. */
   readonly tookMs: number;
 }
 
+/** The adoption of a change by the consumers that watch it. */
 export interface Uptake {
-  /** Open watches, views and bindings. */
+  /** The number of open watches, views and bindings. */
   readonly total: number;
-  /** Those that act by what they should have: the version for all, or that of a release which they are in. */
+  /**
+   * The number of consumers that use their target version: the stable version, or the version of a release that
+   * selected them.
+   */
   readonly current: number;
+  /** The number of consumers that rejected their target version. */
   readonly refused: number;
-  /** Highest first; empty where it is about several documents. */
+  /** Consumer counts by version, highest version first. Empty if the request covered several documents. */
   readonly versions: readonly { readonly version: number; readonly consumers: number }[];
-  /** At most 100: first who has refused, then who lags, then who has a release. */
+  /** Up to 100 consumers: first those that rejected the change, then those that are behind, then canaries. */
   readonly consumers: readonly ConsumerState[];
+  /** The consumer with the highest `tookMs`, or undefined if all are 0. */
   readonly slowest: ConsumerState | undefined;
-  /** Their consumers are not counted. */
+  /** Members that did not respond. Their consumers are not counted. */
   readonly silentMembers: readonly string[];
 }
 
@@ -58,7 +71,7 @@ function stateOf({ name, member, current, version, release, refusal, tookMs }: C
   return { name, member, current, version, release, refusal, tookMs };
 }
 
-/** With `waitMs` the call gets that much more time, and other members are asked only when the first is late. */
+/** Sends a request that may wait for consumers. `waitMs` is added to the timeout and the hedging delay. */
 export function waitingCall<Req extends object, Res extends Answer, Result>(
   connection: Connection,
   procedure: Procedure<Req, Res, Result>,
@@ -70,7 +83,7 @@ export function waitingCall<Req extends object, Res extends Answer, Result>(
     const waitMs = Math.ceil(milliseconds(options.waitMs, 'waitMs'));
     return connection.unary(
       { ...procedure, hedgeAfterMs: waitMs + connection.ring.tuning.hedgeAfterMs },
-      // On the wire 0 asks for no uptake.
+      // Send at least 1, because a waitMs of 0 omits the adoption from the response.
       { ...request, waitMs: Math.max(1, waitMs) },
       { ...options, timeoutMs: options.timeoutMs ?? Math.max(0, waitMs) + connection.timeoutMs },
     );

@@ -1,31 +1,32 @@
-/** A map that follows a watch: for those who want the current state and not its history. */
+/** A map that a watch keeps up to date, for callers that need the current state instead of events. */
 import type { QuorateError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
 import { cancelled, messageOf } from './errors.js';
 import type { SnapshotEvent } from './events.js';
 import type { ChangesEvent, WatchEvent, WatchSource } from './follower.js';
 
-/** How items and changes move the map. */
+/** Defines how snapshots and changes update a view's map. */
 export interface ViewModel<Item, Changes extends ChangesEvent> {
   keyOf(item: Item): string;
-  /** Of two items of one revision. */
+  /** Returns true if two items with the same revision still differ. */
   differ?(held: Item, item: Item): boolean;
   updated(changes: Changes): readonly Item[];
-  /** Keys of items that are gone. */
+  /** Returns the keys of the removed items. */
   removed(changes: Changes): readonly string[];
 }
 
-/** What one revision (or a resync) did to a view. */
+/** The effect of one revision, or of a resync, on a view. */
 export interface ViewChange<Item> {
   readonly revision: number;
-  /** Added or changed, as they are now. */
+  /** The new values of added and changed items. */
   readonly updated: readonly Item[];
-  /** As they were. */
+  /** The last values of removed items. */
   readonly removed: readonly Item[];
 }
 
+/** Options that every view accepts. */
 export interface ViewOptions {
-  /** Aborting closes the view. */
+  /** Closes the view when aborted. */
   readonly signal?: AbortSignal;
 }
 
@@ -34,7 +35,10 @@ interface Waiter {
   reject(error: QuorateError): void;
 }
 
-/** Kept up to date from its creation until it is closed. While no member can be reached it shows the last known state. */
+/**
+ * A map of documents or instances that stays up to date until it is closed. While the cluster is unreachable, it keeps
+ * the last known state.
+ */
 export class LiveView<Item extends { readonly revision: number }, Changes extends ChangesEvent = ChangesEvent> {
   private readonly items = new Map<string, Item>();
   private readonly listeners = new Set<(change: ViewChange<Item>) => void>();
@@ -43,7 +47,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
   private reached = 0;
   private failure: QuorateError | undefined;
 
-  /** Made by view() of the config and the registry client. */
+  /** @internal Created by `config.view()` and `registry.view()`. */
   constructor(
     private readonly source: WatchSource<WatchEvent<Item, Changes>>,
     private readonly model: ViewModel<Item, Changes>,
@@ -65,34 +69,37 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     );
   }
 
-  /** The state as far as it is known; changes in place. Documents by key, instances by id. */
+  /** The current items: documents by key, or instances by ID. The map is updated in place. */
   get current(): ReadonlyMap<string, Item> {
     return this.items;
   }
 
-  /** The revision that `current` shows; 0 before it is ready. */
+  /** The store revision that `current` reflects, or 0 before the view is ready. */
   get revision(): number {
     return this.reached;
   }
 
-  /** How often it was found that `current` differed from the store, and put right; 0 unless a bug or damage is about. */
+  /**
+   * How often a checksum showed that `current` had diverged from the store and it was resynced. A value above 0
+   * indicates a bug or corruption.
+   */
   get drifts(): number {
     return this.source.drifts;
   }
 
-  /** It follows no longer: close() was called, or that of its client, or it has ended by itself. */
+  /** True if the view or its client was closed, or if the view failed permanently. */
   get closed(): boolean {
     return this.state === 'closed';
   }
 
-  /** Why the view has ended by itself, such as INVALID_NAME; or the denial that keeps it from following for now. */
+  /** The error that closed the view, such as INVALID_NAME, or the access error that currently blocks its updates. */
   get error(): QuorateError | undefined {
     return this.failure;
   }
 
   /**
-   * Resolves when `current` holds the first snapshot.
-   * @throws QuorateError CANCELLED when the view is closed before, or what ended it
+   * Resolves once `current` contains the first snapshot.
+   * @throws QuorateError CANCELLED if the view is closed first, or the error that ended the view
    */
   ready(): Promise<void> {
     if (this.reached > 0) return Promise.resolve();
@@ -100,26 +107,29 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     return new Promise((resolve, reject) => this.waiters.push({ resolve, reject }));
   }
 
-  /** Calls the listener after every change of `current`. Returns what ends that. */
+  /** Calls the listener after every change of `current`. Returns a function that removes the listener. */
   onChange(listener: (change: ViewChange<Item>) => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }
 
-  /** Stops following; `current` stays as it is. */
+  /** Stops watching. `current` keeps its last state. */
   close(): void {
     this.end(undefined);
   }
 
   private readonly onAbort = (): void => this.close();
 
-  /** Once ready() has resolved nobody would hear of an end, and the program would go by an old state for good. */
+  /**
+   * Keeps retrying after an access error once the view is ready. Otherwise the application would silently use stale
+   * data forever.
+   */
   private outlasts(denial: QuorateError): boolean {
     if (this.state !== 'live') return false;
     if (!this.failure)
       this.log.error(
         { reason: denial.reason, error: denial.message },
-        'a view is denied: it keeps its state and asks again',
+        'access denied for a view; keeping the current state and retrying',
       );
     this.failure = denial;
     return true;
@@ -169,8 +179,8 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
       try {
         listener({ revision, updated, removed });
       } catch (error) {
-        // The listener's own fault must not stop the view for the others.
-        this.log.error({ error: messageOf(error) }, 'a listener of a view failed');
+        // One failing listener must not affect the view or the other listeners.
+        this.log.error({ error: messageOf(error) }, 'a view listener threw an error');
       }
     }
   }
@@ -182,7 +192,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     this.signal?.removeEventListener('abort', this.onAbort);
     this.source.close();
     this.listeners.clear();
-    if (error) this.log.error({ reason: error.reason, error: error.message }, 'a view ended');
+    if (error) this.log.error({ reason: error.reason, error: error.message }, 'a view stopped because of an error');
     for (const waiter of this.waiters.splice(0)) waiter.reject(error ?? cancelled('the view was closed'));
   }
 }

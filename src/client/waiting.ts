@@ -1,8 +1,8 @@
-/** The calls that wait for an answer. One timer looks after all of them, so that a call needs none of its own. */
+/** Tracks pending calls with one shared timer, which avoids a timer per call. */
 import type { QuorateError } from '../base/errors.js';
 
 export interface WaitingCall {
-  /** @param now performance.now() milliseconds */
+  /** @param now The current time, by performance.now(). */
   sweep(now: number): void;
   abort(error: QuorateError): void;
 }
@@ -15,7 +15,7 @@ export class WaitingCalls {
 
   add(call: WaitingCall): void {
     this.calls.add(call);
-    // Unreferenced: a call in flight keeps the process alive by its socket.
+    // The timer is unref'd because the socket of a call in flight keeps the process alive.
     this.sweeper ??= setInterval(() => this.sweep(), this.sweepMs).unref();
   }
 
@@ -29,7 +29,7 @@ export class WaitingCalls {
   }
 
   private sweep(): void {
-    // Stopping only here spares callers one after the other a timer each.
+    // Stop the timer here instead of in delete(), so that sequential calls reuse it.
     if (this.calls.size === 0) this.stop();
     const now = performance.now();
     for (const call of this.calls) call.sweep(now);

@@ -5,7 +5,7 @@ import type { Closable } from './connection.js';
 import type { WatchOptions } from './events.js';
 import type { WatchSink, WatchSource } from './follower.js';
 
-/** Events that wait for the consumer before the stream is paused, and when it is resumed. */
+/** The queue's high- and low-water marks, at which the stream is paused and resumed. */
 const queueHigh = 16;
 const queueLow = 4;
 
@@ -15,9 +15,11 @@ interface Waiter<Event> {
 }
 
 /**
- * Yields events; begins with the first next(). A slow consumer stops the stream, so that the member joins changes instead of this process
- * gathering them. Ends by `break`, close(), the signal or the client's close; throws only what no other member would answer differently, such as
- * INVALID_NAME.
+ * An async iterator of watch events. The watch starts on the first `next()`.
+ *
+ * A slow consumer causes backpressure: the member coalesces changes instead of this process buffering them. Iteration
+ * ends on `break`, `close()`, an aborted signal or when the client is closed. It throws only errors that a failover
+ * cannot fix, such as INVALID_NAME.
  */
 export class Watch<Event extends { readonly kind: string; readonly revision: number }>
   implements AsyncIterableIterator<Event, undefined>, Closable
@@ -26,11 +28,11 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
   private readonly waiters: Waiter<Event>[] = [];
   private state: 'new' | 'running' | 'paused' | 'ended' = 'new';
   private error: QuorateError | undefined;
-  /** Of the event that the consumer has: it acts by it when it asks for the next one. */
+  /** The revision of the last yielded event. It is acknowledged when the consumer requests the next event. */
   private taken: number | undefined;
   private readonly afterRevision: number | undefined;
 
-  /** Made by watch() of the config and the registry client. */
+  /** @internal Created by `config.watch()` and `registry.watch()`. */
   constructor(
     private readonly source: WatchSource<Event>,
     private readonly options: WatchOptions = {},
@@ -43,6 +45,7 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
     return this;
   }
 
+  /** Returns the next event, and acknowledges the previous one. */
   next(): Promise<IteratorResult<Event, undefined>> {
     if (this.state === 'new') this.start();
     if (this.taken !== undefined && this.state !== 'ended') this.source.acknowledge(this.taken);
@@ -65,12 +68,13 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
     return new Promise((resolve, reject) => this.waiters.push({ resolve, reject }));
   }
 
+  /** Closes the watch. `for await` calls this on `break`. */
   return(): Promise<IteratorResult<Event, undefined>> {
     this.close();
     return Promise.resolve({ done: true, value: undefined });
   }
 
-  /** Ends the iteration; events that were not taken are dropped. */
+  /** Ends the iteration and discards any buffered events. */
   close(): void {
     this.queue.length = 0;
     this.end(undefined);

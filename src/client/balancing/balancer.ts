@@ -1,4 +1,4 @@
-/** Picks by a policy among the instances that can be reached, with zones and slow start. Knows nothing of gRPC, HTTP or the store. */
+/** Client-side load balancing with zone affinity and slow start. Independent of gRPC, HTTP and the registry. */
 import { hashText, mix } from '../../base/hash.js';
 import type { Random } from '../../base/random.js';
 import { ConsistentHash } from './consistent-hash.js';
@@ -11,30 +11,41 @@ import { ownShare } from './zones.js';
 
 const initialWarmth = 0.1;
 
-/** Something that calls can be sent to. */
+/** A destination for requests. */
 export interface Backend<T> {
-  /** Unique in its service. */
+  /** A name that is unique within the service. */
   readonly name: string;
-  /** Share of the load relative to the others; round_robin does not look at it. */
+  /** The load balancing weight, relative to other backends. Ignored by round_robin. */
   readonly weight: number;
   readonly zone: string;
   readonly target: T;
-  /** False: known, but not to be picked now, for example while it cannot be connected to. */
+  /** False if the backend must not be picked right now, for example because it is unreachable. */
   readonly available: boolean;
-  /** When it became known, milliseconds of the balancer's clock; -Infinity: long ago. */
+  /** When the backend was discovered, in milliseconds on the balancer's clock. -Infinity skips slow start. */
   readonly sinceMs: number;
 }
 
+/** Options for client-side load balancing. */
 export interface BalancerOptions {
+  /** The load balancing policy. Default: weighted_round_robin. */
   readonly policy?: PolicyName;
-  /** The caller's own: instances there are preferred as long as they can carry the load. None: zones do not matter. */
+  /**
+   * The caller's zone. Instances in this zone are preferred while they have enough capacity. By default, zones are
+   * ignored.
+   */
   readonly zone?: string;
-  /** Time in which a new instance gets its full share, milliseconds; 10,000 unless told, 0: at once. */
+  /**
+   * How long a new instance takes to ramp up to its full weight, in milliseconds. 0 disables slow start. Default:
+   * 10,000.
+   */
   readonly slowStartMs?: number;
-  /** consistent_hash: how far the calls under way on an instance may exceed its part of all; 1.25 unless told. */
+  /**
+   * For consistent_hash, the factor by which an instance's in-flight requests may exceed its fair share. Default: 1.25.
+   */
   readonly loadFactor?: number;
+  /** The random source. Default: `Math.random`. */
   readonly random?: Random;
-  /** Milliseconds that only go forward; performance.now() unless told. */
+  /** A monotonic clock in milliseconds. Default: `performance.now()`. */
   readonly now?: () => number;
 }
 
@@ -47,10 +58,10 @@ export class Balancer<T> {
   private others: readonly Slot<T>[] = [];
   private readonly ownPicker: Picker<T>;
   private readonly otherPicker: Picker<T>;
-  /** Part of the calls for the own zone. */
+  /** The fraction of requests that stay in the local zone. */
   private share = 1;
   private owed = 0;
-  /** The weights change by themselves from here on; Infinity: they do not. */
+  /** When slow start next requires the weights to be recomputed, or Infinity if no backend is warming up. */
   private warmAt = Number.POSITIVE_INFINITY;
   private readonly policy: PolicyName;
   private readonly zone: string;
@@ -69,7 +80,7 @@ export class Balancer<T> {
     this.otherPicker = makePicker(this.policy, this.random, loadFactor);
   }
 
-  /** These are all now. Those that were there before keep their counts and their turns. */
+  /** Replaces the set of backends. Backends that remain keep their in-flight counts and round-robin positions. */
   update(backends: readonly Backend<T>[]): void {
     const available: Slot<T>[] = [];
     const known = new Set<string>();
@@ -85,16 +96,16 @@ export class Balancer<T> {
     this.weigh(this.now());
   }
 
-  /** How many can be picked. */
+  /** The number of available backends. */
   get size(): number {
     return this.own.length + this.others.length;
   }
 
   /**
-   * @param key what consistent_hash goes by; chance without one
-   * @param attempt how often this call was tried before
-   * @param avoid slots that are not to be picked
-   * @returns undefined: there is none
+   * Picks a backend. Returns undefined if none is available.
+   * @param key The hash key for consistent_hash. Defaults to a random value.
+   * @param attempt The number of previous attempts of this request.
+   * @param avoid Returns true for slots that must not be picked.
    */
   pick(key?: string, attempt = 0, avoid?: Avoid<T>): Slot<T> | undefined {
     if (this.warmAt !== Number.POSITIVE_INFINITY) {
@@ -134,7 +145,10 @@ export class Balancer<T> {
     this.warmAt = warming ? now + warmingStep(this.slowStartMs) : Number.POSITIVE_INFINITY;
   }
 
-  /** Whether this call stays in the own zone. A key always stays or always goes, as long as the share is the same. */
+  /**
+   * Returns true if this request stays in the local zone. For a given hash key, the result changes only with the local
+   * share.
+   */
   private stays(hash: number): boolean {
     if (this.share === 1) return true;
     if (this.policy === 'consistent_hash') return mix(hash ^ 0x5bd1e995) < this.share * 4_294_967_296;
@@ -164,13 +178,15 @@ function makePicker<T>(policy: PolicyName, random: Random, loadFactor: number): 
   }
 }
 
-/** Slow start: the fraction of its weight, 0.1 to 1, that a new instance gets while its caches are cold. */
+/**
+ * Returns the fraction of its weight (0.1 to 1) that a new instance gets during slow start, while its caches are cold.
+ */
 function warmth(sinceMs: number, nowMs: number, windowMs: number): number {
   const age = nowMs - sinceMs;
   return age >= windowMs ? 1 : Math.max(initialWarmth, age / windowMs);
 }
 
-/** How often the weights of warming instances are looked at, milliseconds. */
+/** Returns the interval at which slow start recomputes weights, in milliseconds. */
 function warmingStep(windowMs: number): number {
   return Math.max(50, windowMs / 50);
 }

@@ -1,7 +1,10 @@
 /**
- * Calls of one key go to the slot with the best score for it (rendezvous hashing, Thaler and Ravishankar 1998; by weight as in Schindelhauer and
- * Schomaker 2005): when a slot leaves, only its keys move, and they spread over all others; when one comes, it takes its share from all alike.
- * A slot with more than its part of the calls under way is passed over: a popular key cannot overload one instance.
+ * Weighted rendezvous hashing (Thaler and Ravishankar 1998; Schindelhauer and Schomaker 2005): each key goes to the
+ * slot with the highest score for that key. When a slot leaves, only its keys move, and they spread across the other
+ * slots. A new slot takes keys evenly from all others.
+ *
+ * Loads are bounded: a slot with more than its share of in-flight requests is skipped, so a hot key cannot overload one
+ * instance.
  */
 import { mix } from '../../base/hash.js';
 import type { Avoid, Picker, Slot } from './slot.js';
@@ -11,7 +14,7 @@ export class ConsistentHash<T> implements Picker<T> {
   private totalWeight = 0;
   private equalWeights = true;
 
-  /** @param loadFactor how far the calls under way on a slot may exceed its part of all, at least 1 */
+  /** @param loadFactor The factor, at least 1, by which a slot's in-flight requests may exceed its fair share. */
   constructor(private readonly loadFactor: number) {}
 
   update(slots: readonly Slot<T>[]): void {
@@ -29,12 +32,12 @@ export class ConsistentHash<T> implements Picker<T> {
     for (const slot of this.slots) calls += slot.inFlight;
     const room = (this.loadFactor * calls) / this.totalWeight;
     let best = this.best(key, room, undefined, avoid);
-    // A retry takes the next in the order of this key.
+    // Each retry takes the slot with the next highest score for this key.
     for (let i = 0; i < attempt && best; i++) best = this.best(key, room, best, avoid) ?? best;
     return best ?? this.best(key, Number.POSITIVE_INFINITY, undefined, avoid);
   }
 
-  /** The best slot with room, below the score of `after`. */
+  /** Returns the highest-scoring slot that has spare capacity and scores lower than `after`. */
   private best(
     key: number,
     room: number,
@@ -47,7 +50,7 @@ export class ConsistentHash<T> implements Picker<T> {
     for (const slot of this.slots) {
       const score = this.score(slot, key);
       if (score <= bestScore || score >= limit) continue;
-      // Rounded up, but not for what the division has added.
+      // The epsilon keeps floating-point error from rounding the limit up by one.
       if (slot.inFlight >= Math.ceil(room * slot.weight - 1e-9) || avoid?.(slot)) continue;
       best = slot;
       bestScore = score;

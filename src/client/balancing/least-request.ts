@@ -1,4 +1,4 @@
-/** The less busy one of two that are drawn by weight. While nobody is busy the calls are spread by weight. */
+/** Draws two slots by weight and picks the one with fewer requests in flight. Idle slots are thus picked by weight. */
 import type { Random } from '../../base/random.js';
 import type { Avoid, Picker, Slot } from './slot.js';
 

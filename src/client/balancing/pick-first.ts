@@ -1,4 +1,4 @@
-/** One slot for as long as it is there. Which one is chance, so that many consumers do not all take the same. */
+/** Sticks to one slot while it is available. The slot is chosen at random so that consumers spread across instances. */
 import type { Random } from '../../base/random.js';
 import type { Avoid, Picker, Slot } from './slot.js';
 
@@ -17,7 +17,7 @@ export class PickFirst<T> implements Picker<T> {
     if (this.current && !avoid?.(this.current)) return this.current;
     const choice = avoid ? this.slots.filter((slot) => !avoid(slot)) : this.slots;
     const chosen = choice[Math.floor(this.random() * choice.length)];
-    // One that is avoided once, by a retry, may be the first again.
+    // A retry that avoids the current slot does not replace it.
     if (!this.current) this.current = chosen;
     return chosen;
   }

@@ -1,10 +1,14 @@
-/** How a consumer spreads its calls over the instances of a service. */
+/** Load balancing policies. */
 
 /**
- * `pick_first`: one instance as long as it can be reached. `round_robin`: each in turn. `weighted_round_robin`: in turn, by weight.
- * `least_request`: the one of two drawn by weight that has fewer calls under way for its weight (Mitzenmacher, "The Power of Two Choices", 2001).
- * `consistent_hash`: calls of one key to one instance, unless it is busier than the others (Mirrokni, Thorup, Zadimoghaddam, "Consistent Hashing
- * with Bounded Loads", 2018).
+ * The load balancing policies:
+ * - `pick_first` uses one instance while it is reachable.
+ * - `round_robin` uses each instance in turn.
+ * - `weighted_round_robin` uses each instance in proportion to its weight.
+ * - `least_request` draws two instances by weight and picks the one with fewer in-flight requests relative to its
+ * weight (Mitzenmacher, "The Power of Two Choices", 2001).
+ * - `consistent_hash` sends all requests with the same key to one instance, unless that instance is overloaded
+ * (Mirrokni, Thorup and Zadimoghaddam, "Consistent Hashing with Bounded Loads", 2018).
  */
 export const policyNames = [
   'pick_first',
@@ -13,9 +17,10 @@ export const policyNames = [
   'least_request',
   'consistent_hash',
 ] as const;
+/** The name of a load balancing policy. */
 export type PolicyName = (typeof policyNames)[number];
 
-/** Of services whose settings name none. */
+/** The policy for services whose settings do not specify one. */
 export const defaultPolicy: PolicyName = 'weighted_round_robin';
 
 const names: ReadonlySet<string> = new Set(policyNames);

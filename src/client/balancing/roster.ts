@@ -1,34 +1,36 @@
-/** Which instances of a service a consumer calls, and where. */
+/** Selects the instances of a service that should receive requests, and resolves their addresses. */
 
 import { formatAddress } from '../../base/address.js';
 import { preferred } from '../../base/preferred.js';
 import type { Instance } from '../instance.js';
 
-/** One place to call. */
+/** An address that can receive requests. */
 export interface Listed {
-  /** `host:port`; unique. */
+  /** The address as `host:port`. Unique within the roster. */
   readonly name: string;
   readonly host: string;
   readonly port: number;
   readonly weight: number;
   readonly zone: string;
-  /** When it came to the list, milliseconds of performance.now(); -Infinity: it was in the first one. */
+  /** When the address was added, by performance.now(). -Infinity if it was in the initial list. */
   readonly sinceMs: number;
   readonly instance: Instance;
 }
 
 export interface RosterOptions {
-  /** A name of `ports`; the main port unless told. Instances without it are not called. */
+  /**
+   * The named port to use, from the instance's `ports`. Instances without it are skipped. Defaults to the main port.
+   */
   readonly port?: string;
-  /** Milliseconds that only go forward. */
+  /** A monotonic clock in milliseconds. */
   readonly now?: () => number;
 }
 
-/** Follows the list of one service. */
+/** Tracks the usable addresses of one service. */
 export class Roster {
   private items: ReadonlyMap<string, Listed> = new Map();
   private isPanicking = false;
-  /** No list had anything in it yet. */
+  /** True until the first non-empty list arrives. */
   private first = true;
   private readonly now: () => number;
 
@@ -40,12 +42,12 @@ export class Roster {
     return [...this.items.values()];
   }
 
-  /** More than half of the instances that are up do not pass: all are called. */
+  /** True in panic mode: more than half of the UP instances are unhealthy, so requests go to all of them. */
   get panic(): boolean {
     return this.isPanicking;
   }
 
-  /** @returns whether anything is other than before */
+  /** Replaces the instances and returns true if the roster changed. */
   update(instances: Iterable<Instance>): boolean {
     const { chosen, panic } = preferred(instances);
     const next = new Map<string, Listed>();
@@ -54,7 +56,7 @@ export class Roster {
       const port = this.options.port === undefined ? instance.port : (instance.ports[this.options.port] ?? 0);
       if (port === 0) continue;
       const name = formatAddress({ host: instance.address, port });
-      // A program that was started again may be listed twice, until the lease of its last life has ended.
+      // A restarted process may be registered twice until its previous lease expires. Keep the newer registration.
       const twin = next.get(name);
       if (twin && twin.instance.createRevision > instance.createRevision) continue;
       const sinceMs = this.items.get(name)?.sinceMs ?? now;

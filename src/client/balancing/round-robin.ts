@@ -1,6 +1,6 @@
 /**
- * Each in turn, by weight: earliest deadline first, where a slot's next deadline is its last one plus 1/weight. Slots of equal weight take strict
- * turns; heavier ones are spread evenly between the others.
+ * Weighted round robin, scheduled earliest deadline first: a slot's next deadline is its last one plus 1/weight. Slots
+ * of equal weight alternate strictly, and heavier slots are interleaved evenly with the others.
  */
 import type { Random } from '../../base/random.js';
 import type { Avoid, Picker, Slot } from './slot.js';
@@ -10,13 +10,13 @@ export class RoundRobin<T> implements Picker<T> {
   private now = 0;
   private updates = 0;
 
-  /** @param random where in its first round a slot begins, so that many consumers do not begin with the same one */
+  /** @param random Randomizes each slot's first deadline, so that consumers do not all start with the same slot. */
   constructor(private readonly random: Random) {}
 
   update(slots: readonly Slot<T>[]): void {
     for (const slot of slots) {
       const period = 1 / slot.weight;
-      // One that was away begins anew: it must not make up for the turns that it missed.
+      // A slot that returns after an absence starts fresh, so it does not get a burst for the turns it missed.
       const stays = slot.update === this.updates && this.updates > 0;
       const left = stays ? (slot.due - this.now) / slot.period : this.random();
       slot.due = Math.min(1, Math.max(0, left)) * period;

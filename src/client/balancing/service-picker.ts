@@ -1,4 +1,4 @@
-/** Picks instances for callers that send their calls by themselves, such as over HTTP. */
+/** Client-side load balancing for callers that send requests themselves, for example over HTTP. */
 
 import { QuorateError } from '../../base/errors.js';
 import { setLongTimeout, type Timer } from '../../base/timers.js';
@@ -10,46 +10,53 @@ import { type Listed, Roster } from './roster.js';
 import { type FollowedService, followService, type ServiceSource } from './service.js';
 import type { Slot } from './slot.js';
 
+/** Options for a `ServicePicker`. */
 export interface ServicePickerOptions extends Omit<BalancerOptions, 'policy'> {
+  /** The namespace of the services. */
   readonly namespace: string;
-  /** That of the service's settings unless told. */
+  /** The load balancing policy. Defaults to the policy in the service's settings. */
   readonly policy?: PolicyName;
-  /** A name of the instances' `ports`; their main port unless told. */
+  /** The named port to use, from the instance's `ports`. Defaults to the main port. */
   readonly port?: string;
 }
 
+/** Options for `ServicePicker.pick`. */
 export interface PickOptions {
-  /** Picks that this call has tried already: it gets another instance, if there is one. */
+  /** Earlier picks for this request. A different instance is returned if one is available. */
   readonly tried?: readonly Picked[];
-  /** Time to wait for the list of a service that is asked for the first time, milliseconds; 10,000 unless told. */
+  /** How long the first pick of a service waits for its instance list, in milliseconds. Default: 10,000. */
   readonly timeoutMs?: number;
 }
 
-/** An instance for one call. */
+/** The instance chosen for one request. */
 export interface Picked {
   readonly instance: Instance;
-  /** `host:port` to call. */
+  /** The `host:port` to connect to. */
   readonly authority: string;
   /**
-   * To be called once when the call has ended: least_request and consistent_hash count the calls under way. With `failed`, when the instance did
-   * not answer, it is left out for a second, and twice as long each time in a row, up to 30 s. Calls that were under way when it was left out count
-   * as one.
+   * Call this once when the request ends, because least_request and consistent_hash count in-flight requests.
+   *
+   * Pass `failed` if the instance did not respond. It is then ejected for one second, doubling with each consecutive
+   * failure up to 30 s. Requests that were already in flight at the ejection do not count as further failures.
    */
   done(outcome?: 'ok' | 'failed'): void;
 }
 
-/** An instance that did not answer is left out for so long at first and at most, milliseconds. */
+/** The initial and maximum time for which a failed instance is ejected, in milliseconds. */
 const leaveOutMs = 1_000;
 const leaveOutCapMs = 30_000;
 
-/** Instances of services by name. Follows each service from the first pick on, until it or the client is closed. */
+/**
+ * Picks instances of services by name, for client-side load balancing. Watches each service from its first pick until
+ * the picker or the client is closed.
+ */
 export class ServicePicker {
   private readonly services = new Map<string, ServiceTargets>();
   private isClosed = false;
 
   private readonly options: ServicePickerOptions;
 
-  /** @param source `quorate.registry` */
+  /** @param source The registry client, `quorate.registry`. */
   constructor(
     private readonly source: ServiceSource,
     options: ServicePickerOptions,
@@ -59,9 +66,10 @@ export class ServicePicker {
   }
 
   /**
-   * An instance of the service. Answers at once except for the first pick of a service.
-   * @param key what consistent_hash goes by, such as the id of a user
-   * @throws QuorateError NO_INSTANCE when there is none to call, DEADLINE_EXCEEDED when no member tells of the service in time
+   * Picks an instance of a service. Only the first pick of a service waits for the cluster.
+   * @param key The hash key for consistent_hash, such as a user ID.
+   * @throws QuorateError NO_INSTANCE if no instance is usable, or DEADLINE_EXCEEDED if the instance list does not
+   * arrive in time
    */
   async pick(service: string, key?: string, options: PickOptions = {}): Promise<Picked> {
     if (this.isClosed) throw new QuorateError('CANCELLED', 'the picker is closed');
@@ -75,7 +83,7 @@ export class ServicePicker {
     return targets.pick(key, options.tried ?? []);
   }
 
-  /** Stops following. */
+  /** Stops watching all services. */
   close(): void {
     this.isClosed = true;
     for (const targets of this.services.values()) targets.close();
@@ -89,7 +97,7 @@ function checkedOptions(options: ServicePickerOptions): ServicePickerOptions {
   return {
     ...options,
     namespace: text(namespace, 'namespace'),
-    port: port == null ? undefined : text(port, 'port, a name of `ports`,'),
+    port: port == null ? undefined : text(port, 'port (a key of `ports`)'),
     zone: zone == null ? undefined : text(zone, 'zone'),
     slowStartMs: slowStartMs == null ? undefined : milliseconds(slowStartMs, 'slowStartMs'),
     loadFactor: loadFactor == null ? undefined : numberFrom(1, loadFactor, 'loadFactor'),
@@ -105,10 +113,10 @@ class ServiceTargets {
   private readonly now: () => number;
   private balancer: Balancer<Listed>;
   private policy: PolicyName | undefined;
-  /** Instances that did not answer, by name; `pick` is the last one before it was found. */
+  /** Instances that failed to respond, by name. `pick` is the number of the last pick before the ejection. */
   private readonly failures = new Map<string, { inRow: number; untilMs: number; pick: number }>();
   private picks = 0;
-  /** When the next of them may be tried again. */
+  /** When the next ejected instance becomes available again. */
   private tryAgainMs = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -137,7 +145,7 @@ class ServiceTargets {
   async ready(timeoutMs: number): Promise<void> {
     let timer: Timer | undefined;
     const late = new Promise<never>((_, reject) => {
-      const text = `no member told of service ${this.options.namespace}/${this.name} within ${timeoutMs} ms`;
+      const text = `timed out after ${timeoutMs} ms waiting for the instances of ${this.options.namespace}/${this.name}`;
       timer = setLongTimeout(() => reject(new QuorateError('DEADLINE_EXCEEDED', text)), timeoutMs);
     });
     try {
@@ -164,7 +172,7 @@ class ServiceTargets {
         if (ended) return;
         ended = true;
         slot.inFlight--;
-        // What was under way already when it was found to fail tells nothing new.
+        // Ignore the outcome of requests that were already in flight when the instance was ejected.
         if (pick <= (this.failures.get(slot.name)?.pick ?? 0)) return;
         if (outcome === 'failed') this.onFailed(slot.name);
         else this.failures.delete(slot.name);
@@ -205,7 +213,7 @@ class ServiceTargets {
       return { name, target, weight, zone, sinceMs, available: untilMs <= now };
     });
     for (const name of this.failures.keys()) if (!present.has(name)) this.failures.delete(name);
-    // Better one that may not answer than none.
+    // If every instance is ejected, use all of them instead of failing the request.
     const none = !backends.some(({ available }) => available);
     this.balancer.update(none ? backends.map((backend) => ({ ...backend, available: true })) : backends);
   }

@@ -1,19 +1,19 @@
-/** One service as its consumers follow it: its instances and its policy. Consumers in one process share the watch. */
+/** Watches one service's instances and load balancing policy. Consumers in the same process share the watch. */
 import { QuorateError } from '../../base/errors.js';
 import type { Instance } from '../instance.js';
 import type { ReadOptions } from '../options.js';
 import type { RegistryView } from '../registry.js';
 import { defaultPolicy, isPolicyName, type PolicyName } from './policy.js';
 
-/** What is asked of the registry; `quorate.registry` has it. */
+/** The part of the registry client that load balancing needs. `quorate.registry` implements it. */
 export interface ServiceSource {
   view(namespace: string, service: string): RegistryView;
   getService(namespace: string, service: string, options?: ReadOptions): Promise<{ readonly policy: string }>;
-  /** How often the settings are looked at, milliseconds: nobody watches them. */
+  /** The interval for polling service settings, in milliseconds. Settings cannot be watched. */
   readonly settingsMs: number;
 }
 
-/** A consumer begins without the settings when they take longer than this, milliseconds. */
+/** How long to wait for the service settings before starting with the default policy, in milliseconds. */
 const settingsWaitMs = 1_000;
 
 export class FollowedService {
@@ -32,37 +32,43 @@ export class FollowedService {
     this.view = source.view(namespace, name);
     this.view.onChange(() => this.tell());
     this.becameReady = this.begin();
-    // Whoever waits hears of it; nobody may be waiting.
+    // Avoid an unhandled rejection if nobody calls ready().
     this.becameReady.catch(() => {});
   }
 
-  /** As far as is known; the last known ones while no member can be reached. */
+  /** The current instances, or the last known ones while the cluster is unreachable. */
   get instances(): Iterable<Instance> {
     return this.view.current.values();
   }
 
-  /** Of the service's settings. */
+  /** The load balancing policy from the service's settings. */
   get policy(): PolicyName {
     return this.settingsPolicy;
   }
 
-  /** The instances are known. */
+  /** True once the initial instance list has arrived. */
   get known(): boolean {
     return this.isReady;
   }
 
-  /** Resolves when they are. @throws QuorateError CANCELLED, or what ended the view, such as INVALID_NAME */
+  /**
+   * Resolves once the initial instance list has arrived.
+   * @throws QuorateError CANCELLED, or the error that ended the view, such as INVALID_NAME
+   */
   ready(): Promise<void> {
     return this.becameReady;
   }
 
-  /** Calls the listener after every change of instances or policy, before the change is acknowledged. Returns what ends that. */
+  /**
+   * Calls the listener after each change of instances or policy, before the change is acknowledged. Returns a function
+   * that removes the listener.
+   */
   onChange(listener: () => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }
 
-  /** It is no longer followed: it cannot be, or the client was closed. */
+  /** True if the watch has failed permanently or the client was closed. */
   get ended(): boolean {
     return this.view.closed;
   }
@@ -85,10 +91,10 @@ export class FollowedService {
     const before = this.settingsPolicy;
     try {
       const { policy } = await this.source.getService(this.namespace, this.name, { consistency: 'serializable' });
-      // A policy that this version does not know.
+      // Fall back to the default if a newer server returns an unknown policy.
       this.settingsPolicy = isPolicyName(policy) ? policy : defaultPolicy;
     } catch (error) {
-      // They stay as they were. A refusal will come from the view too, and is told there.
+      // Keep the previous settings. A permanent error also ends the view, which reports it.
       if (!(error instanceof QuorateError)) throw error;
     }
     if (this.ended) return;
@@ -116,7 +122,7 @@ interface Shared {
 
 const shared = new WeakMap<ServiceSource, Map<string, Shared>>();
 
-/** A service of this source; the same one for all that ask while it is in use. `release` must be called once. */
+/** Returns a shared, reference-counted watch of a service. Call `release` exactly once. */
 export function followService(
   source: ServiceSource,
   namespace: string,
@@ -126,7 +132,7 @@ export function followService(
   shared.set(source, services);
   const key = `${namespace}/${name}`;
   let entry = services.get(key);
-  // One that has ended is of no use to a new consumer.
+  // Replace a watch that has ended.
   if (!entry || entry.service.ended) {
     entry = { service: new FollowedService(source, namespace, name), users: 0 };
     services.set(key, entry);

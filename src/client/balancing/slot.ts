@@ -1,26 +1,26 @@
-/** One instance as pickers see it. */
+/** The load balancer's state for one instance. */
 import { hashText } from '../../base/hash.js';
 
 export class Slot<T> {
-  /** Calls under way; counted by who makes them. */
+  /** The number of requests in flight. The sender of each request updates it. */
   inFlight = 0;
-  /** Share of the load now: the weight given, times the progress of its slow start. */
+  /** The effective weight: the configured weight, scaled down during slow start. */
   weight = 0;
-  /** Round robin: when it is its turn, in rounds of the picker. */
+  /** For round robin, the deadline of the slot's next turn, in the picker's virtual time. */
   due = 0;
-  /** Round robin: rounds from one turn to the next. */
+  /** For round robin, the virtual time between two turns. */
   period = 0;
-  /** Round robin: the last update of the picker that it took part in. */
+  /** For round robin, the number of the last picker update that included this slot. */
   update = 0;
-  /** Share of the load when it is warm. */
+  /** The weight after slow start has finished. */
   fullWeight = 1;
   zone = '';
-  /** Begin of its slow start, milliseconds of the balancer's clock; -Infinity: it is warm. */
+  /** When slow start began, in milliseconds on the balancer's clock. -Infinity skips slow start. */
   sinceMs = Number.NEGATIVE_INFINITY;
   readonly hash: number;
 
   constructor(
-    /** Unique in its service. */
+    /** A name that is unique within the service. */
     readonly name: string,
     public target: T,
   ) {
@@ -28,14 +28,14 @@ export class Slot<T> {
   }
 }
 
-/** Chooses among slots. The lists are short, so that one look at each is cheaper than an index that every change must keep. */
+/** Chooses among slots. The lists are short, so a linear scan is cheaper than maintaining an index. */
 export interface Picker<T> {
-  /** Other slots than before, or their weights are others. */
+  /** Called when the slots or their weights change. */
   update(slots: readonly Slot<T>[]): void;
   /**
-   * @param key 32 bits of the caller's key
-   * @param attempt 0 for the first; a retry goes where it has not been, for policies that would choose the same again
-   * @param avoid slots that are not to be chosen
+   * @param key A 32-bit hash of the caller's key.
+   * @param attempt 0 for the first attempt. Deterministic policies use it to send a retry to a different slot.
+   * @param avoid Returns true for slots that must not be picked.
    */
   pick(key: number, attempt: number, avoid: Avoid<T> | undefined): Slot<T> | undefined;
 }

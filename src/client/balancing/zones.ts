@@ -1,6 +1,6 @@
-/** How much of the load stays in the consumer's own zone. */
+/** Zone-aware routing: decides how much traffic stays in the consumer's zone. */
 
-/** A zone is short of instances when it has less than its equal part of the capacity, by more than this. */
+/** The overprovisioning factor. Traffic spills over once a zone's capacity is below an even share divided by this. */
 const headroom = 1.4;
 
 export interface Weighed {
@@ -9,8 +9,9 @@ export interface Weighed {
 }
 
 /**
- * Part of the calls for the own zone, 0 to 1: all of them, unless the zone is short. It is assumed that all zones have about as many calls to make;
- * then a zone that has 1/1.4 of an equal part of the capacity can still carry its own load. From one with less, calls spill over in proportion.
+ * Returns the fraction of requests (0 to 1) that should stay in the local zone. Assuming that all zones generate
+ * similar load, a zone with at least 1/1.4 of an even share of the capacity keeps all its traffic. Below that, requests
+ * spill over to other zones proportionally.
  */
 export function ownShare(slots: readonly Weighed[], zone: string): number {
   let own = 0;

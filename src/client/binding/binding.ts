@@ -1,4 +1,4 @@
-/** Configuration as a typed value that keeps itself up to date. */
+/** Binds configuration documents to a typed, validated value that updates automatically. */
 
 import { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
@@ -33,39 +33,54 @@ import {
 import { concealed, type SecretReferences } from './secret-references.js';
 import type { SchemaIssue, StandardSchema } from './standard-schema.js';
 
+/** Options for `config.bind`. */
 export interface BindOptions {
-  /** A file of this process alone that keeps the last good documents, for starts while no member can be reached. */
+  /**
+   * The path of a cache file for the last valid documents, so that the process can start while the cluster is
+   * unreachable. Do not share the file between processes.
+   */
   readonly file?: string;
-  /** So long the members may take before the file is used, milliseconds; 3,000 unless told. */
+  /** How long to wait for the cluster before using the cache file, in milliseconds. Default: 3,000. */
   readonly fileAfterMs?: number;
-  /** Makes a value of each document; by default JSON where the content type says so, else text. */
+  /**
+   * Parses each document. By default, documents with a JSON content type are parsed as JSON and all others are text.
+   */
   readonly parse?: ParseDocument;
-  /** What `{"$secret": "prod/db/password"}` in a document may name: names, or prefixes and `*`. Without it such objects stay as they are. Not with `file`. */
+  /**
+   * The secrets that references such as `{"$secret": "prod/db/password"}` may resolve to: document names, or prefixes
+   * followed by `*`. Without this option, references are left as they are. Cannot be combined with `file`.
+   */
   readonly secrets?: readonly string[];
-  /** Aborting closes the binding. */
+  /** Closes the binding when aborted. */
   readonly signal?: AbortSignal;
 }
 
-/** The value in force has changed. */
+/** Describes a change of a binding's value. */
 export interface BindingChange<Value> {
+  /** The new value. */
   readonly current: Value;
+  /** The value before the change. */
   readonly previous: Value;
+  /** The properties that were added, changed or removed. */
   readonly differences: readonly Difference[];
-  /** The revision of the store that was heard of last. */
+  /** The latest store revision that the binding has received. */
   readonly revision: number;
 }
 
-/** The newest state of the store is invalid: some of it, or all, is not in force. */
+/** Describes why some or all of the latest configuration is invalid and was not applied. */
 export interface BindingProblem {
-  /** CONFIG_INVALID; names the documents and what is wrong with them, not what is in them. */
+  /** A CONFIG_INVALID error. It names the documents and their problems, but does not include their content. */
   readonly error: QuorateError;
+  /** The individual validation problems. */
   readonly issues: readonly ConfigIssue[];
-  /** `namespace/key` of documents whose newest version is not in force: invalid ones, and what was published together with them. */
+  /**
+   * The documents (`namespace/key`) whose latest version was rejected: the invalid ones and those published with them.
+   */
   readonly heldBack: readonly string[];
 }
 
 const standardFileAfterMs = 3_000;
-/** More issues than these are only counted in a sentence. */
+/** The maximum number of issues that an error message lists. The rest are only counted. */
 const issuesTold = 5;
 
 function localFile(file: string, place: Place, onFailure: (message: string) => void): LocalFile {
@@ -76,12 +91,12 @@ function localFile(file: string, place: Place, onFailure: (message: string) => v
   }
 }
 
-/** Kept up to date from its creation until it is closed. Made by `config.bind`. */
+/** A typed configuration value that stays up to date until it is closed. Created by `config.bind`. */
 export class ConfigBinding<Value> {
   private readonly publications = new Publications();
-  /** What came and was not looked at yet. */
+  /** Publications that have been received but not validated yet. */
   private arrived: Publication[] = [];
-  /** The state of the store as it was last heard of, or before that the one of the file. */
+  /** The latest documents from the store, or from the cache file until the store responds. */
   private known: Documents = new Map();
   private settling = false;
   private due = false;
@@ -120,42 +135,45 @@ export class ConfigBinding<Value> {
   }
 
   /**
-   * The value in force: read-only, and another object after every change, so that who keeps it sees one state throughout.
-   * @throws QuorateError FAILED_PRECONDITION CONFIG_INVALID before the first valid state; ready() waits for that
+   * The current value. It is deeply frozen and replaced on every change, so a saved reference is a consistent snapshot.
+   * @throws QuorateError CONFIG_INVALID (FAILED_PRECONDITION) if there is no valid value yet. Await `ready()` first.
    */
   get current(): Value {
     if (!this.inForce)
       throw (
         this.trouble?.error ??
-        new QuorateError('CONFIG_INVALID', `nothing is known of ${placeName(this.place)} yet: wait for ready()`)
+        new QuorateError('CONFIG_INVALID', `${placeName(this.place)} has not been loaded yet: await ready() first`)
       );
     return this.inForce.value;
   }
 
-  /** Where the value in force comes from: `file` while no member has told anything better. Undefined before the first valid state. */
+  /**
+   * The source of the current value: `file` until the store provides a valid one. Undefined if there is no value yet.
+   */
   get origin(): 'store' | 'file' | undefined {
     return this.inForce?.source;
   }
 
-  /** The revision of the store that was heard of last; 0 before any. */
+  /** The latest store revision that the binding has received, or 0 if none. */
   get revision(): number {
     return this.reached;
   }
 
-  /** What keeps the newest state of the store from being in force; undefined while it is. */
+  /** The reason why the latest configuration was rejected, or undefined if it was applied. */
   get problem(): BindingProblem | undefined {
     return this.trouble;
   }
 
-  /** Why the binding has ended by itself, such as INVALID_NAME; or the denial that keeps it from following for now. */
+  /** The error that closed the binding, such as INVALID_NAME, or the access error that currently blocks its updates. */
   get error(): QuorateError | undefined {
     return this.failure;
   }
 
   /**
-   * Resolves with the value in force as soon as there is one: from the store, or from the file when the store does not answer in time.
-   * @throws QuorateError CONFIG_INVALID when the store's first state is not valid and there is no file to go by · DEADLINE_EXCEEDED ·
-   *   CANCELLED when the binding is closed before · or what ended it
+   * Resolves with the current value as soon as there is one, from the store or, if the store is too slow, from the
+   * cache file.
+   * @throws QuorateError CONFIG_INVALID if the initial configuration is invalid and there is no usable cache file,
+   * DEADLINE_EXCEEDED on timeout, CANCELLED if the binding is closed first, or the error that ended the binding
    */
   ready(options?: { readonly timeoutMs?: number }): Promise<Value> {
     if (this.inForce) return Promise.resolve(this.inForce.value);
@@ -168,7 +186,7 @@ export class ConfigBinding<Value> {
       if (timeoutMs === undefined) return;
       const late = setLongTimeout(() => {
         this.waiters.delete(waiter);
-        reject(new QuorateError('DEADLINE_EXCEEDED', `no state of ${placeName(this.place)} within ${timeoutMs} ms`));
+        reject(new QuorateError('DEADLINE_EXCEEDED', `${placeName(this.place)} was not loaded within ${timeoutMs} ms`));
       }, timeoutMs);
       waiter.resolve = (value) => {
         late.cancel();
@@ -181,32 +199,39 @@ export class ConfigBinding<Value> {
     });
   }
 
-  /** Calls the listener after every change of `current` but the first. Returns what ends that. */
+  /**
+   * Calls the listener whenever `current` changes, except for the initial value. Returns a function that removes the
+   * listener.
+   */
   onChange(listener: (change: BindingChange<Value>) => void): () => void {
     this.changeListeners.add(listener);
     return () => this.changeListeners.delete(listener);
   }
 
-  /** Calls the listener when there is a problem, when it is another one, and with undefined when it is over. Returns what ends that. */
+  /**
+   * Calls the listener when a problem appears or changes, and with undefined when it is resolved. Returns a function
+   * that removes the listener.
+   */
   onProblem(listener: (problem: BindingProblem | undefined) => void): () => void {
     this.problemListeners.add(listener);
     return () => this.problemListeners.delete(listener);
   }
 
   /**
-   * Adds calls that the program has served, and how many of them failed. The guard of a release compares those who have it with the rest. Cheap enough for
-   * each call; a consumer sends the sums every 10 s.
+   * Records requests that the application served and how many of them failed. Canary analysis uses these counts to
+   * compare canaries with other consumers. This is cheap enough to call for every request; the totals are sent every 10
+   * s.
    */
   count(served: { readonly calls: number; readonly errors?: number }): void {
     const calls = wholeNumber(served.calls, 'calls');
     const errors = wholeNumber(served.errors ?? 0, 'errors');
-    if (calls < 0) throw wrong('calls', '0 or more', calls);
-    if (errors < 0 || errors > calls) throw wrong('errors', `0 to ${calls}, the number of calls`, errors);
+    if (calls < 0) throw wrong('calls', 'at least 0', calls);
+    if (errors < 0 || errors > calls) throw wrong('errors', `between 0 and ${calls} (the number of calls)`, errors);
     this.source.reporter?.count(calls, errors);
     this.secrets?.count(calls, errors);
   }
 
-  /** Stops following; `current` stays as it is. */
+  /** Stops watching. `current` keeps its last value. */
   close(): void {
     this.end(undefined);
   }
@@ -234,7 +259,10 @@ export class ConfigBinding<Value> {
   private async prepareFallback(documents: Documents): Promise<void> {
     const verdict = await this.judge(documents);
     if (!verdict.valid) {
-      this.log.warn({ file: this.options.file }, `the local file is no help: ${this.invalid(verdict.issues).message}`);
+      this.log.warn(
+        { file: this.options.file },
+        `ignoring the local cache file: ${this.invalid(verdict.issues).message}`,
+      );
       return;
     }
     this.publications.begin(documents);
@@ -245,17 +273,23 @@ export class ConfigBinding<Value> {
   private fallBack(): void {
     this.fallbackTimer?.cancel();
     if (!this.fallback || this.inForce) return;
-    this.log.warn({ of: placeName(this.place), file: this.options.file }, 'configuration is taken from the local file');
+    this.log.warn(
+      { of: placeName(this.place), file: this.options.file },
+      'using configuration from the local cache file',
+    );
     this.enforce(this.fallback.value, 'file');
   }
 
-  /** Once ready() has resolved nobody would hear of an end, and the program would go by an old state for good. */
+  /**
+   * Keeps retrying after an access error once there is a value. Otherwise the application would silently use stale
+   * configuration forever.
+   */
   private outlasts(denial: QuorateError): boolean {
     if (!this.inForce) return false;
     if (!this.failure)
       this.log.error(
         { reason: denial.reason, error: denial.message },
-        'a binding is denied: it keeps its state and asks again',
+        'access denied for a binding; keeping the current value and retrying',
       );
     this.failure = denial;
     return true;
@@ -283,7 +317,7 @@ export class ConfigBinding<Value> {
     if (!this.settling) void this.settle();
   }
 
-  /** Judges what came, and what comes while it is at it: a schema may take its time. */
+  /** Validates pending publications, including any that arrive while an asynchronous schema is running. */
   private async settle(): Promise<void> {
     this.settling = true;
     while (this.due && !this.closed) {
@@ -294,7 +328,7 @@ export class ConfigBinding<Value> {
       const value = settled.value ?? (this.secrets && (await this.withNewestSecrets()));
       this.secrets?.sweep();
       if (this.closed) break;
-      // Before the listeners: one may close the binding for what it refuses, and the goodbye must say so.
+      // Report first: a listener may close the binding because of the rejection, and the final report must include it.
       this.source.reporter?.holdBack(heldBackOf(this.place, this.publications, settled.issues));
       this.source.acknowledge(revision);
       this.onSettled({ ...settled, value });
@@ -302,7 +336,9 @@ export class ConfigBinding<Value> {
     this.settling = false;
   }
 
-  /** Documents that stay in force still follow the secrets that they name. */
+  /**
+   * Revalidates the applied documents, so that they pick up changed secrets even while newer documents are rejected.
+   */
   private async withNewestSecrets(): Promise<{ readonly of: Value } | undefined> {
     const { inForce } = this.publications;
     const verdict = inForce && (await this.judge(inForce));
@@ -326,7 +362,7 @@ export class ConfigBinding<Value> {
     } catch (error) {
       return {
         valid: false,
-        issues: [{ message: `the schema failed: ${messageOf(error)}`, document: undefined, path: [] }],
+        issues: [{ message: `the schema threw an error: ${messageOf(error)}`, document: undefined, path: [] }],
       };
     }
   }
@@ -385,8 +421,8 @@ export class ConfigBinding<Value> {
       try {
         listener(told);
       } catch (error) {
-        // The listener's own fault must not stop the binding for the others.
-        this.log.error({ error: messageOf(error) }, 'a listener of a binding failed');
+        // One failing listener must not affect the binding or the other listeners.
+        this.log.error({ error: messageOf(error) }, 'a binding listener threw an error');
       }
     }
   }
@@ -394,7 +430,7 @@ export class ConfigBinding<Value> {
   private invalid(issues: readonly ConfigIssue[]): QuorateError {
     const told = issues.slice(0, issuesTold).map((issue) => issueText(this.place, issue));
     if (issues.length > issuesTold) told.push(`and ${issues.length - issuesTold} more`);
-    const kept = this.inForce ? '; the last good state stays in force' : '';
+    const kept = this.inForce ? '; keeping the last valid value' : '';
     const text = `the configuration ${placeName(this.place)} is not valid${kept}: ${told.join('; ')}`;
     return new QuorateError('CONFIG_INVALID', text);
   }
@@ -409,7 +445,7 @@ export class ConfigBinding<Value> {
     this.secrets?.close();
     this.changeListeners.clear();
     this.problemListeners.clear();
-    if (error) this.log.error({ reason: error.reason, error: error.message }, 'a binding ended');
+    if (error) this.log.error({ reason: error.reason, error: error.message }, 'a binding stopped because of an error');
     for (const waiter of this.takeWaiters()) waiter.reject(error ?? cancelled('the binding was closed'));
   }
 }

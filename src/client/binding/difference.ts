@@ -1,17 +1,21 @@
-/** What differs between two values of a binding. */
+/** Computes the differences between two values of a binding. */
 import { isDeepStrictEqual } from 'node:util';
 
+/** One property that differs between two values of a binding. */
 export interface Difference {
   readonly kind: 'added' | 'changed' | 'removed';
-  /** Names of properties, from the whole value on; empty when the whole is another one. */
+  /** The property path from the root. Empty if the root value itself changed. */
   readonly path: readonly string[];
-  /** Undefined when it was added. */
+  /** The old value, or undefined if the property was added. */
   readonly before: unknown;
-  /** Undefined when it was removed. */
+  /** The new value, or undefined if the property was removed. */
   readonly after: unknown;
 }
 
-/** The places that differ, in the order of their names. Goes into plain objects; everything else, arrays too, is equal or changed as a whole. */
+/**
+ * Returns the differences, sorted by property name. Recurses into plain objects; arrays and other values are compared
+ * as a whole.
+ */
 export function differences(before: unknown, after: unknown, path: readonly string[] = []): Difference[] {
   if (!isPlain(before) || !isPlain(after))
     return isDeepStrictEqual(before, after) ? [] : [{ kind: 'changed', path, before, after }];
@@ -24,7 +28,7 @@ export function differences(before: unknown, after: unknown, path: readonly stri
   });
 }
 
-/** Makes plain objects and arrays read-only, all the way down; what a schema has made besides them is left as it is. */
+/** Deeply freezes plain objects and arrays. Other objects that a schema created are left mutable. */
 export function freeze(value: unknown): void {
   if (Object.isFrozen(value) || !(Array.isArray(value) || isPlain(value))) return;
   Object.freeze(value);

@@ -1,4 +1,4 @@
-/** Documents under a prefix as one value: what a schema gets to see, and which document an issue of it is about. */
+/** Assembles the documents under a prefix into one value for the schema, and maps schema issues back to documents. */
 import { type ConfigDocument, checkHasValue, jsonTextOf } from '../document.js';
 import { messageOf } from '../errors.js';
 import { parseExactJson } from '../exact-json.js';
@@ -6,32 +6,32 @@ import { causeOf } from './issue-cause.js';
 import { secretIsInvalid } from './secret-references.js';
 import { issuePath, type SchemaIssue } from './standard-schema.js';
 
-/** Where the documents of a binding lie: one document, or all under a prefix that is empty or ends with a slash. */
+/** The documents that a binding covers: one key, or a prefix that is empty or ends with a slash. */
 export type Place = { readonly namespace: string } & ({ readonly key: string } | { readonly prefix: string });
 
-/** Documents by their whole key. */
+/** Documents by their full key. */
 export type Documents = ReadonlyMap<string, ConfigDocument>;
 
-/** Makes a value of a document's bytes. What it throws makes the document invalid. */
+/** Parses a document into a value. If it throws, the document is invalid. */
 export type ParseDocument = (document: ConfigDocument) => unknown;
 
-/** What is wrong with a state. */
+/** One validation problem in the configuration. */
 export interface ConfigIssue {
-  /** In the words of the schema, or of the parser. */
+  /** The message from the schema or the parser. */
   readonly message: string;
-  /** `namespace/key` of the document that is wrong; undefined when it is the whole, or a document that is not there. */
+  /** The invalid document (`namespace/key`). Undefined if the issue concerns the whole value or a missing document. */
   readonly document: string | undefined;
-  /** From that document's value (or from the whole) to the place that is wrong. */
+  /** The path to the invalid property, relative to the document or, without one, to the whole value. */
   readonly path: readonly string[];
 }
 
-/** JSON by its content type, everything else text. */
+/** Parses documents with a JSON content type as JSON, and returns all others as text. */
 export function parseByContentType(document: ConfigDocument): unknown {
   const [type = ''] = document.contentType.split(';');
   return /^application\/(?:.+\+)?json$/i.test(type.trim()) ? parseExactJson(jsonTextOf(document)) : document.text();
 }
 
-/** A folder holds documents and folders. */
+/** A level of the key hierarchy. */
 type Folder = Map<string, Folder | Leaf>;
 
 class Leaf {
@@ -39,8 +39,8 @@ class Leaf {
 }
 
 /**
- * The value of a place: that of its document (undefined without it), or an object in which every slash of a key begins another object: `db/url` is
- * `{ db: { url } }`.
+ * Builds a binding's raw value. For one key, this is the document's value, or undefined if it does not exist. For a
+ * prefix, slashes in keys become nested objects: `db/url` becomes `{ db: { url } }`.
  */
 export function readTree(
   place: Place,
@@ -68,13 +68,15 @@ export function readTree(
     const names = key.slice(place.prefix.length).split('/');
     const last = names.pop() ?? '';
     const folder = folderAt(root, names);
-    if (!folder || folder.has(last)) refuse(document, 'a document above it has its place');
+    if (!folder || folder.has(last)) refuse(document, 'a parent path of this key is itself a document');
     else folder.set(last, new Leaf(read(document)));
   }
   return { value: plain(root), issues };
 }
 
-/** The folder that these names lead to; undefined when a document stands in the way. */
+/**
+ * Returns the folder at a path, creating it if necessary. Returns undefined if a document occupies part of the path.
+ */
 function folderAt(root: Folder, names: readonly string[]): Folder | undefined {
   let folder = root;
   for (const name of names) {
@@ -86,7 +88,7 @@ function folderAt(root: Folder, names: readonly string[]): Folder | undefined {
   return folder;
 }
 
-/** Properties of its own whatever their names: a document may be called `__proto__` or `constructor`. */
+/** Uses Object.fromEntries so that keys such as `__proto__` and `constructor` become own properties. */
 function plain(folder: Folder): Record<string, unknown> {
   return Object.fromEntries(
     [...folder].map(([name, entry]) => [name, entry instanceof Leaf ? entry.value : plain(entry)]),
@@ -94,8 +96,8 @@ function plain(folder: Folder): Record<string, unknown> {
 }
 
 /**
- * Finds the document that a schema's issue is about.
- * @param tree the value that the schema rejected
+ * Maps a schema issue to the document that caused it.
+ * @param tree The value that the schema rejected.
  */
 export function configIssue(place: Place, documents: Documents, issue: SchemaIssue, tree: unknown): ConfigIssue {
   const path = issuePath(issue);
@@ -116,7 +118,7 @@ function valueAt(tree: unknown, path: readonly string[]): unknown {
   return path.reduce((value, key) => Object.getOwnPropertyDescriptor(value ?? {}, key)?.value, tree);
 }
 
-/** One issue for people. */
+/** Formats an issue for an error message. */
 export function issueText(place: Place, { message, document, path }: ConfigIssue): string {
   const where = document ?? placeName(place);
   return path.length === 0 ? `${where}: ${message}` : `${where} at ${path.join('.')}: ${message}`;

@@ -1,6 +1,6 @@
 /**
- * The last good documents of a binding in a file of this machine, so that a process can start while no member can be reached. Made for its owner alone:
- * configuration holds secrets.
+ * Caches a binding's last valid documents in a local file, so that a process can start while the cluster is
+ * unreachable. Only the owner can read the file, because configuration may contain secrets.
  */
 import { isUtf8 } from 'node:buffer';
 import { mkdir, readFile } from 'node:fs/promises';
@@ -14,11 +14,11 @@ import { type Documents, type Place, placeName } from './document-tree.js';
 
 const format = 'quorate-binding-1';
 
-/** One document, as the file has it. All but `key` and `value` may be missing, so that a person can write one. */
+/** A document in the cache file. Only `key` and `value` are required, so that the file can be written by hand. */
 interface FileDocument {
   readonly key: string;
   readonly value: string;
-  /** `base64` when the value is no text. */
+  /** `base64` if the value is not valid UTF-8. */
   readonly encoding?: string;
   readonly contentType?: string;
   readonly version?: number;
@@ -32,7 +32,7 @@ interface FileDocument {
 
 export interface Stored {
   readonly documents: Documents;
-  /** The releases that the program was in, and stays in after a restart. */
+  /** The releases that had selected this consumer. It stays in them after a restart. */
   readonly holds: readonly number[];
 }
 
@@ -42,9 +42,9 @@ export class LocalFile {
   private readonly file: string;
 
   /**
-   * @param file its path; missing directories are made
-   * @param onFailure hears what is wrong with the file, in one sentence
-   * @throws Error when the path is none, such as one with variables
+   * @param file The file's path. Missing directories are created.
+   * @param onFailure Called with a message if the file cannot be read or written.
+   * @throws Error if the path is invalid, for example if it contains variables
    */
   constructor(
     file: string,
@@ -54,7 +54,7 @@ export class LocalFile {
     this.file = readPeoplePath(file, process.cwd()).path;
   }
 
-  /** The documents in the file; undefined when there is none that can be used. */
+  /** Reads the cached documents. Returns undefined if the file is missing or unusable. */
   async load(): Promise<Stored | undefined> {
     try {
       const { text, problem } = readPeopleText(await readFile(this.file));
@@ -67,13 +67,13 @@ export class LocalFile {
     }
   }
 
-  /** Replaces the file in one step, soon. Of several states that wait only the newest is written. */
+  /** Replaces the file atomically in the background. If several saves are pending, only the latest is written. */
   save(stored: Stored): void {
     this.next = stored;
     this.writing ??= this.writeAll();
   }
 
-  /** Resolves when nothing waits to be written. Never fails. */
+  /** Resolves when all pending writes have finished. Never rejects. */
   async settled(): Promise<void> {
     await this.writing;
   }
@@ -105,13 +105,13 @@ export class LocalFile {
   private parse(text: string): Stored {
     const file: unknown = JSON.parse(text);
     if (!isRecord(file) || file.format !== format || !Array.isArray(file.documents))
-      throw new Error(`it is not of the format ${format}`);
+      throw new Error(`it is not in the ${format} format`);
     const of = placeName(this.place);
-    if (file.of !== of) throw new Error(`it is of ${String(file.of)}, not of ${of}`);
+    if (file.of !== of) throw new Error(`it belongs to ${String(file.of)}, not to ${of}`);
     const { place } = this;
     const documents = file.documents.map((each: unknown) => configDocument(place.namespace, each));
     const stray = documents.find(({ key }) => ('key' in place ? key !== place.key : !key.startsWith(place.prefix)));
-    if (stray) throw new Error(`${stray.name} is not of ${of}`);
+    if (stray) throw new Error(`${stray.name} does not belong to ${of}`);
     const holds = Array.isArray(file.holds) ? file.holds.filter((id) => Number.isSafeInteger(id) && id > 0) : [];
     return { documents: new Map(documents.map((document) => [document.key, document])), holds };
   }
@@ -137,7 +137,7 @@ function fileDocument(document: ConfigDocument): FileDocument {
 
 function configDocument(namespace: string, each: unknown): ConfigDocument {
   if (!isRecord(each) || typeof each.key !== 'string' || typeof each.value !== 'string')
-    throw new Error('a document in it has no key or no value');
+    throw new Error('one of its documents has no key or no value');
   const text = (name: string) => (typeof each[name] === 'string' ? each[name] : '');
   const number = (name: string) => (typeof each[name] === 'number' ? each[name] : 0);
   return new ConfigDocument({

@@ -1,11 +1,11 @@
 /**
- * Which of the published documents are in force. What was published together comes into force together or not at all, and what is invalid does not keep
- * other publications from coming into force.
+ * Tracks which published documents a binding has applied. Documents that were published together are applied
+ * atomically, and an invalid publication does not block the others.
  */
 import type { ConfigDocument } from '../document.js';
 import type { Documents } from './document-tree.js';
 
-/** What a publication did, by key; undefined: deleted. */
+/** The documents that one publish changed, by key. Undefined marks a deletion. */
 export type Publication = ReadonlyMap<string, ConfigDocument | undefined>;
 
 export type Verdict<Value, Issue> =
@@ -15,43 +15,43 @@ export type Verdict<Value, Issue> =
 export type Judge<Value, Issue> = (documents: Documents) => Verdict<Value, Issue> | Promise<Verdict<Value, Issue>>;
 
 export interface Settled<Value, Issue> {
-  /** The new value in force; undefined: it stays as it was. */
+  /** The new value to apply, or undefined if the value is unchanged. */
   readonly value: { readonly of: Value } | undefined;
-  /** Why the state of the store as a whole is not in force; empty when it is. */
+  /** The issues that prevent the latest documents from being fully applied. Empty if all were applied. */
   readonly issues: readonly Issue[];
 }
 
-/** So many are judged one by one; when there are more, they count as one. */
+/** The maximum number of rejected publications to validate separately. Beyond this they are merged into one. */
 const apartLimit = 64;
-/** One that comes into force may be what another one needs. */
+/** Several passes are needed because applying one publication can make another one valid. */
 const passes = 3;
 
 export class Publications {
   private accepted: Documents | undefined;
-  /** Not in force, oldest first; no two of them have a key in common. */
+  /** Publications that have not been applied, oldest first. No two of them share a key. */
   private held: Publication[] = [];
 
-  /** Documents in force; undefined before there were valid ones. */
+  /** The applied documents, or undefined if none have been valid yet. */
   get inForce(): Documents | undefined {
     return this.accepted;
   }
 
-  /** The state of the store as it was last heard of. */
+  /** The latest documents received from the store. */
   get newest(): Documents {
     return after(this.accepted ?? new Map(), this.held);
   }
 
-  /** Keys of documents that are held back. */
+  /** The keys of documents that have not been applied. */
   get heldKeys(): string[] {
     return this.held.flatMap((publication) => [...publication.keys()]);
   }
 
-  /** Takes documents that are known to be valid as those in force, before anything was published. */
+  /** Sets the initial documents, which must already have been validated. */
   begin(documents: Documents): void {
     this.accepted = documents;
   }
 
-  /** One more publication; joins those held back that it has a key in common with. */
+  /** Adds a publication, merging it with any unapplied publications that share a key. */
   add(publication: Publication): void {
     const whole = new Map<string, ConfigDocument | undefined>();
     const others: Publication[] = [];
@@ -63,7 +63,7 @@ export class Publications {
     this.held = [...others, whole];
   }
 
-  /** Brings into force what can be. Nothing may be added while it runs. */
+  /** Applies every publication that is valid. Do not call add() while this runs. */
   async settle<Value, Issue>(judge: Judge<Value, Issue>): Promise<Settled<Value, Issue>> {
     const whole = this.newest;
     const verdict = await judge(whole);
@@ -73,7 +73,7 @@ export class Publications {
       return { value: { of: verdict.value }, issues: [] };
     }
     if (this.held.length > apartLimit) this.held = [joined(this.held)];
-    // A single one is the whole, which was judged already.
+    // A single publication has already been validated above.
     const value = this.held.length > 1 ? await this.settleApart(judge) : undefined;
     return { value, issues: verdict.issues };
   }
@@ -112,7 +112,7 @@ function joined(publications: readonly Publication[]): Publication {
   return new Map(publications.flatMap((publication) => [...publication]));
 }
 
-/** Documents by the revision since which the reader has them, oldest first. */
+/** Groups documents into publications by their `since` revision, oldest first. */
 export function publicationsOf(documents: readonly ConfigDocument[]): Publication[] {
   const byRevision = new Map<number, Map<string, ConfigDocument | undefined>>();
   for (const document of documents) {
@@ -123,7 +123,10 @@ export function publicationsOf(documents: readonly ConfigDocument[]): Publicatio
   return [...byRevision].sort(([a], [b]) => a - b).map(([, publication]) => publication);
 }
 
-/** What led from what was known to a full state. In which revisions documents went is not known, unless by a release: each counts as a publication of its own. */
+/**
+ * Returns the publications that lead from the known documents to a snapshot. A snapshot does not say when a document
+ * was deleted (except by a release), so each such deletion is a separate publication.
+ */
 export function changesTo(known: Documents, state: readonly ConfigDocument[]): Publication[] {
   const there = new Set(state.map(({ key }) => key));
   const gone = [...known.keys()].filter((key) => !there.has(key));

@@ -1,4 +1,7 @@
-/** `{"$secret": "prod/db/password"}` in the documents of a binding: each secret that is named is followed by a watch of its own. */
+/**
+ * Resolves references such as `{"$secret": "prod/db/password"}` in a binding's documents. Each secret has its own
+ * watch.
+ */
 import { limits } from '../../base/limits.js';
 import type { ConfigSource } from '../config-watch.js';
 import { type ConfigDocument, type DocumentRef, parseDocumentName } from '../document.js';
@@ -10,11 +13,14 @@ type Path = readonly string[];
 export interface Resolved {
   readonly value: unknown;
   readonly issues: readonly SchemaIssue[];
-  /** Where secrets were put in. */
+  /** The paths at which secrets were substituted. */
   readonly paths: readonly Path[];
 }
 
-/** In place of what a parser or a schema says, which may quote the value: issues are logged, and told to the members. */
+/**
+ * Replaces parser and schema messages about a secret. Those may quote the value, and issues are logged and reported to
+ * the cluster.
+ */
 export const secretIsInvalid = 'the secret is not valid';
 
 export function concealed(issue: SchemaIssue, secrets: readonly Path[]): SchemaIssue {
@@ -24,27 +30,27 @@ export function concealed(issue: SchemaIssue, secrets: readonly Path[]): SchemaI
 }
 
 export class SecretReferences {
-  /** A secret that is followed has changed. */
+  /** Called when a watched secret changes. */
   onChange: () => void = () => {};
   private readonly followed = new Map<string, FollowedSecret>();
-  /** Since the last sweep. */
+  /** The secrets that were referenced since the last sweep. */
   private readonly named = new Set<string>();
   private lastResolved: ReadonlySet<string> = new Set();
   private closed = false;
 
-  /** @param allowed names, or prefixes and `*` */
+  /** @param allowed Document names, or prefixes followed by `*`. */
   constructor(
     private readonly allowed: readonly string[],
     private readonly watch: (document: DocumentRef) => ConfigSource,
   ) {}
 
-  /** A copy of the value with the text of each secret in place of its reference. */
+  /** Returns a copy of the value in which each reference is replaced by the secret's text. */
   async resolve(value: unknown): Promise<Resolved> {
     const names = new Set<string>();
     replaced(value, [], (name) => names.add(name));
     this.lastResolved = names;
     if (names.size > limits.secretReferences)
-      return { value, paths: [], issues: [{ message: `it names more than ${limits.secretReferences} secrets` }] };
+      return { value, paths: [], issues: [{ message: `it references more than ${limits.secretReferences} secrets` }] };
     await Promise.all([...names].map((name) => this.follow(name)));
     const issues: SchemaIssue[] = [];
     const paths: Path[] = [];
@@ -60,17 +66,17 @@ export class SecretReferences {
     return { value: filled, issues, paths };
   }
 
-  /** The value that was resolved last comes into force. */
+  /** Marks the secrets of the last resolved value as applied. */
   accept(): void {
     for (const name of this.lastResolved) this.followed.get(name)?.accept();
   }
 
-  /** For the guard of a secret's release. */
+  /** Forwards request counts, so that canary analysis also works for releases of secrets. */
   count(calls: number, errors: number): void {
     for (const { source } of this.followed.values()) source.reporter.count(calls, errors);
   }
 
-  /** Tells the members what is in force, and stops following what no value has named since the last time. */
+  /** Reports the applied versions to the cluster and stops watching secrets that are no longer referenced. */
   sweep(): void {
     for (const [name, secret] of this.followed) {
       if (this.named.has(name)) secret.report();
@@ -100,7 +106,7 @@ export class SecretReferences {
 
   private textOf(name: string): string {
     const secret = this.followed.get(name);
-    if (!secret) throw new Error('$secret must name a document that the option "secrets" of the binding allows');
+    if (!secret) throw new Error('$secret must name a document that the binding\'s "secrets" option allows');
     const document = secret.take();
     if (!document) throw secret.failure ?? new Error(`there is no document ${name}`);
     return document.text();
@@ -114,7 +120,7 @@ interface State {
 
 class FollowedSecret {
   failure: Error | undefined;
-  /** Its first state is known, or why there is none. */
+  /** Resolves once the first snapshot or an error has arrived. */
   readonly heard: Promise<void>;
   private newest: State = { revision: 0 };
   private judged = this.newest;
@@ -175,7 +181,7 @@ class FollowedSecret {
   }
 }
 
-/** @param path of `value`; it is as it was afterwards */
+/** @param path The path of `value`. It is modified during the call and restored afterward. */
 function replaced(value: unknown, path: string[], by: (name: string, path: Path) => unknown): unknown {
   const below = (name: string, inner: unknown): unknown => {
     path.push(name);

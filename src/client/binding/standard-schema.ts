@@ -1,34 +1,36 @@
 /**
- * The Standard Schema interface, version 1 (standardschema.dev): what zod, valibot, arktype and others offer beside their own. Written out here, so that
- * callers need no package of ours choosing.
+ * The Standard Schema interface, version 1 (standardschema.dev), which zod, valibot, arktype and others implement. It
+ * is copied here so that the client does not depend on a particular package.
  */
 
-/** A schema of any make that speaks version 1. */
+/** A schema from any library that implements Standard Schema version 1. */
 export interface StandardSchema<Input = unknown, Output = Input> {
   readonly '~standard': {
     readonly version: 1;
-    /** Who made it, such as `zod`. */
+    /** The name of the schema library, such as `zod`. */
     readonly vendor: string;
     readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
-    /** There for the type checker only. */
+    /** Used only for type inference. */
     readonly types?: { readonly input: Input; readonly output: Output } | undefined;
   };
 }
 
+/** The result of a Standard Schema validation: a value or a list of issues. */
 export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };
 
+/** A validation issue reported by a Standard Schema. */
 export interface SchemaIssue {
   readonly message: string;
-  /** From the whole value to the place that is wrong. */
+  /** The path from the root value to the invalid property. */
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-/** The type of what a schema makes. */
+/** The output type of a schema. */
 export type SchemaOutput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['output'];
 
-/** The path of an issue as strings. */
+/** Returns an issue's path as strings. */
 export function issuePath({ path = [] }: SchemaIssue): string[] {
   return path.map((segment) => String(typeof segment === 'object' ? segment.key : segment));
 }

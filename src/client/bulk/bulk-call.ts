@@ -1,4 +1,7 @@
-/** The call of a bulk writer: sends packets, in order, to whichever member takes them, and again after it broke, until their answers have come. */
+/**
+ * The stream behind a bulk writer. Sends packets in order to any available member, and resends unacknowledged packets
+ * if the stream breaks.
+ */
 
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { setLongTimeout, type Timer } from '../../base/timers.js';
@@ -19,7 +22,7 @@ import { StreamLogin } from '../stream-login.js';
 import type { DuplexStream } from '../transport.js';
 import { Packets } from './packets.js';
 
-/** Messages on their way; members remember the answers of some more. */
+/** The maximum number of packets in flight. Members retain the results of slightly more than this. */
 const mostInFlight = 16;
 
 const asIs: Message<Buffer, object> = {
@@ -32,17 +35,20 @@ const method = { ...bulkService.write, request: asIs };
 type Stream = DuplexStream<Buffer, BulkWriteResponse>;
 
 export interface BulkListener {
-  /** All up to this number are committed or refused. */
+  /** Called when all operations up to `upTo` have been committed or rejected. */
   onAnswer(upTo: number, revision: number): void;
   onRefusal(number: number, refusal: BulkRefusal): void;
-  /** Comes once, and last. */
+  /** Called at most once. No other callback follows it. */
   onFailure(error: QuorateError): void;
 }
 
 export class BulkCall {
   private readonly packets = new Packets();
   private id: string;
-  /** Numbers on the wire are lower by this: a stream that members have forgotten goes on under another name, from 1. */
+  /**
+   * Subtracted from sequence numbers on the wire. After the cluster expires a stream, it continues under a new ID from
+   * 1.
+   */
   private offset = 0;
   private heard = 0;
   private endpoint: Endpoint;
@@ -51,14 +57,20 @@ export class BulkCall {
   private readonly login: StreamLogin;
   private reopening: Timer | undefined;
   private watchdog: NodeJS.Timeout | undefined;
-  /** Calls that broke since the last answer. */
+  /** The number of stream failures since the last response. */
   private failures = 0;
-  /** When an answer came last, or one was first waited for; and when this member was first asked. performance.now() milliseconds. */
+  /**
+   * `progressAt` is the time of the last response, or when waiting began. `askedAt` is when waiting for the current
+   * member began. Both use performance.now().
+   */
   private progressAt = 0;
   private askedAt = 0;
-  /** The failure that tells most, should time run out. */
+  /** The most informative error so far, reported if the writer times out. */
   private telling: QuorateError | undefined;
-  /** A first call without packets has ended well. A denial does not say whether the packets before it were taken, so none is sent until then. */
+  /**
+   * True once an empty probe stream has passed the access check. No packets are sent before that, because an access
+   * error does not say whether earlier packets were applied.
+   */
   private isAdmitted = false;
   private over = false;
 
@@ -74,12 +86,12 @@ export class BulkCall {
     this.login = new StreamLogin(connection);
   }
 
-  /** So little is under way that a packet should not wait to be filled. */
+  /** True if so little is in flight that a partly filled packet should be sent right away. */
   get isIdle(): boolean {
     return !this.packets.hasUnsent && this.packets.inFlight < 2;
   }
 
-  /** Takes a packet in; send() sends it. */
+  /** Queues a packet. Call send() to transmit it. */
   add(first: number, count: number, operations: Buffer): void {
     if (this.packets.isEmpty) {
       this.progressAt = performance.now();
@@ -88,7 +100,7 @@ export class BulkCall {
     this.packets.add({ first, count, operations, sends: 0 });
   }
 
-  /** Sends what may be on its way. */
+  /** Sends queued packets, up to the in-flight limit. */
   send(): void {
     const { packets } = this;
     if (this.over || this.reopening !== undefined || !packets.hasUnsent) return;
@@ -108,7 +120,7 @@ export class BulkCall {
     }
   }
 
-  /** What an operation that has no answer yet is about. */
+  /** Returns the key or document name of an unacknowledged operation. */
   nameOf(number: number): { readonly key: Buffer | undefined; readonly document: string | undefined } {
     const fields = this.packets.find(number);
     if (fields === undefined) return { key: undefined, document: undefined };
@@ -141,7 +153,7 @@ export class BulkCall {
     }
     const stream: Stream = this.endpoint.transport.duplexStream(method, metadata);
     this.stream = stream;
-    // The listeners stay when the stream is dropped: a cancelled stream still emits an error.
+    // Keep the listeners after the stream is dropped, because a canceled stream still emits an error.
     stream.on('data', (response: BulkWriteResponse) => {
       if (this.stream === stream) this.onResponse(response);
     });
@@ -160,7 +172,7 @@ export class BulkCall {
 
   private onEnded(): void {
     if (this.isAdmitted) {
-      this.moveOn(new QuorateError('UNREACHABLE', 'the call ended'), false);
+      this.moveOn(new QuorateError('UNREACHABLE', 'the member closed the stream'), false);
       return;
     }
     this.isAdmitted = true;
@@ -201,7 +213,10 @@ export class BulkCall {
     else this.moveOn(error, retry === 'later', retryAfterMs);
   }
 
-  /** What was sent in this call alone was not applied, since members do not know the stream; it may go by another name. Of anything else nobody knows. */
+  /**
+   * Handles STREAM_EXPIRED. Packets that were sent only once were not applied and can be resent under a new stream ID.
+   * If any packet was sent earlier as well, its outcome is unknown.
+   */
   private onExpired(error: QuorateError): void {
     if (this.packets.all.some(({ sends }) => sends > 1)) {
       this.end(new QuorateError('OUTCOME_UNKNOWN', error.message));
@@ -217,7 +232,7 @@ export class BulkCall {
     this.telling = why;
     this.drop();
     const { ring } = this.connection;
-    ring.log.debug({ from: this.endpoint.address, why: why.message }, 'bulk writes move on');
+    ring.log.debug({ from: this.endpoint.address, why: why.message }, 'retrying the bulk write stream');
     if (!later) {
       ring.leave(this.endpoint, why.message);
       this.endpoint = ring.after(this.endpoint);
@@ -225,14 +240,14 @@ export class BulkCall {
     this.failures++;
     if (this.packets.isEmpty) return;
     const delay = this.failures < ring.size && !later ? 0 : this.backoff.next(retryAfterMs);
-    // Referenced: somebody waits for an answer, though there is no stream just now.
+    // This timer keeps the process alive, because a caller is waiting and no stream is open.
     this.reopening = setLongTimeout(() => {
       this.reopening = undefined;
       this.send();
     }, delay);
   }
 
-  /** Unreferenced: the stream keeps the process alive. */
+  /** Starts the watchdog. Its timer is unref'd because the stream keeps the process alive. */
   private watch(): void {
     this.watchdog ??= setInterval(() => this.onWatchdog(), this.connection.ring.tuning.sweepMs).unref();
   }
@@ -248,10 +263,10 @@ export class BulkCall {
     if (now - this.progressAt > this.timeoutMs)
       this.end(
         this.telling ??
-          new QuorateError('DEADLINE_EXCEEDED', `no answer to bulk writes within ${Math.round(this.timeoutMs)} ms`),
+          new QuorateError('DEADLINE_EXCEEDED', `no response to bulk writes within ${Math.round(this.timeoutMs)} ms`),
       );
     else if (this.stream !== undefined && now - this.askedAt > hedgeAfterMs)
-      this.moveOn(new QuorateError('DEADLINE_EXCEEDED', 'no answer in time'), false);
+      this.moveOn(new QuorateError('DEADLINE_EXCEEDED', 'timed out waiting for a response'), false);
   }
 
   private end(error: QuorateError): void {

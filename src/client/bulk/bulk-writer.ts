@@ -1,4 +1,6 @@
-/** `quorate.bulk()`: many small writes, packed into few messages, each applied exactly once whatever becomes of members and connections. */
+/**
+ * Implements `quorate.bulk()`, which batches many small writes and applies each exactly once, even across failovers.
+ */
 import { QuorateError, type Reason, reasons } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { bulkActions } from '../../wire/proto/bulk-fields.js';
@@ -24,26 +26,28 @@ const nothing = new Uint8Array(0);
 const accepted = Promise.resolve();
 
 interface Waiter {
-  /** Waits until everything up to this number was heard of. */
+  /** The sequence number that must be acknowledged to resolve this waiter. */
   readonly upTo: number;
   readonly resolve: () => void;
   readonly reject: (error: QuorateError) => void;
 }
 
 /**
- * Operations are applied in the order in which they are written, each with a revision of its own. The promise of a write says that there is room for the
- * next one, not that it is done: flush() waits for that. Await each write, or memory grows.
+ * Streams many small writes. Operations are applied exactly once and in order, each with its own revision.
+ *
+ * The promise that a write returns provides backpressure: it resolves when there is room for the next write, not when
+ * the write is committed. Await every write to bound memory use, and call `flush()` to wait for the commits.
  */
 export class BulkWriter implements Closable {
   private readonly packet = new PacketWriter();
   private readonly call: BulkCall;
   private readonly window: number;
-  /** Number of the last operation that was written, and of the last that was heard of. */
+  /** The sequence numbers of the last written operation and the last acknowledged operation. */
   private last = 0;
   private heard = 0;
   private refused = 0;
   private revision = 0;
-  /** The first refusal since the last flush, if nobody listens. */
+  /** The first rejection since the last flush. Recorded only if there is no `onRefused` callback. */
   private unheardRefusal: QuorateError | undefined;
   private broken: QuorateError | undefined;
   private room: Promise<void> | undefined;
@@ -51,7 +55,7 @@ export class BulkWriter implements Closable {
   private readonly flushing: Waiter[] = [];
   private sendingSoon: NodeJS.Immediate | undefined;
 
-  /** Made by client.bulk(). */
+  /** @internal Created by `quorate.bulk()`. */
   constructor(
     private readonly connection: Connection,
     private readonly options: BulkOptions = {},
@@ -70,23 +74,23 @@ export class BulkWriter implements Closable {
     if (!connection.adopt(this)) this.broken = cancelled('the client is closed');
   }
 
-  /** Operations that were written so far, which is the number of the last one. */
+  /** The number of operations written so far, which is also the sequence number of the last one. */
   get written(): number {
     return this.last;
   }
 
-  /** Writes a raw key, as etcd's Put does. Text is written as UTF-8. */
+  /** Writes a raw key, like etcd's Put. Strings are encoded as UTF-8. */
   put(key: Bytes, value: Bytes, options?: BulkPutOptions): Promise<void> {
     const lease = options?.lease ?? '';
     return this.write(key, value, lease === '' ? plainPut : { ...plainPut, lease });
   }
 
-  /** Deletes a raw key; without effect if there is none. */
+  /** Deletes a raw key. Does nothing if the key does not exist. */
   delete(key: Bytes): Promise<void> {
     return this.write(key, nothing, plainDelete);
   }
 
-  /** Publishes a document; its value as `config.put` takes it. */
+  /** Publishes a document. Accepts the same values as `config.put`. */
   publish(name: DocumentName, value: DocumentValue, options?: BulkPublishOptions): Promise<void> {
     let given: Content;
     try {
@@ -97,15 +101,15 @@ export class BulkWriter implements Closable {
     return this.change(name, given.value, bulkActions.publish, given.contentType ?? '', options?.ifVersion);
   }
 
-  /** Deletes a document; refused with CONFIG_NOT_FOUND if there is none. */
+  /** Deletes a document. The operation is rejected with CONFIG_NOT_FOUND if the document does not exist. */
   unpublish(name: DocumentName, options?: BulkConditionOptions): Promise<void> {
     return this.change(name, nothing, bulkActions.unpublish, '', options?.ifVersion);
   }
 
   /**
-   * Waits until all that was written is committed or refused.
-   * @throws QuorateError the first refusal since the last flush, unless there is `onRefused`; or what has ended the writer: then it is not known which of
-   * the operations without an answer were applied
+   * Waits until all written operations are committed or rejected.
+   * @throws QuorateError The first rejection since the last flush, unless `onRefused` is set. If the writer itself has
+   * failed, throws that error, and the outcome of unacknowledged operations is unknown.
    */
   async flush(): Promise<BulkFlushed> {
     if (this.broken === undefined && this.heard < this.last)
@@ -120,7 +124,7 @@ export class BulkWriter implements Closable {
     return { number: this.heard, revision: this.revision, refused: this.refused };
   }
 
-  /** Flushes, and ends the writer either way. */
+  /** Flushes, then closes the writer even if the flush fails. */
   async end(): Promise<BulkFlushed> {
     try {
       return await this.flush();
@@ -129,7 +133,7 @@ export class BulkWriter implements Closable {
     }
   }
 
-  /** Ends the writer at once. What has no answer yet may be applied or not. */
+  /** Closes the writer immediately. Unacknowledged operations may or may not be applied. */
   close(): void {
     this.fail(cancelled('the bulk writer was closed'));
   }
@@ -155,7 +159,7 @@ export class BulkWriter implements Closable {
       checkTexts(labels);
       return this.add(textOrBytes(key, 'key'), textOrBytes(value, 'value'), labels);
     } catch (error) {
-      // A promise hears of everything, and an async function would make another one of each write.
+      // Report errors as rejections. This method is not async because that would allocate a promise per write.
       return Promise.reject(error);
     }
   }
@@ -177,7 +181,7 @@ export class BulkWriter implements Closable {
     this.send(false);
   };
 
-  /** Passes on what is full; what is not only while little is under way: so the longer answers take, the more goes into a message. */
+  /** Sends full packets, and partial packets only while the stream is idle. Batches therefore grow with latency. */
   private send(all: boolean): void {
     const { packet } = this;
     if (packet.count > 0 && (all || packet.isFull || this.call.isIdle)) this.seal();
@@ -189,14 +193,14 @@ export class BulkWriter implements Closable {
     this.call.add(this.last - count + 1, count, this.packet.take());
   }
 
-  /** Half a packet is free before anybody goes on, so that not every answer wakes a writer for a single operation. */
+  /** Waits until part of the window is free, so that a response does not wake the writer for just one operation. */
   private waitForRoom(): Promise<void> {
     if (this.room === undefined) {
       const upTo = this.last - this.window + Math.min(limits.bulkOperations, Math.ceil(this.window / 4));
       this.room = new Promise((resolve, reject) => {
         this.roomWaiter = { upTo, resolve, reject };
       });
-      // Whoever does not wait for room hears of a failure by flush().
+      // Avoid an unhandled rejection. Callers that do not await the write get the error from flush().
       this.room.catch(() => {});
     }
     return this.room;
@@ -220,7 +224,7 @@ export class BulkWriter implements Closable {
     const error = new QuorateError(isReason(reason) ? reason : 'UNKNOWN', message, { ...metadata });
     const { onRefused } = this.options;
     if (onRefused === undefined) {
-      const text = `operation ${number} was refused: ${message}`;
+      const text = `operation ${number} was rejected: ${message}`;
       this.unheardRefusal ??= new QuorateError(error.reason, text, { ...metadata, number: String(number) });
       return;
     }
@@ -253,8 +257,5 @@ function refusedName(name: DocumentName): Promise<never> {
 }
 
 function tooLarge(bytes: number): QuorateError {
-  return new QuorateError(
-    'REQUEST_TOO_LARGE',
-    `an operation of ${bytes} bytes must have at most ${limits.bulkBytes} in all`,
-  );
+  return new QuorateError('REQUEST_TOO_LARGE', `the operation has ${bytes} bytes; the limit is ${limits.bulkBytes}`);
 }

@@ -1,55 +1,64 @@
-/** What callers of bulk writes say and hear. */
+/** Options and results of bulk writes. */
 import type { QuorateError } from '../../base/errors.js';
 import type { Bytes } from './packet-writer.js';
 
+/** Options for `quorate.bulk`. */
 export interface BulkOptions {
-  /** Operations that may be without an answer; what is written beyond them waits. 16,384 unless told. */
+  /** The maximum number of unacknowledged operations. Further writes wait. Default: 16,384. */
   readonly window?: number;
-  /** How long it goes on without any answer before it gives up, milliseconds; as long as a call unless told. */
+  /** How long to wait without any response before failing, in milliseconds. Defaults to the client's `timeoutMs`. */
   readonly timeoutMs?: number;
-  /** For the history of documents. */
+  /** The author to record in the history of published documents. */
   readonly author?: string;
+  /** The comment to record in the history of published documents. */
   readonly comment?: string;
-  /** Hears of every operation that was refused, in order. Without it, flush() fails with the first one. */
+  /** Called for each rejected operation, in order. Without it, `flush()` throws the first rejection. */
   readonly onRefused?: (refusal: BulkRefusal) => void;
-  /** Hears how far the answers came: all operations up to this number are committed or refused. */
+  /** Called when all operations up to a sequence number have been committed or rejected. */
   readonly onAcknowledged?: (acknowledged: BulkAcknowledged) => void;
 }
 
+/** How far a bulk writer's operations have been acknowledged. */
 export interface BulkAcknowledged {
-  /** Of the last operation; they are numbered from 1. */
+  /** The sequence number of the last acknowledged operation. Operations are numbered from 1. */
   readonly number: number;
-  /** The store's revision after it. */
+  /** The store revision after that operation. */
   readonly revision: number;
 }
 
-/** An operation that changed nothing. */
+/** An operation that was rejected and changed nothing. */
 export interface BulkRefusal {
+  /** The operation's sequence number. */
   readonly number: number;
-  /** Of a raw key; undefined for a document. */
+  /** The raw key, or undefined if the operation was on a document. */
   readonly key: Buffer | undefined;
-  /** `namespace/key`; undefined for a raw key. */
+  /** The document name (`namespace/key`), or undefined if the operation was on a raw key. */
   readonly document: string | undefined;
+  /** Why the operation was rejected. */
   readonly error: QuorateError;
 }
 
-/** How much a bulk writer has done. */
+/** The progress of a bulk writer after a flush. */
 export interface BulkFlushed extends BulkAcknowledged {
-  /** Of all operations so far. */
+  /** The total number of rejected operations so far. */
   readonly refused: number;
 }
 
+/** Options for `BulkWriter.put`. */
 export interface BulkPutOptions {
-  /** The key hangs on this lease (hex) and goes with it. */
+  /** The ID of a lease, in hex, to attach the key to. The key is deleted when the lease ends. */
   readonly lease?: string;
 }
 
+/** Options for a conditional document write in a bulk stream. */
 export interface BulkConditionOptions {
-  /** Only if the document has this version; 0: only if there is none. */
+  /** The version that the document must have. 0 means that it must not exist. */
   readonly ifVersion?: number;
 }
 
+/** Options for `BulkWriter.publish`. */
 export interface BulkPublishOptions extends BulkConditionOptions {
+  /** The document's content type. Objects default to application/json. */
   readonly contentType?: string;
 }
 

@@ -1,20 +1,20 @@
-/** Lays operations of bulk writes out as they go over the wire (`quorate.v1.BulkOperation`), one after the other into one piece of memory. */
+/** Encodes bulk operations (`quorate.v1.BulkOperation`) back to back into one buffer. */
 import { limits } from '../../base/limits.js';
 import { bulkActions, operationsTag } from '../../wire/proto/bulk-fields.js';
 import { sectionSize, varintLength } from '../../wire/proto/varint.js';
 import { WireWriter } from '../../wire/proto/wire-writer.js';
 
-/** A packet that has reached this is full. */
+/** The size at which a packet counts as full. */
 const fullBytes = 128 * 1024;
-/** What the numbers and short texts of an operation need at most beside its key, value and texts. */
+/** An upper bound on an operation's encoding overhead, beyond its key, value, namespace and content type. */
 const otherBytes = 64;
 
-/** Fields of an operation. */
+/** The protobuf field numbers of BulkOperation. */
 const fields = { action: 1, key: 2, value: 3, lease: 4, namespace: 5, contentType: 6, ifVersion: 7 } as const;
 
 export type Bytes = string | Uint8Array;
 
-/** What an operation has beside key and value. */
+/** The fields of an operation other than its key and value. */
 export interface OperationLabels {
   readonly action: (typeof bulkActions)[keyof typeof bulkActions];
   readonly lease: string;
@@ -39,7 +39,7 @@ export class PacketWriter extends WireWriter {
     super(2 * fullBytes);
   }
 
-  /** Operations since the last take(). */
+  /** The number of operations added since the last take(). */
   get count(): number {
     return this.operations;
   }
@@ -48,23 +48,23 @@ export class PacketWriter extends WireWriter {
     return this.length >= fullBytes || this.operations === limits.bulkOperations;
   }
 
-  /** Bytes that an operation takes, at most. */
+  /** Returns an upper bound on an operation's encoded size. */
   static bytesOf(key: Bytes, value: Bytes, { namespace, contentType }: OperationLabels): number {
     return byteLength(key) + byteLength(value) + 3 * (namespace.length + contentType.length) + otherBytes;
   }
 
-  /** Whether an operation of so many bytes can go into the same message as what is here. */
+  /** Returns true if an operation of this size fits into the current packet. */
   hasRoomFor(bytes: number): boolean {
     return this.length + bytes <= limits.bulkBytes;
   }
 
-  /** @returns how many bytes it took */
+  /** Appends an operation and returns its encoded size. */
   add(key: Bytes, value: Bytes, labels: OperationLabels): number {
     const keyBytes = byteLength(key);
     const valueBytes = byteLength(value);
     const start = this.length;
     this.reserve(keyBytes + valueBytes + 3 * (labels.namespace.length + labels.contentType.length) + otherBytes);
-    // A plain put is nearly all there is: key and value, each with tag and length.
+    // Fast path for a plain put, the most common operation, which has only a key and a value.
     const body =
       labels === plainPut
         ? sectionSize(keyBytes) + (valueBytes === 0 ? 0 : sectionSize(valueBytes))
@@ -78,12 +78,12 @@ export class PacketWriter extends WireWriter {
     return this.length - start;
   }
 
-  /** Hands out what was added, and begins anew. */
+  /** Returns the encoded operations and resets the writer. */
   take(): Buffer {
     const { memory, length } = this;
     this.length = 0;
     this.operations = 0;
-    // A short packet is copied, so that it does not hold the memory of a long one.
+    // Copy a small packet so that it does not retain the large buffer.
     if (length < fullBytes / 2) return Buffer.from(memory.subarray(0, length));
     this.renew(2 * fullBytes);
     return memory.subarray(0, length);
@@ -95,7 +95,7 @@ export class PacketWriter extends WireWriter {
     if (namespace !== '') this.field(fields.namespace, namespace, byteLength(namespace));
     if (contentType !== '') this.field(fields.contentType, contentType, byteLength(contentType));
     if (ifVersion === undefined) return;
-    // 0 means something here: that there is none.
+    // Encode the field even if it is 0, which means that the document must not exist.
     this.byte(fields.ifVersion << 3);
     this.varint(ifVersion);
   }

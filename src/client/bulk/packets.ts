@@ -1,23 +1,24 @@
-/** What a bulk writer has sent and not heard of, and what waits to be sent. */
+/** The queue of a bulk writer's unacknowledged and unsent packets. */
 import { BulkFields } from '../../wire/proto/bulk-fields.js';
 
-/** Consecutive operations that travel in one message, always in the same one: by that members know it again. */
+/**
+ * Consecutive operations in one message. A retry must use the same boundaries, because members deduplicate by packet.
+ */
 export interface Packet {
-  /** Number of the first one. */
+  /** The sequence number of the first operation. */
   readonly first: number;
   readonly count: number;
-  /** The operations, encoded. */
+  /** The encoded operations. */
   readonly operations: Buffer;
-  /** Calls that it was sent in. */
+  /** How many times the packet has been sent. */
   sends: number;
 }
 
 export class Packets {
-  /** Oldest first. The first `sent` of them are on their way. */
+  /** Unacknowledged packets, oldest first. The first `sent` of them are in flight. */
   private readonly unheard: Packet[] = [];
   private sent = 0;
 
-  /** On their way. */
   get inFlight(): number {
     return this.sent;
   }
@@ -38,7 +39,7 @@ export class Packets {
     this.unheard.push(packet);
   }
 
-  /** The next one to be sent. */
+  /** Returns the next packet to send and marks it as in flight. */
   next(): Packet | undefined {
     const packet = this.unheard[this.sent];
     if (packet === undefined) return undefined;
@@ -47,12 +48,12 @@ export class Packets {
     return packet;
   }
 
-  /** The call broke: all is to be sent again. */
+  /** Marks all packets as unsent after the stream broke. */
   sendAgain(): void {
     this.sent = 0;
   }
 
-  /** Everything up to this number was heard of. */
+  /** Removes the packets that are acknowledged up to this sequence number. */
   settle(upTo: number): void {
     let settled = 0;
     for (const { first, count } of this.unheard) {
@@ -68,7 +69,7 @@ export class Packets {
     this.sent = 0;
   }
 
-  /** The fields of an operation, and the bytes that they are in. */
+  /** Decodes the queued operation with this sequence number. */
   find(number: number): BulkFields | undefined {
     const packet = this.unheard.find(({ first, count }) => number >= first && number < first + count);
     if (packet === undefined) return undefined;

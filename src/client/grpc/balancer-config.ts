@@ -1,25 +1,25 @@
-/** Settings of our load-balancing policies in a gRPC service config. */
+/** The configuration of Quorate's load balancing policies in a gRPC service config. */
 import type { experimental } from '@grpc/grpc-js';
 import type { BalancerOptions } from '../balancing/balancer.js';
 import { type PolicyName, policyNames } from '../balancing/policy.js';
 
-/** Those that are ours; pick_first is grpc-js's own. */
+/** The policies that this package implements. pick_first is built into grpc-js. */
 export type OwnPolicyName = Exclude<PolicyName, 'pick_first'>;
 
 export const ownPolicies: readonly OwnPolicyName[] = policyNames.filter((name) => name !== 'pick_first');
 
-/** Under this name a policy stands in a service config: `{"quorate_least_request": {"zone": "a"}}`. */
+/** Returns a policy's name in a service config, as in `{"quorate_least_request": {"zone": "a"}}`. */
 export function lbName(policy: OwnPolicyName): string {
   return `quorate_${policy}`;
 }
 
 export interface BalancerSettings extends Pick<BalancerOptions, 'zone' | 'slowStartMs' | 'loadFactor'> {
-  /** Metadata key whose value consistent_hash goes by. */
+  /** The request metadata key whose value consistent_hash hashes. */
   readonly hashKey?: string;
 }
 
 export class BalancerConfig implements experimental.TypedLoadBalancingConfig {
-  /** Equal for equal settings. */
+  /** The settings as JSON, for equality checks. */
   readonly text: string;
 
   constructor(
@@ -38,7 +38,7 @@ export class BalancerConfig implements experimental.TypedLoadBalancingConfig {
     return { [lbName(this.policy)]: { zone, slowStartMs, loadFactor, hashKey } };
   }
 
-  /** @throws Error; grpc-js then takes the next config of the list */
+  /** @throws Error if the config is invalid. grpc-js then tries the next config in the list. */
   static parse(policy: OwnPolicyName, json: unknown): BalancerConfig {
     if (typeof json !== 'object' || json === null) throw new Error('the config must be an object');
     const fields = new Map(Object.entries(json));
@@ -46,7 +46,7 @@ export class BalancerConfig implements experimental.TypedLoadBalancingConfig {
       const value: unknown = fields.get(name);
       fields.delete(name);
       if (value === undefined || isValid(value)) return value;
-      throw new Error(`'${name}' is ${JSON.stringify(value)}`);
+      throw new Error(`'${name}' has the invalid value ${JSON.stringify(value)}`);
     };
     const settings: BalancerSettings = {
       zone: take('zone', isText),

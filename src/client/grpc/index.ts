@@ -1,6 +1,6 @@
 /**
- * `import 'quorate/grpc'` teaches grpc-js targets such as `quorate:///compute?namespace=prod&zone=a` and our load-balancing policies. Every client
- * of grpc-js can then call a service by its name.
+ * Importing `quorate/grpc` registers Quorate's name resolver and load balancing policies with grpc-js. Any grpc-js
+ * client can then call a service by name, with a target such as `quorate:///compute?namespace=prod&zone=a`.
  */
 import { experimental } from '@grpc/grpc-js';
 import { BalancerConfig, lbName, ownPolicies } from './balancer-config.js';
@@ -10,12 +10,15 @@ import { scheme } from './target.js';
 
 export { useClient } from './stores.js';
 
-/** What is needed of grpc-js. */
+/** The parts of the grpc-js module that `register` needs. */
 export interface GrpcModule {
   readonly experimental: Pick<typeof experimental, 'registerResolver' | 'registerLoadBalancerType'>;
 }
 
-/** Teaches another copy of grpc-js than the one that this package uses: `register(grpc)`. That one knows already. */
+/**
+ * Registers the resolver and policies with another copy of grpc-js. The copy that this package depends on is registered
+ * on import.
+ */
 export function register(grpc: GrpcModule): void {
   grpc.experimental.registerResolver(scheme, QuorateResolver);
   for (const policy of ownPolicies) {

@@ -1,20 +1,26 @@
-/** Our policies as grpc-js load balancers: one leaf per instance, which grpc-js connects; the picks are a Balancer's. */
+/**
+ * Adapts Quorate's policies to grpc-js. grpc-js connects one leaf balancer per instance, and a Balancer picks among
+ * them.
+ */
 import { connectivityState, experimental } from '@grpc/grpc-js';
 import { type Backend, Balancer } from '../balancing/balancer.js';
 import type { Listed } from '../balancing/roster.js';
 import { BalancerConfig, lbName, type OwnPolicyName } from './balancer-config.js';
 import { CallCounts, ChannelPicker } from './picker.js';
 
-/** Under this channel option the resolver hands on what it knows of the endpoints. grpc-js does not give options of this prefix to connections. */
+/**
+ * The channel option in which the resolver passes endpoint attributes. grpc-js hides options with this prefix from
+ * subchannels.
+ */
 export const factsKey = `${experimental.SUBCHANNEL_ARGS_EXCLUDE_KEY_PREFIX}.quorate`;
 
-/** What the resolver knows, by endpoint. */
+/** The resolver's attributes for each endpoint. */
 export type Facts = ReadonlyMap<string, Pick<Listed, 'weight' | 'zone' | 'sinceMs'>>;
 
 type Endpoints = Parameters<experimental.LoadBalancer['updateAddressList']>[0];
 type Options = Parameters<experimental.LoadBalancer['updateAddressList']>[2];
 
-/** An endpoint that another resolver gave. */
+/** The attributes of an endpoint that came from a different resolver. */
 const plain = { weight: 100, zone: '', sinceMs: Number.NEGATIVE_INFINITY };
 
 export class ServiceLoadBalancer implements experimental.LoadBalancer {
@@ -23,7 +29,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
   private facts: Facts = new Map();
   private balancer: Balancer<experimental.LeafLoadBalancer> = new Balancer();
   private config: BalancerConfig | undefined;
-  /** The list is being changed: leaves that report are looked at afterwards. */
+  /** True while the endpoint list is being updated. Leaf state changes are handled afterward. */
   private paused = false;
   private state = connectivityState.IDLE;
   private lastError = '';
@@ -43,7 +49,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
   ): boolean {
     if (!(config instanceof BalancerConfig)) return false;
     if (!list.ok) {
-      // With a list from before it goes on with that.
+      // Keep using the previous endpoint list if there is one.
       if (this.leaves.size === 0) this.fail(list.error.details, list.error);
       return true;
     }
@@ -57,7 +63,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
       this.report();
       return true;
     }
-    this.fail(`no instance to call. ${resolutionNote}`);
+    this.fail(`no instance is available. ${resolutionNote}`);
     return false;
   }
 
@@ -75,7 +81,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
       leaf.startConnecting();
     }
     for (const name of gone) {
-      // Calls under way on its connection go on.
+      // Calls in flight on the connection are not interrupted.
       this.leaves.get(name)?.destroy();
       this.leaves.delete(name);
     }
@@ -87,7 +93,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
     if (!this.paused) this.report();
   }
 
-  /** Tells the channel how the service is, and how to pick. */
+  /** Updates the channel's connectivity state and picker. */
   private report(): void {
     const backends: Backend<experimental.LeafLoadBalancer>[] = [];
     let connecting = false;
@@ -102,8 +108,8 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
       const picker = new ChannelPicker(this.balancer, this.config?.settings.hashKey, this.counts);
       this.tell(connectivityState.READY, picker, null);
     } else if (connecting) this.tell(connectivityState.CONNECTING, new experimental.QueuePicker(this), null);
-    else if (this.leaves.size > 0) this.fail(`no instance can be connected to. Last error: ${this.lastError}`);
-    // All instances stay connected, so that a call need not wait.
+    else if (this.leaves.size > 0) this.fail(`cannot connect to any instance. Last error: ${this.lastError}`);
+    // Keep all instances connected, so that calls do not wait for a connection.
     for (const leaf of this.leaves.values())
       if (leaf.getConnectivityState() === connectivityState.IDLE) leaf.exitIdle();
   }
@@ -119,10 +125,10 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
     this.channel.updateState(state, picker, error);
   }
 
-  /** It connects by itself. */
+  /** Does nothing, because the leaves connect eagerly. */
   exitIdle(): void {}
 
-  /** The back-off is that of the connections. */
+  /** Does nothing, because the subchannels manage their own backoff. */
   resetBackoff(): void {}
 
   destroy(): void {

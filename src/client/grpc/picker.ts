@@ -1,28 +1,30 @@
-/** The picks of a channel, made by a Balancer. */
+/** A grpc-js picker that delegates to a Balancer. */
 import { experimental } from '@grpc/grpc-js';
 import type { Balancer } from '../balancing/balancer.js';
 import type { Slot } from '../balancing/slot.js';
 
-/** What a slot leads to: grpc-js's own balancer for the addresses of one instance. */
+/** A slot's target: the grpc-js leaf balancer for one instance. */
 export interface Leaf {
   getPicker(): experimental.Picker;
 }
 
-/** Number of attempts before this one; grpc-js sets it when it retries a call. */
+/** The metadata key in which grpc-js sets the number of previous attempts when it retries a call. */
 const attemptsKey = 'grpc-previous-rpc-attempts';
 
-/** Counts calls for policies that look at them. */
+/** Counts in-flight calls for the policies that need them. */
 export class CallCounts {
   private readonly unstarted: Call[] = [];
 
-  /** Counts a pick at once, so that many picks in one go see each other. */
+  /** Counts a call as soon as it is picked, so that other picks in the same tick see it. */
   begin(slot: Slot<Leaf>): Call {
     const call = new Call(slot);
     if (this.unstarted.push(call) === 1) setImmediate(() => this.sweep());
     return call;
   }
 
-  /** grpc-js drops a pick without a word when the call was cancelled or the connection lost meanwhile. */
+  /**
+   * Uncounts picks that never started. grpc-js silently drops a pick if the call is canceled or the connection is lost.
+   */
   private sweep(): void {
     for (const call of this.unstarted.splice(0)) call.sweep();
   }
@@ -38,7 +40,7 @@ class Call {
 
   start(): void {
     this.started = true;
-    // It waited for its credentials for longer than a turn of the loop.
+    // The call was uncounted because it waited longer than one event loop turn for its credentials.
     if (!this.counted) this.slot.inFlight++;
     this.counted = true;
   }
@@ -54,7 +56,7 @@ class Call {
 }
 
 export class ChannelPicker implements experimental.Picker {
-  /** @param counts none: the policy does not look at the calls under way */
+  /** @param counts Undefined if the policy ignores in-flight calls. */
   constructor(
     private readonly balancer: Balancer<Leaf>,
     private readonly hashKey: string | undefined,
@@ -65,7 +67,7 @@ export class ChannelPicker implements experimental.Picker {
     const slot = this.counts
       ? this.balancer.pick(this.keyOf(args), Number(args.metadata.get(attemptsKey)[0] ?? 0))
       : this.balancer.pick();
-    // A list without a connected instance has another picker.
+    // A different picker is installed while no instance is connected.
     if (!slot) return queue;
     const result = slot.target.getPicker().pick(args);
     if (!this.counts || result.pickResultType !== experimental.PickResultType.COMPLETE) return result;

@@ -1,4 +1,4 @@
-/** Finds a service's instances for a grpc-js channel and follows them. */
+/** A grpc-js name resolver that watches a service's instances. */
 import { randomInt } from 'node:crypto';
 import { experimental, status } from '@grpc/grpc-js';
 import { hashText, mix } from '../../base/hash.js';
@@ -10,7 +10,7 @@ import { channelServiceConfig, serviceConfig } from './service-config.js';
 import { endpointsOf, openStore, type Store } from './stores.js';
 import { parseTarget, type Target } from './target.js';
 
-/** Calls that wait for the first list fail after this time, milliseconds; the resolver goes on trying. */
+/** Calls fail if the first instance list takes longer than this many milliseconds. The resolver keeps trying. */
 const firstListMs = 10_000;
 
 interface Following {
@@ -25,10 +25,13 @@ export class QuorateResolver implements experimental.Resolver {
   private roster: Roster;
   private following: Following | undefined;
   private timer: NodeJS.Timeout | undefined;
-  /** The service config that was told last. */
+  /** The last service config passed to the listener, as JSON. */
   private told: string | undefined;
 
-  /** Made by grpc-js for every channel. @throws Error when the target is wrong */
+  /**
+   * grpc-js creates one resolver per channel.
+   * @throws Error if the target is invalid
+   */
   constructor(
     uri: experimental.GrpcUri,
     private readonly listener: experimental.ResolverListener,
@@ -37,16 +40,16 @@ export class QuorateResolver implements experimental.Resolver {
     this.target = parseTarget(uri);
     this.ownConfig = channelServiceConfig(options);
     this.roster = new Roster({ port: this.target.port });
-    // So that a channel fails when it is made, and not with its first call.
+    // Fail when the channel is created instead of on its first call.
     endpointsOf(this.target);
   }
 
-  /** @throws Error when the target is wrong */
+  /** @throws Error if the target is invalid */
   static getDefaultAuthority(uri: experimental.GrpcUri): string {
     return parseTarget(uri).service;
   }
 
-  /** Begins. The list is followed from then on: asking again does nothing, unless that has ended. */
+  /** Starts watching the service. Further calls do nothing unless the watch has ended. */
   updateResolution(): void {
     if (this.following && !this.following.service.ended) return;
     this.stopFollowing();
@@ -54,7 +57,7 @@ export class QuorateResolver implements experimental.Resolver {
     try {
       store = openStore(this.target);
     } catch (error) {
-      // The client that was there when the channel was made has been taken away.
+      // The client that was set with useClient() when the channel was created has since been unset.
       this.fail(messageOf(error));
       return;
     }
@@ -83,7 +86,7 @@ export class QuorateResolver implements experimental.Resolver {
     );
   }
 
-  /** Ends; another updateResolution() begins anew. */
+  /** Stops watching. A later updateResolution() starts again. */
   destroy(): void {
     this.stopFollowing();
     this.told = undefined;
@@ -120,7 +123,7 @@ export class QuorateResolver implements experimental.Resolver {
   }
 
   private onLate(): void {
-    this.fail(`no member has told of it within ${firstListMs} ms`);
+    this.fail(`no instance list received within ${firstListMs} ms`);
   }
 
   private fail(what: string): void {
@@ -132,7 +135,7 @@ export class QuorateResolver implements experimental.Resolver {
     );
   }
 
-  /** Own zone first, each in an order of this channel's own that stays: for policies that take the first. */
+  /** Orders endpoints for pick_first: the local zone first, shuffled in an order that is stable for this channel. */
   private ordered(list: readonly Listed[]): Listed[] {
     const rank = (item: Listed) => mix(hashText(item.name) ^ this.seed);
     const away = (item: Listed) => (item.zone === (this.target.zone ?? item.zone) ? 0 : 1);
@@ -145,6 +148,6 @@ export class QuorateResolver implements experimental.Resolver {
 
   private note(): string {
     if (this.roster.list.length === 0) return `${this.name()} has no usable instance`;
-    return this.roster.panic ? `${this.name()}: most instances are not healthy, so all are called` : '';
+    return this.roster.panic ? `${this.name()}: most instances are unhealthy, so all of them receive requests` : '';
   }
 }

@@ -1,4 +1,4 @@
-/** Which client a channel asks. Channels of one process share it. */
+/** Chooses the Quorate client that a channel resolves through. Channels in one process share clients. */
 import { wrong } from '../checks.js';
 import { connect, type QuorateClient } from '../client.js';
 import { parseEndpoints, wantTls } from '../endpoint-list.js';
@@ -6,15 +6,19 @@ import type { Target } from './target.js';
 
 let chosen: QuorateClient | undefined;
 
-/** Channels whose target names no members ask this client from now on; undefined: those of QUORATE_ENDPOINTS, as at the beginning. */
+/**
+ * Sets the client for channels whose target lists no members. Pass undefined to restore the default, which connects to
+ * QUORATE_ENDPOINTS.
+ */
 export function useClient(client: QuorateClient | undefined): void {
-  if (client && typeof client.registry?.view !== 'function') throw wrong('client', 'what connect() returns', client);
+  if (client && typeof client.registry?.view !== 'function')
+    throw wrong('client', 'a client returned by connect()', client);
   chosen = client;
 }
 
 export interface Store {
   readonly client: QuorateClient;
-  /** To be called once when it is no longer needed. */
+  /** Call exactly once when the client is no longer needed. */
   release(): void;
 }
 
@@ -23,16 +27,20 @@ interface Opened {
   users: number;
 }
 
-/** Clients that were made for targets, by endpoints. */
+/** Clients created for targets, keyed by their endpoints. */
 const opened = new Map<string, Opened>();
 
-/** @throws Error when nothing says where the members are, QuorateError INVALID_FIELD when what says it is wrong */
+/**
+ * Returns the endpoints for a target, or undefined to use the client from useClient().
+ * @throws Error if no endpoints are configured
+ * @throws QuorateError INVALID_FIELD if the endpoints are invalid
+ */
 export function endpointsOf(target: Target): string | undefined {
   if (target.endpoints === undefined && chosen) return undefined;
   const endpoints = target.endpoints ?? process.env.QUORATE_ENDPOINTS;
   if (!endpoints)
     throw new Error(
-      `no members are known for service '${target.service}': call useClient(), set QUORATE_ENDPOINTS, or write quorate://host:port,host:port/${target.service}`,
+      `no Quorate endpoints are configured for service '${target.service}': call useClient(), set QUORATE_ENDPOINTS, or use the target quorate://host:port,host:port/${target.service}`,
     );
   const scheme = target.tls || wantTls(endpoints) ? 'https://' : '';
   return parseEndpoints(endpoints)
@@ -40,7 +48,7 @@ export function endpointsOf(target: Target): string | undefined {
     .join();
 }
 
-/** @throws as endpointsOf() does */
+/** @throws The same errors as endpointsOf(). */
 export function openStore(target: Target): Store {
   const endpoints = endpointsOf(target);
   if (endpoints === undefined && chosen) return { client: chosen, release: () => {} };

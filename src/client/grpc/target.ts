@@ -1,26 +1,26 @@
-/** Targets such as `quorate:///compute?namespace=prod&zone=a`: what a channel is to call, and how. */
+/** Parses gRPC targets such as `quorate:///compute?namespace=prod&zone=a`. */
 import type { experimental } from '@grpc/grpc-js';
 import { isPolicyName, type PolicyName, policyNames } from '../balancing/policy.js';
 
 export const scheme = 'quorate';
 
 export interface Target {
-  /** Client addresses of members, from `quorate://host:port,host:port/service`. */
+  /** The members' client addresses, from `quorate://host:port,host:port/service`. */
   readonly endpoints: string | undefined;
-  /** These are asked over TLS. */
+  /** True to connect to the members with TLS. */
   readonly tls: boolean;
   readonly namespace: string;
   readonly service: string;
-  /** The caller's own zone. */
+  /** The caller's zone. */
   readonly zone: string | undefined;
   readonly policy: PolicyName | undefined;
-  /** Name of one of the instances' `ports`. */
+  /** The named port to use, from the instance's `ports`. */
   readonly port: string | undefined;
-  /** Metadata key whose value consistent_hash goes by. */
+  /** The request metadata key whose value consistent_hash hashes. */
   readonly hashKey: string | undefined;
   readonly slowStartMs: number | undefined;
   readonly loadFactor: number | undefined;
-  /** Instances that fail nearly all calls are left out for a while. */
+  /** Enables outlier detection, which temporarily ejects instances that fail nearly all calls. */
   readonly outliers: boolean;
 }
 
@@ -36,13 +36,14 @@ const parameters: ReadonlySet<string> = new Set([
   'tls',
 ]);
 
-/** @throws Error with a sentence that says what is wrong with the target */
+/** @throws Error if the target is invalid */
 export function parseTarget(uri: experimental.GrpcUri): Target {
   const [path = '', query = ''] = splitOnce(uri.path, '?');
   const values = new URLSearchParams(query);
   const wrong = (what: string) => new Error(`target '${scheme}:///${uri.path}': ${what}`);
   for (const name of values.keys()) {
-    if (!parameters.has(name)) throw wrong(`unknown parameter '${name}'; there are ${[...parameters].join(', ')}`);
+    if (!parameters.has(name))
+      throw wrong(`unknown parameter '${name}'; valid parameters are ${[...parameters].join(', ')}`);
     if (values.getAll(name).length > 1) throw wrong(`'${name}' is given twice`);
   }
   const text = (name: string) => values.get(name) || undefined;
