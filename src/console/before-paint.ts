@@ -1,4 +1,4 @@
-/** Runs before the page is painted, so that it never flashes in the other theme. */
+/** Applies the theme before the first paint, so that the page never flashes in the wrong theme. */
 import { preference } from './frame/preference.js';
 
 document.documentElement.dataset.theme = preference.get('theme') ?? 'system';

@@ -1,4 +1,4 @@
-/** The SharedWorker. Unlike Web Locks and service workers, it is there without TLS. */
+/** The SharedWorker's entry point. Unlike Web Locks and service workers, shared workers are available without TLS. */
 import { SharedStream } from './data/shared-stream.js';
 
 const stream = new SharedStream();

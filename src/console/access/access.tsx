@@ -13,8 +13,8 @@ export function Access() {
   const [adding, setAdding] = useState(false);
   if (!may.admin && !may.audit)
     return (
-      <Head title="You may not see users and audit" actions={<LoginLink />}>
-        They need the grant <code>admin</code> or <code>audit</code>.
+      <Head title="You do not have access to users or the audit log" actions={<LoginLink />}>
+        This page requires the permission <code>admin</code> or <code>audit</code>.
       </Head>
     );
   const add = (
@@ -24,11 +24,13 @@ export function Access() {
   );
   return (
     <>
-      <Head title={may.admin ? 'Users and audit' : 'The audit'} actions={may.admin && add} />
+      <Head title={may.admin ? 'Users and audit log' : 'Audit log'} actions={may.admin && add} />
       <div class={may.admin ? 'columns' : undefined}>
         <div>
           {!usersOn && (
-            <Empty command={quorate('auth', 'enable')}>Users are off: whoever can connect may do everything.</Empty>
+            <Empty command={quorate('auth', 'enable')}>
+              Authentication is disabled: anyone who can connect has full access.
+            </Empty>
           )}
           {may.audit && <Audit />}
         </div>

@@ -9,29 +9,29 @@ const told: Readonly<Partial<Record<string, (entry: AuditEntry) => string>>> = {
   'key delete': ({ name }) => `deleted key ${name}`,
   'service register': ({ name, detail }) => `registered ${withDetail(name, detail)}`,
   'service deregister': ({ name, detail }) => `deregistered ${withDetail(name, detail)}`,
-  'service status': ({ name, detail }) => `set a status in ${withDetail(name, detail)}`,
+  'service status': ({ name, detail }) => `changed an instance status in ${withDetail(name, detail)}`,
   'service settings': ({ name }) => `changed the settings of ${name}`,
   'user add': ({ name }) => `added user ${name}`,
   'user delete': ({ name }) => `deleted user ${name}`,
   'user password': ({ name }) => `set the password of ${name}`,
-  'user grant': ({ name, detail }) => `gave role ${detail} to ${name}`,
-  'user revoke': ({ name, detail }) => `took role ${detail} from ${name}`,
+  'user grant': ({ name, detail }) => `granted role ${detail} to ${name}`,
+  'user revoke': ({ name, detail }) => `revoked role ${detail} from ${name}`,
   'role add': ({ name }) => `added role ${name}`,
   'role delete': ({ name }) => `deleted role ${name}`,
   'role grant': ({ name, detail }) => `granted ${detail} to role ${name}`,
   'role revoke': ({ name, detail }) => `revoked ${detail} from role ${name}`,
-  'auth enable': () => 'turned users on',
-  'auth disable': () => 'turned users off',
+  'auth enable': () => 'enabled authentication',
+  'auth disable': () => 'disabled authentication',
   login: () => 'logged in',
 };
 
-/** What was done. What is rare, or was only tried, keeps the words of `quorate audit`. */
+/** Describes an audit entry. Uncommon and unsuccessful actions use the wording of `quorate audit`. */
 export function auditWords(entry: AuditEntry): string {
   const { action, name, detail, outcome, count } = entry;
   const asked = withDetail(`${action} ${name}`.trim(), detail);
   if (outcome === 'ok') return told[action]?.(entry) ?? asked;
   if (outcome === 'unknown') return `outcome unknown: ${asked}`;
-  return `refused${count > 1 ? ` ${number(count)} times` : ''}: ${asked}`;
+  return `denied${count > 1 ? ` ${number(count)} times` : ''}: ${asked}`;
 }
 
 function withDetail(text: string, detail: string): string {

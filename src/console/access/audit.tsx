@@ -21,16 +21,16 @@ import { auditWords } from './audit-words.js';
 const pauseMs = 400;
 
 const columns: Column<AuditEntry>[] = [
-  { title: 'When', cellClass: 'quiet nowrap', width: '120px', cell: ({ atMs }) => <Time at={atMs} as="clock" /> },
+  { title: 'Time', cellClass: 'quiet nowrap', width: '120px', cell: ({ atMs }) => <Time at={atMs} as="clock" /> },
   { title: 'User', names: true, width: '18%', cell: ({ user, via }) => user || <span class="faint">{via}</span> },
-  { title: 'What', cellClass: 'breaks', cell: what },
+  { title: 'Action', cellClass: 'breaks', cell: what },
   { title: 'From', class: 'opt', cellClass: 'mono', width: '140px', cell: ({ from }) => from },
 ];
 
 const kinds = [
-  { value: '', text: 'Writes and refusals' },
-  { value: 'refused', text: 'Refused' },
-  { value: 'logins', text: 'With logins' },
+  { value: '', text: 'Writes and denials' },
+  { value: 'refused', text: 'Denied' },
+  { value: 'logins', text: 'Include logins' },
 ];
 
 export function Audit() {
@@ -43,7 +43,7 @@ export function Audit() {
     refused: kind === 'refused',
     logins: kind === 'logins',
   };
-  // A search may go through all files of all members, so only the newest lines are followed.
+  // A search may scan every audit file on every member, so only the unfiltered first page refreshes automatically.
   const searches = who !== '' || prefix !== '' || filter.refused;
   const isDue = useSlowPoll();
   const pages = usePages(
@@ -63,31 +63,32 @@ export function Audit() {
   );
   const silent = [...new Set(data?.flatMap((page) => page.silent))];
   const empty = searches ? (
-    <NoMatch what="line" onClear={() => navigate('/access')} />
+    <NoMatch what="entry" onClear={() => navigate('/access')} />
   ) : (
-    <Empty>Nothing is recorded.</Empty>
+    <Empty>No audit entries.</Empty>
   );
   return (
     <Section
-      title="Audit"
+      title="Audit log"
       class="audit"
-      beside={<span class="quiet small">of all members; values are never in it</span>}
+      beside={<span class="quiet small">from all members; values are never recorded</span>}
     >
       <div class="filters">
         <TextFilter name="who" label="User" />
-        <TextFilter name="what" label="Name begins with" />
-        <Chips name="show" label="Lines" choices={kinds} />
+        <TextFilter name="what" label="Name prefix" />
+        <Chips name="show" label="Entries" choices={kinds} />
       </div>
-      <ReadFailure what="the audit" of={pages} />
-      {silent.length > 0 && <Notice tone="warn">No answer from {list(silent)}: lines from there are missing.</Notice>}
+      <ReadFailure what="the audit log" of={pages} />
+      {silent.length > 0 && <Notice tone="warn">No response from {list(silent)}: some entries are missing.</Notice>}
       {data?.[0]?.recording === false && (
         <Notice>
-          The audit is off. It records while users are on, or as <code>audit.mode</code> in cluster.yml says.
+          Auditing is disabled. It is on while authentication is enabled, unless you set <code>audit.mode</code> in
+          cluster.yml.
         </Notice>
       )}
       {(rows || !pages.error) && (
         <Table
-          label="Lines of the audit"
+          label="Audit entries"
           columns={columns}
           rows={rows}
           keyOf={({ key }) => key}
@@ -97,8 +98,8 @@ export function Audit() {
         />
       )}
       <div class="actions field">
-        {more && <Button onClick={more}>Show older lines</Button>}
-        {data && (searches || data.length > 1) && <Button onClick={pages.reload}>Look for newer lines</Button>}
+        {more && <Button onClick={more}>Show older entries</Button>}
+        {data && (searches || data.length > 1) && <Button onClick={pages.reload}>Refresh</Button>}
       </div>
     </Section>
   );
@@ -109,7 +110,7 @@ function what(entry: AuditEntry) {
   const words = auditWords(entry);
   const isRefused = outcome !== 'ok' && outcome !== 'unknown';
   return (
-    <span title={`${words}\n${protocol} ${call} at ${member}${token && `, with token ${token}`}`}>
+    <span title={`${words}\n${protocol} ${call} on ${member}${token && `, with token ${token}`}`}>
       {outcome === 'ok' ? words : <State tone={isRefused ? 'bad' : 'warn'}>{words}</State>}{' '}
       {isRefused && <span class="reason">{outcome}</span>}
     </span>

@@ -24,7 +24,7 @@ export function NewUserDialog({ roles, onClose }: Props) {
   return (
     <WriteDialog
       title="New user"
-      button="Add the user"
+      button="Add user"
       busy="Adding…"
       whether="the user was added"
       send={(requestId) => api('POST /users', { ...fields, requestId })}
@@ -34,7 +34,7 @@ export function NewUserDialog({ roles, onClose }: Props) {
       <TextField
         label="Password"
         autocomplete="new-password"
-        hint="Without one, the user needs a token or a certificate."
+        hint="Without a password, the user needs a token or a certificate."
         value={password}
         onChange={setPassword}
       />
@@ -51,7 +51,7 @@ export function NewUserDialog({ roles, onClose }: Props) {
   );
 }
 
-/** Each of its buttons is one write, so that none can be half done. */
+/** Each button makes exactly one write, so no change can be partly applied. */
 export function UserDialog({ user: { name: user, roles: own }, roles, onClose }: Props & { user: User }) {
   const [password, setPassword] = useState('');
   const [deleting, setDeleting] = useState(false);
@@ -69,8 +69,8 @@ export function UserDialog({ user: { name: user, roles: own }, roles, onClose }:
         Delete
       </Button>
       <Button onClick={onClose}>Close</Button>
-      <Button kind="main" submit writes disabled={!password && 'Type a new password'} busy={write.busy && 'Writing…'}>
-        Set the password
+      <Button kind="main" submit writes disabled={!password && 'Enter a new password'} busy={write.busy && 'Saving…'}>
+        Set password
       </Button>
     </>
   );
@@ -79,7 +79,7 @@ export function UserDialog({ user: { name: user, roles: own }, roles, onClose }:
       <TextField
         label="New password"
         autocomplete="new-password"
-        hint={`It ends all sessions of ${user}.`}
+        hint={`Changing it ends all of ${user}'s sessions.`}
         value={password}
         onChange={setPassword}
       />
@@ -89,7 +89,7 @@ export function UserDialog({ user: { name: user, roles: own }, roles, onClose }:
           <div key={role.name}>
             <RoleText of={role} />
             <Button writes onClick={() => turn(role.name)}>
-              {own.includes(role.name) ? 'Take away' : 'Give'} <span class="hidden">{role.name}</span>
+              {own.includes(role.name) ? 'Revoke' : 'Grant'} <span class="hidden">{role.name}</span>
             </Button>
           </div>
         ))}
@@ -103,14 +103,17 @@ function DeleteUser({ user, onClose }: { user: string; onClose: () => void }) {
   return (
     <WriteDialog
       title={`Delete ${user}?`}
-      button="Delete the user"
+      button="Delete user"
       busy="Deleting…"
       harms
       whether="the user was deleted"
       send={(requestId) => api('DELETE /users/{user}', { user, requestId })}
       onClose={onClose}
     >
-      <p>All sessions and tokens of {user} end at once, also those that programs use. This cannot be undone.</p>
+      <p>
+        All sessions and tokens of {user} are revoked immediately, including any that applications use. This cannot be
+        undone.
+      </p>
     </WriteDialog>
   );
 }

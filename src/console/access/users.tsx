@@ -13,7 +13,7 @@ import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
 import { NewUserDialog, UserDialog } from './user-dialogs.js';
 
-/** Built in, so a member need not list it. */
+/** The built-in role, which the API may not list. */
 const root: Role = { name: 'root', grants: ['admin'] };
 const none = <span class="faint">none</span>;
 
@@ -24,7 +24,7 @@ const userColumns: Column<User>[] = [
 
 const roleColumns: Column<Role>[] = [
   { title: 'Role', names: true, cell: ({ name }) => name },
-  { title: 'Grants', cellClass: 'breaks', cell: ({ grants }) => list(grants) || none },
+  { title: 'Permissions', cellClass: 'breaks', cell: ({ grants }) => list(grants) || none },
 ];
 
 export function Users({ adding, onAdded }: { adding: boolean; onAdded: () => void }) {
@@ -41,7 +41,7 @@ export function Users({ adding, onAdded }: { adding: boolean; onAdded: () => voi
           columns={userColumns}
           rows={users}
           keyOf={({ name }) => name}
-          empty={<Empty>There is no user yet.</Empty>}
+          empty={<Empty>No users yet.</Empty>}
         />
       </Section>
       <Section title="Roles">

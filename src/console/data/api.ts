@@ -1,20 +1,20 @@
-/** Calls of /api/v1, typed by the table that the member's routes are made from. */
+/** A typed client for /api/v1. The types come from the same route table that the server uses. */
 
 import type { Reason } from '../../base/errors.js';
 import type { Failure } from '../../wire/http/common.js';
 import type { Input, Output, RouteName } from '../../wire/http/routes.js';
 
-/** Longer than a member waits for a majority. */
+/** Longer than a member's own quorum timeout. */
 const timeoutMs = 15_000;
 const unknownOutcomes: readonly string[] = ['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING'] satisfies Reason[];
 
 export class ApiError extends Error {
-  /** Of a write of several parts: what was changed before this. */
+  /** For a multi-part write, describes the parts that succeeded before this error. */
   progress: string | undefined;
 
   /**
-   * @param status of HTTP; 0: no answer came
-   * @param reason as in docs/reference/errors.md; undefined if no member gave one
+   * @param status The HTTP status, or 0 if there was no response.
+   * @param reason The error reason (see docs/reference/errors.md), or undefined if the response had none.
    */
   constructor(
     message: string,
@@ -30,12 +30,12 @@ export class ApiError extends Error {
     throw thrown;
   }
 
-  /** The same call may succeed later. */
+  /** True if retrying the request may succeed. */
   get mayPass(): boolean {
     return this.status === 0 || this.status === 429 || this.status >= 500;
   }
 
-  /** A write that ends so may have been made. */
+  /** True if the write may have been applied despite this error. */
   get outcomeUnknown(): boolean {
     if (this.reason === undefined) return this.mayPass;
     return unknownOutcomes.includes(this.reason) || this.status === 500 || this.status === 504;
@@ -50,7 +50,7 @@ export async function api<Name extends RouteName>(route: Name, input: Input<Name
     if (response.ok) return await response.json();
     throw await failureOf(response);
   } catch (error) {
-    throw error instanceof ApiError ? error : new ApiError(`No answer came from ${location.host}`, 0);
+    throw error instanceof ApiError ? error : new ApiError(`No response from ${location.host}`, 0);
   }
 }
 
@@ -69,11 +69,16 @@ function requestOf(route: RouteName, input: object): [string, RequestInit] {
   ];
 }
 
-/** The port itself refuses in plain text, and a proxy in any way. */
+/** Parses an error response. The HTTP listener rejects requests in plain text, and a proxy may use any format. */
 async function failureOf(response: Response): Promise<ApiError> {
   const { status } = response;
   const type = response.headers.get('content-type') ?? '';
   if (type.startsWith('text/plain')) return new ApiError((await response.text()).trim(), status);
   const failure: Partial<Failure> = type.startsWith('application/json') ? await response.json() : {};
-  return new ApiError(failure.message ?? `The answer has status ${status}`, status, failure.reason, failure.metadata);
+  return new ApiError(
+    failure.message ?? `The request failed with status ${status}`,
+    status,
+    failure.reason,
+    failure.metadata,
+  );
 }

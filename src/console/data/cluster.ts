@@ -5,14 +5,14 @@ import { held, now, onEvent, writes } from './live.js';
 import { Store } from './store.js';
 import { type Sample, sampleOf } from './traffic-sample.js';
 
-/** Ten minutes. */
+/** Ten minutes of samples. */
 const keptSamples = 300;
 
 export const cluster = new Store<Cluster | undefined>(undefined);
-/** What this page saw, oldest first: a member keeps nothing for it. */
+/** The traffic samples that this tab has collected, oldest first. Members keep no such history. */
 export const traffic = new Store<readonly Sample[]>([]);
 
-/** @returns what ends it */
+/** Keeps the cluster status up to date. Returns a function that stops it. */
 export function followCluster(): () => void {
   let latest: Cluster | undefined;
   let samples: readonly Sample[] = [];
@@ -28,7 +28,7 @@ export function followCluster(): () => void {
     latest = { ...next, members: next.members.toSorted((a, b) => compare(a.name, b.name)) };
     show();
   };
-  // Only to have it sooner: if this fails, the stream brings it.
+  // This request only speeds up the update. If it fails, the event stream delivers the status.
   const ask = () => void api('GET /cluster', {}).then(heard, () => {});
   ask();
   const ends = [

@@ -1,21 +1,24 @@
-/** Whether this tab follows the cluster, and what it hears. */
+/** This tab's connection to the event stream, and its live or paused state. */
 import { Store, useStore } from './store.js';
 import { renewMs, type StreamEvent, silenceMs, type ToTab } from './stream-messages.js';
 import { StreamPort } from './stream-port.js';
 
 const hiddenMs = 60_000;
-/** The first view goes before the start of a worker. Nothing is missed: the stream begins with a `reset`. */
+/**
+ * Delays starting the worker until the first view has rendered. No events are missed, because the stream starts with a
+ * `reset`.
+ */
 const firstViewMs = 250;
 
-/** The person holds the page still. */
+/** True while the user has paused live updates. */
 export const held = new Store(false);
-/** When the member was last heard, if that is too long ago. */
+/** The time of the last update if the connection is lost; otherwise undefined. */
 export const lostSince = new Store<number | undefined>(undefined);
-/** When a broken stream is tried again, by the browser's clock. */
+/** When the broken stream will be retried, by the browser's clock. */
 export const retryAt = new Store(0);
-/** The time of what is shown, by the member's clock: the browser's may be wrong. */
+/** The time of the displayed data. Uses the member's clock, because the browser's may be wrong. */
 export const now = new Store(Date.now());
-/** Counts this tab's own writes, whose results are shown at once. */
+/** Counts this tab's writes, so that views can refresh immediately after each one. */
 export const writes = new Store(0);
 
 const listeners = new Set<(event: StreamEvent) => void>();
@@ -25,7 +28,7 @@ let portSpoke = false;
 let silence: ReturnType<typeof setTimeout> | undefined;
 let renewing: ReturnType<typeof setInterval> | undefined;
 
-/** @returns what ends it */
+/** Adds a stream event listener. Returns a function that removes it. */
 export function onEvent(listener: (event: StreamEvent) => void): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);
@@ -39,11 +42,11 @@ export function reopenStream(): void {
   port?.send({ name: 'reopen' });
 }
 
-/** @returns what ends it */
+/** Subscribes to the event stream while the tab is visible. Returns a function that stops it. */
 export function followStream(): () => void {
   const look = () => {
     clearTimeout(timer);
-    // Streams of their own would soon take all of the browser's connections.
+    // Without a shared worker, disconnect hidden tabs immediately, or they would use up the browser's connection limit.
     if (document.hidden) timer = setTimeout(leave, port?.isShared ? hiddenMs : 0);
     else follow();
   };
@@ -68,7 +71,7 @@ function follow(): void {
   connect();
   expectWord();
   renewing = setInterval(() => {
-    // A worker tells even of a broken stream: one that says nothing has died.
+    // A running worker reports even a broken stream, so a silent worker has died.
     if (portSpoke) port?.send({ name: 'follow', after: revision });
     else connect();
     portSpoke = false;

@@ -1,13 +1,19 @@
 import { held } from './live.js';
 
-/** Work that changes what is shown: done as soon as it is due, but one at a time, with a rest in between, and not while the page is held. */
+/**
+ * Throttles a refresh task. Runs are serialized, separated by a minimum delay, and suspended while live updates are
+ * paused.
+ */
 export class Paced {
   private due: 'soon' | 'now' | undefined;
   private running = false;
   private resting: ReturnType<typeof setTimeout> | undefined;
   private readonly unsubscribe = held.subscribe(() => this.next());
 
-  /** @param backsOff it slows down while it is due again and again: for what costs a busy member more than it tells */
+  /**
+   * @param backsOff Increases the delay while refreshes keep being requested. Use it for reads that are expensive on a
+   * busy member.
+   */
   constructor(
     private readonly work: () => Promise<void>,
     private readonly backsOff: boolean,
@@ -19,7 +25,7 @@ export class Paced {
     this.next();
   }
 
-  /** For what the person asked for. */
+  /** Runs the task without delay, for explicit user actions. */
   now(): void {
     this.due = 'now';
     this.next();
@@ -58,7 +64,10 @@ export class Paced {
 const shortestRestMs = 1000;
 const longestRestMs = 8000;
 
-/** The pause after the next read. @param slowsDown it backs off, and became due again during the last pause */
+/**
+ * Returns the delay after the next run.
+ * @param slowsDown True if backoff is enabled and another run was requested during the last delay.
+ */
 function nextRestMs(lastMs: number, slowsDown: boolean): number {
   return slowsDown ? Math.min(longestRestMs, lastMs * 1.5) : shortestRestMs;
 }

@@ -1,4 +1,4 @@
-/** Lists that come page by page. */
+/** Helpers for paginated lists. */
 import { useMemo } from 'preact/hooks';
 import type { StreamEvent } from './stream-messages.js';
 import { type Live, useLive } from './use-live.js';
@@ -8,7 +8,7 @@ interface Paged {
 }
 type ReadPage<Page> = (pageToken: string | undefined) => Promise<Page>;
 
-/** Goes on after `known` until there are `most` pages, or no more. */
+/** Reads further pages after `known`, until there are `maxPages` pages or the list ends. */
 export async function readPages<Page extends Paged>(
   read: ReadPage<Page>,
   most = Number.POSITIVE_INFINITY,
@@ -19,7 +19,7 @@ export async function readPages<Page extends Paged>(
   return pages;
 }
 
-/** As useLive(), of as many pages as were asked for. `more` asks for the next one, if there is one. */
+/** A paginated useLive(). `more` loads the next page, and is undefined after the last page. */
 export function usePages<Page extends Paged>(
   read: ReadPage<Page>,
   inputs: readonly unknown[],

@@ -1,4 +1,7 @@
-/** All services, summed up: read once, then kept up by the stream. Every view has them, for the marks in the bar. */
+/**
+ * Summaries of all services, loaded once and then updated from the event stream. Every view needs them for the
+ * navigation badges.
+ */
 import type { Events } from '../../wire/http/events.js';
 import type { Output } from '../../wire/http/routes.js';
 import type { ServiceName, ServiceSummary } from '../../wire/http/services.js';
@@ -8,11 +11,11 @@ import type { StreamEvent } from './stream-messages.js';
 import { type Live, LiveRead } from './use-live.js';
 
 export interface Service extends ServiceSummary {
-  /** Undefined: not known yet. */
+  /** The number of subscribers, or undefined while loading. */
   readonly subscribers?: number | undefined;
 }
 
-/** With the 250 ms for which a member gathers changes, each shows within a second. */
+/** Together with the member's 250 ms batching delay, this shows each change within a second. */
 const restMs = 650;
 
 const nothing = { revision: 0, instances: 0, called: 0, states: {}, failOpen: false, versions: [], zones: [] };
@@ -29,7 +32,7 @@ export function changesService(event: StreamEvent, name: ServiceName): boolean {
   return event.name === 'changes' && (event.data.services.some(isIt) || event.data.removedServices.some(isIt));
 }
 
-/** @returns what ends it */
+/** Keeps the service list up to date. Returns a function that stops it. */
 export function followServices(mayRead: boolean): () => void {
   const list = new ServiceList();
   const summaries = new LiveRead(async () => (mayRead ? list.read() : []), { restMs });
@@ -50,7 +53,10 @@ export function followServices(mayRead: boolean): () => void {
   };
 }
 
-/** A service that has lost its last instance has no summary. That programs still follow it is what tells of it. */
+/**
+ * Adds subscriber counts to the summaries. A service without instances has no summary, but is listed if it has
+ * subscribers.
+ */
 function joined(
   summaries: readonly ServiceSummary[],
   counts: Output<'GET /subscribers/services'>['services'] | undefined,
@@ -65,17 +71,18 @@ function joined(
 
 class ServiceList {
   private known = new Map<string, ServiceSummary>();
-  /** Of the last whole read. */
+  /** The revision of the last full read. */
   private revision = 0;
   private resets = 0;
   private readAtReset = -1;
-  /** The newest word on each service since the last read; without a summary it is gone. */
+  /** The latest update for each service since the last read. An entry without a summary is a removal. */
   private readonly news = new Map<string, { revision: number; summary?: ServiceSummary }>();
 
-  /** Whether there is something new to show. */
+  /** Records an event and returns true if the list needs updating. */
   hear(event: StreamEvent): boolean {
     if (event.name === 'changes') this.note(event.data);
-    // The stream mostly begins where the list was read. Who gets other rights gets another list.
+    // Skip the reload if the stream starts at the revision that was just read. A permission change creates a new list
+    // anyway.
     if (event.name === 'reset' && event.data.revision !== this.revision) {
       this.resets++;
       this.news.clear();

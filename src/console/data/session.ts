@@ -1,4 +1,6 @@
-/** Who looks, and what they may do. The member decides; the page only leaves out what would be refused. */
+/**
+ * The current user and their permissions. The member enforces permissions; the console only hides what would be denied.
+ */
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { Session } from '../../wire/http/access.js';
@@ -14,7 +16,7 @@ export const SessionContext = createContext<Session | undefined>(undefined);
 
 const otherTabs = new BroadcastChannel('session');
 
-/** Follows the cluster for as long as the caller may see it: before a login nothing is asked that would be refused. */
+/** Subscribes to cluster data only while the user may read it, so that no requests are denied before login. */
 export function startSession(): void {
   const { reload } = session.state.value;
   let followedAs: string | undefined;
@@ -35,11 +37,11 @@ export function startSession(): void {
   });
   session.start(() => false);
   otherTabs.onmessage = reload;
-  // An EventSource does not tell why it was refused: the login may have ended.
+  // An EventSource does not report why it failed, so check whether the session has expired.
   retryAt.subscribe(reload);
 }
 
-/** After a login or logout. */
+/** Reloads the session in all tabs. Call it after a login or logout. */
 export function sessionChanged(): void {
   session.state.value.reload();
   otherTabs.postMessage('changed');
@@ -48,11 +50,14 @@ export function sessionChanged(): void {
 
 export function useSession(): Session {
   const current = useContext(SessionContext);
-  if (!current) throw new Error('a view is shown before the session is known');
+  if (!current) throw new Error('a view was rendered before the session was loaded');
   return current;
 }
 
-/** @param allowed one of the lists in `Session.may` */
+/**
+ * Returns true if a name matches one of the patterns.
+ * @param allowed One of the lists in `Session.may`.
+ */
 export function covers(allowed: readonly string[], namespace: string, name: string): boolean {
   const whole = `${namespace}/${name}`;
   return allowed.some((each) => (each.endsWith('*') ? whole.startsWith(each.slice(0, -1)) : whole === each));

@@ -5,16 +5,16 @@ const eventNames: readonly (keyof Events)[] = ['reset', 'changes', 'heartbeat', 
 const firstRetryMs = 250;
 const longestRetryMs = 4000;
 
-/** One stream of events for all tabs: without TLS a browser opens six connections to a member, and no more. */
+/** One event stream shared by all tabs, because without TLS a browser opens at most six connections per host. */
 export class SharedStream {
-  /** With the time of their last word. */
+  /** The connected tabs, with the time of each tab's last message. */
   private readonly tabs = new Map<MessagePort, number>();
   private source: EventSource | undefined;
   private revision: number | undefined;
-  /** For tabs that come later. */
+  /** The latest cluster event, replayed to tabs that connect later. */
   private cluster: StreamEvent | undefined;
   private failures = 0;
-  /** While the stream is open, for its silence; else for the next try. */
+  /** The silence timeout while the stream is open, and the retry timer otherwise. */
   private timer: ReturnType<typeof setTimeout> | undefined;
 
   serve(tab: MessagePort): void {
@@ -59,7 +59,7 @@ export class SharedStream {
   private heard(event: StreamEvent, id: string): void {
     if (event.name === 'cluster') this.cluster = event;
     if (event.name === 'heartbeat') this.failures = 0;
-    // Not the revision of a heartbeat, which may be ahead of the changes that were sent.
+    // Resume from the event ID. A heartbeat's revision may be ahead of the changes that were sent.
     if (id !== '') this.revision = Number(id);
     this.expectWord();
     this.tell({ ...event, resumeAfter: this.revision });

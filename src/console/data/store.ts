@@ -1,6 +1,6 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 
-/** A value that components follow. */
+/** An observable value that components can subscribe to. */
 export class Store<T> {
   private readonly listeners = new Set<(value: T) => void>();
 
@@ -16,7 +16,7 @@ export class Store<T> {
     for (const listener of [...this.listeners]) listener(value);
   }
 
-  /** @returns what ends it */
+  /** Returns a function that unsubscribes. */
   subscribe(listener: (value: T) => void): () => void {
     this.listeners.add(listener);
     return () => void this.listeners.delete(listener);

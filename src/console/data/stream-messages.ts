@@ -1,4 +1,4 @@
-/** What tabs and the stream that they share say to each other. */
+/** Messages between tabs and the shared event stream. */
 import type { Events } from '../../wire/http/events.js';
 
 export type StreamEvent = { [Name in keyof Events]: { name: Name; data: Events[Name] } }[keyof Events];
@@ -6,12 +6,12 @@ export type StreamEvent = { [Name in keyof Events]: { name: Name; data: Events[N
 export type ToTab = (StreamEvent & { resumeAfter?: number | undefined }) | { name: 'broken'; retryAt: number };
 
 export type FromTab =
-  /** Said again every `renewMs`, as nothing tells a worker that a tab has crashed. */
+  /** Repeated every `renewMs`, because a worker is not notified when a tab crashes. */
   | { name: 'follow'; after: number | undefined }
   | { name: 'leave' }
-  /** At once and from scratch: the person asks for it, or is somebody else now. */
+  /** Reconnects immediately without resuming, on the user's request or after a login or logout. */
   | { name: 'reopen' };
 
 export const renewMs = 20_000;
-/** Without a word for so long, the member counts as gone. It sends one every 2 s. */
+/** The connection counts as lost after this much silence. Members send a heartbeat every 2 s. */
 export const silenceMs = 5000;

@@ -12,7 +12,7 @@ declare const trustedTypes: { createPolicy(name: string, rules: ScriptPolicy): S
 const rules: ScriptPolicy = { createScriptURL: () => STREAM_WORKER_URL };
 const policy = typeof trustedTypes === 'undefined' ? rules : trustedTypes.createPolicy('stream-worker', rules);
 
-/** A tab's way to the stream: the worker's, or one of its own where there is no worker. */
+/** A tab's connection to the event stream: through the shared worker, or direct if no worker is available. */
 export class StreamPort {
   isShared = true;
   private port: MessagePort;

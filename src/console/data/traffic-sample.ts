@@ -12,18 +12,18 @@ export type Counter = keyof typeof counters;
 
 export interface Sample {
   readonly atMs: number;
-  /** A second, of all members. */
+  /** Per-second rates, summed over all members. */
   readonly rates: Readonly<Partial<Record<Counter, number>>>;
-  /** Entries a second by which a member's lag shrinks, by its id. */
+  /** How fast each member is catching up, in log entries per second, by member ID. */
   readonly gains: ReadonlyMap<number, number>;
 }
 
-/** What happened between two looks at the cluster; undefined if no member has reported in between. */
+/** Computes rates between two cluster reports. Returns undefined if no member has reported in between. */
 export function sampleOf(before: Cluster, after: Cluster): Sample | undefined {
   const spans = after.members.flatMap(({ id, behind, report: to }) => {
     const earlier = before.members.find((member) => member.id === id);
     const from = earlier?.report;
-    // A member that was started again counts from zero.
+    // Skip a member that restarted, because its counters were reset.
     if (!from || !to || to.atMs <= from.atMs || to.startedAtMs !== from.startedAtMs) return [];
     return [{ id, from, to, gained: earlier.behind - behind, seconds: (to.atMs - from.atMs) / 1000 }];
   });

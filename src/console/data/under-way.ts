@@ -1,4 +1,4 @@
-/** Releases and proposals that have not ended. */
+/** Tracks open releases and proposals. */
 
 import type { Proposal } from '../../wire/http/proposals.js';
 import type { OpenRelease } from '../../wire/http/releases.js';
@@ -10,14 +10,14 @@ import { LiveRead } from './use-live.js';
 
 export interface UnderWay {
   readonly releases: readonly OpenRelease[];
-  /** The newest 1,000. */
+  /** The newest 1,000 open proposals. */
   readonly proposals: readonly Proposal[];
 }
 
 const nothing: UnderWay = { releases: [], proposals: [] };
 export const underWay = new Store(nothing);
 
-/** @returns what ends it */
+/** Keeps the open releases and proposals up to date. Returns a function that stops it. */
 export function followUnderWay(mayRead: boolean): () => void {
   if (!mayRead) return () => {};
   const live = new LiveRead(
@@ -39,12 +39,18 @@ export function followUnderWay(mayRead: boolean): () => void {
   };
 }
 
-/** Its releases, proposals, schemas or settings; without a name, those of any. */
+/**
+ * Returns true if the event changes a namespace's releases, proposals, schemas or settings. Without `namespace`, any
+ * matches.
+ */
 export function changesNamespace(event: StreamEvent, namespace?: string): boolean {
   return event.name === 'changes' && event.data.namespaces.some((each) => !namespace || each === namespace);
 }
 
-/** A proposal is outdated by a change of one of its documents, and has no event for that. */
+/**
+ * Returns true if the event changes a document of one of the proposals. That outdates the proposal without a separate
+ * event.
+ */
 export function overtakes(event: StreamEvent, proposals: readonly Proposal[]): boolean {
   if (event.name !== 'changes') return false;
   const changed = new Set(event.data.documents.map(fullName));

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
-/** The value as it was when the typing last paused for so long. */
+/** Returns the value once it has stopped changing for `pauseMs`. */
 export function useDebounced(value: string, pauseMs = 150): string {
   const [settled, setSettled] = useState(value);
   useEffect(() => {

@@ -6,18 +6,19 @@ import { Store, useStore } from './store.js';
 import type { StreamEvent } from './stream-messages.js';
 
 export interface Live<T> {
-  /** Undefined while it loads. Through an error that may pass, the last that was read. */
+  /** The data, or undefined while loading. After a transient error it keeps the last result. */
   readonly data: T | undefined;
   readonly error: ApiError | undefined;
   reload(): void;
 }
 
 /**
- * Reads, and reads again when `outdates` says so of an event, after a `reset`, and after a write of this tab.
+ * Reads data and refreshes it after an event for which `outdates` returns true, after a `reset`, and after a write by
+ * this tab.
  *
- * Reads should say `stale: true`: the events are this member's view as well, it has applied a write before it answers it, and so the page works without a
- * majority. The strap says when this member lags.
- * @param inputs when one of them changes, it is something else that is read
+ * Reads should pass `stale: true`, so that the console works without a quorum. This is consistent, because the events
+ * come from the same member and a member applies a write before it responds. The banner warns if the member lags.
+ * @param inputs The dependencies. When one changes, the data is discarded and read again.
  */
 export function useLive<T>(
   read: () => Promise<T>,
@@ -43,7 +44,7 @@ export class LiveRead<T> {
     this.paced = new Paced(() => this.load(), backsOff, restMs);
   }
 
-  /** @returns what ends it */
+  /** Starts reading. Returns a function that stops it. */
   start(outdates: (event: StreamEvent) => boolean): () => void {
     const endEvents = onEvent((event) => {
       const retries = event.name === 'heartbeat' && this.state.value.error?.mayPass;

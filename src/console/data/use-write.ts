@@ -5,11 +5,11 @@ import { held, writes } from './live.js';
 export interface Write {
   readonly busy: boolean;
   readonly error: ApiError | undefined;
-  /** Runs `send`, which also does what follows a success. Nothing happens while another one runs. */
+  /** Runs `send`, which should include any follow-up to a success. Does nothing if a write is in flight. */
   run(send: (requestId: string) => Promise<unknown>): void;
-  /** The last one once more, with the same request id. */
+  /** Retries the last write with the same request ID. */
   again(): void;
-  /** Forgets the error. */
+  /** Clears the error. */
   clear(): void;
 }
 
@@ -28,7 +28,7 @@ export function useWrite(): Write {
       setState({ busy: false });
     } catch (thrown) {
       const failure = ApiError.of(thrown);
-      // That the second try did not get through says nothing of the first.
+      // A failed retry says nothing about the first attempt, so its outcome stays unknown.
       setState({ busy: false, error: error?.outcomeUnknown && failure.mayPass ? error : failure });
     } finally {
       running.current = false;
@@ -48,7 +48,7 @@ export function useWrite(): Write {
   };
 }
 
-/** Without TLS there is no crypto.randomUUID. */
+/** crypto.randomUUID is unavailable without TLS. */
 function newRequestId(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

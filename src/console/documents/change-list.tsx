@@ -13,17 +13,17 @@ import { type DocumentName, fullName } from './names.js';
 import { readHistory, readVersion } from './versions.js';
 
 export interface ListedChange extends DocumentName {
-  /** The version that it was made for; 0: none. */
+  /** The version that the change is based on, or 0 for a new document. */
   readonly base: number;
-  /** A version of the history, or a content; undefined if it is not kept. */
+  /** The new version's number or content. Undefined if it is no longer retained. */
   readonly after: number | Content | undefined;
   readonly note?: ComponentChildren;
 }
 
-/** Of more changes than these, each is read when it is opened. */
+/** The number of changes that are expanded initially. The others load when they are opened. */
 const openAtFirst = 3;
 
-/** What a release or a proposal does to each of its documents. */
+/** Shows a diff for each document in a release or proposal. */
 export function ChangeList({ changes }: { changes: readonly ListedChange[] }) {
   return (
     <Section title={count(changes.length, 'change')}>
@@ -44,7 +44,7 @@ function Entry({ change, opened }: { change: ListedChange; opened: boolean }) {
         </h3>
         {!open && (
           <Button kind="bare" onClick={() => setOpen(true)}>
-            See the change
+            Show changes
           </Button>
         )}
       </div>
@@ -63,12 +63,12 @@ function Comparison({ of }: { of: ListedChange }) {
   const [before, after] = read.data ?? [];
   const change = useChange(before ?? noContent, after ?? noContent);
   if (!read.data) return read.error ? <ReadFailure what="the change" of={read} /> : <Loading what="the change" />;
-  if (!after) return <p class="quiet">Its content is no longer kept.</p>;
+  if (!after) return <p class="quiet">The content is no longer retained.</p>;
   return (
     <>
-      {after === noContent && <p class="lead">It deletes the document.</p>}
-      {!before && <p class="lead">Version {of.base} is no longer kept, so this is the whole text.</p>}
-      <Diff label={`Changes of ${fullName(of)}`} of={change} />
+      {after === noContent && <p class="lead">This change deletes the document.</p>}
+      {!before && <p class="lead">Version {of.base} is no longer retained, so the full text is shown.</p>}
+      <Diff label={`Changes to ${fullName(of)}`} of={change} />
     </>
   );
 }

@@ -2,21 +2,24 @@ import { type ParseError, parse, printParseErrorCode } from 'jsonc-parser';
 import type { Mistake } from './syntax.js';
 
 const messages: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> = {
-  InvalidSymbol: 'text needs double quotes around it',
-  PropertyNameExpected: 'a name is missing, or the comma before is one too many',
-  ValueExpected: 'a value is missing',
-  ColonExpected: 'a colon is missing',
-  CommaExpected: 'a comma is missing before this',
-  CloseBraceExpected: 'a } is missing',
-  CloseBracketExpected: 'a ] is missing',
-  EndOfFileExpected: 'something follows the end',
-  InvalidCommentToken: 'JSON has no comments',
-  UnexpectedEndOfString: 'a closing quote is missing',
-  UnexpectedEndOfNumber: 'a number is not complete',
-  InvalidEscapeCharacter: 'a backslash is written \\\\',
+  InvalidSymbol: 'strings must be in double quotes',
+  PropertyNameExpected: 'expected a property name; check for a trailing comma',
+  ValueExpected: 'expected a value',
+  ColonExpected: 'expected a colon',
+  CommaExpected: 'expected a comma',
+  CloseBraceExpected: 'expected }',
+  CloseBracketExpected: 'expected ]',
+  EndOfFileExpected: 'unexpected text after the end',
+  InvalidCommentToken: 'comments are not allowed in JSON',
+  UnexpectedEndOfString: 'unterminated string',
+  UnexpectedEndOfNumber: 'incomplete number',
+  InvalidEscapeCharacter: 'invalid escape; write a backslash as \\\\',
 };
 
-/** JSON.parse decides, as it will in programs. Not every browser's tells where the mistake is, so another parser looks for it. */
+/**
+ * Validates with JSON.parse, as applications will. Not every browser reports the error position, so a second parser
+ * finds it.
+ */
 export function checkJson(text: string): Mistake | undefined {
   try {
     JSON.parse(text);
@@ -24,7 +27,7 @@ export function checkJson(text: string): Mistake | undefined {
   } catch {
     const first = firstError(text);
     const message = first && messages[printParseErrorCode(first.error)];
-    return { offset: first?.offset ?? 0, message: message ?? 'this cannot be read' };
+    return { offset: first?.offset ?? 0, message: message ?? 'syntax error' };
   }
 }
 
@@ -33,7 +36,7 @@ function firstError(text: string): ParseError | undefined {
   try {
     parse(text, errors, { disallowComments: true });
   } catch {
-    // Nested more deeply than the stack allows: what was found until then counts.
+    // The input overflowed the stack. Use the errors found so far.
   }
   return errors[0];
 }

@@ -4,12 +4,12 @@ import type { Mistake } from './syntax.js';
 
 export function checkYaml(text: string): Mistake | undefined {
   try {
-    // The parser's own search for repeated keys takes the square of their number.
+    // The parser's own duplicate key check takes quadratic time.
     const { documents, offsetOf } = parseYamlDocuments(text, { uniqueKeys: false });
     const [mistake] = documents.flatMap(mistakesOf);
     return mistake && { ...mistake, offset: offsetOf(mistake.offset) };
   } catch {
-    return { offset: 0, message: 'it is nested too deeply' };
+    return { offset: 0, message: 'the document is nested too deeply' };
   }
 }
 
@@ -24,7 +24,7 @@ function mistakesOf(document: Document): Mistake[] {
       if (repeated) mistakes.push(repeated);
     },
     Alias(_key, { source, range }) {
-      if (!anchors.has(source)) mistakes.push({ offset: range?.[0] ?? 0, message: `there is no anchor &${source}` });
+      if (!anchors.has(source)) mistakes.push({ offset: range?.[0] ?? 0, message: `unknown anchor &${source}` });
     },
   });
   return mistakes;
@@ -34,7 +34,7 @@ function repeatedKey({ items }: YAMLMap): Mistake | undefined {
   const seen = new Set<unknown>();
   for (const { key } of items) {
     if (!isScalar(key) || key.value === '<<') continue;
-    if (seen.has(key.value)) return { offset: key.range?.[0] ?? 0, message: `the key ${key.source} is there twice` };
+    if (seen.has(key.value)) return { offset: key.range?.[0] ?? 0, message: `duplicate key ${key.source}` };
     seen.add(key.value);
   }
   return undefined;

@@ -4,6 +4,11 @@ import { TextField } from '../ui/text-field.js';
 
 export function Comment(props: Pick<ComponentProps<typeof TextField>, 'value' | 'onChange'>) {
   return (
-    <TextField {...props} label="Comment" hint="Why, for whoever reads the history." maxLength={limits.commentLength} />
+    <TextField
+      {...props}
+      label="Comment"
+      hint="The reason for the change. Shown in the history."
+      maxLength={limits.commentLength}
+    />
   );
 }

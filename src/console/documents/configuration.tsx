@@ -17,7 +17,7 @@ import {
 import { fullName } from './names.js';
 import { Tree } from './tree.js';
 
-/** Everything below /config: the tree, and beside it a document, a tab of a namespace, or what changed last. */
+/** The /config area: the document tree, next to a document, a namespace tab or the recent changes. */
 export function Configuration({ path: [namespace, ...parts] }: { path: readonly string[] }) {
   const name = namespace && parts.length > 0 ? { namespace, key: parts.join('/') } : undefined;
   const only = name ? undefined : namespace;

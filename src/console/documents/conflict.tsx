@@ -13,10 +13,10 @@ import type { Version } from './versions.js';
 type Merge = Change & { readonly overruled: readonly Edit[] };
 
 export function overtaking({ author, deleted, version }: Version): string {
-  return `${author || 'Somebody'} ${deleted ? 'deleted the document' : `published version ${version}`} while you were editing`;
+  return `${author || 'Someone'} ${deleted ? 'deleted the document' : `published version ${version}`} while you were editing`;
 }
 
-/** Somebody else was quicker. Going on publishes nothing: it leads to a review against their version. */
+/** Resolves an edit conflict. Continuing publishes nothing; it opens a review against the newer version. */
 export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Version; reason: string | undefined }) {
   const before = draft.base?.content ?? noContent;
   const isOnlyOne = newest.version === (draft.base?.version ?? 0) + 1;
@@ -37,18 +37,18 @@ export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Vers
   const actions = (
     <>
       <Button kind="main" onClick={goOn}>
-        {fits ? `Add my changes to version ${newest.version}` : 'Go on with mine'}
+        {fits ? `Merge my changes into version ${newest.version}` : 'Keep my changes'}
       </Button>
-      <Button onClick={discard}>Discard mine</Button>
+      <Button onClick={discard}>Discard my changes</Button>
     </>
   );
   return (
     <>
       <Notice tone="warn" title={overtaking(newest)} reason={reason} actions={actions}>
-        Nothing of yours was published. {outlook(both, other)}
+        Your changes were not published. {outlook(both, other)}
       </Notice>
       {fits ? (
-        <Side title="Both changes" of={both} />
+        <Side title="Merged changes" of={both} />
       ) : (
         <>
           <Side title="Your changes" of={mine} />
@@ -67,7 +67,7 @@ function Side({ title, of }: { title: string; of: Change }) {
   );
 }
 
-/** Undefined: there are no lines to merge. */
+/** Merges two changes line by line. Returns undefined if they cannot be merged as text. */
 function together(mine: Change, theirs: Change): Merge | undefined {
   const { before } = mine;
   if (!before.text || mine.edits.length === 0 || theirs.after.text === undefined || theirs.after.hidden)
@@ -77,10 +77,10 @@ function together(mine: Change, theirs: Change): Merge | undefined {
 }
 
 function outlook(both: Merge | undefined, other: string): string {
-  if (!both) return 'If you go on, yours becomes the whole document. You review that first.';
-  if (both.overruled.length === 0) return `You and ${other} changed different lines, so both fit together.`;
+  if (!both) return 'If you keep your changes, your text replaces the whole document. You can review it first.';
+  if (both.overruled.length === 0) return `You and ${other} changed different lines, so the changes can be merged.`;
   const lost = both.overruled.map(({ from, to }) =>
     to > from + 1 ? `lines ${from + 1} to ${to}` : `line ${from + 1}`,
   );
-  return `You and ${other} changed the same lines. If you go on, their change at ${list(lost)} is dropped, and the rest stays. You review that first.`;
+  return `You and ${other} changed the same lines. If you keep your changes, their change at ${list(lost)} is dropped and the rest is merged. You can review the result first.`;
 }

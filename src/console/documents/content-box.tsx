@@ -4,31 +4,31 @@ import { size } from '../text/words.js';
 import type { Content } from './content.js';
 import type { Edit } from './edits.js';
 
-/** As in documents.css. */
+/** Must match documents.css. */
 const lineHeight = 20;
-/** A longer text scrolls, and only the numbers in sight are in the page. */
+/** Longer texts scroll, and only the visible line numbers are rendered. */
 const mostRows = 60;
 const shownBytes = 256;
 
 interface Props {
   readonly label: string;
   readonly content: Content;
-  /** Their lines are marked. */
+  /** The edits whose lines are highlighted. */
   readonly edits?: readonly Edit[];
   readonly wrongLine?: number | undefined;
   readonly describedBy?: string;
-  /** Without it the text is only shown. */
+  /** If omitted, the text is read-only. */
   readonly onInput?: (text: string) => void;
 }
 
-/** A text with line numbers, or the beginning of what is none. */
+/** Shows text with line numbers, or a hex dump of the first bytes of binary content. */
 export function ContentBox(props: Props) {
   const { bytes, text, hidden } = props.content;
   if (hidden && !props.onInput) return <Hidden as={hidden} />;
   if (text !== undefined) return <TextBox {...props} />;
   return (
     <>
-      <p class="quiet">{size(bytes.length)}, binary or in another encoding than UTF-8. As hex:</p>
+      <p class="quiet">{size(bytes.length)}, binary or not UTF-8. Hex dump:</p>
       <p class="bytes mono">
         {hexOf(bytes.subarray(0, shownBytes), ' ')}
         {bytes.length > shownBytes && ' …'}
@@ -40,9 +40,11 @@ export function ContentBox(props: Props) {
 export function Hidden({ as }: { as: NonNullable<Content['hidden']> }) {
   return (
     <p class="bytes">
-      <span class="mono">({as})</span>{' '}
+      <span class="mono">({as === 'secret' ? 'secret' : 'redacted'})</span>{' '}
       <span class="quiet">
-        {as === 'secret' ? 'The value is kept sealed, and the console never reads it.' : 'This version was emptied.'}
+        {as === 'secret'
+          ? 'The value is encrypted, and the console never reads it.'
+          : 'The content of this version was erased.'}
       </span>
     </p>
   );
@@ -83,7 +85,7 @@ function TextBox({ label, content, edits, wrongLine, describedBy, onInput }: Pro
   );
 }
 
-/** Numbers in the new text; of a removal, the line that follows it. */
+/** Returns the changed line numbers in the new text. A removal marks the line after it. */
 function markedLines(edits: readonly Edit[]): Set<number> {
   const marked = new Set<number>();
   let shift = 0;

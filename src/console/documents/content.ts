@@ -1,6 +1,6 @@
 /**
- * A document's bytes as text, and back. A textarea knows only "\n" and no byte order mark; what was not edited must still be published as it was, byte for
- * byte.
+ * Converts a document's bytes to text and back. A textarea normalizes line endings and has no byte order mark, but
+ * unedited parts must be published byte for byte.
  */
 import { lineDiff } from '../../base/line-diff.js';
 
@@ -14,12 +14,12 @@ type Encoding = keyof typeof encodings;
 
 export interface Content {
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Lines end with "\n". Undefined: the bytes are no text in an encoding that is certain. */
+  /** The text with "\n" line endings, or undefined if the bytes are not text in a recognized encoding. */
   readonly text: string | undefined;
   readonly encoding: Encoding;
-  /** What each line really ends with. */
+  /** The original line ending of each line. */
   readonly endings: readonly string[];
-  /** Why the page does not have the bytes. */
+  /** The reason why the bytes are unavailable. */
   readonly hidden?: 'secret' | 'forgotten';
 }
 
@@ -35,7 +35,9 @@ export function contentOf(bytes: Uint8Array<ArrayBuffer>): Content {
 export const noContent = contentOf(new Uint8Array());
 export const secretContent: Content = { ...noContent, hidden: 'secret' };
 
-/** Another text in the encoding of `original`. Lines that stay keep their ends, new ones end as the first does. */
+/**
+ * Encodes new text like `original`. Unchanged lines keep their line endings, and new lines use the first line's ending.
+ */
 export function withText(original: Content, text: string): Content {
   if (text === original.text) return original;
   const endings = keptEndings(original, text);
@@ -48,7 +50,7 @@ export function isSame({ bytes: one }: Content, { bytes: other }: Content): bool
   return one.length === other.length && one.every((byte, i) => byte === other[i]);
 }
 
-/** What cannot be seen in the text, such as "UTF-16LE, CRLF". */
+/** Describes the encoding and line endings, such as "UTF-16LE, CRLF". */
 export function formOf({ text, encoding, endings }: Content): string {
   if (text === undefined) return 'binary';
   const names = [...new Set(endings)].map((ending) => ending.replace('\r', 'CR').replace('\n', 'LF'));

@@ -13,18 +13,18 @@ import { useAuthor } from './rights.js';
 
 type Change = Omit<DocumentChange, 'key'>;
 
-/** How a change goes out: to all at once, as a release, or as a proposal. */
+/** How a change is delivered: published immediately, as a canary release, or as a proposal. */
 export interface Delivery {
   readonly fields: ComponentChildren;
-  /** Why it cannot be sent. */
+  /** The reason why the change cannot be submitted, if any. */
   readonly problem: string | undefined;
-  /** Undefined: it is simply published. */
+  /** The labels for this delivery, or undefined for a plain publish. */
   readonly words: { button: string; busy: string; whether: string; outlook: string } | undefined;
-  /** @returns where to see what became of it */
+  /** Submits the change and returns the URL that shows the result. */
   send(change: Change, comment: string, requestId: string): Promise<string>;
 }
 
-/** @param chosen undefined until the person asks for more than the usual way */
+/** @param chosen The delivery plan. Undefined until the user opens the rollout options. */
 export function useDelivery(name: DocumentName, chosen: Plan | undefined, onChange: (plan: Plan) => void): Delivery {
   const { namespace, key } = name;
   const plan = chosen ?? atOnce;
@@ -64,7 +64,7 @@ export function useDelivery(name: DocumentName, chosen: Plan | undefined, onChan
         <PlanFields name={name} plan={plan} approvals={asked} onChange={onChange} />
       ) : (
         <p class="field">
-          <Button onClick={() => onChange(atOnce)}>Choose to whom and when</Button>
+          <Button onClick={() => onChange(atOnce)}>Rollout and schedule options</Button>
         </p>
       )}
       {preview && <ReleasePreview request={preview} />}
@@ -86,24 +86,24 @@ export function publishingWords(version: number, outlook: string): NonNullable<D
 function wordsOf({ at, inSteps }: Plan, approvals: number): Delivery['words'] {
   if (approvals > 0)
     return {
-      button: 'Propose the change',
+      button: 'Propose change',
       busy: 'Proposing…',
-      whether: 'it was proposed',
-      outlook: `Nobody gets it before it has ${count(approvals, 'approval')}.`,
+      whether: 'the change was proposed',
+      outlook: `The change is published after it has ${count(approvals, 'approval')}.`,
     };
   if (at)
     return {
-      button: 'Schedule the change',
+      button: 'Schedule change',
       busy: 'Scheduling…',
-      whether: 'it was scheduled',
-      outlook: 'Nobody gets it before its time.',
+      whether: 'the change was scheduled',
+      outlook: 'The change is published at the scheduled time.',
     };
   if (inSteps)
     return {
-      button: 'Begin the release',
-      busy: 'Beginning…',
-      whether: 'the release has begun',
-      outlook: 'Only the programs of the first step get it now.',
+      button: 'Start release',
+      busy: 'Starting…',
+      whether: 'the release was started',
+      outlook: 'Only the consumers in the first step receive the change now.',
     };
   return undefined;
 }

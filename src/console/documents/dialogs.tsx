@@ -1,4 +1,7 @@
-/** Changes without the editor. Each holds only if `newest`, which the person has seen, is still the newest. */
+/**
+ * Dialogs for changes that need no editor. Each write succeeds only if `newest`, the version that the user saw, is
+ * still current.
+ */
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
@@ -24,7 +27,7 @@ interface Props {
 }
 
 export function RollbackDialog({ newest, to, next, subscribers, onClose }: Props & { to: Version; next: number }) {
-  const [comment, setComment] = useState(`back to version ${to.version}`);
+  const [comment, setComment] = useState(`roll back to version ${to.version}`);
   const { boxes, attempt } = useInsistence();
   const { namespace, key } = newest;
   const fields = {
@@ -50,10 +53,10 @@ export function RollbackDialog({ newest, to, next, subscribers, onClose }: Props
       onClose={onClose}
     >
       <p>
-        Its {to.layers ? `own part, over ${list(to.layers.map(fullName))} as of now,` : 'text'} becomes version {next},
-        and version {newest.version} stays in the history. {audience(subscribers, 'it')}
+        The {to.layers ? `overrides, merged with the current ${list(to.layers.map(fullName))},` : 'text'} will be
+        published as version {next}, and version {newest.version} stays in the history. {audience(subscribers, 'it')}
       </p>
-      <Diff label="What the rollback changes" of={change} />
+      <Diff label="Changes made by the rollback" of={change} />
       <Comment value={comment} onChange={setComment} />
       {boxes}
     </WriteDialog>
@@ -67,12 +70,12 @@ export function DeleteDialog({ newest, subscribers, onClose }: Props) {
       change={{ delete: true, ifVersion: conditionOf(newest) }}
       title={`Delete ${fullName(newest)}?`}
       words={{
-        button: 'Delete the document',
+        button: 'Delete document',
         busy: 'Deleting…',
         whether: 'the document was deleted',
         outlook: audience(subscribers, 'the deletion'),
       }}
-      effect="The history stays, and you can roll back from there."
+      effect="The history is kept, so you can roll back later."
       onClose={onClose}
     />
   );
@@ -86,7 +89,7 @@ export function ChangeDialog({
   name: DocumentName;
   change: Parameters<Delivery['send']>[0];
   title: string;
-  /** If it goes to all at once. */
+  /** The labels for a plain publish. */
   words: NonNullable<Delivery['words']>;
   effect: string;
   problem?: string | undefined;
@@ -116,7 +119,7 @@ export function ChangeDialog({
   );
 }
 
-/** Unless the person has left the document meanwhile. */
+/** Navigates to `to`, unless the user has already left the document. */
 function goOn(from: DocumentName, to: string): void {
   if (location.pathname === documentHref(from)) navigate(to);
 }

@@ -1,13 +1,13 @@
-/** The rows of a diff: what changes, with a few lines around it. */
+/** Builds the rows of a diff: the changed lines and a few lines of context. */
 import { type Edit, linesOf } from './edits.js';
 
 export interface DiffRow {
   readonly kind: 'same' | 'was' | 'now' | 'gap';
   readonly text: string;
-  /** Its number in the old text, and in the new one. */
+  /** The line's numbers in the old and the new text. */
   readonly before?: number;
   readonly after?: number;
-  /** The line that it replaces, or is replaced by. */
+  /** The corresponding line on the other side of the diff. */
   readonly counterpart?: string;
   readonly by?: string;
 }
@@ -40,7 +40,7 @@ export function diffRows(before: string, edits: readonly Edit[]): DiffRow[] {
 
 const wordCharacter = /[\p{L}\p{N}\p{Cs}]/u;
 
-/** A line in three parts, of which the middle one differs from its counterpart. No word is cut. */
+/** Splits a line into common prefix, differing part and common suffix, without splitting words. */
 export function differingPart(line: string, counterpart: string): [string, string, string] {
   const shortest = Math.min(line.length, counterpart.length);
   let head = 0;

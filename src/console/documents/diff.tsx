@@ -7,14 +7,14 @@ import { type DiffRow, differingPart, diffRows } from './diff-rows.js';
 import { type Edit, editsOf } from './edits.js';
 
 const rowsAtOnce = 500;
-/** Characters that are shown on each side of what differs in a line: minified JSON is one line. */
+/** The number of context characters on each side of a difference within a line. Minified JSON is one long line. */
 const around = 120;
 const signs = { same: '', was: '−', now: '+', gap: '⋯' } as const;
 
 export interface Change {
   readonly before: Content;
   readonly after: Content;
-  /** None if one of the two is no text. */
+  /** The line edits. Empty if either side is not text. */
   readonly edits: readonly Edit[];
 }
 
@@ -51,9 +51,9 @@ export function Diff({ label, of }: { label: string; of: Change }) {
   );
 }
 
-/** What lines do not show. */
+/** Describes changes that a line diff does not show, such as encoding or binary content. */
 function unseenChange({ before, after, edits }: Change): string | undefined {
-  if (edits.length === 0 && isSame(before, after)) return 'No byte differs.';
+  if (edits.length === 0 && isSame(before, after)) return 'The content is identical.';
   if (edits.length > 0 && formOf(before) === formOf(after)) return undefined;
   const told = (content: Content) =>
     content.bytes.length ? `${size(content.bytes.length)} (${formOf(content)})` : 'nothing';

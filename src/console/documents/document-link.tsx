@@ -1,7 +1,7 @@
 import { Name } from '../ui/name.js';
 import { type DocumentName, documentHref } from './names.js';
 
-/** With a version it leads to that one in the history. */
+/** Links to a document, or to one version in its history. */
 export function DocumentLink({ to, version }: { to: DocumentName; version?: number }) {
   return (
     <a href={documentHref(to, version ? { view: 'history', version } : {})}>

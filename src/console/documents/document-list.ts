@@ -6,7 +6,7 @@ import type { StreamEvent } from '../data/stream-messages.js';
 import { type Live, useLive } from '../data/use-live.js';
 import { fullName } from './names.js';
 
-/** All documents without their values: read once, then kept up by the stream. */
+/** Returns all documents without their values. They are loaded once and then updated from the event stream. */
 export function useDocuments(): Live<readonly DocumentSummary[]> {
   const list = useMemo(() => new DocumentList(), []);
   return useLive(
@@ -17,7 +17,7 @@ export function useDocuments(): Live<readonly DocumentSummary[]> {
 }
 
 class DocumentList {
-  /** With deletions, so that an older word cannot bring a document back. */
+  /** Includes deletions, so that stale data cannot restore a deleted document. */
   private known = new Map<string, DocumentSummary>();
   private isWhole = false;
 

@@ -60,7 +60,7 @@ export function DocumentView({ name }: { name: DocumentName }) {
         {newest ? (
           <Provenance of={newest} />
         ) : (
-          versions.data && (latest ? 'No version is for all yet.' : 'There is no such document yet.')
+          versions.data && (latest ? 'No stable version yet.' : 'This document does not exist yet.')
         )}
         <CoveringSchemas name={name} />
       </Head>
@@ -90,7 +90,7 @@ function CoveringSchemas({ name }: { name: DocumentName }) {
     <>
       {schemas.map((schema, at) => (
         <span key={schema.pattern}>
-          {at === 0 ? ' · must fit ' : ', '}
+          {at === 0 ? ' · validated by ' : ', '}
           <a href={schemaHref(schema)}>
             schema {schema.namespace}/{schema.pattern}
           </a>

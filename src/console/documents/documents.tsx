@@ -20,16 +20,16 @@ import { NewDocument } from './new-document.js';
 import { Reach, useSubscribers } from './subscribers.js';
 import { UnderWayList } from './under-way-list.js';
 
-/** For each of them all members are asked for its subscribers. */
+/** Kept small, because each row queries all members for its subscribers. */
 const listed = 10;
 
 const columns: Column<DocumentSummary>[] = [
   { title: 'Document', names: true, cellClass: 'breaks', cell: (document) => <DocumentLink to={document} /> },
   { title: 'Version', class: 'num opt', cell: ({ version }) => number(version) },
-  { title: 'By', class: 'opt', cell: ({ author }) => author },
+  { title: 'Author', class: 'opt', cell: ({ author }) => author },
   { title: 'Comment', class: 'roomy', cellClass: 'quiet breaks', cell: ({ comment }) => comment },
   { title: 'Subscribers', cell: (document) => <LiveReach of={document} /> },
-  { title: 'When', class: 'num', cellClass: 'quiet', cell: ({ publishedAtMs }) => <Time at={publishedAtMs} /> },
+  { title: 'Published', class: 'num', cellClass: 'quiet', cell: ({ publishedAtMs }) => <Time at={publishedAtMs} /> },
 ];
 
 interface Props {
@@ -47,13 +47,13 @@ export function Documents({ namespace, all, matching, asked }: Props) {
   const empty = all.data?.length ? (
     <NoMatch what="document" onClear={() => navigate('/config')} />
   ) : (
-    <Empty command={quorate('config', 'put', 'prod/greeting', 'hello')}>There is no document yet.</Empty>
+    <Empty command={quorate('config', 'put', 'prod/greeting', 'hello')}>No documents yet.</Empty>
   );
   const actions = (
     <>
       {may.admin && !namespace && (
         <a class="button bare" href="/config?view=secrets">
-          Keys of secrets
+          Master keys
         </a>
       )}
       {may.writeDocuments.length > 0 && <Button onClick={() => setNaming(true)}>New document</Button>}
@@ -68,12 +68,12 @@ export function Documents({ namespace, all, matching, asked }: Props) {
       <ReadFailure what="the documents" of={all} />
       {drafts.map(({ name }) => (
         <Notice key={fullName(name)}>
-          Your edit of <DocumentLink to={name} /> is not published.
+          You have unpublished changes to <DocumentLink to={name} />.
         </Notice>
       ))}
       <UnderWayList namespace={namespace} />
       {(all.data || !all.error) && (
-        <Section title="Changed last">
+        <Section title="Recently changed">
           <Table
             label="Documents"
             columns={columns}
@@ -100,15 +100,13 @@ function Namespaces({ of }: { of: readonly DocumentSummary[] | undefined }) {
   if (names.length === 0) return null;
   return (
     <nav class="filters" aria-label="Namespaces">
-      <span class="quiet">Releases, proposals and schemas of</span>
+      <span class="quiet">Releases, proposals and schemas:</span>
       {names.slice(0, listed).map((name) => (
         <a key={name} class="button chip" href={href(['config', name])}>
           {name}
         </a>
       ))}
-      {names.length > listed && (
-        <span class="quiet">and {number(names.length - listed)} more: filter to find them</span>
-      )}
+      {names.length > listed && <span class="quiet">and {number(names.length - listed)} more (use the filter)</span>}
     </nav>
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Edits that are not published. They outlast other views and the end of a session, but not the tab: configuration holds secrets, so nothing is stored in the
- * browser.
+ * Unpublished edits. They survive navigation and session expiry, but not closing the tab. Nothing is written to browser
+ * storage, because configuration may contain secrets.
  */
 import { useSession } from '../data/session.js';
 import { Store, useStore } from '../data/store.js';
@@ -12,15 +12,15 @@ import { exists, type Version } from './versions.js';
 
 export interface Draft {
   readonly name: DocumentName;
-  /** No other user sees it. */
+  /** The draft's owner. Other users who log in to this tab do not see it. */
   readonly user: string | undefined;
-  /** What was the newest when the edit began. */
+  /** The latest version when editing began. */
   readonly base: Version | undefined;
-  /** Whose encoding and line ends are kept: that of `base`, or of a file that was loaded. */
+  /** The content whose encoding and line endings are preserved: `base`, or an uploaded file. */
   readonly original: Content;
   readonly content: Content;
   readonly comment: string;
-  /** It is to be sealed, also if `base` is not. */
+  /** Publishes the draft as a secret, even if `base` is not one. */
   readonly secret?: boolean;
   readonly plan?: Plan;
 }
@@ -38,7 +38,7 @@ export function useDrafts(): Draft[] {
   return useStore(drafts).filter((draft) => draft.user === undefined || draft.user === user);
 }
 
-/** The edit of this document; before the first key press, one that changes nothing. */
+/** Returns the document's draft, or an unchanged draft if editing has not started. */
 export function useDraft(name: DocumentName, newest: Version | undefined): Draft {
   const { user } = useSession();
   const content = newest?.content ?? noContent;
@@ -46,7 +46,7 @@ export function useDraft(name: DocumentName, newest: Version | undefined): Draft
   return begun ?? { name, user, base: newest, original: content, content, comment: '' };
 }
 
-/** Whether the version says what the draft does. */
+/** Returns true if the version already has the draft's content. */
 export function isPublishedAs({ content, secret }: Draft, version: Version | undefined): boolean {
   if (secret && !version?.secret) return false;
   return version !== undefined && exists(version) && isSame(content, version.content);
@@ -56,7 +56,7 @@ export function isSecret({ secret, base }: Draft): boolean {
   return Boolean(secret || base?.content.hidden === 'secret');
 }
 
-/** What the member is to check or publish. */
+/** Returns the request fields for validating or publishing a draft. */
 export function putOf({ content, base }: Draft, contentType: string) {
   return { value: { hex: hexOf(content.bytes) }, contentType, part: base?.own && ('own' as const) };
 }
@@ -67,7 +67,7 @@ export function keepDraft(draft: Draft): void {
   drafts.set(isBlank || isPublishedAs(draft, draft.base) ? othersThan(draft) : [...othersThan(draft), draft]);
 }
 
-/** What was typed since stays. */
+/** Discards a draft, unless it has been edited since. */
 export function dropDraft({ name, content }: Draft): void {
   drafts.set(drafts.value.filter((other) => other.content !== content || fullName(other.name) !== fullName(name)));
 }

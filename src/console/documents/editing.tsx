@@ -22,7 +22,9 @@ interface Props {
   readonly subscribers: Subscribers | undefined;
 }
 
-/** The way of an edit: the editor, then its review, and between them the conflict if somebody else was quicker. */
+/**
+ * The editing flow: the editor, then the review, with conflict resolution in between if someone else published first.
+ */
 export function Editing({ name, versions: { newest: whole, kept, next }, subscribers }: Props) {
   const newest = useMemo(() => editable(whole), [whole]);
   const draft = useDraft(name, newest);
@@ -36,11 +38,11 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
   const isPublished = isPublishedAs(draft, newest);
 
   useLayoutEffect(() => {
-    // The stream may tell of the new version before the answer does, or instead of it.
+    // The event stream may report the new version before the write's response arrives, or instead of it.
     if (isPublished && newer) finish(draft);
     else if (isPublished && inReview) setQuery({ view: undefined });
   }, [isPublished, inReview]);
-  // What failed was another text, or one on another base.
+  // Clear the error when the content or base changes, because it no longer applies.
   useLayoutEffect(write.clear, [draft.content, draft.base]);
 
   const publish = () =>
@@ -55,7 +57,7 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
       <>
         {newer && (
           <Notice tone="warn" title={overtaking(newer)}>
-            Your edit is untouched. <a href={hrefWith({ view: 'review' })}>See both changes</a>
+            Your edits are preserved. <a href={hrefWith({ view: 'review' })}>Compare changes</a>
           </Notice>
         )}
         <Editor draft={draft} verdict={verdict} />

@@ -31,18 +31,18 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | un
   const changed = content.text && edits.length > 0 ? `${count(changedLines(edits), 'line')} changed, ` : '';
   return (
     <>
-      {fileProblem && <Notice tone="bad" title="The file was not loaded">{`${fileProblem}.`}</Notice>}
+      {fileProblem && <Notice tone="bad" title="Cannot load the file">{`${fileProblem}.`}</Notice>}
       {before.hidden && (
-        <p class="lead">This is a secret: the console never reads its value. What you type replaces it.</p>
+        <p class="lead">This is a secret, so the console never reads its value. The text you enter replaces it.</p>
       )}
       {base?.own && (
         <p class="lead">
-          This is its own part, over {count(base.layers?.length ?? 0, 'layer')}.{' '}
-          <a href={hrefWith({ view: 'layers' })}>See the result</a>
+          You are editing the overrides on top of {count(base.layers?.length ?? 0, 'layer')}.{' '}
+          <a href={hrefWith({ view: 'layers' })}>View the merged result</a>
         </p>
       )}
       <ContentBox
-        label={`Text of ${draft.name.key}`}
+        label={`Content of ${draft.name.key}`}
         content={content}
         edits={edits}
         wrongLine={verdict?.line}
@@ -52,7 +52,7 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | un
       <div class="under">
         <span class="standing">
           <VerdictState id={verdictId} of={verdict} />
-          <span class="quiet">{isPublished ? !before.hidden && 'as published' : `${changed}not published`}</span>
+          <span class="quiet">{isPublished ? !before.hidden && 'no changes' : `${changed}not published`}</span>
           {content.text && formOf(content) !== formOf(noContent) && <span class="faint">{formOf(content)}</span>}
         </span>
         <span class="actions">
@@ -65,7 +65,7 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Verdict | un
           <LoadFile onLoad={(file) => change({ content: file, original: file })} onProblem={setFileProblem} />
           <Button
             kind="main"
-            disabled={isPublished ? 'Nothing is changed' : objection(verdict)}
+            disabled={isPublished ? 'No changes' : objection(verdict)}
             onClick={() => navigate(hrefWith({ view: 'review' }))}
           >
             Review changes
@@ -84,7 +84,7 @@ export function VerdictState({ id, of }: { id: string; of: Verdict | undefined }
   );
 }
 
-/** It asks no question, as it can be taken back. */
+/** Discards the draft without confirmation, because it can be redone. */
 function Undo({ draft, isChanged }: { draft: Draft; isChanged: boolean }) {
   const [undone, setUndone] = useState<Draft>();
   if (!isChanged && !undone) return null;
@@ -100,13 +100,13 @@ function Undo({ draft, isChanged }: { draft: Draft; isChanged: boolean }) {
   );
 }
 
-/** In place of the editor, for who may not publish. */
+/** A read-only view for users who may not publish. */
 export function Reader({ name, version }: { name: DocumentName; version: Version | undefined }) {
   return (
     <>
-      {version && exists(version) && <ContentBox label={`Text of ${name.key}`} content={version.content} />}
+      {version && exists(version) && <ContentBox label={`Content of ${name.key}`} content={version.content} />}
       <div class="under">
-        <span class="quiet">You may read this document, but not publish it.</span>
+        <span class="quiet">You have read-only access to this document.</span>
         <LoginLink />
       </div>
     </>

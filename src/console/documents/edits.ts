@@ -1,7 +1,7 @@
-/** What was changed in a text, and two people's changes together: a three-way merge by lines. */
+/** Line-based edits and three-way merging. */
 import { lineDiff } from '../../base/line-diff.js';
 
-/** The lines `from` up to `to` of the old text, counted from 0, become `lines`. */
+/** Replaces the old lines from `from` (zero-based) up to but excluding `to` with `lines`. */
 export interface Edit {
   readonly from: number;
   readonly to: number;
@@ -9,7 +9,7 @@ export interface Edit {
   readonly by?: string;
 }
 
-/** A newline at the end begins an empty last line, so that its loss is a change like any other. */
+/** A trailing newline yields an empty last line, so that removing it shows up as a change. */
 export const linesOf = (text: string): string[] => text.split('\n');
 
 export function editsOf(before: string, after: string, by?: string): Edit[] {
@@ -32,12 +32,12 @@ export function editsOf(before: string, after: string, by?: string): Edit[] {
   return edits;
 }
 
-/** A line that replaces another one counts once. */
+/** Counts changed lines. A replaced line counts once. */
 export function changedLines(edits: readonly Edit[]): number {
   return edits.reduce((sum, { from, to, lines }) => sum + Math.max(to - from, lines.length), 0);
 }
 
-/** The edits of both in order. Where both changed the same lines mine count; `overruled` are those of theirs that are lost by it. */
+/** Merges two lists of edits. On conflict `mine` wins, and `overruled` lists the dropped edits from `theirs`. */
 export function merged(mine: readonly Edit[], theirs: readonly Edit[]): { edits: Edit[]; overruled: Edit[] } {
   const own = mine.flatMap(lineByLine);
   const kept: Edit[] = [];
@@ -45,7 +45,7 @@ export function merged(mine: readonly Edit[], theirs: readonly Edit[]): { edits:
   let at = 0;
   for (const edit of theirs.flatMap(lineByLine)) {
     while ((own[at]?.to ?? edit.from) < edit.from) at++;
-    // One may end just where this begins: then it is the next that could overlap.
+    // Check two edits, because the first may end exactly where this one starts.
     const near = own.slice(at, at + 2);
     if (near.some((other) => areAlike(other, edit))) continue;
     (near.some(({ from, to }) => from < edit.to && edit.from < to) ? overruled : kept).push(edit);
@@ -53,7 +53,7 @@ export function merged(mine: readonly Edit[], theirs: readonly Edit[]): { edits:
   return { edits: [...kept, ...own].sort((one, other) => one.from - other.from || one.to - other.to), overruled };
 }
 
-/** So that a clash in one line does not take its neighbours along. */
+/** Splits an edit into single lines, so that a conflict in one line does not affect its neighbors. */
 function lineByLine(edit: Edit): Edit[] {
   const { from, to, lines, by } = edit;
   if (lines.length !== to - from) return [edit];

@@ -46,7 +46,7 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
   const { admin } = useSession().may;
   const mayPublish = useMayPublish(name);
   if (kept.length === 0)
-    return <Empty command={quorate('config', 'put', fullName(name), 'hello')}>Nothing was published yet.</Empty>;
+    return <Empty command={quorate('config', 'put', fullName(name), 'hello')}>No versions yet.</Empty>;
 
   const isKept = pair[0]?.version === wanted;
   const [chosen, previous] = (isKept && read.data) || [];
@@ -57,8 +57,8 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
       <VersionList kept={kept} chosen={wanted} />
       <div>
         {!isKept && (
-          <Notice title={`There is no version ${wanted}`}>
-            The last {limits.keptVersions} stable versions are kept.
+          <Notice title={`Version ${wanted} does not exist`}>
+            The last {limits.keptVersions} stable versions are retained.
           </Notice>
         )}
         <ReadFailure what={`version ${wanted}`} of={read} />
@@ -74,12 +74,12 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
             {mayPublish && !isNewest && <EditFrom version={chosen} newest={newest} />}
             {chosen.release && (
               <a class="button" href={releaseHref({ ...name, id: chosen.release })}>
-                See release {chosen.release}
+                View release {chosen.release}
               </a>
             )}
             {admin && !isNewest && exists(chosen) && !chosen.forgotten && (
               <Button kind="bare" writes onClick={() => setForgetting(chosen)}>
-                Forget this version
+                Redact this version
               </Button>
             )}
           </VersionChange>
@@ -91,7 +91,7 @@ export function History({ name, versions: { kept, newest, next }, subscribers }:
   );
 }
 
-/** The way to mend what was taken back, and to propose what is too old for a rollback without review. */
+/** Opens an old version in the editor, to fix a rolled-back release or to propose a rollback that needs review. */
 function EditFrom({ version, newest }: { version: Version; newest: Version | undefined }) {
   const { namespace, key } = version;
   const draft = useDraft({ namespace, key }, editable(newest));
@@ -103,8 +103,8 @@ function EditFrom({ version, newest }: { version: Version; newest: Version | und
     navigate(documentHref(version));
   };
   return (
-    <Button disabled={isEdited && 'You have an edit that is not published'} onClick={edit}>
-      Edit this text
+    <Button disabled={isEdited && 'You have unpublished changes'} onClick={edit}>
+      Edit this version
     </Button>
   );
 }
@@ -112,7 +112,7 @@ function EditFrom({ version, newest }: { version: Version; newest: Version | und
 function VersionList({ kept, chosen }: { kept: readonly DocumentSummary[]; chosen: number }) {
   const { releases } = useStore(underWay);
   const fate = ({ release }: DocumentSummary) =>
-    release && (releases.some(({ id }) => id === release) ? 'in a release' : 'never for all');
+    release && (releases.some(({ id }) => id === release) ? 'in a release' : 'not promoted');
   return (
     <Steady rows={kept} keyOf={({ version }) => String(version)} asked={String(chosen)}>
       {(shown, classOf) => (
@@ -122,7 +122,7 @@ function VersionList({ kept, chosen }: { kept: readonly DocumentSummary[]; chose
               <a href={hrefWith({ version: each.version })} aria-current={each.version === chosen || undefined}>
                 <b>{each.version}</b>
                 <div>
-                  {[fate(each), each.forgotten && 'forgotten', each.deleted && 'deleted', each.comment]
+                  {[fate(each), each.forgotten && 'redacted', each.deleted && 'deleted', each.comment]
                     .filter(Boolean)
                     .join(': ') || 'no comment'}
                 </div>
@@ -157,9 +157,9 @@ function VersionChange(props: {
         {reach && reach.total > 0 && <Reach of={reach} />}
       </div>
       {isWhole ? (
-        <ContentBox label={`Text of version ${chosen.version}`} content={chosen.content} />
+        <ContentBox label={`Content of version ${chosen.version}`} content={chosen.content} />
       ) : (
-        previous && <Diff label={`Changes of version ${chosen.version}`} of={change} />
+        previous && <Diff label={`Changes in version ${chosen.version}`} of={change} />
       )}
       {chosen.layers && (
         <p class="hint breaks">
@@ -175,7 +175,7 @@ function VersionChange(props: {
         {props.children}
         {exists(chosen) && exists(previous) && (
           <a class="button" href={hrefWith({ whole: isWhole ? undefined : true })}>
-            {isWhole ? 'See the changes' : 'See the whole text'}
+            {isWhole ? 'Show changes' : 'Show full text'}
           </a>
         )}
       </div>
@@ -186,6 +186,6 @@ function VersionChange(props: {
 function effectOf(chosen: Version, previous: Version | undefined, lines: number): string {
   if (chosen.deleted) return 'deleted the document';
   if (chosen.version === 1 || previous?.deleted) return 'created the document';
-  if (!previous) return 'has no earlier one to compare with';
+  if (!previous) return 'has no earlier version to compare with';
   return lines > 0 ? `changed ${count(lines, 'line')}` : `replaced version ${previous.version}`;
 }

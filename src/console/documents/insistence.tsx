@@ -3,13 +3,13 @@ import { ApiError } from '../data/api.js';
 import { Checkbox } from '../ui/checkbox.js';
 
 const ways = [
-  { reason: 'RELEASE_RUNNING', field: 'replace', text: 'Take the running release back for this' },
-  { reason: 'TAKEN_BACK', field: 'again', text: 'Send it although the guard has taken it back' },
+  { reason: 'RELEASE_RUNNING', field: 'replace', text: 'Abort the running release and replace it with this change' },
+  { reason: 'TAKEN_BACK', field: 'again', text: 'Publish even though canary analysis rolled this content back' },
 ] as const;
 
 type Insistence = { readonly replace?: boolean; readonly again?: boolean };
 
-/** Two refusals can be overruled. Each gets its box once the member has given it. */
+/** Offers a checkbox to force a write after the member rejects it with RELEASE_RUNNING or TAKEN_BACK. */
 export function useInsistence({ mayReplace = true } = {}) {
   const [chosen, setChosen] = useState<Insistence>({});
   const offered = ways.filter(({ field }) => field in chosen && (mayReplace || field !== 'replace'));

@@ -1,4 +1,7 @@
-/** What lazy-views.ts fetches. One module, since each further one would split the code of the first view into more requests. */
+/**
+ * The views that lazy-views.ts loads. They are one module, because each extra chunk would also split the initial bundle
+ * into more requests.
+ */
 
 export { Layers } from '../layers/layers.js';
 export { ProposalView } from '../proposals/proposal.js';

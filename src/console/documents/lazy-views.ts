@@ -1,4 +1,4 @@
-/** Who only publishes documents loads none of these. */
+/** Loaded on demand, so that users who only edit documents never download them. */
 import { lazy } from '../ui/lazy.js';
 
 const later = () => import('./later.js');

@@ -17,7 +17,7 @@ export function parseName(text: string): DocumentName {
 
 export function documentHref({ namespace, key }: DocumentName, query?: Query): string {
   const parts = key.split('/');
-  // A browser would tidy "a/../b" into the name of another document.
+  // Encode such keys as one segment. A browser would normalize "a/../b" into another document's name.
   const isTidy = parts.every((part) => !/^\.{0,2}$/.test(part));
   return href(['config', namespace, ...(isTidy ? parts : [key])], query);
 }
@@ -34,12 +34,12 @@ export function schemaHref({ namespace, pattern }: { namespace: string; pattern:
   return href(['config', namespace], { view: 'schemas', pattern });
 }
 
-/** Why no document can have this name. */
+/** Returns an error message if the document name is invalid. */
 export function nameProblem({ namespace, key }: DocumentName): string | undefined {
-  if (namespace === '' || key === '') return 'A name is a namespace, a slash and a key';
+  if (namespace === '' || key === '') return 'Enter the name as namespace/key';
   if (![namespace, key].every((part) => /^[a-z\d][\w./-]*$/i.test(part)))
-    return 'Namespace and key begin with a letter or digit, and go on with those or . _ - /';
+    return 'The namespace and key must start with a letter or digit, and may also contain . _ - /';
   if (namespace.length > limits.nameLength || key.length > limits.configKeyLength)
-    return `A namespace has at most ${limits.nameLength} characters, a key ${limits.configKeyLength}`;
+    return `The namespace can have at most ${limits.nameLength} characters and the key at most ${limits.configKeyLength}`;
   return undefined;
 }

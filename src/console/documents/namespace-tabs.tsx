@@ -30,7 +30,7 @@ export function NamespaceHead({
   );
 }
 
-/** Of a namespace; with a tab, of something that this lists. */
+/** Returns the breadcrumbs for a namespace or, with `view`, for an item in one of its tabs. */
 export function namespaceCrumbs(namespace = '', view?: string): [string, string][] {
   const top: [string, string] = ['Configuration', '/config'];
   const tab = tabs.find(({ value }) => value === view);

@@ -13,13 +13,14 @@ export function NewDocument({ taken, onClose }: { taken: readonly DocumentName[]
   const [tried, setTried] = useState(false);
   const name = parseName(typed.trim());
   const problem =
-    nameProblem(name) ?? (covers(allowed, name.namespace, name.key) ? undefined : `You may publish ${list(allowed)}`);
+    nameProblem(name) ??
+    (covers(allowed, name.namespace, name.key) ? undefined : `You can publish only to ${list(allowed)}`);
   const isTaken = taken.some((each) => fullName(each) === fullName(name));
   const actions = (
     <>
       <Button onClick={onClose}>Cancel</Button>
       <Button kind="main" submit>
-        {isTaken ? 'Open it' : 'Write the text'}
+        {isTaken ? 'Open' : 'Open editor'}
       </Button>
     </>
   );
@@ -32,7 +33,11 @@ export function NewDocument({ taken, onClose }: { taken: readonly DocumentName[]
         value={typed}
         onChange={setTyped}
         problem={tried ? problem : undefined}
-        hint={isTaken ? 'This document exists.' : 'With .json or .yaml at the end, the text is checked while you type.'}
+        hint={
+          isTaken
+            ? 'This document already exists.'
+            : 'If the name ends in .json or .yaml, the syntax is checked as you type.'
+        }
       />
     </Dialog>
   );

@@ -1,4 +1,4 @@
-/** What is, or was, about to become of a document. */
+/** Notices about a document's releases and open proposals. */
 
 import type { DocumentSummary } from '../../wire/http/documents.js';
 import { now } from '../data/live.js';
@@ -36,9 +36,11 @@ export function ProposalNotices({ name }: { name: DocumentName }) {
           <a href={proposalHref(each)}>Proposal {each.id}</a> {standingOf(each, time)}.{' '}
         </span>
       ))}
-      {own.length > mostProposals && `${count(own.length - mostProposals, 'more is', 'more are')} open. `}
-      {own.some(({ state }) => state === 'WAITING') && 'Another change of the document outdates what waits. '}
-      {own.some(({ state }) => state === 'TEMPORARY') && 'After another change of the document it is not undone.'}
+      {own.length > mostProposals &&
+        `${count(own.length - mostProposals, 'more proposal is', 'more proposals are')} open. `}
+      {own.some(({ state }) => state === 'WAITING') && 'Changing the document makes pending proposals outdated. '}
+      {own.some(({ state }) => state === 'TEMPORARY') &&
+        'If you change the document, the temporary change will not be reverted.'}
     </Notice>
   );
 }

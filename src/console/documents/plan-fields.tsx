@@ -8,7 +8,7 @@ import { atOnce, type Plan, planProblems, timeZone } from './plan.js';
 interface Props {
   readonly name: DocumentName;
   readonly plan: Plan;
-  /** That the namespace asks for. */
+  /** The number of approvals that the namespace requires. */
   readonly approvals: number;
   readonly onChange: (plan: Plan) => void;
 }
@@ -19,7 +19,7 @@ export function PlanFields({ name, plan, approvals, onChange }: Props) {
   const { usersOn, may } = useSession();
   const box = useRef<HTMLFieldSetElement>(null);
   useEffect(() => {
-    // They take the place of the button that had the focus.
+    // These fields replace the button that had focus, so move the focus here.
     if (plan === atOnce) box.current?.querySelector('input')?.focus();
   }, []);
   const problems = planProblems(plan);
@@ -32,30 +32,35 @@ export function PlanFields({ name, plan, approvals, onChange }: Props) {
     onChange: (value: boolean) => onChange({ ...plan, [key]: value }),
   });
   return (
-    <fieldset ref={box} class="plan" aria-label="To whom and when">
-      <Checkbox {...flag('inSteps')}>Release it step by step</Checkbox>
+    <fieldset ref={box} class="plan" aria-label="Rollout and schedule">
+      <Checkbox {...flag('inSteps')}>Roll out as a canary release</Checkbox>
       {plan.inSteps && (
         <>
-          <Checkbox {...flag('guarded')}>A guard takes the steps, and takes it back if it does harm</Checkbox>
+          <Checkbox {...flag('guarded')}>Advance or roll back automatically, based on canary analysis</Checkbox>
           <div class="beside">
-            <TextField label="Steps" {...text('steps')} problem={problems.steps} hint="So many programs; then all." />
-            {plan.guarded && <TextField label="Time of each step" {...text('stepTime')} problem={problems.stepTime} />}
-            <TextField label="Only of the services" {...text('services')} hint="Such as prod/web" />
-            <TextField label="Only where" {...text('where')} hint="Such as zone=eu-1, tier=beta" />
-            <TextField label="Together by the label" {...text('by')} hint="Such as host or zone" />
+            <TextField
+              label="Steps"
+              {...text('steps')}
+              problem={problems.steps}
+              hint="Consumer counts or percentages. The release is then promoted."
+            />
+            {plan.guarded && <TextField label="Step duration" {...text('stepTime')} problem={problems.stepTime} />}
+            <TextField label="Limit to services" {...text('services')} hint="For example: prod/web" />
+            <TextField label="Label selector" {...text('where')} hint="For example: zone=eu-1, tier=beta" />
+            <TextField label="Group by label" {...text('by')} hint="For example: host or zone" />
           </div>
         </>
       )}
       <div class="beside">
-        <TextField label="Not before" isTime {...text('at')} hint={`Times are in ${timeZone()}.`} />
-        {!plan.inSteps && <TextField label="Until" isTime {...text('until')} hint="Then it is undone." />}
+        <TextField label="Publish at" isTime {...text('at')} hint={`Times are in ${timeZone()}.`} />
+        {!plan.inSteps && <TextField label="Revert at" isTime {...text('until')} hint="Makes the change temporary." />}
       </div>
-      {usersOn && approvals === 0 && <Checkbox {...flag('reviewed')}>Wait until somebody else approves</Checkbox>}
+      {usersOn && approvals === 0 && <Checkbox {...flag('reviewed')}>Require approval from someone else</Checkbox>}
       {approvals > 0 && covers(may.overrideDocuments, name.namespace, name.key) && (
         <TextField
-          label="Reason to go without review"
+          label="Reason for bypassing review"
           {...text('override')}
-          hint="For an emergency. History and audit show it."
+          hint="For emergencies. Recorded in the history and the audit log."
         />
       )}
     </fieldset>

@@ -1,4 +1,4 @@
-/** To whom and when a change goes, as it is typed. The member checks the bounds. */
+/** The rollout and schedule form values. The member validates their ranges. */
 
 import { parseDuration } from '../../base/duration.js';
 import type { Input } from '../../wire/http/routes.js';
@@ -18,7 +18,7 @@ export const atOnce = {
 };
 export type Plan = Readonly<typeof atOnce>;
 
-/** In which times are typed. */
+/** Returns the time zone in which the user enters times. */
 export function timeZone(): string {
   return Intl.DateTimeFormat().resolvedOptions().timeZone;
 }
@@ -27,8 +27,10 @@ export function planProblems({ inSteps, steps, guarded, stepTime }: Plan): { ste
   if (!inSteps) return {};
   const isShare = (part: string) => /^([1-9]\d{0,8}|([1-9]\d?|100) ?%)$/.test(part.trim());
   return {
-    steps: steps.split(',').every(isShare) ? undefined : 'Give numbers, or shares from 1% to 100%, with commas between',
-    stepTime: guarded && !parseDuration(stepTime.trim()) ? 'Give a number and its unit, such as 90s or 5m' : undefined,
+    steps: steps.split(',').every(isShare)
+      ? undefined
+      : 'Enter counts or percentages from 1% to 100%, separated by commas',
+    stepTime: guarded && !parseDuration(stepTime.trim()) ? 'Enter a duration such as 90s or 5m' : undefined,
   };
 }
 
@@ -37,7 +39,7 @@ export function rolloutOf(plan: Plan): Input<'POST /proposals'>['rollout'] {
   const steps = plan.steps.split(',').map((part) => ({
     [part.includes('%') ? 'percent' : 'count']: Number.parseInt(part, 10),
     services: plan.services.split(/[\s,]+/).filter(Boolean),
-    // Not at the commas of "tier in (beta, staff)".
+    // Split at commas, except inside parentheses as in "tier in (beta, staff)".
     expressions: plan.where
       .split(/,(?![^(]*\))/)
       .map((each) => each.trim())
@@ -48,7 +50,7 @@ export function rolloutOf(plan: Plan): Input<'POST /proposals'>['rollout'] {
   return { steps, byHand: !plan.guarded };
 }
 
-/** With the name of the zone, so that the member refuses a time that does not exist there, or twice. */
+/** Appends the time zone name, so that the member can reject times that a DST change skips or repeats. */
 export function timesOf({ at, until, inSteps }: Plan): { at?: string; until?: string } {
   const zoned = (local: string) => (local ? `${local.replace('T', ' ')} ${timeZone()}` : undefined);
   return { at: zoned(at), until: inSteps ? undefined : zoned(until) };

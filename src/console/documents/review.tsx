@@ -18,7 +18,7 @@ import { exists } from './versions.js';
 
 interface Props {
   readonly draft: Draft;
-  /** That it will have. */
+  /** The version number that the change will get. */
   readonly version: number;
   readonly contentType: string;
   readonly delivery: Delivery;
@@ -28,16 +28,16 @@ interface Props {
   readonly onPublish: () => void;
 }
 
-/** What will change, and for whom. */
+/** Shows the diff and the affected consumers before publishing. */
 export function Review({ draft, version, contentType, delivery, verdict, subscribers, write, onPublish }: Props) {
   const { base } = draft;
   const change = useChange(base?.content ?? noContent, isSecret(draft) ? secretContent : draft.content);
   const lines = exists(base) ? changedLines(change.edits) : 0;
-  const whole = exists(base) ? 'The bytes change' : 'A new document';
+  const whole = exists(base) ? 'The content changes' : 'New document';
   const { merged, refusal } = useTrial(draft, contentType);
   const mistake = verdict?.state === 'invalid' ? verdict.text : refusal?.message;
   const words = delivery.words ?? publishingWords(version, audience(subscribers, lines > 1 ? 'them' : 'it'));
-  // Past the tree, but not into the comment: an Enter that is kept down would publish.
+  // Focus the heading instead of the comment field, where a held-down Enter key would publish.
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     if (!document.activeElement?.matches('input')) heading.current?.focus();
@@ -50,20 +50,20 @@ export function Review({ draft, version, contentType, delivery, verdict, subscri
     <>
       <div class="title">
         <h2 ref={heading} tabIndex={-1}>
-          {lines > 0 ? count(lines, 'line changes', 'lines change') : whole}
+          {lines > 0 ? count(lines, 'line changed', 'lines changed') : whole}
         </h2>
         <span class="quiet">{words.outlook}</span>
       </div>
       <Diff label="Changes" of={change} />
       <MergeEffects name={draft.name} merged={merged} />
       {draft.secret && exists(base) && !base?.secret && (
-        <p class="hint">Older versions stay readable until an administrator forgets them in the history.</p>
+        <p class="hint">Older versions stay readable until an administrator redacts them in the history.</p>
       )}
       <form class="review" onSubmit={submit}>
         <Comment value={draft.comment} onChange={(comment) => keepDraft({ ...draft, comment })} />
         {delivery.fields}
         {mistake && !write.error && (
-          <Notice tone="bad" title="This cannot be published" reason={refusal?.reason}>
+          <Notice tone="bad" title="This change cannot be published" reason={refusal?.reason}>
             {mistake}
           </Notice>
         )}
@@ -76,14 +76,14 @@ export function Review({ draft, version, contentType, delivery, verdict, subscri
             busy={write.busy && words.busy}
             disabled={
               write.error?.outcomeUnknown
-                ? 'It may be published already: ask again'
+                ? 'The change may already be published: use Retry'
                 : (objection(verdict) ?? mistake ?? delivery.problem)
             }
           >
             {words.button}
           </Button>
           <a class="button" href={hrefWith({ view: undefined })}>
-            Go on editing
+            Back to editor
           </a>
         </div>
       </form>

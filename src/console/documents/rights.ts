@@ -5,7 +5,7 @@ export function useMayPublish({ namespace, key }: DocumentName): boolean {
   return covers(useSession().may.writeDocuments, namespace, key);
 }
 
-/** For the history. The member fills in the name of a user. */
+/** Returns the author for the history. For a logged-in user, the member fills it in. */
 export function useAuthor(): string | undefined {
   return useSession().user === undefined ? 'console' : undefined;
 }

@@ -21,36 +21,36 @@ export function useSubscribers({ namespace, key }: DocumentName): Live<Subscribe
   );
 }
 
-/** Whom a write reaches: "14 programs get them at once." Empty while that is not known. */
+/** Describes who receives a write, such as "14 consumers receive it immediately." Empty while unknown. */
 export function audience(of: Subscribers | undefined, what: string): string {
   if (!of) return '';
-  const getting = `${count(of.total, 'program gets', 'programs get')} ${what} at once`;
-  if (of.silent.length > 0) return `${getting}; subscribers at ${list(of.silent)} are not counted.`;
-  return of.total === 0 ? 'No program follows this document now.' : `${getting}.`;
+  const getting = `${count(of.total, 'consumer receives', 'consumers receive')} ${what} immediately`;
+  if (of.silent.length > 0) return `${getting}; subscribers on ${list(of.silent)} are not counted.`;
+  return of.total === 0 ? 'No consumers are watching this document.' : `${getting}.`;
 }
 
-/** How many have the newest version. */
+/** Shows how many consumers have the latest version. */
 export function Reach({ of: { total, current, silent } }: { of: Subscribers }) {
   if (total === 0) return <span class="faint">{silent.length > 0 ? 'none known' : 'none'}</span>;
-  if (current < total) return <State tone="warn">{`${number(current)} of ${number(total)} have it`}</State>;
-  if (total === 1 || silent.length > 0) return <State tone="ok">{count(total, 'has it', 'have it')}</State>;
-  return <State tone="ok">{total === 2 ? 'both' : `all ${number(total)}`} have it</State>;
+  if (current < total) return <State tone="warn">{`${number(current)} of ${number(total)} up to date`}</State>;
+  if (total === 1 || silent.length > 0) return <State tone="ok">{`${number(total)} up to date`}</State>;
+  return <State tone="ok">{total === 2 ? 'both' : `all ${number(total)}`} up to date</State>;
 }
 
-/** @param props.version undefined during a release, when two are given out */
+/** @param props.version The stable version. Undefined during a release, when two versions are served. */
 export function Refusals({ of, version }: { of: Subscribers; version: number | undefined }) {
   const refusing = of.subscribers.filter(({ refusal }) => refusal !== undefined);
   const [first] = refusing;
   if (!first) return null;
-  const who = refusing.length > 1 ? count(refusing.length, 'program') : first.consumer || first.name;
+  const who = refusing.length > 1 ? count(refusing.length, 'consumer') : first.consumer || first.name;
   return (
     <Notice
       tone="warn"
-      title={`${who} refused ${version ? `version ${version}` : 'a version'}`}
+      title={`${who} rejected ${version ? `version ${version}` : 'a version'}`}
       reason="CONFIG_INVALID"
     >
-      {sentence(`${refusing.length > 1 ? 'One' : 'It'} works with ${versionOf(first)}, and says: ${first.refusal}`)}{' '}
-      {version && 'Publish a correction, or roll back.'}
+      {sentence(`${refusing.length > 1 ? 'One' : 'It'} is using ${versionOf(first)} and reports: ${first.refusal}`)}{' '}
+      {version && 'Publish a fix, or roll back.'}
     </Notice>
   );
 }
@@ -67,24 +67,26 @@ export function DocumentSubscribers({ name, of }: { name: DocumentName; of: Live
             {subscriber.release ? (
               <>
                 {' '}
-                <a href={releaseHref({ ...name, id: subscriber.release })}>of release {subscriber.release}</a>
+                <a href={releaseHref({ ...name, id: subscriber.release })}>from release {subscriber.release}</a>
               </>
             ) : null}
             {subscriber.refusal !== undefined && (
               <span class="quiet" title={subscriber.refusal}>
                 {' '}
-                refused another
+                rejected an update
               </span>
             )}
           </>
         )}
-        empty={<Empty command={quorate('config', 'watch', fullName(name))}>No program follows this document.</Empty>}
+        empty={
+          <Empty command={quorate('config', 'watch', fullName(name))}>No consumers are watching this document.</Empty>
+        }
       />
     </>
   );
 }
 
-/** How many work with which version: of all, also where the table lists only some. */
+/** Shows the number of consumers per version. Counts all consumers, even if the table is truncated. */
 export function VersionShares({ name: { namespace, key } }: { name: DocumentName }) {
   const { data } = useLive(
     () => api('GET /consumers/{namespace}/{key...}', { namespace, key }),
@@ -100,10 +102,10 @@ export function VersionShares({ name: { namespace, key } }: { name: DocumentName
   );
   return (
     <p class="lead breaks">
-      {total === 0 ? 'No program follows it.' : `Of ${count(total, 'program')}, ${list(shares)}.`}
-      {refused > 0 && ` ${number(refused)} refused what was sent.`}
+      {total === 0 ? 'No consumers are watching this document.' : `Of ${count(total, 'consumer')}, ${list(shares)}.`}
+      {refused > 0 && ` ${number(refused)} rejected the update.`}
       {slowest && total > 1 && slowest.tookMs > 0 && ` The slowest, ${slowest.name}, took ${duration(slowest.tookMs)}.`}
-      {silent.length > 0 && ` Those at ${list(silent)} are not counted.`}
+      {silent.length > 0 && ` Consumers on ${list(silent)} are not counted.`}
     </p>
   );
 }
@@ -114,6 +116,6 @@ function movesSubscribers(event: StreamEvent, name: DocumentName): boolean {
 
 function versionOf({ version, current, revision }: Subscriber): string {
   if (version) return `version ${version}`;
-  if (current) return 'the newest';
+  if (current) return 'the latest version';
   return revision === 0 || version === 0 ? 'no version' : 'an older version';
 }

@@ -1,16 +1,16 @@
-/** Whether a text is the JSON or YAML that its document says it is. The parsers are loaded when they are first needed. */
+/** Syntax checks for JSON and YAML documents. The parsers are loaded on demand. */
 import { contentTypeFor } from '../../base/content-type.js';
 export type Format = 'JSON' | 'YAML';
 
 export interface Mistake {
-  /** Where in the text. */
+  /** The character offset of the error. */
   readonly offset: number;
   readonly message: string;
 }
 
 export type Check = (text: string) => Mistake | undefined;
 
-/** By the content type; without one by the end of the name. */
+/** Detects the format from the content type or, if there is none, from the file extension. */
 export function formatOf(name: string, contentType: string): Format | undefined {
   const [type = ''] = (contentType || contentTypeFor(name)).toLowerCase().split(';');
   if (/[/+]json$/.test(type.trim())) return 'JSON';

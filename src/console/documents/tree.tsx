@@ -14,21 +14,21 @@ import { useDrafts } from './drafts.js';
 import { documentHref, fullName } from './names.js';
 
 const freshMs = 600_000;
-/** With no more documents than these all folders begin open. */
+/** With this many documents or fewer, all folders start expanded. */
 const fewDocuments = 20;
 let collator: Intl.Collator | undefined;
 
 function compare(one: string, other: string): number {
-  // Making it takes 20 ms, which the first view of other areas should not pay.
+  // Create the collator lazily, because it takes 20 ms and other areas do not need it.
   collator ??= new Intl.Collator('en', { numeric: true });
   return collator.compare(one, other);
 }
 
 interface Branch {
-  /** What all its names begin with, such as "prod/checkout/". */
+  /** The prefix that all names in this branch share, such as "prod/checkout/". */
   readonly prefix: string;
   readonly documents: readonly DocumentSummary[];
-  /** Name of the document that is open. */
+  /** The name of the open document. */
   readonly current: string | undefined;
   readonly unfolded: boolean;
   readonly classOf: (document: DocumentSummary) => string | undefined;
@@ -48,7 +48,7 @@ export function Tree(props: { documents: Branch['documents'] | undefined; asked:
           }}
         </Steady>
       )}
-      {current && filtered && documents?.length === 0 && <p class="hint">No document matches</p>}
+      {current && filtered && documents?.length === 0 && <p class="hint">No matching documents</p>}
     </nav>
   );
 }
@@ -129,7 +129,7 @@ function entriesOf(prefix: string, documents: readonly DocumentSummary[]) {
   const leaves: DocumentSummary[] = [];
   for (const document of documents) {
     const name = fullName(document);
-    // Neither "a//b" nor "a/" makes an entry without a name.
+    // Skip one character, so that "a//b" and "a/" do not create unnamed entries.
     const folder = name.slice(0, name.indexOf('/', prefix.length + 1) + 1);
     if (folder === '' || folder === name) leaves.push(document);
     else if (folders.has(folder)) folders.get(folder)?.push(document);

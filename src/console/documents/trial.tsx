@@ -8,11 +8,14 @@ import { type DocumentName, fullName } from './names.js';
 
 const refusals: readonly (string | undefined)[] = ['SCHEMA_MISMATCH', 'DOCUMENT_MALFORMED'];
 
-/** What the member makes of a draft, with its schemas and layers. If it cannot tell, publishing will. */
+/**
+ * Validates a draft against its schemas and layers with a dry run. Other errors are ignored here and surface on
+ * publish.
+ */
 export function useTrial(draft: Draft, contentType: string) {
   const { name } = draft;
   const { data, error } = useLive(
-    // A refusal could quote what is not sealed yet.
+    // Skip secrets, because a validation error could quote the plaintext.
     async () =>
       isSecret(draft) ? undefined : api('POST /check/{namespace}/{key...}', { ...name, ...putOf(draft, contentType) }),
     [draft.content, draft.base],
@@ -26,8 +29,8 @@ export function MergeEffects({ name, merged }: { name: DocumentName; merged: Ret
   const removed = merged.flatMap((each) => each.removed.map((path) => `${path} from ${each.name}`));
   return (
     <>
-      {others.length > 0 && <p class="hint breaks">What builds on it is published with it: {list(others)}.</p>}
-      {removed.length > 0 && <p class="hint breaks">A null removes {list(removed)}.</p>}
+      {others.length > 0 && <p class="hint breaks">These dependent documents are also published: {list(others)}.</p>}
+      {removed.length > 0 && <p class="hint breaks">Null values remove {list(removed)}.</p>}
       <SpringWarnings merged={merged} />
     </>
   );

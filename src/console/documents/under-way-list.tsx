@@ -13,14 +13,14 @@ import { fullName, proposalHref, releaseHref } from './names.js';
 
 const most = 7;
 
-/** Open releases and proposals; nothing if there are none. */
+/** Lists open releases and proposals. Renders nothing if there are none. */
 export function UnderWayList({ namespace }: { namespace?: string | undefined }) {
   const { releases, proposals } = useStore(underWay);
   const [showsAll, setShowsAll] = useState(false);
   const rows = [...releases, ...proposals].filter((each) => !namespace || each.namespace === namespace);
   if (rows.length === 0) return null;
   return (
-    <Section title="Under way">
+    <Section title="In progress">
       <Steady rows={showsAll ? rows : rows.slice(0, most)} keyOf={hrefOf} asked={`${namespace} ${showsAll}`}>
         {(shown) => (
           <ul class="resting">

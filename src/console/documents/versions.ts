@@ -9,16 +9,16 @@ import { type DocumentName, fullName } from './names.js';
 
 export interface Version extends DocumentSummary {
   readonly content: Content;
-  /** Of a layered document: what it lays over its layers. */
+  /** The overrides, if the document is layered. */
   readonly own?: Content;
 }
 
 export interface Versions {
-  /** Newest first. */
+  /** The retained versions, newest first. */
   readonly kept: readonly DocumentSummary[];
-  /** That is for all. Undefined: none ever was. */
+  /** The latest stable version, or undefined if there never was one. */
   readonly newest: Version | undefined;
-  /** The number of the next one: releases take numbers, too. */
+  /** The next version number. Releases also use up version numbers. */
   readonly next: number;
 }
 
@@ -34,7 +34,7 @@ export function useVersions(name: DocumentName): Live<Versions> {
   return live;
 }
 
-/** Or may do so, by a release. */
+/** Returns true if the event changes the document, or might change it through a release. */
 export function changesDocument(event: StreamEvent, name: DocumentName): boolean {
   if (changesNamespace(event, name.namespace)) return true;
   return event.name === 'changes' && event.data.documents.some((each) => fullName(each) === fullName(name));
@@ -56,7 +56,10 @@ export function contentOfDocument({ secret, forgotten, value }: Document): Conte
   return secret ? secretContent : contentOf(bytesOf(value));
 }
 
-/** As the editor has it: writing back the result of layers would freeze their values. */
+/**
+ * Returns the version as it is edited. For a layered document that is the overrides, because saving the merged result
+ * would pin the inherited values.
+ */
 export function editable(version: Version | undefined): Version | undefined {
   return version?.own ? { ...version, content: version.own } : version;
 }
@@ -69,7 +72,7 @@ export function exists(version: DocumentSummary | undefined): boolean {
   return version?.deleted === false;
 }
 
-/** The `ifVersion` of a write that follows this version and no other. */
+/** Returns the `ifVersion` for a write that must directly follow this version. */
 export function conditionOf(version: DocumentSummary | undefined): number {
   return version && exists(version) ? version.version : 0;
 }

@@ -24,7 +24,7 @@ export function App() {
         {live.error ? <ReadFailure what="the cluster" of={live} /> : <Loading what="the console" />}
       </main>
     );
-  // By its key nothing that one user has read is left for the next.
+  // The key remounts the frame, so that one user's data is not left on screen for the next.
   return (
     <SessionContext.Provider value={live.data}>
       <Gate>
@@ -43,7 +43,7 @@ function Frame() {
   return (
     <>
       <a class="skip" href="#main">
-        Skip to the content
+        Skip to content
       </a>
       <Bar />
       <Strap />
@@ -61,7 +61,7 @@ function Main() {
   useLayoutEffect(() => {
     if (navigated.current) main.current?.focus({ preventScroll: true });
     navigated.current = true;
-    // The new view is read now, and must not stand beside what is older.
+    // Resume live updates on navigation, so that the new view is not shown next to stale data.
     held.set(false);
   }, [path, query.get('view')]);
   return (
@@ -81,7 +81,7 @@ function Foot() {
           revision <span class="mono">{number(known.revision)}</span>
         </span>
       )}
-      <a href="/api/v1/openapi.json">The API behind this page</a>
+      <a href="/api/v1/openapi.json">HTTP API (OpenAPI)</a>
     </footer>
   );
 }

@@ -2,7 +2,7 @@ import type { Session } from '../../wire/http/access.js';
 
 type May = Session['may'];
 
-/** `key` follows `g`. */
+/** The top-level areas. The keyboard shortcut for each is `g` followed by `key`. */
 export const areas = [
   { name: 'overview', text: 'Overview', path: '/', key: 'o', isFor: () => true },
   { name: 'services', text: 'Services', path: '/services', key: 's', isFor: (may: May) => may.readServices.length > 0 },

@@ -4,7 +4,7 @@ import { type Need, needs } from '../overview/needs.js';
 import { count, list } from '../text/words.js';
 import { Icon } from '../ui/icon.js';
 
-/** Beside an area in which something needs attention. */
+/** A navigation badge for an area that needs attention. */
 export function Mark({ area }: { area: string }) {
   const own = useStore(needs)?.filter((need) => need.area === area) ?? [];
   const [worst] = own;
@@ -12,12 +12,12 @@ export function Mark({ area }: { area: string }) {
   return (
     <>
       <Icon name={worst.tone} class={`dot-${worst.tone}`} />
-      <span class="hidden">, {count(own.length, 'thing needs', 'things need')} attention</span>
+      <span class="hidden">, {count(own.length, 'issue needs', 'issues need')} attention</span>
     </>
   );
 }
 
-/** One polite sentence for screen readers when something starts or stops needing attention. */
+/** Announces to screen readers when something starts or stops needing attention. */
 export function Announcer() {
   const current = useStore(needs);
   const previous = useRef(current);

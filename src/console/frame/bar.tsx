@@ -57,10 +57,10 @@ function LiveSwitch() {
     return (
       <span class="live off state">
         <Icon name="out" />
-        <span>Not live</span>
+        <span>Disconnected</span>
       </span>
     );
-  const label = isHeld ? 'Held. Press to follow the cluster again' : 'Live. Press to hold the page still';
+  const label = isHeld ? 'Paused. Click to resume live updates' : 'Live. Click to pause updates';
   return (
     <button
       class="button bare live"
@@ -71,7 +71,7 @@ function LiveSwitch() {
       onClick={() => held.set(!isHeld)}
     >
       <Icon name={isHeld ? 'out' : 'ok'} />
-      <span>{isHeld ? 'Held' : 'Live'}</span>
+      <span>{isHeld ? 'Paused' : 'Live'}</span>
     </button>
   );
 }

@@ -7,7 +7,7 @@ import { navigate } from './router.js';
 
 const chordMs = 1500;
 
-/** The dialog of the frame that is open. */
+/** The global dialog that is open, if any. */
 export const overlay = new Store<'search' | 'keyboard' | undefined>(undefined);
 const singleKeys = new Store(preference.get('single-keys') !== 'off');
 let chordEndsAt = 0;
@@ -28,7 +28,7 @@ export function startKeyboard(): void {
 
 function pressMainButton(dialog: Element | null, event: KeyboardEvent): void {
   const button = (dialog ?? document).querySelector<HTMLElement>('.button.main');
-  // On a link it opens a tab; and keys that are kept down must not go on from the review to publishing.
+  // On a link, Ctrl+Enter opens a new tab. Ignore key repeat, so that holding the keys cannot skip the review.
   if (!button || event.repeat || event.target instanceof HTMLAnchorElement) return;
   event.preventDefault();
   button.click();
@@ -52,7 +52,7 @@ export function KeyboardHelp({ onClose }: { onClose: () => void }) {
       </>
     ));
   return (
-    <Dialog title="Keyboard" onClose={onClose} actions={<Button onClick={onClose}>Close</Button>}>
+    <Dialog title="Keyboard shortcuts" onClose={onClose} actions={<Button onClick={onClose}>Close</Button>}>
       <dl class="facts">
         <dt>{keys('/')}</dt>
         <dd>Search</dd>
@@ -61,13 +61,13 @@ export function KeyboardHelp({ onClose }: { onClose: () => void }) {
         </dt>
         <dd>Overview, services, configuration, keys, members</dd>
         <dt>{keys('↑', '↓', 'Enter', 'Space')}</dt>
-        <dd>Move in a list, open, select</dd>
+        <dd>Move through a list, open, select</dd>
         <dt>{keys('Ctrl', 'Enter')}</dt>
-        <dd>Review or publish what is being edited</dd>
+        <dd>Review or publish the current edit</dd>
         <dt>{keys('Esc')}</dt>
-        <dd>Close, or leave the field</dd>
+        <dd>Close a dialog or leave a field</dd>
         <dt>{keys('?')}</dt>
-        <dd>This list</dd>
+        <dd>Show these shortcuts</dd>
       </dl>
       <p class="field">
         <label class="state">
@@ -76,7 +76,7 @@ export function KeyboardHelp({ onClose }: { onClose: () => void }) {
             checked={useStore(singleKeys)}
             onChange={(event) => singleKeys.set(event.currentTarget.checked)}
           />
-          Single keys act outside of fields
+          Enable single-key shortcuts
         </label>
       </p>
     </Dialog>

@@ -38,23 +38,23 @@ export function Menu() {
 
   return (
     <details class="menu" ref={menu}>
-      <summary class="button bare icon" aria-label={user ? `Menu of ${user}` : 'Menu'}>
+      <summary class="button bare icon" aria-label={user ? `User menu for ${user}` : 'Menu'}>
         <Icon name="user" />
       </summary>
       <div>
         <p>
-          {user ?? (usersOn ? 'Not logged in' : 'Users are off: everybody may do everything')}
+          {user ?? (usersOn ? 'Not logged in' : 'Authentication is disabled: everyone has full access')}
           {roles.length > 0 && ` · ${roles.length === 1 ? 'role' : 'roles'} ${list(roles)}`}
           <br />
           served by {member}, {location.host}
         </p>
         <Theme />
         <Button kind="bare" onClick={showKeys}>
-          Keyboard
+          Keyboard shortcuts
         </Button>
         {(may.admin || may.audit) && (
           <a class="button bare" href="/access">
-            Users and audit
+            Users and audit log
           </a>
         )}
         <LoginLink kind="bare" />
@@ -79,7 +79,7 @@ function Theme() {
   };
   return (
     <Button kind="bare" onClick={turn}>
-      Theme: {theme === 'system' ? 'as the system' : theme}
+      Theme: {theme === 'system' ? 'system' : theme}
     </Button>
   );
 }

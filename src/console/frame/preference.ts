@@ -1,6 +1,6 @@
 type Name = 'theme' | 'single-keys';
 
-/** What a person chose in this browser. Where storage is forbidden a choice lasts as long as the page. */
+/** User preferences in localStorage. If storage is blocked, a preference lasts only until the page is closed. */
 export const preference = {
   get(name: Name): string | undefined {
     try {
@@ -13,7 +13,7 @@ export const preference = {
     try {
       localStorage.setItem(name, value);
     } catch {
-      // See above.
+      // Storage is blocked.
     }
   },
 };

@@ -1,17 +1,19 @@
-/** Every view, tab, filter and chosen row is in the URL. Links are plain `<a href>`. */
+/**
+ * Client-side routing. Every view, tab, filter and selected row is stored in the URL, and links are plain `<a href>`.
+ */
 import { Store, useStore } from '../data/store.js';
 
 export interface Place {
   readonly path: string;
-  /** Of the path, decoded: ['services', 'prod', 'checkout']. */
+  /** The decoded path segments, such as ['services', 'prod', 'checkout']. */
   readonly segments: readonly string[];
   readonly query: URLSearchParams;
 }
 
-/** What is undefined or empty is left out. */
+/** Query parameters. Undefined and empty values are omitted. */
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** Browsers ration changes of the history, and each takes time that a key press does not have. */
+/** Debounces history updates, which browsers rate-limit and which are too slow for every keystroke. */
 const replaceAfterMs = 150;
 
 export const place = new Store(placeOf(location.href));
@@ -23,7 +25,7 @@ export function usePlace(): Place {
   return useStore(place);
 }
 
-/** The first segment of the path. Who needs no more is not rendered again for each key press in a filter. */
+/** Returns the first path segment. Unlike usePlace(), it does not re-render on every keystroke in a filter. */
 export function useArea(): string | undefined {
   return useStore(area);
 }
@@ -32,7 +34,7 @@ export function href(segments: readonly string[], query: Query = {}): string {
   return withQuery(`/${segments.map(encodeURIComponent).join('/')}`, query);
 }
 
-/** This view, with some of its query changed. */
+/** Returns the current URL with some query parameters changed. */
 export function hrefWith(changes: Query): string {
   return withQuery(place.value.path, { ...Object.fromEntries(place.value.query), ...changes });
 }
@@ -46,7 +48,7 @@ export function navigate(to: string, { replace = false } = {}): void {
   place.set(next);
 }
 
-/** For filters: Back leaves the view, and does not undo each letter. */
+/** Updates the query without adding a history entry, so that Back does not undo a filter letter by letter. */
 export function setQuery(changes: Query): void {
   place.set(placeOf(hrefWith(changes)));
   clearTimeout(replacing);
@@ -84,7 +86,7 @@ function withQuery(path: string, query: Query): string {
 
 function placeOf(url: string): Place {
   const { pathname, searchParams } = new URL(url, location.href);
-  // A member serves the page at no path that cannot be decoded.
+  // Decoding cannot fail, because members do not serve the console at undecodable paths.
   const segments = pathname.replace(/\/$/, '').split('/').slice(1).map(decodeURIComponent);
   return { path: pathname, segments, query: searchParams };
 }

@@ -11,7 +11,7 @@ import { Icon } from '../ui/icon.js';
 import { Time } from '../ui/time.js';
 import { hrefWith, useArea } from './router.js';
 
-/** Under the bar, whenever what is shown may not be true. */
+/** A banner below the top bar, shown whenever the displayed data may be stale. */
 export function Strap() {
   const { member } = useSession();
   const since = useStore(lostSince);
@@ -23,35 +23,35 @@ export function Strap() {
       <Warning
         actions={
           <>
-            <Button onClick={reopenStream}>Try now</Button>
+            <Button onClick={reopenStream}>Retry now</Button>
             {known && <OtherMember of={known} />}
           </>
         }
       >
         <b>
-          No answer from {member} since <Time at={since} as="clock" />.
+          No response from {member} since <Time at={since} as="clock" />.
         </b>{' '}
-        What you see is from then. <NextTry />
+        The data shown is from that time. <NextTry />
       </Warning>
     );
   if (!known) return null;
   if (!known.hasQuorum)
-    // The overview and the members say so in their headings.
+    // The overview and members pages already report this in their headings.
     return area === undefined || area === 'members' ? null : (
       <Warning
         actions={
           <a class="button" href="/members">
-            Look at the members
+            View members
           </a>
         }
       >
-        <b>Nothing can be written. Reads may be old.</b> {member} is in touch with no leader.
+        <b>No quorum: writes fail and reads may be stale.</b> {member} cannot reach a leader.
       </Warning>
     );
   if (own?.state !== 'behind') return null;
   return (
     <Warning actions={<OtherMember of={known} />}>
-      <b>What you see may be old.</b> It comes from {member}, which is{' '}
+      <b>The data shown may be stale.</b> It comes from {member}, which is{' '}
       <span aria-hidden="true">{count(own.behind, 'entry', 'entries')}</span> behind.
     </Warning>
   );
@@ -74,12 +74,12 @@ function OtherMember({ of }: { of: Cluster }) {
   if (!other) return null;
   return (
     <a class="button" href={`${location.protocol}//${other.clientAddress}${hrefWith({})}`}>
-      Go on with {other.name}
+      Switch to {other.name}
     </a>
   );
 }
 
-/** Hidden from screen readers, which would read the whole alert each second. */
+/** The retry countdown. Hidden from screen readers, which would otherwise reread the alert every second. */
 function NextTry() {
   const [, tick] = useState(0);
   useEffect(() => {
@@ -87,5 +87,5 @@ function NextTry() {
     return () => clearInterval(timer);
   }, []);
   const seconds = Math.ceil((useStore(retryAt) - Date.now()) / 1000);
-  return <span aria-hidden="true">{seconds > 0 ? `Next try in ${seconds} s.` : 'Trying…'}</span>;
+  return <span aria-hidden="true">{seconds > 0 ? `Retrying in ${seconds} s.` : 'Retrying…'}</span>;
 }

@@ -11,15 +11,18 @@ import { Button } from '../ui/button.js';
 import { Head } from '../ui/layout.js';
 import { href, navigate, usePlace } from './router.js';
 
-/** The view that the URL names. Members serve the page at these paths: protocols/console/console.ts. */
+/**
+ * Renders the view for the current URL. protocols/console/console.ts lists the paths at which members serve the
+ * console.
+ */
 export function View() {
   const [area, ...rest] = usePlace().segments;
   const [failure] = useErrorBoundary((error) => reportError(error));
   if (failure)
     return (
       <Head
-        title="The console cannot show this view"
-        actions={<Button onClick={() => location.reload()}>Load the page again</Button>}
+        title="The console cannot display this page"
+        actions={<Button onClick={() => location.reload()}>Reload page</Button>}
       >
         The member may have been upgraded since the page was loaded. <code>{String(failure)}</code>
       </Head>
@@ -31,13 +34,13 @@ export function View() {
   if (area === 'services' && rest.length <= 3) return <ServiceArea key={rest.join('/')} names={rest} />;
   if (area === 'members' && rest.length <= 1) return <Members name={rest[0]} />;
   return (
-    <Head title="There is no such view">
-      Nothing is at /{[area, ...rest].join('/')}. <a href="/">Go to the overview</a>.
+    <Head title="Page not found">
+      There is no page at /{[area, ...rest].join('/')}. <a href="/">Go to the overview</a>.
     </Head>
   );
 }
 
-/** @param props.names what follows /services in the path */
+/** @param props.names The path segments after /services. */
 function ServiceArea({ names: [namespace, service, id] }: { names: readonly string[] }) {
   useLayoutEffect(() => {
     if (namespace && !service) navigate(href(['services'], { namespace }), { replace: true });

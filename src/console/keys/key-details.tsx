@@ -21,7 +21,7 @@ export function KeyDetails({ of }: { of: Bytes }) {
   return (
     <Section title={readable(of)} class="key">
       {live.error?.reason === 'KEY_NOT_FOUND' ? (
-        <p class="quiet">There is no such key now.</p>
+        <p class="quiet">This key does not exist.</p>
       ) : (
         <ReadFailure what="this key" of={live} />
       )}
@@ -52,7 +52,7 @@ function Facts({ current, writes }: Details) {
       </Fact>
       <Fact name="Changed">{current.version > 1 && <When revision={current.revision} writes={writes} />}</Fact>
       <Fact name="Written by">
-        {writer && `${writer.user || writer.via}, over ${writer.protocol} from ${writer.from}`}
+        {writer && `${writer.user || writer.via}, via ${writer.protocol} from ${writer.from}`}
       </Fact>
     </dl>
   );
@@ -62,7 +62,7 @@ function Earlier({ current, earlier, writes }: Details) {
   const all = current.version - 1;
   const extent = earlier.length < all && `${earlier.length} of ${number(all)}; compaction removes old ones`;
   return (
-    <Section title="Earlier values" beside={<span class="faint small">{extent}</span>}>
+    <Section title="Previous values" beside={<span class="faint small">{extent}</span>}>
       <ol class="log">
         {earlier.map((each) => (
           <li key={each.revision}>
@@ -85,7 +85,7 @@ function Value({ of }: { of: KeyValue }) {
   return <span class="mono breaks">{`${readable(of.value)}${of.cut ? '…' : ''}`}</span>;
 }
 
-/** The store keeps no times: only the audit may know one. */
+/** Shows a revision, with its time if the audit log has one. The store itself records no timestamps. */
 function When({ revision, writes }: { revision: number; writes: readonly AuditEntry[] }) {
   const write = writes.find((each) => each.revision === revision);
   return (

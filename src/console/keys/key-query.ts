@@ -1,7 +1,7 @@
 import type { Bytes } from '../../wire/http/common.js';
 import type { Query } from '../frame/router.js';
 
-/** Names a key in the URL. */
+/** Returns the query parameters that identify a key. */
 export function keyQuery(key: Bytes): Query {
   return 'hex' in key ? { key: key.hex, hex: true } : { key: key.text, hex: undefined };
 }

@@ -20,7 +20,7 @@ import type { Column } from '../ui/table-head.js';
 import { KeyDetails } from './key-details.js';
 import { chosenKey, keyQuery } from './key-query.js';
 
-/** Of 100 keys each. More than these are not read again unasked. */
+/** The maximum number of pages (100 keys each) that refresh automatically. */
 const livePages = 5;
 
 const columns: Column<KeyValue>[] = [
@@ -43,8 +43,8 @@ const columns: Column<KeyValue>[] = [
 
 const leases = [
   { value: '', text: 'All' },
-  { value: 'with', text: 'With a lease' },
-  { value: 'without', text: 'Without' },
+  { value: 'with', text: 'With lease' },
+  { value: 'without', text: 'Without lease' },
 ];
 
 export function Keys() {
@@ -68,9 +68,11 @@ export function Keys() {
   const standsStill = (pages.data?.length ?? 0) > livePages || isBusy(revision - (first?.revision ?? revision));
   return (
     <>
-      <Head title="Keys">{admin ? 'Everything' : 'What you may read'} in the store, whichever protocol wrote it.</Head>
+      <Head title="Keys">
+        {admin ? 'All keys' : 'The keys that you can read'} in the store, whichever protocol wrote it.
+      </Head>
       <div class="filters">
-        <TextFilter name="prefix" label="Keys that begin with" placeholder="Begins with, such as /apps/" />
+        <TextFilter name="prefix" label="Key prefix" placeholder="Key prefix, such as /apps/" />
         <Chips name="lease" label="Lease" choices={leases} />
         {first && rows && (
           <span class="count">
@@ -79,8 +81,8 @@ export function Keys() {
             {standsStill && `, as of revision ${number(first.revision)}`}
           </span>
         )}
-        {pages.more && first?.count === undefined && <Button onClick={pages.more}>Look further</Button>}
-        {standsStill && <Button onClick={pages.reload}>Read again</Button>}
+        {pages.more && first?.count === undefined && <Button onClick={pages.more}>Load more</Button>}
+        {standsStill && <Button onClick={pages.reload}>Refresh</Button>}
       </div>
       <ReadFailure what="these keys" of={pages} />
       <div class="split right">
@@ -100,7 +102,7 @@ export function Keys() {
           />
         )}
         {chosen && <KeyDetails of={chosen} />}
-        {!chosen && rows?.[0] && <p class="quiet roomy">Choose a key to see its lease and its earlier values.</p>}
+        {!chosen && rows?.[0] && <p class="quiet roomy">Select a key to see its lease and previous values.</p>}
       </div>
     </>
   );
@@ -109,13 +111,14 @@ export function Keys() {
 function NoKeys({ filtered }: { filtered: boolean }) {
   if (filtered) return <NoMatch what="key" onClear={() => setQuery({ prefix: undefined, lease: undefined })} />;
   return (
-    <Empty command={['etcdctl', '--endpoints', location.origin, 'put', '/apps/greeting', 'hello']}>
-      There is no key yet.
-    </Empty>
+    <Empty command={['etcdctl', '--endpoints', location.origin, 'put', '/apps/greeting', 'hello']}>No keys yet.</Empty>
   );
 }
 
-/** Keys have no events: a list is read again when the store's revision has moved. A busy store, whose revision always has, is asked less often. */
+/**
+ * Keys have no change events, so the list reloads when the store revision changes. On a busy store it reloads less
+ * often.
+ */
 const calmRevisions = 100;
 const heartbeatsWhenBusy = 15;
 
@@ -123,7 +126,7 @@ function isBusy(revisionsSinceRead: number): boolean {
   return revisionsSinceRead > calmRevisions;
 }
 
-/** @param heartbeats counts up */
+/** @param heartbeats The number of heartbeats received so far. */
 function isDue(revisionsSinceRead: number, heartbeats: number): boolean {
   return isBusy(revisionsSinceRead) ? heartbeats % heartbeatsWhenBusy === 0 : revisionsSinceRead > 0;
 }

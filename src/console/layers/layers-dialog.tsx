@@ -41,7 +41,7 @@ export function LayersDialog({ name, versions: { newest, next }, subscribers, ru
     ...(ends ? { part: 'whole' as const } : { layers, merge }),
   };
   const { value, contentType } = change;
-  // Publishing reports any error.
+  // Errors of this dry run are ignored, because publishing reports them.
   const trial = useLive(
     async () =>
       layers.length > 0 && layers.every((layer) => /\/./.test(layer))
@@ -59,17 +59,17 @@ export function LayersDialog({ name, versions: { newest, next }, subscribers, ru
       words={publishingWords(next, audience(subscribers, 'the result'))}
       effect={
         ends
-          ? 'It keeps the values that it has now, and follows no layer.'
-          : 'Its own text is laid over them. Whoever may write a layer then changes this document.'
+          ? 'The document keeps its current values and no longer has layers.'
+          : "The document's text is merged on top of the layers. Anyone who can write a layer can then change this document."
       }
-      problem={layers.join(', ') === before && !changesRules ? 'Nothing is changed' : undefined}
+      problem={layers.join(', ') === before && !changesRules ? 'No changes' : undefined}
       onClose={onClose}
     >
       <TextField
-        label="Builds on"
+        label="Layers"
         value={typed}
         onChange={setTyped}
-        hint="Later ones win: base/defaults.yaml, env/eu.yaml"
+        hint="Later layers take precedence: base/defaults.yaml, env/eu.yaml"
       />
       {!ends && <MergeRulesField label="Merge rules" value={merge ?? rulesBefore} onChange={setMerge} />}
       {!trial.error && <SpringWarnings merged={trial.data?.merged ?? []} />}

@@ -21,7 +21,7 @@ import type { Column } from '../ui/table-head.js';
 import { LayersDialog } from './layers-dialog.js';
 
 const columns: Column<Source['origins'][number]>[] = [
-  { title: 'Path', names: true, cellClass: 'mono breaks', cell: ({ path }) => path || 'all of it' },
+  { title: 'Path', names: true, cellClass: 'mono breaks', cell: ({ path }) => path || '(root)' },
   { title: 'Value', cellClass: 'mono breaks', cell: ({ value }) => value },
   {
     title: 'From',
@@ -30,7 +30,7 @@ const columns: Column<Source['origins'][number]>[] = [
   },
 ];
 
-/** What does it build on, what builds on it, and where did each value come from? */
+/** Shows a document's layers, its dependents and the origin of each value. */
 export function Layers({
   name,
   versions,
@@ -53,13 +53,15 @@ export function Layers({
       event.data.documents.some((each) => buildsOn(each, name) !== dependents.includes(fullName(each))),
   );
   const dependents = source.data?.dependents ?? [];
-  if (newest?.secret) return <Empty>A secret neither is a layer nor has any.</Empty>;
+  if (newest?.secret) return <Empty>Secrets cannot have layers or be used as layers.</Empty>;
   return (
     <>
-      <ReadFailure what="where its values came from" of={source} />
+      <ReadFailure what="the origins of the values" of={source} />
       <Section
-        title="Builds on"
-        beside={layers && <span class="quiet">Later ones win, and its own part over all.</span>}
+        title="Layers"
+        beside={
+          layers && <span class="quiet">Later layers take precedence, and overrides take precedence over all.</span>
+        }
       >
         {layers ? (
           <ol class="resting">
@@ -71,19 +73,19 @@ export function Layers({
             ))}
           </ol>
         ) : (
-          <p class="quiet">No other document. With layers it takes their values, and says only what differs.</p>
+          <p class="quiet">No layers. With layers, a document inherits their values and contains only its overrides.</p>
         )}
         {layers && source.data && <p class="quiet">Merge rules: {mergeRuleNames[source.data.merge ?? 'patch']}.</p>}
         {mayPublish && (
           <p class="field">
             <Button writes onClick={() => setChanging(versions)}>
-              Choose the layers
+              Edit layers
             </Button>
           </p>
         )}
       </Section>
       {dependents.length > 0 && (
-        <Section title="Is a layer of">
+        <Section title="Used as a layer by">
           <ul class="resting">
             {dependents.map((each) => (
               <li key={each}>
@@ -95,8 +97,8 @@ export function Layers({
       )}
       {layers && !source.error && <Origins of={source.data} />}
       {layers && (
-        <Section title="The result">
-          <ContentBox label="The merged text" content={newest.content} />
+        <Section title="Merged result">
+          <ContentBox label="Merged content" content={newest.content} />
         </Section>
       )}
       {changing && (
@@ -120,7 +122,7 @@ function Origins({ of }: { of: Source | undefined }) {
   const filter = useParameter('path');
   const matches = matcher(filter);
   return (
-    <Section title="Where each value came from">
+    <Section title="Value origins">
       <div class="filters">
         <TextFilter name="path" label="Filter values" />
       </div>
@@ -134,7 +136,7 @@ function Origins({ of }: { of: Source | undefined }) {
           filter ? (
             <NoMatch what="value" onClear={() => setQuery({ path: undefined })} />
           ) : (
-            <Empty>It has no values.</Empty>
+            <Empty>The document has no values.</Empty>
           )
         }
       />

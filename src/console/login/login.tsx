@@ -12,7 +12,7 @@ import { useTitle } from '../ui/layout.js';
 import { Notice } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
 
-/** In place of any view that needs a name, at that view's address; and at /login?next=. */
+/** The login page. Shown at /login?next=, and in place of any view that requires authentication. */
 export function Login() {
   const { cluster, usersOn, user, may } = useSession();
   const { segments, query } = usePlace();
@@ -28,10 +28,10 @@ export function Login() {
         <Icon name="q" class="mark" />
         <h1>Log in to {cluster}</h1>
         <Form />
-        {!isSecureContext && <p class="hint">This connection is not encrypted: the password travels as plain text.</p>}
+        {!isSecureContext && <p class="hint">This connection is not encrypted: your password is sent in plain text.</p>}
         {may.status && (
           <a class="button bare" href={next}>
-            Go on without a login
+            Continue without logging in
           </a>
         )}
       </div>
@@ -57,10 +57,10 @@ function Form() {
   };
   return (
     <form method="post" onSubmit={submit}>
-      {edit && <Notice>Your session has ended. Your edit is kept in this tab: log in to go on with it.</Notice>}
+      {edit && <Notice>Your session has expired. Your edits are kept in this tab: log in to continue.</Notice>}
       {error && (
         <Notice tone="bad" reason={error.reason}>
-          {error.reason === 'LOGIN_FAILED' ? 'User and password do not match.' : sentence(error.message)}
+          {error.reason === 'LOGIN_FAILED' ? 'Incorrect user name or password.' : sentence(error.message)}
         </Notice>
       )}
       <TextField label="User" autocomplete="username" required inputRef={userField} value={user} onChange={setUser} />
@@ -83,11 +83,11 @@ async function logIn(user: string, password: string): Promise<void> {
   await api('POST /session', { user, password });
   const now = await api('GET /session', {});
   if (now.usersOn && now.user === undefined)
-    throw new ApiError(`The password is right, but the browser keeps no cookie of ${location.host}`, 401);
+    throw new ApiError(`The password is correct, but the browser is blocking cookies from ${location.host}`, 401);
   sessionChanged();
 }
 
-/** Anybody can write a link: it leads nowhere but to a view of ours. */
+/** Prevents open redirects by accepting only console paths. */
 function ownPath(next: string): string {
   return /^\/(services|config|keys|members|access)([/?]|$)/.test(next) && isDecodable(next) ? next : '/';
 }

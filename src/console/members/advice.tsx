@@ -1,4 +1,4 @@
-/** What to do about a member: the steps, cheapest first. */
+/** Troubleshooting steps for an unhealthy member, easiest first. */
 import { useState } from 'preact/hooks';
 import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { traffic } from '../data/cluster.js';
@@ -15,18 +15,20 @@ interface Props {
 
 export function Advice(props: Props) {
   return (
-    <Section title={`What to do about ${memberName(props.member)}`} class="advice">
+    <Section title={`Troubleshooting ${memberName(props.member)}`} class="advice">
       <ol class="steps">{props.member.state === 'silent' ? <Silent {...props} /> : <Behind {...props} />}</ol>
     </Section>
   );
 }
 
-/** Members on several machines have certificates, which come in the files of `quorate invite`. */
+/**
+ * Returns true for a loopback address. Members on separate hosts need certificates, which `quorate invite` provides.
+ */
 function isLocal({ peerAddress }: Pick<Member, 'peerAddress'>): boolean {
   return /^(127\.|localhost:|\[::1\])/.test(peerAddress);
 }
 
-/** How a member starts that is in no settings file. */
+/** Returns the flags that start a member that is not in cluster.yml. */
 function joining(member: Pick<Member, 'name' | 'clientAddress' | 'peerAddress'>, { members }: Cluster): string[] {
   if (!isLocal(member)) return ['--join-file', `${member.name}.join`];
   const others = members.filter(votes).map(({ clientAddress }) => clientAddress);
@@ -49,18 +51,18 @@ function Silent({ member, cluster }: Props) {
       : joining(member, cluster);
   return (
     <>
-      <Step title="See if the machine is there">
-        <p>{connectionText(member, cluster)} If it has ended, its log says why.</p>
+      <Step title="Check that the host is reachable">
+        <p>{connectionText(member, cluster)} If the process has exited, its log says why.</p>
       </Step>
       {member.name !== '' && (
         <Step
-          title={member.learner && !member.report ? 'Start the member' : 'Start the member again, if its disk is whole'}
+          title={member.learner && !member.report ? 'Start the member' : 'Restart the member if its disk is intact'}
         >
-          <p>It catches up by itself. On {hostOf(member.peerAddress)}, by its service manager or like this:</p>
+          <p>It catches up automatically. On {hostOf(member.peerAddress)}, use your service manager or run:</p>
           <Command words={['quorate', 'member', ...start]} />
         </Step>
       )}
-      <Replace member={member} cluster={cluster} when="the machine is lost" />
+      <Replace member={member} cluster={cluster} when="the host is lost" />
     </>
   );
 }
@@ -69,33 +71,34 @@ function Behind({ member, cluster }: Props) {
   const gain = useStore(traffic).at(-1)?.gains.get(member.id);
   return (
     <>
-      <Step title="Wait: it catches up by itself">
+      <Step title="Wait for it to catch up">
         <p>
-          {catchUpText(member, gain)} Until then reads from {member.name} wait, or go to another member.
-          {member.report?.recovering && ' It does not vote meanwhile.'}
+          {catchUpText(member, gain)} Until then, reads from {member.name} wait or go to another member.
+          {member.report?.recovering && ' It does not vote until it has recovered.'}
         </p>
       </Step>
-      <Step title="If it stays slow, look at its disk">
+      <Step title="If it stays behind, check its disk">
         <p>
-          {slowDiskText(member, cluster)} Something else may write to it, or it fails. On {hostOf(member.peerAddress)}:
+          {slowDiskText(member, cluster)} Another process may be writing to the disk, or the disk may be failing. On{' '}
+          {hostOf(member.peerAddress)}:
         </p>
         <Command words={['iostat', '-x', '1']} />
       </Step>
-      <Replace member={member} cluster={cluster} when="the disk fails" />
+      <Replace member={member} cluster={cluster} when="the disk is failing" />
     </>
   );
 }
 
 function Replace({ member, cluster, when }: Props & { when: string }) {
   const [typed, setTyped] = useState(isLocal(member) ? hostOf(member.peerAddress) : '');
-  // The first command adds the successor: the last must still be about that one.
+  // Freeze the member list. The first command adds the successor, and the later commands must keep using its name.
   const [members] = useState(cluster.members);
-  // A change of members is a write.
+  // Membership changes require a quorum.
   if (!cluster.hasQuorum || member.name === '') return null;
   if (member.learner)
     return (
-      <Step title={`Or remove it, if ${when}`}>
-        <p>A learner has no vote: the majority stays as it is.</p>
+      <Step title={`Or remove it if ${when}`}>
+        <p>A learner does not vote, so the quorum is unaffected.</p>
         <Command words={quorate('cluster', 'remove', member.name)} />
       </Step>
     );
@@ -103,12 +106,13 @@ function Replace({ member, cluster, when }: Props & { when: string }) {
   const { name, client, peer } = successorOf(member, members, host);
   const addresses = ['--client', client, '--peer', peer];
   return (
-    <Step title={`Or replace it, if ${when}`}>
+    <Step title={`Or replace it if ${when}`}>
       <p>
-        Run these, the last one on the new machine. {name} votes once it has caught up, and {member.name} is out.
+        Run these commands, the last one on the new host. Once it has caught up, {name} becomes a voter and{' '}
+        {member.name} is removed.
       </p>
       <label class="inline">
-        Host of {name}{' '}
+        Host for {name}{' '}
         <input
           class="mono"
           value={typed}
@@ -138,11 +142,11 @@ function Replace({ member, cluster, when }: Props & { when: string }) {
 
 export function LastResort({ cluster: { servedBy } }: { cluster: Cluster }) {
   return (
-    <Section title="If they never come back" class="advice">
+    <Section title="If the other members are permanently lost" class="advice">
       <p class="quiet">
-        First make sure that they do not work on without {servedBy}, behind a cut in the network. Then stop {servedBy},
-        save what its data directory holds, and make a new cluster from that, as docs/operations/backup-and-repair.md
-        describes. Writes that only the others had are lost.
+        First make sure that they are not still running without {servedBy} behind a network partition. Then stop{' '}
+        {servedBy}, save its data, and restore a new cluster from it as described in
+        docs/operations/backup-and-repair.md. Writes that only the other members had are lost.
       </p>
       <Command words={['quorate', 'data', 'rescue', `data/${servedBy}`, 'rescued.snapshot']} />
     </Section>

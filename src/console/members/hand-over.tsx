@@ -9,17 +9,17 @@ export function HandOver({ cluster, onClose }: { cluster: Cluster; onClose: () =
   const [to, setTo] = useState(others.find((member) => !isUnwell(member))?.name);
   return (
     <WriteDialog
-      title="Hand leadership over?"
-      button={to ? `Hand over to ${to}` : 'Hand over'}
-      busy="Handing over…"
+      title="Transfer leadership?"
+      button={to ? `Transfer to ${to}` : 'Transfer'}
+      busy="Transferring…"
       disabled={!to && 'No other voter is up to date'}
-      whether={`${to} leads`}
+      whether={`leadership was transferred to ${to}`}
       send={() => api('POST /cluster/leader', { to })}
       onClose={onClose}
     >
-      <p>Writes wait a moment; none is lost.</p>
+      <p>Writes pause briefly, and none are lost.</p>
       <label class="field">
-        To
+        New leader
         <select value={to} onChange={(event) => setTo(event.currentTarget.value)}>
           {others.map((member) => (
             <option key={member.id} value={member.name} disabled={isUnwell(member)}>

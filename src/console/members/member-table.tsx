@@ -36,7 +36,7 @@ function columnsOf(cluster: Cluster | undefined, hasRoom: boolean) {
     state: { title: 'State', cell: (member) => <MemberState member={member} led={cluster?.hasQuorum} /> },
     applied: { title: 'Applied', class: 'opt nowrap', cell: (member) => <Applied member={member} /> },
     sync: {
-      title: 'Disk sync, 99 %',
+      title: 'Disk sync (p99)',
       class: 'num opt',
       cell: reported(
         ({ syncMs }, member) =>
@@ -46,7 +46,7 @@ function columnsOf(cluster: Cluster | undefined, hasRoom: boolean) {
     },
     disk: { title: 'Disk', class: 'num opt', cell: reported(({ diskBytes }) => size(diskBytes)) },
     memory: {
-      title: 'Memory of quota',
+      title: 'Memory quota',
       class: 'num opt',
       cell: reported(({ dataBytes }) => (
         <>
@@ -57,10 +57,10 @@ function columnsOf(cluster: Cluster | undefined, hasRoom: boolean) {
         </>
       )),
     },
-    address: { title: 'Clients connect to', class: 'opt', cellClass: 'mono', cell: (member) => member.clientAddress },
+    address: { title: 'Client address', class: 'opt', cellClass: 'mono', cell: (member) => member.clientAddress },
     version: { title: 'Version', class: 'opt roomy', cellClass: 'mono', cell: ({ report }) => report?.version },
     uptime: {
-      title: 'Up for',
+      title: 'Uptime',
       class: 'num opt roomy',
       cellClass: 'quiet',
       cell: reported(({ startedAtMs }) => <Time at={startedAtMs} as="span" />),
@@ -68,7 +68,7 @@ function columnsOf(cluster: Cluster | undefined, hasRoom: boolean) {
   } satisfies Record<string, Column<Member>>;
 }
 
-/** The last figures of a silent member would pass for current ones. */
+/** Hides the figures of an unreachable member, which would otherwise look current. */
 function reported(cell: (report: MemberReport, member: Member) => ComponentChildren) {
   return (member: Member) => member.report && member.state !== 'silent' && cell(member.report, member);
 }
@@ -90,7 +90,7 @@ function MemberState({
     return (
       <State tone="bad">
         <span>
-          no answer
+          unreachable
           {silentSinceMs !== undefined && (
             <>
               , <Time at={silentSinceMs} as="span" />
@@ -100,7 +100,7 @@ function MemberState({
       </State>
     );
   if (report?.recovering) return <State tone="warn">recovering</State>;
-  // Without a leader nobody knows what the newest is.
+  // Without a leader, lag cannot be measured.
   if (!led) return <State tone="warn">no leader</State>;
   if (state === 'behind')
     return learner ? (
@@ -126,15 +126,15 @@ function Applied({ member: { state, report, behind } }: { member: Member }) {
   if (state === 'silent')
     return (
       <span class="quiet">
-        last heard at <Time at={report.atMs} as="clock" />
+        last seen at <Time at={report.atMs} as="clock" />
       </span>
     );
-  // Of a long log any lag is too small a part to be seen.
+  // Cap the bar at 90%, because in a long log any lag would be too small to see.
   const share = behind === 0 ? 1 : Math.min(0.9, report.appliedIndex / (report.appliedIndex + behind));
   return (
     <>
       <Meter share={share} kind={behind > 0 ? 'warn' : ''} />
-      {behind > 0 ? `${number(behind)} to go` : <span class="quiet">all</span>}
+      {behind > 0 ? `${number(behind)} behind` : <span class="quiet">all</span>}
     </>
   );
 }

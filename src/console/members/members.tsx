@@ -23,7 +23,10 @@ import {
   votes,
 } from './verdict.js';
 
-/** Who leads, who lags, is it safe, what now? @param props.name of the one member that is asked about */
+/**
+ * The members page: leadership, lag, fault tolerance and troubleshooting.
+ * @param props.name The member to show in detail, if any.
+ */
 export function Members({ name }: { name: string | undefined }) {
   const cluster = useStore(clusterStore);
   const { may } = useSession();
@@ -41,7 +44,7 @@ export function Members({ name }: { name: string | undefined }) {
   const aboutOne = chosen ? memberHeading(chosen) : `${name} is not a member`;
   const handOver = may.members && cluster.hasQuorum && voting > 1 && (
     <Button writes onClick={() => setHanding(true)}>
-      Hand leadership over
+      Transfer leadership
     </Button>
   );
   return (
@@ -81,8 +84,8 @@ function Notices({ cluster }: { cluster: Cluster }) {
       ))}
       {cluster.members.some(({ state }) => state === 'unknown') && (
         <Notice>
-          The other members' figures appear once all run this version and <code>quorate cluster upgrade</code> has
-          raised the level.
+          Metrics for the other members appear once all members run this version and{' '}
+          <code>quorate cluster upgrade</code> has raised the feature level.
         </Notice>
       )}
     </>
@@ -92,15 +95,12 @@ function Notices({ cluster }: { cluster: Cluster }) {
 function Details({ member, cluster }: { member: Member; cluster: Cluster }) {
   const { report } = member;
   return (
-    <Section
-      title={`${memberName(member)} ${member.state === 'silent' ? 'as it was last heard' : 'in detail'}`}
-      class="advice"
-    >
+    <Section title={`${memberName(member)} ${member.state === 'silent' ? 'when last seen' : 'details'}`} class="advice">
       <dl class="facts">
-        <Fact name="Clients connect to" mono>
+        <Fact name="Client address" mono>
           {member.clientAddress}
         </Fact>
-        <Fact name="Members connect to" mono>
+        <Fact name="Peer address" mono>
           {member.peerAddress}
         </Fact>
         {report && (
@@ -109,22 +109,22 @@ function Details({ member, cluster }: { member: Member; cluster: Cluster }) {
               <Time at={report.startedAtMs} as="clock" />
             </Fact>
             <Fact name="Version">
-              {report.version}, knows level {report.knownLevel}; the cluster is at level {cluster.level}
+              {report.version}, supports feature level {report.knownLevel}; the cluster is at level {cluster.level}
             </Fact>
             <Fact name="Raft">
-              {report.role} in term {number(report.term)}; committed up to entry {number(report.commitIndex)}, applied
-              up to {number(report.appliedIndex)}
+              {report.role} in term {number(report.term)}; commit index {number(report.commitIndex)}, applied index{' '}
+              {number(report.appliedIndex)}
             </Fact>
-            <Fact name="Holds">
+            <Fact name="Data">
               {count(report.keys, 'key')} and {count(report.leases, 'lease')}, at revision {number(report.revision)}
             </Fact>
-            <Fact name="Serves">{count(report.watchers, 'watch', 'watches')}</Fact>
+            <Fact name="Watches">{number(report.watchers)}</Fact>
             <Fact name="Memory">
-              {size(report.memoryBytes)}, of which data {size(report.dataBytes)}
+              {size(report.memoryBytes)}, including data: {size(report.dataBytes)}
             </Fact>
             <Fact name="Disk">
               {size(report.diskBytes)}
-              {report.syncMs !== undefined && `; 99 % of syncs within ${duration(report.syncMs)}`}
+              {report.syncMs !== undefined && `; p99 sync latency ${duration(report.syncMs)}`}
             </Fact>
           </>
         )}

@@ -8,7 +8,7 @@ export function portOf(address: string): number {
   return Number(address.slice(address.lastIndexOf(':') + 1));
 }
 
-/** A name and addresses that no member has, for the one that replaces `old` on `host`. */
+/** Suggests an unused name and addresses for a member that replaces `old` on `host`. */
 export function successorOf(old: Member, members: readonly Member[], host: string) {
   const taken = new Set(members.flatMap(({ name, clientAddress, peerAddress }) => [name, clientAddress, peerAddress]));
   const take = (stem: string, from: number): string => {

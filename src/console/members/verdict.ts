@@ -1,12 +1,12 @@
-/** The state of the cluster, in words. */
+/** Human-readable descriptions of the cluster's state. */
 import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { duration } from '../text/times.js';
 import { count, list, number } from '../text/words.js';
 
-/** The share of the quota from which members warn in their logs. */
+/** The fraction of the memory quota at which members start logging warnings. */
 export const quotaWarning = 0.8;
 
-/** One that an etcd client added has no name until it starts. */
+/** Falls back to the peer address, because a member added by an etcd client has no name until it starts. */
 export function memberName({ name, peerAddress }: Member): string {
   return name || peerAddress;
 }
@@ -25,77 +25,76 @@ export function votes({ learner, state, report }: Member): boolean {
 
 export function memberHeading(member: Member): string {
   const name = memberName(member);
-  if (member.state === 'silent') return `${name} does not answer`;
-  if (member.report?.recovering) return `${name} lost its data and is being restored`;
+  if (member.state === 'silent') return `${name} is unreachable`;
+  if (member.report?.recovering) return `${name} lost its data and is recovering`;
   if (member.state === 'behind') return `${name} is ${count(member.behind, 'entry', 'entries')} behind`;
   return member.state === 'unknown' ? `${name} is connected` : `${name} is up to date`;
 }
 
 export function clusterHeading({ hasQuorum, members, alarms }: Cluster): string {
-  if (!hasQuorum) return 'Nothing can be written. Reads may be old';
+  if (!hasQuorum) return 'No quorum: writes fail and reads may be stale';
   const silent = members.filter(({ state }) => state === 'silent');
-  if (silent.length > 1) return `${names(silent)} do not answer`;
+  if (silent.length > 1) return `${names(silent)} are unreachable`;
   const unwell = silent.length > 0 ? silent : members.filter(isUnwell);
   if (unwell.length > 1) return `${names(unwell)} are behind`;
   if (unwell[0]) return memberHeading(unwell[0]);
-  if (alarms.length > 0) return 'An alarm is raised';
+  if (alarms.length > 0) return 'An alarm is active';
   if (members.some(({ state }) => state === 'unknown')) return 'All members are connected';
   return members.length === 1 ? `${names(members)} is the only member` : 'All members are up to date';
 }
 
-/** Whether it works, and if not who is needed. */
+/** Describes whether the cluster has a quorum and, if not, which members must return. */
 export function quorumText({ hasQuorum, members, voters, majority, servedBy }: Cluster): string {
   const voting = members.filter(votes);
   const away = members.filter((member) => !member.learner && !votes(member));
   if (hasQuorum) {
-    if (voters === 1) return `The cluster works: ${names(voting)} decides alone.`;
-    if (away.length === 0)
-      return `The cluster works: all ${voters} voters take part, and ${majority} are ${majority < voters ? 'enough' : 'needed'}.`;
-    if (voting.length >= majority) return `The cluster works: ${names(voting)} are a majority.`;
-    return `${servedBy} still has a leader, but does not reach ${names(away)}.`;
+    if (voters === 1) return `The cluster is available: ${names(voting)} is the only voter.`;
+    if (away.length === 0) return `The cluster is available: all ${voters} voters are up, and a quorum is ${majority}.`;
+    if (voting.length >= majority) return `The cluster is available: ${names(voting)} form a quorum.`;
+    return `${servedBy} still has a leader, but cannot reach ${names(away)}.`;
   }
   const lacking = majority - voting.length;
   if (lacking <= 0) return `${servedBy} has no leader. ${names(voting)} can elect one.`;
   const needed = lacking === away.length ? names(away) : `${lacking === 1 ? 'one' : lacking} of ${names(away)}`;
-  return `${servedBy} counts ${voting.length} of ${voters} voters, and a majority is ${majority}: ${needed} must come back.`;
+  return `${servedBy} sees ${voting.length} of ${voters} voters, and a quorum is ${majority}: ${needed} must come back.`;
 }
 
-/** How many more it can lose. */
+/** Describes how many more failures the cluster can tolerate. */
 export function marginText({ hasQuorum, canLose, members, voters }: Cluster): string {
   if (!hasQuorum) return '';
   const more = members.filter(votes).length < voters ? ' more' : '';
-  if (canLose === 0) return `If ${voters === 1 ? 'it' : `one${more}`} fails, nothing can be written.`;
-  return `It survives the loss of ${canLose === 1 ? 'one' : canLose}${more}.`;
+  if (canLose === 0) return `If ${voters === 1 ? 'it' : `one${more} member`} fails, writes will fail.`;
+  return `It can tolerate ${canLose === 1 ? 'one' : canLose}${more} ${canLose === 1 ? 'failure' : 'failures'}.`;
 }
 
 export function connectionText({ connection, peerAddress }: Member, { servedBy }: Cluster): string {
   return {
-    refused: `${servedBy} gets no connection to ${peerAddress} (refused): the machine answers, the member does not run.`,
-    none: `${servedBy} gets no connection to ${peerAddress}: the machine, the member or the network between them is down.`,
-    open: `${servedBy} has a connection to ${peerAddress} and hears nothing on it: the member hangs, or the network is cut.`,
+    refused: `${servedBy} cannot connect to ${peerAddress} (connection refused): the host is up, but the member is not running.`,
+    none: `${servedBy} cannot connect to ${peerAddress}: the host, the member or the network is down.`,
+    open: `${servedBy} is connected to ${peerAddress} but receives nothing: the member is hung or the network is partitioned.`,
   }[connection];
 }
 
-/** Below this a sync holds nobody up, however much faster the others are. */
+/** Sync latency below this is harmless, even if the other members are much faster. */
 const noticeableSyncMs = 50;
 
-/** Empty unless its disk is much slower than all others. */
+/** Returns a warning if the member's disk is much slower than all others, or an empty string. */
 export function slowDiskText(member: Member, { members }: Cluster): string {
   const own = member.report?.syncMs ?? 0;
   const others = members.flatMap((other) => (other.id === member.id ? [] : (other.report?.syncMs ?? [])));
   const slowest = Math.max(...others);
   if (others.length === 0 || own < noticeableSyncMs || own < 5 * slowest) return '';
-  return `Its disk needs ${duration(own)} to sync; the others need ${duration(slowest)}.`;
+  return `Its disk takes ${duration(own)} to sync; the others take ${duration(slowest)}.`;
 }
 
-/** @param gain entries a second by which its lag shrinks; undefined: not seen yet */
+/** @param gain How fast the lag is shrinking, in entries per second. Undefined if not measured yet. */
 export function catchUpText({ behind }: Member, gain: number | undefined): string {
   if (gain === undefined || behind === 0) return '';
-  if (gain < 1) return 'At the moment it does not gain on the others.';
-  return `It gains ${number(gain)} entries a second: about ${duration(Math.ceil(behind / gain) * 1000)} to go.`;
+  if (gain < 1) return 'It is not catching up at the moment.';
+  return `It is catching up at ${number(gain)} entries per second: about ${duration(Math.ceil(behind / gain) * 1000)} remaining.`;
 }
 
-/** Alarms that share their message are one matter. */
+/** Groups alarms that have the same message into one. */
 export function alarmsOf({ alarms }: Cluster): { key: string; title: string; message: string }[] {
   return [...new Map(alarms.map((alarm) => [alarm.message, alarm])).values()].map(({ kind, message }) => {
     const members = list(alarms.filter((alarm) => alarm.message === message).map(({ member }) => member));

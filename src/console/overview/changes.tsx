@@ -33,18 +33,18 @@ export function LatestChanges({ of }: { of: Live<Entry[]> }) {
   const { may, usersOn } = useSession();
   return (
     <Section
-      title="Latest changes"
+      title="Recent changes"
       beside={
         usersOn &&
         may.audit && (
           <a class="more" href="/access">
-            Audit
+            Audit log
           </a>
         )
       }
     >
       {!of.data && (of.error ? <ReadFailure what="the changes" of={of} /> : <Loading what="the changes" />)}
-      {of.data?.length === 0 && <p class="quiet">None yet of a service or document. The first one appears here.</p>}
+      {of.data?.length === 0 && <p class="quiet">No changes to services or documents yet.</p>}
       {of.data && (
         <Steady rows={of.data} keyOf={({ key }) => key}>
           {(entries, classOf) => (

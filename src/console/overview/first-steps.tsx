@@ -7,26 +7,26 @@ export function FirstSteps() {
       <h2 class="hidden">First steps</h2>
       <ol class="steps">
         <Step title="Publish a document">
-          <p>Programs that follow it get each change at once.</p>
-          <Command words={quorate('config', 'put', 'prod/greeting', 'hello', '--comment', 'first words')} />
+          <p>Applications that watch it receive every change immediately.</p>
+          <Command words={quorate('config', 'put', 'prod/greeting', 'hello', '--comment', 'first version')} />
         </Step>
         <Step title="Register a service">
           <p>
-            As the program <code>web</code> on port 80. Ctrl-C takes it away again.
+            This registers the service <code>web</code> on port 80. Press Ctrl-C to deregister it.
           </p>
           <Command words={quorate('service', 'register', 'prod/web', '127.0.0.1:80', '--id', 'w1')} />
         </Step>
-        <Step title="Or use what you have">
-          <p>Programs for etcd or Consul need only this address:</p>
+        <Step title="Or use your existing tools">
+          <p>etcd and Consul clients only need this address:</p>
           <Command words={['etcdctl', '--endpoints', location.origin, 'put', 'hello', 'world']} />
         </Step>
       </ol>
       <section class="quiet">
         <p>
-          In a checkout of the sources, <code>quorate</code> is <code>npx quorate</code>.
+          In a source checkout, run <code>quorate</code> as <code>npx quorate</code>.
         </p>
         <p>
-          Moving from etcd? <code>quorate import --from-etcd 10.0.0.1:2379</code> brings all keys along.
+          Migrating from etcd? <code>quorate import --from-etcd 10.0.0.1:2379</code> imports all keys.
         </p>
       </section>
     </div>

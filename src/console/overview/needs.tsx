@@ -1,4 +1,6 @@
-/** What needs somebody, worst first: for the overview, the marks in the bar and screen readers. */
+/**
+ * The issues that need attention, most severe first. Used by the overview, the navigation badges and screen readers.
+ */
 import type { ComponentChildren } from 'preact';
 import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { cluster, traffic } from '../data/cluster.js';
@@ -25,7 +27,7 @@ import { Name } from '../ui/name.js';
 import { Time } from '../ui/time.js';
 
 export interface Need {
-  /** What it is about; the same for as long as it lasts. */
+  /** What the issue is about. Stays the same while the issue lasts, so it also serves as a key. */
   readonly subject: string;
   readonly area: 'services' | 'config' | 'members';
   readonly tone: 'bad' | 'warn';
@@ -35,7 +37,7 @@ export interface Need {
   readonly action: string;
 }
 
-/** Undefined until both members and services are known. */
+/** The current issues, or undefined until both members and services have loaded. */
 export const needs = new Store<readonly Need[] | undefined>(undefined);
 
 function update(): void {
@@ -53,13 +55,13 @@ services.subscribe(update);
 underWay.subscribe(update);
 
 function* ofCluster(known: Cluster): Generator<Need> {
-  const where = { area: 'members', href: '/members', action: 'Look at the members' } as const;
+  const where = { area: 'members', href: '/members', action: 'View members' } as const;
   if (!known.hasQuorum)
     yield {
       ...where,
       subject: 'the cluster',
       tone: 'bad',
-      title: 'There is no leader with a majority',
+      title: 'The cluster has no quorum',
       text: quorumText(known),
     };
   for (const { key, title, message } of alarmsOf(known))
@@ -76,19 +78,19 @@ function* ofCluster(known: Cluster): Generator<Need> {
       ...where,
       subject: 'the quota',
       tone: 'warn',
-      title: `The data take ${size(used)} of a quota of ${size(known.quotaBytes)}`,
-      text: 'At the quota, writes that add data are refused. Delete what is not needed, or give the members more memory.',
+      title: `Data size is ${size(used)} of the ${size(known.quotaBytes)} memory quota`,
+      text: 'At the quota, writes that add data are rejected. Delete unneeded data, or give the members more memory.',
     };
 }
 
-/** What was meant to go on by itself, and will not. */
+/** Yields the automatic releases and scheduled proposals that are stuck. */
 function* ofConfiguration({ releases, proposals }: UnderWay): Generator<Need> {
-  const kind = { area: 'config', tone: 'warn', action: 'Decide' } as const;
+  const kind = { area: 'config', tone: 'warn', action: 'Review' } as const;
   for (const release of releases.filter(({ state, byGuard }) => state === 'WAITING' && byGuard))
     yield {
       ...kind,
       subject: `release ${release.id}`,
-      title: `The release of ${fullName(release)} waits for a person`,
+      title: `The release of ${fullName(release)} is paused and needs a decision`,
       text: sentence(release.why),
       href: releaseHref(release),
     };
@@ -111,9 +113,9 @@ function ofMember(member: Member, known: Cluster): Need {
     area: 'members',
     tone: silent ? 'bad' : 'warn',
     title: memberHeading(member),
-    text: silent ? `${connectionText(member, known)} ${member.learner ? 'It has no vote.' : marginText(known)}` : lag,
+    text: silent ? `${connectionText(member, known)} ${member.learner ? 'It does not vote.' : marginText(known)}` : lag,
     href: href(['members', subject]),
-    action: `Look at ${subject}`,
+    action: `View ${subject}`,
   };
 }
 
@@ -140,6 +142,6 @@ function ofService(service: Service): Need {
       </>
     ),
     href: href(['services', namespace, service.service]),
-    action: 'See why',
+    action: 'View details',
   };
 }

@@ -23,7 +23,7 @@ import { Traffic } from './traffic.js';
 
 const mostNeeds = 5;
 
-/** What is wrong, and what do I do? */
+/** The overview page: current issues, members, traffic and recent changes. */
 export function Overview() {
   const cluster = useStore(clusterStore);
   const needs = useStore(needsStore);
@@ -40,7 +40,7 @@ export function Overview() {
 
   const keys = cluster.members.find(({ name }) => name === cluster.servedBy)?.report?.keys;
   const isEmpty = keys === 0 && !registry.data?.length && !changes.data?.length;
-  // Who has taken the first step still needs the second.
+  // Keep showing the first steps after the user completes the first one.
   wasEmpty.current = needs.length === 0 && (isEmpty || wasEmpty.current) && (registry.data?.length ?? 0) <= 1;
   if (wasEmpty.current)
     return (
@@ -48,10 +48,10 @@ export function Overview() {
         <Head
           title="Overview"
           heading={
-            isEmpty ? 'The cluster runs. There is nothing in it yet' : 'The cluster runs, and has its first data'
+            isEmpty ? 'The cluster is running and has no data yet' : 'The cluster is running and has its first data'
           }
         >
-          {cluster.leader} leads. Type one of these in a shell, and watch it appear here.
+          {cluster.leader} is the leader. Run one of these commands and watch the result appear here.
         </Head>
         <div class="columns">
           <FirstSteps />
@@ -65,7 +65,7 @@ export function Overview() {
       </>
     );
 
-  const attention = `${needs.length === 0 ? 'Nothing needs' : count(needs.length, 'thing needs', 'things need')} attention`;
+  const attention = `${needs.length === 0 ? 'Nothing needs' : count(needs.length, 'issue needs', 'issues need')} attention`;
   return (
     <>
       <Head title="Overview" heading={cluster.hasQuorum && registry.data ? attention : clusterHeading(cluster)}>
@@ -85,7 +85,7 @@ export function Overview() {
             title="Members"
             beside={
               <a class="more" href="/members">
-                Disk, log and addresses
+                View details
               </a>
             }
           >
@@ -102,15 +102,18 @@ export function Overview() {
 function Leadership({ cluster: { leader, members } }: { cluster: Cluster }) {
   const since = members.find(({ name }) => name === leader)?.report?.leadsSinceMs;
   return since === undefined ? (
-    <>{leader} leads.</>
+    <>{leader} is the leader.</>
   ) : (
     <>
-      {leader} has led for <Time at={since} as="span" />.
+      {leader} has been the leader for <Time at={since} as="span" />.
     </>
   );
 }
 
-/** Somebody wanted it so, and it needs nobody. But it lasts until it is undone, and is easily forgotten. */
+/**
+ * Lists services with drained or out-of-service instances. These are intentional, but last until undone and are easy to
+ * forget.
+ */
 function Resting(props: { services: readonly Service[] }) {
   const resting = props.services.filter(({ states }) => states.outOfService || states.draining);
   if (resting.length === 0) return null;
@@ -120,7 +123,7 @@ function Resting(props: { services: readonly Service[] }) {
     </a>
   );
   return (
-    <Section title="Without calls on purpose" beside={more}>
+    <Section title="In maintenance" beside={more}>
       <Steady rows={resting.slice(0, mostNeeds)} keyOf={nameOf}>
         {(shown) => (
           <ul class="resting">
@@ -149,7 +152,7 @@ function Needs({ needs }: { needs: readonly Need[] }) {
   return (
     <section aria-labelledby="needs">
       <h2 id="needs" class="hidden">
-        What needs attention
+        Needs attention
       </h2>
       <Steady rows={needs.slice(0, mostNeeds)} keyOf={({ subject }) => subject}>
         {(shown, classOf) => (

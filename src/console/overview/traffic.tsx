@@ -17,7 +17,7 @@ interface Row {
 const rows: readonly Row[] = [
   { text: 'Writes', total: 'writes', refused: 'refusedWrites' },
   { text: 'Reads', total: 'reads', refused: 'refusedReads' },
-  { text: 'Changes sent to watches', total: 'changes' },
+  { text: 'Watch events', total: 'changes' },
 ];
 
 export function Traffic() {
@@ -25,7 +25,7 @@ export function Traffic() {
   const [first] = samples;
   const rates = samples.at(-1)?.rates ?? {};
   const columns: Column<Row>[] = [
-    { title: 'Calls', names: true, cell: ({ text }) => text },
+    { title: 'Requests', names: true, cell: ({ text }) => text },
     {
       title: 'Trend',
       class: 'opt',
@@ -33,7 +33,7 @@ export function Traffic() {
     },
     { title: 'Now', class: 'num', cell: ({ total }) => rateText(rates[total]) },
     {
-      title: 'Refused',
+      title: 'Rejected',
       class: 'num',
       cellClass: 'quiet',
       cell: ({ refused }) =>
@@ -47,10 +47,10 @@ export function Traffic() {
         <span class="quiet small">
           {first ? (
             <>
-              members that answer, since <Time at={first.atMs} as="clock" />
+              reachable members, since <Time at={first.atMs} as="clock" />
             </>
           ) : (
-            'counting…'
+            'measuring…'
           )}
         </span>
       }

@@ -26,7 +26,7 @@ export function Decisions({ of }: { of: Proposal }) {
     of.changes.every(({ namespace, key, derived }) => derived || covers(names, namespace, key));
   const [mayWrite, mayApprove] = [may.writeDocuments, may.approveDocuments].map(allow);
   const needsApproval = of.state === 'WAITING' && lackingApprovals(of) > 0;
-  const hindrance = mayApprove ? hindranceOf(of, user) : 'Approving needs the grant config approve.';
+  const hindrance = mayApprove ? hindranceOf(of, user) : 'Approving requires the “config approve” permission.';
   const hasEnded = !['WAITING', 'OUTDATED', 'TEMPORARY'].includes(of.state);
   return (
     <>
@@ -38,7 +38,7 @@ export function Decisions({ of }: { of: Proposal }) {
         )}
         {of.state === 'OUTDATED' && mayWrite && (
           <Button kind="main" writes onClick={() => setOpen('renew')}>
-            Propose it again
+            Renew proposal
           </Button>
         )}
         {!hasEnded && (mayWrite || mayApprove) && (
@@ -56,27 +56,27 @@ export function Decisions({ of }: { of: Proposal }) {
 }
 
 function hindranceOf({ authors, approvers }: Proposal, user: string | undefined): string | undefined {
-  if (user === undefined) return 'Only a user who is logged in can approve.';
-  if (authors.includes(user)) return 'You wrote it, so somebody else must approve.';
-  return approvers.includes(user) ? 'You have approved it.' : undefined;
+  if (user === undefined) return 'You must be logged in to approve.';
+  if (authors.includes(user)) return 'You are an author, so someone else must approve.';
+  return approvers.includes(user) ? 'You have approved this proposal.' : undefined;
 }
 
 function Approve({ of, onClose }: Props) {
   const left = lackingApprovals(of) - 1;
-  const when = (of.atMs ?? 0) > useStore(now) ? 'at its time' : 'at once';
+  const when = (of.atMs ?? 0) > useStore(now) ? 'at the scheduled time' : 'immediately';
   return (
     <WriteDialog
       title={`Approve proposal ${of.id}?`}
       button="Approve"
       busy="Approving…"
-      whether="it was approved"
+      whether="the proposal was approved"
       send={(requestId) => api('POST /proposals/{id}/approve', { id: String(of.id), requestId })}
       onClose={onClose}
     >
       <p>
         {left > 0
-          ? `It then waits for ${count(left, 'more approval')}.`
-          : `Yours is the last approval: ${of.rollout ? 'its release begins' : 'it is published to all'} ${when}.`}
+          ? `The proposal will still need ${count(left, 'more approval')}.`
+          : `This is the last required approval: ${of.rollout ? 'the release starts' : 'the change is published'} ${when}.`}
       </p>
     </WriteDialog>
   );
@@ -91,16 +91,17 @@ function Renew({ of: { namespace, id, comment, atMs }, onClose }: Props) {
     );
   return (
     <WriteDialog
-      title={`Propose ${id} again?`}
-      button="Make a new proposal"
+      title={`Renew proposal ${id}?`}
+      button="Create new proposal"
       busy="Proposing…"
-      whether="it was proposed"
+      whether="the proposal was created"
       send={send}
       onClose={onClose}
     >
       <p>
-        The new proposal has the same texts, times and steps, and no approvals. Nothing is merged: it replaces what was
-        published meanwhile. {isLate && 'Its time has passed, so it is published as soon as no approval is lacking.'}
+        The new proposal has the same content, schedule and steps, but no approvals. It overwrites any changes published
+        since, without merging.{' '}
+        {isLate && 'Its scheduled time has passed, so it is published as soon as it has enough approvals.'}
       </p>
     </WriteDialog>
   );
@@ -109,19 +110,19 @@ function Renew({ of: { namespace, id, comment, atMs }, onClose }: Props) {
 function Withdraw({ of: { id, state, why }, onClose }: Props) {
   const [reason, setReason] = useState('');
   const fields = { id: String(id), reason, author: useAuthor() };
-  const undoing = sentence(why) || 'What was there before it comes back at once.';
+  const undoing = sentence(why) || 'The previous values are restored immediately.';
   return (
     <WriteDialog
       title={`Withdraw proposal ${id}?`}
       button="Withdraw"
       busy="Withdrawing…"
       harms
-      whether="it was withdrawn"
+      whether="the proposal was withdrawn"
       send={(requestId) => api('POST /proposals/{id}/withdraw', { ...fields, requestId })}
       onClose={onClose}
     >
-      <p>{state === 'TEMPORARY' ? undoing : 'Nothing is published, and its texts are dropped.'}</p>
-      <TextField label="Reason, for the others" value={reason} onChange={setReason} />
+      <p>{state === 'TEMPORARY' ? undoing : 'Nothing is published, and the proposed content is discarded.'}</p>
+      <TextField label="Reason" value={reason} onChange={setReason} />
     </WriteDialog>
   );
 }

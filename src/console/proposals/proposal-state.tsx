@@ -9,11 +9,11 @@ export function lackingApprovals({ approvalsNeeded, approvers }: Proposal): numb
   return Math.max(0, approvalsNeeded - approvers.length);
 }
 
-/** Follows "Proposal 12". */
+/** Describes a proposal's state as a phrase that follows "Proposal 12". */
 export function standingOf(proposal: Proposal, now: number): string {
   const { state, atMs, untilMs = 0 } = proposal;
   const lacking = lackingApprovals(proposal);
-  if (state === 'WAITING' && lacking > 0) return `waits for ${count(lacking, 'approval')}`;
+  if (state === 'WAITING' && lacking > 0) return `is waiting for ${count(lacking, 'approval')}`;
   return {
     WAITING: atMs && atMs > now ? `is due ${ahead(atMs - now)}` : 'is due',
     TEMPORARY: `is published until ${clock(untilMs, now)}`,

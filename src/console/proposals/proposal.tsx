@@ -20,7 +20,7 @@ import { Time } from '../ui/time.js';
 import { Decisions } from './decisions.js';
 import { standingOf } from './proposal-state.js';
 
-/** What would it change, and what does it wait for? */
+/** The proposal page: its changes, approvals and schedule. */
 export function ProposalView({ namespace, id }: { namespace: string; id: string }) {
   const live: Live<Proposal> = useLive(
     () => api('GET /proposals/{id}', { id, stale: true }),
@@ -38,7 +38,7 @@ export function ProposalView({ namespace, id }: { namespace: string; id: string 
       >
         {proposal && (
           <>
-            Made {proposal.author && `by ${proposal.author} `}
+            Created {proposal.author && `by ${proposal.author} `}
             <Time at={proposal.proposedAtMs} />
             {quoted(proposal.comment)}
           </>
@@ -57,19 +57,19 @@ function Details({ of }: { of: Proposal }) {
       {why && <Notice tone={state === 'OUTDATED' || state === 'TEMPORARY' ? 'warn' : 'calm'}>{sentence(why)}</Notice>}
       <dl class="facts">
         <Fact name="Approvals">
-          {approvalsNeeded > 0 ? `${approvers.length} of ${approvalsNeeded}` : 'none needed'}
+          {approvalsNeeded > 0 ? `${approvers.length} of ${approvalsNeeded}` : 'none required'}
         </Fact>
         <Fact name="Approved by">{list(approvers, approvers.length)}</Fact>
-        <Fact name="Without review">{of.override}</Fact>
-        <Fact name="Not before">{atMs && instant(atMs)}</Fact>
-        <Fact name="Until">{untilMs && instant(untilMs)}</Fact>
-        <Fact name="Refusals accepted">{rollout?.acceptRefusals}</Fact>
-        <Fact name="Became">
+        <Fact name="Review bypassed">{of.override}</Fact>
+        <Fact name="Publish at">{atMs && instant(atMs)}</Fact>
+        <Fact name="Revert at">{untilMs && instant(untilMs)}</Fact>
+        <Fact name="Rejections allowed">{rollout?.acceptRefusals}</Fact>
+        <Fact name="Release">
           {rollout && revision && <a href={releaseHref({ namespace, id: revision })}>release {revision}</a>}
         </Fact>
       </dl>
       {rollout && (
-        <Section title={rollout.byHand ? 'Steps, taken by hand' : 'Steps, under a guard'}>
+        <Section title={rollout.byHand ? 'Steps (manual)' : 'Steps (with canary analysis)'}>
           <Steps steps={rollout.steps} />
         </Section>
       )}
@@ -90,7 +90,7 @@ function listed({
   const layers = document?.layers?.map(fullName);
   const note = layers && (
     <p class="lead breaks">
-      It {derived ? 'changes because it builds' : 'builds'} on {list(layers, layers.length)}.
+      This document {derived ? 'changes because it is based' : 'is based'} on {list(layers, layers.length)}.
     </p>
   );
   return {
@@ -102,9 +102,9 @@ function listed({
   };
 }
 
-/** Here and in UTC: whoever approves may sit in another zone than the author. */
+/** Formats a time in the local zone and in UTC, because the approver and the author may be in different time zones. */
 function instant(atMs: number): string {
   const inZone = (zone: string) =>
     `${new Date(atMs).toLocaleString('en-GB', { timeZone: zone, dateStyle: 'medium', timeStyle: 'medium' })} ${zone}`;
-  return [...new Set([timeZone(), 'UTC'])].map(inZone).join(', which is ');
+  return [...new Set([timeZone(), 'UTC'])].map(inZone).join(' / ');
 }

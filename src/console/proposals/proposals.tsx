@@ -28,9 +28,9 @@ const columns: Column<Proposal>[] = [
     ),
   },
   { title: 'State', cell: (each) => <ProposalState of={each} /> },
-  { title: 'By', class: 'opt', cell: ({ author }) => author },
+  { title: 'Author', class: 'opt', cell: ({ author }) => author },
   { title: 'Comment', class: 'roomy', cellClass: 'quiet breaks', cell: ({ comment }) => comment },
-  { title: 'When', class: 'num opt', cellClass: 'quiet', cell: ({ proposedAtMs }) => <Time at={proposedAtMs} /> },
+  { title: 'Created', class: 'num opt', cellClass: 'quiet', cell: ({ proposedAtMs }) => <Time at={proposedAtMs} /> },
 ];
 
 export function Proposals({ namespace }: { namespace: string }) {
@@ -45,12 +45,14 @@ export function Proposals({ namespace }: { namespace: string }) {
   );
   const empty = (
     <Empty command={quorate('config', 'put', `${namespace}/greeting`, 'hello', '--at', '+1h')}>
-      There is no proposal yet. Make one in the review of an edit, or in a shell.
+      No proposals yet. Create one when you review an edit, or with the CLI.
     </Empty>
   );
   return (
     <>
-      <NamespaceHead namespace={namespace}>A proposal waits for approvals, for its time, or both.</NamespaceHead>
+      <NamespaceHead namespace={namespace}>
+        A proposal is a change that waits for approvals, a scheduled time, or both.
+      </NamespaceHead>
       <PagedTable label="Proposals" columns={columns} of={pages} empty={empty} />
     </>
   );

@@ -10,51 +10,51 @@ import { Time } from '../ui/time.js';
 type Side = NonNullable<Release['judgement']>['chosen'] & { readonly who: string };
 
 const verdicts = {
-  GOOD: { tone: 'ok', text: 'sees no harm' },
-  BAD: { tone: 'bad', text: 'sees harm' },
-  UNSURE: { tone: 'warn', text: 'cannot tell' },
+  GOOD: { tone: 'ok', text: 'healthy' },
+  BAD: { tone: 'bad', text: 'unhealthy' },
+  UNSURE: { tone: 'warn', text: 'inconclusive' },
 } as const;
 
 const columns: Column<Side>[] = [
-  { title: 'Who', names: true, cell: ({ who }) => who },
-  { title: 'Programs', class: 'num', cell: ({ consumers }) => number(consumers) },
+  { title: 'Group', names: true, cell: ({ who }) => who },
+  { title: 'Consumers', class: 'num', cell: ({ consumers }) => number(consumers) },
   { title: 'Failing', class: 'num', cell: ({ failing }) => number(failing) },
-  { title: 'Refused', class: 'num', cell: ({ refused }) => number(refused) },
+  { title: 'Rejected', class: 'num', cell: ({ refused }) => number(refused) },
   { title: 'Unchecked', class: 'num opt', cell: ({ unchecked }) => number(unchecked) },
   {
     title: 'Errors',
     class: 'num opt',
-    cell: ({ calls, errors }) => (calls > 0 ? `${number(errors)} in ${count(calls, 'call')}` : 'not reported'),
+    cell: ({ calls, errors }) => (calls > 0 ? `${number(errors)} in ${count(calls, 'request')}` : 'not reported'),
   },
 ];
 
-/** Its last judgement, with the numbers that it compared. */
+/** Shows the latest canary analysis result and the counts that it compared. */
 export function Guard({ of: { judgement, state, steps, step } }: { of: Release }) {
   const runs = state === 'RUNNING';
   if (!judgement)
     return runs ? (
-      <Section title="The guard">
-        <p class="lead">It has not judged yet.</p>
+      <Section title="Canary analysis">
+        <p class="lead">No result yet.</p>
       </Section>
     ) : null;
   const { verdict, why, chosen, rest, before, goodMs, atMs } = judgement;
   const leftMs = (steps[step - 1]?.forMs ?? 0) - goodMs;
   const outlook = {
-    GOOD: `If it stays so, the next step comes ${ahead(leftMs)}.`,
-    BAD: 'If it stays so, the release is taken back.',
-    UNSURE: 'Meanwhile no step is taken, and only a refusal takes the release back.',
+    GOOD: `If the canaries stay healthy, the release advances ${ahead(leftMs)}.`,
+    BAD: 'If the canaries stay unhealthy, the release is rolled back.',
+    UNSURE: 'Until there is a result, the release does not advance, and only a rejection by a consumer rolls it back.',
   };
   return (
-    <Section title="The guard" beside={<State tone={verdicts[verdict].tone}>{verdicts[verdict].text}</State>}>
+    <Section title="Canary analysis" beside={<State tone={verdicts[verdict].tone}>{verdicts[verdict].text}</State>}>
       <p class="lead breaks">
-        Judged <Time at={atMs} />. {runs && `${sentence(why)} ${outlook[verdict]}`}
+        Analyzed <Time at={atMs} />. {runs && `${sentence(why)} ${outlook[verdict]}`}
       </p>
       <Table
-        label="What the guard compared"
+        label="Canary analysis counts"
         columns={columns}
         rows={[
-          { ...chosen, who: 'With it' },
-          before ? { ...before, who: 'Before the step' } : { ...rest, who: 'The rest' },
+          { ...chosen, who: 'Canaries' },
+          before ? { ...before, who: 'Canaries before this step' } : { ...rest, who: 'Control group' },
         ]}
         keyOf={({ who }) => who}
       />

@@ -10,27 +10,31 @@ import { isOpen } from './release-state.js';
 import { audienceOf } from './steps.js';
 
 const moves = {
-  NEXT: { button: 'Take the next step', effect: nextEffect },
+  NEXT: { button: 'Advance', effect: nextEffect },
   FINISH: {
-    button: 'Give it to all',
-    effect: () => 'Every program gets it at once. From then on no guard watches it, and only a rollback undoes it.',
+    button: 'Promote',
+    effect: () =>
+      'All consumers receive the new version immediately. Canary analysis stops, and only a rollback can undo the change.',
   },
   HOLD: {
-    button: 'Hold it',
+    button: 'Pause',
     effect: () =>
-      'Who has it keeps it. The guard neither goes on nor takes it back, until somebody takes the next step.',
+      'The canaries keep the new version. The release neither advances nor rolls back automatically until someone advances it.',
   },
-  BACK: { button: 'Take it back', effect: () => 'Who has it gets what the others have, at once. The release ends.' },
+  BACK: {
+    button: 'Abort',
+    effect: () => 'The canaries return to the stable version immediately, and the release ends.',
+  },
 };
 type Move = keyof typeof moves;
 
 function nextEffect({ steps, step }: Release): string {
-  return `It goes to ${audienceOf(steps[step] ?? {})}.`;
+  return `The next step rolls out to ${audienceOf(steps[step] ?? {})}.`;
 }
 
 export function Moves({ of }: { of: Release }) {
   const { writeDocuments } = useSession().may;
-  // With the release as the person saw it: the guard may take a step while the dialog is open.
+  // Keep the release as the user saw it, because it may advance automatically while the dialog is open.
   const [asked, setAsked] = useState<{ move: Move; release: Release }>();
   const mayMove = isOpen(of) && of.versions.some(({ key }) => covers(writeDocuments, of.namespace, key));
   const button = (move: Move) => (
@@ -67,11 +71,11 @@ function MoveDialog({ move, release, onClose }: { move: Move; release: Release; 
   };
   return (
     <WriteDialog
-      title={`Release ${id}: ${button.toLowerCase()}?`}
+      title={`${button} release ${id}?`}
       button={button}
       busy="Sending…"
       harms={move === 'BACK'}
-      whether="the release was moved"
+      whether="the release was updated"
       send={(requestId) => api('POST /releases/{namespace}/{id}/move', { ...fields, requestId })}
       onClose={onClose}
     >

@@ -11,7 +11,7 @@ type Consumer = Preview['shared'][number];
 
 const maxNames = 50;
 
-/** Lists the consumers that would get each step of the release that the form describes. */
+/** Lists the consumers that each step of the planned release would select. */
 export function ReleasePreview({ request }: { request: Request }) {
   const { data, error } = useLive(
     () => api('POST /releases/{namespace}/preview', request),
@@ -20,9 +20,9 @@ export function ReleasePreview({ request }: { request: Request }) {
     { backsOff: true },
   );
   if (error) return <p class="quiet breaks">No preview: {error.message}</p>;
-  if (!data) return <p class="quiet">Loading the preview…</p>;
+  if (!data) return <p class="quiet">Loading preview…</p>;
   return (
-    <section aria-label="Preview of the release">
+    <section aria-label="Release preview">
       {data.shared.length > 0 && (
         <Notice tone="warn">
           A step cannot split {list(data.shared.map(nameOf))}. Give each process its own consumer name, and each
@@ -37,13 +37,13 @@ export function ReleasePreview({ request }: { request: Request }) {
             <Step key={at} title={`Step ${at + 1}`}>
               <span class="breaks">
                 {number(chosen)} of {count(of, 'process', 'processes')}. Adds{' '}
-                {list(more > 0 ? [...names, count(more, 'unlisted consumer')] : names, maxNames + 1) || 'nobody'}.
+                {list(more > 0 ? [...names, count(more, 'unlisted consumer')] : names, maxNames + 1) || 'no consumers'}.
               </span>
             </Step>
           );
         })}
       </ol>
-      {data.silent.length > 0 && <p class="quiet">Consumers at {list(data.silent)} are not counted.</p>}
+      {data.silent.length > 0 && <p class="quiet">Consumers on {list(data.silent)} are not counted.</p>}
     </section>
   );
 }

@@ -2,28 +2,28 @@ import type { Release } from '../../wire/http/releases.js';
 import { State } from '../ui/state.js';
 
 export function ReleaseState({ of: { state, step, byGuard } }: { of: Pick<Release, 'state' | 'step' | 'byGuard'> }) {
-  if (state === 'FOR_ALL') return <State tone="ok">for all</State>;
+  if (state === 'FOR_ALL') return <State tone="ok">promoted</State>;
   if (state === 'RUNNING')
     return (
       <State tone="rest" icon="drain">
         at step {step}
       </State>
     );
-  if (state === 'WAITING') return <State tone={byGuard ? 'warn' : 'rest'}>waits for a person</State>;
-  return <State tone={byGuard ? 'warn' : 'rest'}>taken back</State>;
+  if (state === 'WAITING') return <State tone={byGuard ? 'warn' : 'rest'}>paused</State>;
+  return <State tone={byGuard ? 'warn' : 'rest'}>{byGuard ? 'rolled back' : 'aborted'}</State>;
 }
 
 export function isOpen({ state }: Release): boolean {
   return state === 'RUNNING' || state === 'WAITING';
 }
 
-/** Follows "Release 12". */
+/** Describes a release's state as a phrase that follows "Release 12". */
 export function progressOf({ state, step, steps, byGuard, movedBy }: Release): string {
-  const mover = byGuard ? 'the guard' : movedBy;
+  const mover = byGuard ? 'canary analysis' : movedBy;
   return {
     RUNNING: `is at step ${step} of ${steps.length}`,
-    WAITING: `waits for a person at step ${step} of ${steps.length}`,
-    FOR_ALL: 'is for all',
-    TAKEN_BACK: `was taken back${mover && ` by ${mover}`}`,
+    WAITING: `is paused at step ${step} of ${steps.length}`,
+    FOR_ALL: 'was promoted',
+    TAKEN_BACK: `${byGuard ? 'was rolled back' : 'was aborted'}${mover && ` by ${mover}`}`,
   }[state];
 }

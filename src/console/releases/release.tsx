@@ -13,7 +13,7 @@ import { isOpen, progressOf } from './release-state.js';
 import { Steps } from './steps.js';
 import { useRelease } from './use-release.js';
 
-/** How far is it, and does it do harm? */
+/** The release page: its steps, canary analysis and changes. */
 export function ReleaseView({ namespace, id }: { namespace: string; id: string }) {
   const live = useRelease(namespace, id, { withJudgements: true });
   const release = live.data;
@@ -26,7 +26,7 @@ export function ReleaseView({ namespace, id }: { namespace: string; id: string }
       >
         {release && (
           <>
-            Begun {release.author && `by ${release.author} `}
+            Started {release.author && `by ${release.author} `}
             <Time at={release.beganAtMs} />
             {quoted(release.comment)}
           </>
@@ -51,12 +51,12 @@ function Details({ of }: { of: Release }) {
     <>
       {why && (
         <Notice tone={byGuard && (state === 'WAITING' || state === 'TAKEN_BACK') ? 'warn' : 'calm'}>
-          {byGuard ? 'The guard' : of.movedBy || 'Somebody'}, <Time at={of.movedAtMs} />: {sentence(why)}
+          {byGuard ? 'Canary analysis' : of.movedBy || 'Someone'}, <Time at={of.movedAtMs} />: {sentence(why)}
           {state === 'TAKEN_BACK' &&
-            ' Who had it gets what the others have. To mend its text, open the version in the history.'}
+            ' The canaries are back on the stable version. To fix the content, open the version in the history.'}
         </Notice>
       )}
-      <Section title={of.byHand ? 'Steps, taken by hand' : 'Steps'}>
+      <Section title={of.byHand ? 'Steps (manual)' : 'Steps'}>
         <Steps steps={of.steps} release={of} />
         <Moves of={of} />
       </Section>

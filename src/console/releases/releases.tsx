@@ -28,9 +28,9 @@ const columns: Column<Release>[] = [
     ),
   },
   { title: 'State', cell: (each) => <ReleaseState of={each} /> },
-  { title: 'By', class: 'opt', cell: ({ author }) => author },
+  { title: 'Author', class: 'opt', cell: ({ author }) => author },
   { title: 'Comment', class: 'roomy', cellClass: 'quiet breaks', cell: ({ comment }) => comment },
-  { title: 'When', class: 'num opt', cellClass: 'quiet', cell: ({ beganAtMs }) => <Time at={beganAtMs} /> },
+  { title: 'Started', class: 'num opt', cellClass: 'quiet', cell: ({ beganAtMs }) => <Time at={beganAtMs} /> },
 ];
 
 export function Releases({ namespace }: { namespace: string }) {
@@ -45,12 +45,12 @@ export function Releases({ namespace }: { namespace: string }) {
   const pages = usePages(read, [namespace], (event) => changesNamespace(event, namespace));
   const empty = (
     <Empty command={quorate('config', 'release', `${namespace}/greeting`, 'hello')}>
-      There is no release yet. Begin one in the review of an edit, or in a shell.
+      No releases yet. Start one when you review an edit, or with the CLI.
     </Empty>
   );
   return (
     <>
-      <NamespaceHead namespace={namespace}>A release gives a change to some programs first.</NamespaceHead>
+      <NamespaceHead namespace={namespace}>A canary release rolls out a change to some consumers first.</NamespaceHead>
       <PagedTable label="Releases" columns={columns} of={pages} empty={empty} />
     </>
   );

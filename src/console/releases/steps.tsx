@@ -5,24 +5,24 @@ import { Step } from '../ui/layout.js';
 import { State } from '../ui/state.js';
 import { ReleaseState } from './release-state.js';
 
-/** "25 % of the programs of prod/web where tier=beta". */
+/** Describes a step's audience, such as "25% of consumers of prod/web where tier=beta". */
 export function audienceOf(step: ReleaseStep): string {
   const among = (words: string, values: readonly string[] = [], joint = ' or ') =>
     values.length > 0 && `${words} ${values.join(joint)}`;
-  const share = step.percent ? `${step.percent} % of the programs` : 'all programs';
+  const share = step.percent ? `${step.percent}% of consumers` : 'all consumers';
   return [
-    step.count ? count(step.count, 'program') : share,
+    step.count ? count(step.count, 'consumer') : share,
     among('of', step.services),
     among('in zone', step.zones),
-    among('of version', step.versions),
+    among('with version', step.versions),
     among('where', step.expressions, ' and '),
-    step.by && `(together by ${step.by})`,
+    step.by && `(grouped by ${step.by})`,
   ]
     .filter(Boolean)
     .join(' ');
 }
 
-/** @param props.release absent before it has begun */
+/** @param props.release Omitted if the release has not started. */
 export function Steps({ steps, release }: { steps: readonly ReleaseStep[]; release?: Release }) {
   const standing = (place: number) => {
     if (!release || place > release.step) return null;
@@ -35,12 +35,12 @@ export function Steps({ steps, release }: { steps: readonly ReleaseStep[]; relea
   return (
     <ol class="steps rollout">
       {steps.map((step, at) => (
-        <Step key={at} title={`To ${audienceOf(step)}`}>
+        <Step key={at} title={`Roll out to ${audienceOf(step)}`}>
           {step.forMs ? <span class="quiet">for {formatDuration(step.forMs)}</span> : null}
           {standing(at + 1)}
         </Step>
       ))}
-      <Step title="To all">{release?.state === 'FOR_ALL' && <State tone="ok">done</State>}</Step>
+      <Step title="Promote to all consumers">{release?.state === 'FOR_ALL' && <State tone="ok">done</State>}</Step>
     </ol>
   );
 }

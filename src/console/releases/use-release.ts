@@ -4,7 +4,7 @@ import { changesNamespace } from '../data/under-way.js';
 import { type Live, useLive } from '../data/use-live.js';
 
 export function useRelease(namespace: string, id: string, { withJudgements = false } = {}): Live<Release> {
-  // Judgements have no events.
+  // Analysis results have no events, so poll for them on each heartbeat.
   const isJudged = () => withJudgements && live.data?.state === 'RUNNING' && !live.data.byHand;
   const live: Live<Release> = useLive(
     () => api('GET /releases/{namespace}/{id}', { namespace, id, stale: true }),

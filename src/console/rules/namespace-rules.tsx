@@ -27,12 +27,12 @@ export function NamespaceRules({ namespace }: { namespace: string }) {
           admin &&
           settings && (
             <Button writes onClick={() => setChanging(true)}>
-              Change the settings
+              Edit settings
             </Button>
           )
         }
       >
-        Administrators set these for all its documents.
+        These settings apply to all documents in the namespace. Only administrators can change them.
       </NamespaceHead>
       <ReadFailure what="the settings" of={live} />
       {settings ? (
@@ -42,11 +42,12 @@ export function NamespaceRules({ namespace }: { namespace: string }) {
               ? `Every change needs ${count(settings.approvals, 'approval')}.`
               : 'Changes need no approval.'}
           </Fact>
-          <Fact name="Form">
-            Broken JSON, YAML and TOML are refused{!settings.checkForm && ' only under a schema or with layers'}.
+          <Fact name="Syntax check">
+            Invalid JSON, YAML and TOML are rejected
+            {!settings.checkForm && ' only if the document has a schema or layers'}.
           </Fact>
           <Fact name="Merge rules">
-            {mergeRuleNames[settings.merge ?? 'patch']}, for documents that get their first layers.
+            {mergeRuleNames[settings.merge ?? 'patch']} (the default for newly layered documents)
           </Fact>
         </dl>
       ) : (
@@ -68,21 +69,23 @@ function SettingsDialog({
   stored: NamespaceSettings;
   onClose: () => void;
 }) {
-  // Only what was touched is sent, so that the change of another stays.
+  // Send only the edited fields, so that concurrent changes to other settings are preserved.
   const [changed, setChanged] = useState<Partial<NamespaceSettings>>({});
   const { approvals, checkForm, merge = 'patch' } = { ...stored, ...changed };
   return (
     <WriteDialog
       title={`Settings of ${namespace}`}
-      button="Set them"
-      busy="Setting…"
+      button="Save"
+      busy="Saving…"
       whether="the settings were changed"
       send={(requestId) => api('PUT /namespaces/{namespace}/settings', { namespace, ...changed, requestId })}
       onClose={onClose}
     >
-      <p>A review needs users. It refuses direct writes, also those of programs and administrators.</p>
+      <p>
+        Requiring approvals needs authentication. It blocks all direct writes, even by applications and administrators.
+      </p>
       <label class="field">
-        Approvals for each change
+        Required approvals
         <select
           value={approvals}
           onChange={(event) => setChanged({ ...changed, approvals: Number(event.currentTarget.value) })}
@@ -95,7 +98,7 @@ function SettingsDialog({
         </select>
       </label>
       <Checkbox checked={checkForm} onChange={(on) => setChanged({ ...changed, checkForm: on })}>
-        Refuse broken JSON, YAML and TOML, also without a schema
+        Reject invalid JSON, YAML and TOML, even without a schema
       </Checkbox>
       <MergeRulesField
         label="Merge rules for newly layered documents"

@@ -35,17 +35,18 @@ export function SchemaView({ namespace, pattern }: SchemaName) {
   return (
     <>
       <Head title={`Schema ${namespace}/${pattern}`} crumbs={namespaceCrumbs(namespace, 'schemas')}>
-        {live.data === '' && 'There is no such schema yet. '}JSON Schema 2020-12, or draft-07 where $schema says so.
+        {live.data === '' && 'This schema does not exist yet. '}JSON Schema 2020-12, or draft-07 if $schema specifies
+        it.
       </Head>
       <ReadFailure what="this schema" of={live} />
       {live.data === undefined && !live.error && <Loading what="the schema" />}
       {live.data !== undefined && mayWrite && <SchemaEditor name={name} stored={stored} />}
-      {live.data && !mayWrite && <ContentBox label="Text of the schema" content={stored} />}
+      {live.data && !mayWrite && <ContentBox label="Schema content" content={stored} />}
     </>
   );
 }
 
-/** Empty: there is none. */
+/** Returns the schema's text, or an empty string if it does not exist. */
 async function readSchema(name: SchemaName): Promise<string> {
   try {
     return (await api('GET /schemas/{namespace}/{pattern...}', { ...name, stale: true })).text;
@@ -76,17 +77,17 @@ function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
   return (
     <>
       {fileProblem && (
-        <Notice tone="bad" title="The file was not loaded">
+        <Notice tone="bad" title="Cannot load the file">
           {sentence(fileProblem)}
         </Notice>
       )}
       {isChanged && base !== stored && (
-        <Notice tone="warn" title="Somebody changed the schema while you were editing">
-          Yours would replace it. The review shows what differs.
+        <Notice tone="warn" title="Someone changed the schema while you were editing">
+          Saving overwrites their version. The review shows the differences.
         </Notice>
       )}
       <ContentBox
-        label="Text of the schema"
+        label="Schema content"
         content={content}
         edits={change.edits}
         wrongLine={verdict?.line}
@@ -102,36 +103,32 @@ function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
               Delete
             </Button>
           )}
-          <Button
-            kind="main"
-            disabled={isChanged ? objection(verdict) : 'Nothing is changed'}
-            onClick={() => setOpen('set')}
-          >
+          <Button kind="main" disabled={isChanged ? objection(verdict) : 'No changes'} onClick={() => setOpen('set')}>
             Review changes
           </Button>
         </span>
       </div>
       {open === 'set' && (
         <WriteDialog
-          title="Set this schema?"
-          button="Set the schema"
+          title="Save this schema?"
+          button="Save schema"
           busy="Checking…"
-          whether="the schema was set"
+          whether="the schema was saved"
           send={set}
           onDone={leave}
           onClose={close}
         >
-          <p>It is refused if a document, release or proposal that it covers does not fit.</p>
-          <Diff label="Changes of the schema" of={change} />
+          <p>The schema is rejected if a matching document, release or proposal violates it.</p>
+          <Diff label="Schema changes" of={change} />
           <Checkbox checked={fromNowOn} onChange={setFromNowOn}>
-            Only from now on: do not check what is there
+            Skip validating existing documents
           </Checkbox>
         </WriteDialog>
       )}
       {open === 'delete' && (
         <WriteDialog
           title="Delete this schema?"
-          button="Delete the schema"
+          button="Delete schema"
           busy="Deleting…"
           harms
           whether="the schema was deleted"
@@ -139,7 +136,7 @@ function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
           onDone={leave}
           onClose={close}
         >
-          <p>Documents stay as they are. Schemas have no history, so this cannot be undone.</p>
+          <p>Documents are not affected. Schemas have no history, so this cannot be undone.</p>
         </WriteDialog>
       )}
     </>

@@ -18,7 +18,7 @@ import { useSchemas } from './use-rules.js';
 
 const columns: Column<SchemaSummary>[] = [
   {
-    title: 'Covers',
+    title: 'Applies to',
     names: true,
     cellClass: 'breaks',
     cell: (schema) => (
@@ -27,7 +27,7 @@ const columns: Column<SchemaSummary>[] = [
       </a>
     ),
   },
-  { title: 'Set in revision', class: 'num', cell: ({ revision }) => number(revision) },
+  { title: 'Revision', class: 'num', cell: ({ revision }) => number(revision) },
 ];
 
 export function Schemas({ namespace }: { namespace: string }) {
@@ -37,9 +37,7 @@ export function Schemas({ namespace }: { namespace: string }) {
   const mayWrite =
     covers(writeDocuments, namespace, '') || writeDocuments.some((each) => each.startsWith(`${namespace}/`));
   const empty = (
-    <Empty command={quorate('config', 'schema', 'put', `${namespace}/web/*`, 'web.schema.json')}>
-      There is no schema yet.
-    </Empty>
+    <Empty command={quorate('config', 'schema', 'put', `${namespace}/web/*`, 'web.schema.json')}>No schemas yet.</Empty>
   );
   return (
     <>
@@ -47,7 +45,7 @@ export function Schemas({ namespace }: { namespace: string }) {
         namespace={namespace}
         actions={mayWrite && <Button onClick={() => setNaming(true)}>New schema</Button>}
       >
-        The cluster refuses a document that does not fit its schemas.
+        The cluster rejects documents that violate their schemas.
       </NamespaceHead>
       <ReadFailure what="the schemas" of={schemas} />
       {(schemas.data || !schemas.error) && (
@@ -68,18 +66,18 @@ function NewSchema({ namespace, onClose }: { namespace: string; onClose: () => v
     <>
       <Button onClick={onClose}>Cancel</Button>
       <Button kind="main" submit>
-        Write the schema
+        Open editor
       </Button>
     </>
   );
   return (
     <Dialog title="New schema" onClose={onClose} onSubmit={open} actions={actions}>
       <TextField
-        label="For"
+        label="Applies to"
         value={typed}
         onChange={setTyped}
         problem={tried ? problem : undefined}
-        hint={`A document, or a prefix and *: ${namespace}/web/*`}
+        hint={`A document name, or a prefix followed by *: ${namespace}/web/*`}
       />
     </Dialog>
   );

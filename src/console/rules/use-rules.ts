@@ -11,7 +11,7 @@ export function useSettings(namespace: string): Live<NamespaceSettings> {
   );
 }
 
-/** With a key, those that cover this document. */
+/** Returns a namespace's schemas or, with `key`, those that apply to that document. */
 export function useSchemas(namespace: string, key?: string): Live<SchemaSummary[]> {
   return useLive(
     async () => (await api('GET /schemas/{namespace}', { namespace, key, stale: true })).schemas,

@@ -26,7 +26,7 @@ export function Search({ onClose }: { onClose: () => void }) {
   const { found } = answer;
   const isCurrent = answer.q === typed.trim();
 
-  // Enter may come before the answer: it means what was typed, and not what is still shown.
+  // If Enter is pressed before the results arrive, wait for them instead of opening a stale result.
   useLayoutEffect(() => {
     if (!entered || !isCurrent || !found[chosen]) return;
     onClose();
@@ -73,13 +73,13 @@ export function Search({ onClose }: { onClose: () => void }) {
         />
       </div>
       <Options found={found} chosen={chosen} onOpen={onClose} />
-      <ReadFailure what="the names" of={live} />
+      <ReadFailure what="search results" of={live} />
       <p role="status" class={answer.q && (answer.more || found.length === 0) ? 'outcome' : 'hidden'}>
         {answer.q && outcomeOf(answer)}
       </p>
       <p class="foot">
         <span>
-          <kbd>↑</kbd> <kbd>↓</kbd> choose
+          <kbd>↑</kbd> <kbd>↓</kbd> select
         </span>
         <span>
           <kbd>Enter</kbd> open
@@ -94,7 +94,7 @@ export function Search({ onClose }: { onClose: () => void }) {
 
 function Options({ found, chosen, onOpen }: { found: readonly Found[]; chosen: number; onOpen: () => void }) {
   return (
-    <div id="found" role="listbox" aria-label="Found" hidden={found.length === 0}>
+    <div id="found" role="listbox" aria-label="Results" hidden={found.length === 0}>
       {found.map(({ icon, name, what, to }, at) => (
         <a
           key={to}
@@ -114,7 +114,7 @@ function Options({ found, chosen, onOpen }: { found: readonly Found[]; chosen: n
   );
 }
 
-/** The last answer stays until the next is there, so that the list does not blink. */
+/** Keeps the previous results until new ones arrive, so that the list does not flicker. */
 function useSearch(typed: string) {
   const q = useDebounced(typed, pauseMs);
   const live = useLive(async (): Promise<Answer> => {
@@ -128,6 +128,6 @@ function useSearch(typed: string) {
 }
 
 function outcomeOf({ q, found, more }: Answer): string {
-  if (more) return `${count(found.length, 'name')} found, and there may be more.`;
-  return found.length === 0 ? `Nothing is named “${q}”.` : `${count(found.length, 'name')} found.`;
+  if (more) return `${count(found.length, 'result')} shown; there may be more.`;
+  return found.length === 0 ? `No results for “${q}”.` : `${count(found.length, 'result')} found.`;
 }

@@ -11,17 +11,17 @@ export function ForgetDialog({
 }) {
   return (
     <WriteDialog
-      title={`Forget version ${version}?`}
-      button="Empty it for good"
-      busy="Emptying…"
+      title={`Redact version ${version}?`}
+      button="Redact permanently"
+      busy="Redacting…"
       harms
-      whether="the version was emptied"
+      whether="the version was redacted"
       send={() => api('POST /forget/{namespace}/{key...}', { namespace, key, version })}
       onClose={onClose}
     >
       <p>
-        Its text is emptied; author, comment and time stay. Backups still have it, and so do older revisions until they
-        are compacted. If it held a password, change that too.
+        The content is erased; the author, comment and time are kept. Backups still contain it, as do older revisions
+        until they are compacted. If it contained a password, change that password too.
       </p>
     </WriteDialog>
   );

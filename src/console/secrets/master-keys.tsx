@@ -17,33 +17,33 @@ type MasterKey = SecretsStatus['keys'][number];
 const columns: Column<MasterKey>[] = [
   { title: 'Key', names: true, cellClass: 'breaks', cell: ({ name }) => name },
   { title: 'Fingerprint', class: 'opt', cellClass: 'mono', cell: ({ fingerprint }) => fingerprint },
-  { title: 'Use', cell: purposeOf },
+  { title: 'Status', cell: purposeOf },
   {
     title: 'Members',
     cell: ({ missingOn, inUse, dataKeys }) =>
       missingOn.length === 0 ? (
-        <State tone="ok">all have it</State>
+        <State tone="ok">on all members</State>
       ) : (
-        <State tone={inUse || dataKeys > 0 ? 'bad' : 'rest'}>not on {list(missingOn)}</State>
+        <State tone={inUse || dataKeys > 0 ? 'bad' : 'rest'}>missing on {list(missingOn)}</State>
       ),
   },
 ];
 
 function purposeOf({ inUse, dataKeys }: MasterKey): string {
   if (inUse) return 'in use';
-  return dataKeys > 0 ? `still wraps ${count(dataKeys, 'data key')}` : 'only for older snapshots, if any';
+  return dataKeys > 0 ? `still wraps ${count(dataKeys, 'data key')}` : 'needed only for older backups, if any';
 }
 
-/** Can every member open the secrets? */
+/** The master keys page, which shows whether every member can decrypt the secrets. */
 export function MasterKeys() {
   const live = useLive(() => api('GET /secrets', {}), [], useSlowPoll());
   const { keys, problems = [] } = live.data ?? {};
   const used = keys?.find(({ inUse }) => inUse);
-  const heading = used ? `Secrets are sealed under ${used.name}` : 'No master key is in use yet';
+  const heading = used ? `Secrets are encrypted with master key ${used.name}` : 'No master key is in use yet';
   return (
     <>
-      <Head title="Keys of secrets" heading={keys && heading} crumbs={namespaceCrumbs()}>
-        Master keys are in a file of each member. Keep a copy apart from your snapshots.
+      <Head title="Master keys" heading={keys && heading} crumbs={namespaceCrumbs()}>
+        Each member reads the master keys from a file. Keep a copy separate from your backups.
       </Head>
       <ReadFailure what="the master keys" of={live} />
       {problems.map((problem) => (
@@ -59,21 +59,21 @@ export function MasterKeys() {
           keyOf={({ name, fingerprint }) => `${name} ${fingerprint}`}
         />
       )}
-      {keys && <NewKey title={used ? 'To change the master key' : 'To begin'} taken={keys} />}
+      {keys && <NewKey title={used ? 'Rotate the master key' : 'Set up a master key'} taken={keys} />}
     </>
   );
 }
 
 function NewKey({ title, taken }: { title: string; taken: readonly MasterKey[] }) {
-  // It stays when the first command has made a key of this name.
+  // Freeze the suggested name, so that it does not change once the first command has created the key.
   const [name] = useState(`k${Math.max(0, ...taken.map((key) => Number(key.name.slice(1)) || 0)) + 1}`);
   return (
     <Section title={title}>
       <ol class="steps">
-        <Step title="Make a key, and copy secrets.keys to every member">
+        <Step title="Generate a key and copy secrets.keys to every member">
           <Command words={['quorate', 'secrets', 'keygen', name]} />
         </Step>
-        <Step title="Use it">
+        <Step title="Activate the key">
           <Command words={quorate('secrets', 'use', name)} />
         </Step>
       </ol>

@@ -1,4 +1,4 @@
-/** What an operator does to instances. Each says first what it will do, and to whom. */
+/** Operator actions on instances. Each action first shows its effect and asks for confirmation. */
 import { useState } from 'preact/hooks';
 import type { Instance, ServiceName } from '../../wire/http/services.js';
 import { ApiError, api } from '../data/api.js';
@@ -12,7 +12,7 @@ import { DrainProgress } from './drain.js';
 
 type Target = ServiceName & { readonly id: string; readonly requestId: string };
 
-/** Who did it, where nobody logs in. */
+/** The author to record when authentication is disabled. */
 const author = 'console';
 const statusRoute = 'PUT /services/{namespace}/{service}/instances/{id}/status';
 
@@ -20,7 +20,7 @@ const kinds = {
   drain: {
     question: (who: string) => `Drain ${who}?`,
     effect:
-      'A drained instance gets nothing new; calls that run on it finish. It stays registered, and drained until somebody undoes that.',
+      'A drained instance receives no new requests, and requests in flight finish. It stays registered and drained until someone undoes the drain.',
     button: 'Drain',
     busy: 'Draining…',
     send: (target: Target, reason: string) =>
@@ -29,7 +29,7 @@ const kinds = {
   out: {
     question: (who: string) => `Take ${who} out of service?`,
     effect:
-      'Such an instance gets no calls until somebody puts it back, even if it registers again. Calls that run on it finish.',
+      'An out-of-service instance receives no traffic until someone puts it back in service, even if it registers again. Requests in flight finish.',
     button: 'Take out of service',
     busy: 'Taking out…',
     send: (target: Target, reason: string) => api(statusRoute, { ...target, status: 'DOWN', reason, author }),
@@ -37,7 +37,7 @@ const kinds = {
   delete: {
     question: (who: string) => `Delete ${who}?`,
     effect:
-      'A deleted instance leaves the list. A program that still runs may register again: to keep calls away from it, take it out of service.',
+      'Deleting removes the instance from the registry, but a running process may register again. To keep traffic away from it, take it out of service instead.',
     button: 'Delete',
     busy: 'Deleting…',
     send: (target: Target) => api('DELETE /services/{namespace}/{service}/instances/{id}', target),
@@ -46,12 +46,15 @@ const kinds = {
 
 type Kind = keyof typeof kinds;
 
-/** `element` has the dialogs, and what went wrong. */
+/** Provides the instance actions. Render `element` to show their dialogs and errors. */
 export function useActions(name: ServiceName, service: Service | undefined, current: readonly Instance[]) {
   const [open, setOpen] = useState<{ kind: Kind | 'draining'; instances: readonly Instance[] }>();
   const back = useWrite();
   const close = () => setOpen(undefined);
-  /** Somebody may take an instance out of service while a dialog is open: neither a drain nor its undoing may end that. */
+  /**
+   * Skips instances that were taken out of service while the dialog was open, so that a drain or its undo does not
+   * override that.
+   */
   const stillInService = (instances: readonly Instance[]) => {
     const out = new Set(current.filter(({ mark }) => mark?.status === 'DOWN').map(({ id }) => id));
     return instances.filter(({ id }) => !out.has(id));
@@ -109,7 +112,7 @@ interface ConfirmProps {
 function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmProps) {
   const { question, effect, button, busy, send } = kinds[kind];
   const [reason, setReason] = useState('');
-  // As of the same moment as `instances`.
+  // Capture the count at the same time as `instances`.
   const [usable] = useState(service?.states.usable ?? 0);
   const left = usable - instances.filter(({ state }) => state === 'usable').length;
   const ids = instances.map(({ id }) => id);
@@ -127,18 +130,18 @@ function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmPro
       <p>
         {effect}{' '}
         {service?.subscribers
-          ? `${count(service.subscribers, 'subscriber hears', 'subscribers hear')} of it at once. `
+          ? `${count(service.subscribers, 'subscriber is', 'subscribers are')} notified immediately. `
           : ''}
-        {left > 0 && `${count(left, 'usable instance is', 'usable instances are')} left.`}
+        {left > 0 && `${count(left, 'usable instance')} will remain.`}
       </p>
       {left <= 0 && <Notice tone="warn">{nameOf(name)} will have no usable instance.</Notice>}
       {kind !== 'delete' && (
         <label class="field">
-          Reason, for the others
+          Reason
           <input
             value={reason}
             maxLength={256}
-            placeholder="Such as: disk is being replaced"
+            placeholder="For example: replacing the disk"
             onInput={(event) => setReason(event.currentTarget.value)}
           />
         </label>
@@ -147,7 +150,7 @@ function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmPro
   );
 }
 
-/** One after the other, each under an id of its own. A failure says how far it came. */
+/** Sends one request per instance, in sequence, each with its own request ID. An error reports how many succeeded. */
 async function sendEach(
   name: ServiceName,
   instances: readonly Instance[],
@@ -159,9 +162,9 @@ async function sendEach(
       await send({ ...name, id, requestId: `${requestId}-${at}` });
     } catch (thrown) {
       const error = ApiError.of(thrown);
-      // That one of several has gone meanwhile does not hold up the others.
+      // In a batch, skip instances that have disappeared in the meantime.
       if (error.reason === 'INSTANCE_NOT_FOUND' && instances.length > 1) continue;
-      if (at > 0) error.progress = `Done for ${number(at)} of ${number(instances.length)} instances, not for ${id}`;
+      if (at > 0) error.progress = `Completed ${number(at)} of ${number(instances.length)} instances; failed on ${id}`;
       throw error;
     }
   }

@@ -1,4 +1,4 @@
-/** The conditions for calls: the broken one first, with what to do. */
+/** The conditions under which an instance receives traffic. Unmet conditions come first, with advice. */
 import type { ComponentChildren } from 'preact';
 import type { InstanceDetails } from '../../wire/http/services.js';
 import { href } from '../frame/router.js';
@@ -12,7 +12,7 @@ import { addressOf } from './states.js';
 
 interface Condition {
   readonly title: string;
-  /** The shape of what breaks it: `no` for a fault. Undefined: it holds. */
+  /** The icon for an unmet condition (`no` for a failure). Undefined if the condition is met. */
   readonly broken?: IconName;
   readonly text: ComponentChildren;
   readonly evidence?: ComponentChildren;
@@ -26,7 +26,7 @@ type Check = InstanceDetails['checks'][number];
 export function Conditions({ details }: { details: InstanceDetails }) {
   const all = [registered, up, passing, newest].map((condition) => condition(details));
   return (
-    <Section title="An instance gets calls when all of this holds">
+    <Section title="Conditions for receiving traffic">
       <ol class="why">
         {all
           .toSorted((a, b) => Number(!a.broken) - Number(!b.broken))
@@ -52,43 +52,43 @@ export function Conditions({ details }: { details: InstanceDetails }) {
 }
 
 function registered({ instance, lease }: InstanceDetails): Condition {
-  const title = 'It is registered';
+  const title = 'Registered';
   if (instance.health === 'SUSPECT')
     return {
       title,
       broken: 'no',
-      text: 'its lease ended together with those of many others, so it stays listed for a while.',
-      advice: `look at the network between ${instance.address} and the members. It is usable again as soon as it registers.`,
+      text: 'its lease expired together with many others, so self-preservation keeps it listed for a while.',
+      advice: `check the network between ${instance.address} and the members. The instance becomes usable as soon as it registers again.`,
       sinceMs: instance.healthChangedAtMs,
     };
   return {
     title,
     text: lease
-      ? `It stays while its lease of ${duration(lease.ttlMs)} is kept alive.`
-      : 'It is listed without a lease of its own.',
+      ? `It stays registered while its ${duration(lease.ttlMs)} lease is renewed.`
+      : 'It is registered without its own lease.',
     sinceMs: instance.registeredAtMs,
   };
 }
 
 function up({ instance }: InstanceDetails): Condition {
   const { status, ownStatus, mark, statusReason, address } = instance;
-  const known = { title: 'It is up', sinceMs: instance.statusChangedAtMs || instance.registeredAtMs };
-  if (status === 'UP') return { ...known, text: 'Neither draining, starting nor taken out of service.' };
+  const known = { title: 'Status is up', sinceMs: instance.statusChangedAtMs || instance.registeredAtMs };
+  if (status === 'UP') return { ...known, text: 'It is not draining, starting or out of service.' };
   const broken = ({ DRAINING: 'drain', STARTING: 'start', DOWN: mark ? 'out' : 'no' } as const)[status];
   if (!mark)
     return {
       ...known,
       broken,
-      text: `the program itself says it is ${status.toLowerCase()}${quoted(statusReason)}.`,
-      advice: `if that lasts, see its log on ${address}. It gets calls once it says it is up.`,
+      text: `the instance reports that it is ${status.toLowerCase()}${quoted(statusReason)}.`,
+      advice: `if this persists, check its log on ${address}. It receives traffic once it reports that it is up.`,
     };
   const drains = mark.status === 'DRAINING';
-  const own = ownStatus === 'UP' ? '' : ` The program itself says it is ${ownStatus.toLowerCase()}.`;
+  const own = ownStatus === 'UP' ? '' : ` The instance itself reports that it is ${ownStatus.toLowerCase()}.`;
   return {
     ...known,
     broken,
     text: `${mark.by} ${drains ? 'is draining it' : 'took it out of service'}${quoted(mark.reason)}.${own}`,
-    advice: `${drains ? 'undo the drain' : 'put it back in service'} when it should get calls again. A restart does not do that.`,
+    advice: `${drains ? 'undo the drain' : 'put it back in service'} when it should receive traffic again. Restarting it is not enough.`,
   };
 }
 
@@ -97,26 +97,24 @@ function passing({ instance, checks }: InstanceDetails): Condition {
   const evidence = checks.map((check) => (
     <LastProbes key={targetOf(check, instance)} check={check} target={targetOf(check, instance)} />
   ));
-  const known = { title: 'Its checks pass', evidence, sinceMs: instance.healthChangedAtMs };
-  if (health === 'UNCHECKED') return { ...known, broken: 'start', text: 'none has passed yet.' };
-  if (health !== 'FAILING') return { ...known, text: checks.length === 0 && 'The members have none to make.' };
+  const known = { title: 'Health checks pass', evidence, sinceMs: instance.healthChangedAtMs };
+  if (health === 'UNCHECKED') return { ...known, broken: 'start', text: 'no check has passed yet.' };
+  if (health !== 'FAILING') return { ...known, text: checks.length === 0 && 'No health checks are configured.' };
   const failed = checks.find(({ last }) => last?.passed === false) ?? checks[0];
-  const recovery = failed
-    ? `After ${count(failed.rise, 'check that passes', 'checks that pass')}`
-    : 'When its checks pass';
+  const recovery = failed ? `After ${count(failed.rise, 'successful check')},` : 'Once its checks pass,';
   return {
     ...known,
     broken: 'no',
-    text: `${healthReason || 'they fail'}.`,
-    advice: `see what the program answers, and its log on ${address}. ${recovery} it is usable again by itself.`,
+    text: `${healthReason || 'the checks are failing'}.`,
+    advice: `check the instance's response, and its log on ${address}. ${recovery} it becomes usable again automatically.`,
     command: failed?.kind === 'http' ? ['curl', failed.tls ? '-gik' : '-gi', targetOf(failed, instance)] : undefined,
   };
 }
 
 function newest({ instance, summary }: InstanceDetails): Condition {
-  const title = 'Nothing newer is at its address';
+  const title = 'Not replaced by a newer instance';
   const { replacedBy } = instance;
-  if (replacedBy === undefined) return { title, text: `Nothing has taken its place at ${addressOf(instance)}.` };
+  if (replacedBy === undefined) return { title, text: `No newer instance is registered at ${addressOf(instance)}.` };
   return {
     title,
     broken: 'back',
@@ -127,7 +125,7 @@ function newest({ instance, summary }: InstanceDetails): Condition {
       </>
     ),
     advice:
-      'nothing, if the program was restarted: this entry goes with its lease. If both run, give each an address of its own.',
+      'nothing if the process was restarted, because this entry disappears when its lease expires. If both are running, give each its own address.',
   };
 }
 
@@ -148,8 +146,8 @@ function LastProbes({ check: { last, intervalMs }, target }: { check: Check; tar
     <>
       <p>
         <code>{target}</code> has {last.passed ? 'passed' : 'failed'}{' '}
-        {last.inARow === 1 ? 'once' : `${count(last.inARow, 'time')} in a row`}, last at{' '}
-        <Time at={last.atMs} as="clock" />. {last.member} asks every {duration(intervalMs)}.
+        {last.inARow === 1 ? 'once' : `${count(last.inARow, 'time')} in a row`}, most recently at{' '}
+        <Time at={last.atMs} as="clock" />. {last.member} checks it every {duration(intervalMs)}.
       </p>
       {failures > 0 && (
         <div

@@ -8,7 +8,10 @@ import { Dialog } from '../ui/dialog.js';
 import { Fact } from '../ui/layout.js';
 import { ReadFailure } from '../ui/notice.js';
 
-/** How far the first of these instances is that cannot be stopped yet. Those that are gone do not count; `null` if all are. */
+/**
+ * Returns the drain progress of the first instance that is not safe to stop yet. Skips deregistered instances, and
+ * returns `null` if all are gone.
+ */
 export function useDrain(name: ServiceName, ids: readonly string[]): Live<Drain | null> {
   const read = async () => {
     let drain: Drain | null = null;
@@ -31,16 +34,16 @@ export function useDrain(name: ServiceName, ids: readonly string[]): Live<Drain 
 }
 
 export function drainText({ done, subscribers, acknowledged, silent }: Drain): string {
-  if (done && subscribers === 0) return 'No subscriber has to confirm it.';
+  if (done && subscribers === 0) return 'There are no subscribers to wait for.';
   if (done)
     return subscribers === 1
-      ? 'Its only subscriber has confirmed.'
-      : `All ${number(subscribers)} subscribers have confirmed.`;
-  const unheard = silent.length > 0 ? ` Nothing is known of those served by ${list(silent)}.` : '';
-  return `${number(acknowledged)} of ${count(subscribers, 'subscriber')} ${acknowledged === 1 ? 'has' : 'have'} confirmed.${unheard}`;
+      ? 'The only subscriber has acknowledged the drain.'
+      : `All ${number(subscribers)} subscribers have acknowledged the drain.`;
+  const unheard = silent.length > 0 ? ` The state of subscribers on ${list(silent)} is unknown.` : '';
+  return `${number(acknowledged)} of ${count(subscribers, 'subscriber')} ${acknowledged === 1 ? 'has' : 'have'} acknowledged the drain.${unheard}`;
 }
 
-/** Stays open until all subscribers have confirmed, and names who has not. */
+/** Shows the progress of a drain and lists the subscribers that have not acknowledged it. */
 export function DrainProgress({
   name,
   ids,
@@ -62,10 +65,10 @@ export function DrainProgress({
   const actions = (
     <>
       <Button writes onClick={onUndo}>
-        Undo the drain
+        Undo drain
       </Button>
       <Button kind="main" autofocus onClick={onClose}>
-        {over ? 'Close' : 'Close; it goes on'}
+        {over ? 'Close' : 'Continue in background'}
       </Button>
     </>
   );
@@ -78,12 +81,12 @@ export function DrainProgress({
         <dl class="facts">
           {drain.missing.map((subscriber) => (
             <Fact key={subscriber} name={subscriber}>
-              not confirmed yet
+              not acknowledged yet
             </Fact>
           ))}
         </dl>
       )}
-      <ReadFailure what="how far it is" of={live} />
+      <ReadFailure what="the drain progress" of={live} />
     </Dialog>
   );
 }

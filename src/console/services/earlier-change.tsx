@@ -10,7 +10,10 @@ import { Section } from '../ui/layout.js';
 
 const shortlyMs = 5 * 60_000;
 
-/** The last document of the namespace that changed shortly before a failure began. It tells the order of events, not a cause. */
+/**
+ * Shows the last document in the namespace that changed shortly before a failure began. This is a correlation, not
+ * necessarily the cause.
+ */
 export function EarlierChange({ name, id, sinceMs }: { name: ServiceName; id: string; sinceMs: number }) {
   const { data } = useLive(
     () => api('GET /changes', { stale: true }),
@@ -25,16 +28,16 @@ export function EarlierChange({ name, id, sinceMs }: { name: ServiceName; id: st
       ({ namespace, publishedAtMs }) =>
         namespace === name.namespace && publishedAtMs <= sinceMs && sinceMs - publishedAtMs < shortlyMs,
     )
-    // One in the folder of another service is that one's.
+    // Ignore documents in another service's folder.
     .find((each) => !others?.some((other) => fullName(each).startsWith(`${nameOf(other)}/`)));
   if (!change) return null;
   return (
-    <Section title="What changed shortly before" class="advice">
+    <Section title="Changed shortly before the failure" class="advice">
       <p class="quiet">
         {fullName(change)} was {change.deleted ? 'deleted' : 'published'} {duration(sinceMs - change.publishedAtMs)}{' '}
-        before {id} began to fail
+        before {id} started failing
         {change.author && `, by ${change.author}`}
-        {quoted(change.comment)}. <a href={documentHref(change, { view: 'history' })}>See what changed</a>
+        {quoted(change.comment)}. <a href={documentHref(change, { view: 'history' })}>View change</a>
       </p>
     </Section>
   );

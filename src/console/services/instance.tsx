@@ -21,12 +21,12 @@ import { EarlierChange } from './earlier-change.js';
 import { addressOf, callersText, eventText, looks } from './states.js';
 import { useSubscribers } from './subscribers.js';
 
-/** Leases and checks go on without a change in the store, so they have to be asked for. */
+/** Lease and health check details change without store events, so they are polled. */
 const refreshMs = 15_000;
 
 type Details = InstanceDetails & { readonly readAt: number };
 
-/** Why does it get no calls? */
+/** The instance page, which explains whether and why the instance receives traffic. */
 export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
   const live = useInstance(name, id);
   const { data } = live;
@@ -48,8 +48,12 @@ export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
   };
 
   const gone = live.error?.reason === 'INSTANCE_NOT_FOUND';
-  const heading = data ? headingOf(data.instance, drain) : gone ? `${id} gets no calls: it is not registered` : id;
-  // One tree for all states: an open dialog outlasts its instance.
+  const heading = data
+    ? headingOf(data.instance, drain)
+    : gone
+      ? `${id} receives no traffic: it is not registered`
+      : id;
+  // Use one component tree for all states, so that an open dialog survives the instance's removal.
   return (
     <>
       <Head
@@ -60,8 +64,8 @@ export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
         {data && <Situation details={data} subscribers={subscribers} drain={drain} />}
         {gone && (
           <>
-            It has deregistered, its lease has ended, or it never was there. It appears here when it registers.{' '}
-            <a href={serviceHref}>See the other instances</a>.
+            The instance has deregistered, its lease has expired, or it never existed. It appears here when it
+            registers. <a href={serviceHref}>View other instances</a>.
           </>
         )}
       </Head>
@@ -101,10 +105,12 @@ function useInstance(name: ServiceName, id: string): Live<Details> {
 }
 
 function headingOf({ id, state, called }: Instance, drain: Drain | null | undefined): string {
-  if (state === 'usable') return `${id} gets calls`;
+  if (state === 'usable') return `${id} is receiving traffic`;
   if (state === 'draining')
     return drain?.done ? `${id} is drained: you can stop it now` : `${id} is draining: do not stop it yet`;
-  return called ? `${id} is ${looks[state].word}, still called` : `${id} gets no calls: ${looks[state].why}`;
+  return called
+    ? `${id} is ${looks[state].word} but still receives traffic`
+    : `${id} receives no traffic: ${looks[state].why}`;
 }
 
 function Situation({
@@ -122,7 +128,7 @@ function Situation({
       <>
         {mark?.by ?? 'It'} started the drain at <Time at={sinceMs} as="clock" />
         {quoted(reason)}. {drain && drainText(drain)}
-        {drain && drain.missing.length > 0 && ` Not yet: ${list(drain.missing)}.`}
+        {drain && drain.missing.length > 0 && ` Waiting for: ${list(drain.missing)}.`}
       </>
     );
   return (
@@ -131,7 +137,7 @@ function Situation({
       {state !== 'usable' && callersText(summary)}{' '}
       {subscribers &&
         subscribers.total > 0 &&
-        `${number(subscribers.current)} of ${count(subscribers.total, 'subscriber')} ${subscribers.current === 1 ? 'has' : 'have'} the newest list.`}
+        `${number(subscribers.current)} of ${count(subscribers.total, 'subscriber')} ${subscribers.current === 1 ? 'has' : 'have'} the latest instance list.`}
     </>
   );
 }
@@ -142,7 +148,7 @@ function Buttons({ instance, actions }: { instance: Instance; actions: ReturnTyp
     <>
       {marked ? (
         <Button writes busy={actions.busy && 'Putting back…'} onClick={() => actions.putBack([instance])}>
-          {marked === 'DRAINING' ? 'Undo the drain' : 'Put back in service'}
+          {marked === 'DRAINING' ? 'Undo drain' : 'Put back in service'}
         </Button>
       ) : (
         <Button writes onClick={() => actions.ask('drain', [instance])}>
@@ -164,7 +170,7 @@ function Buttons({ instance, actions }: { instance: Instance; actions: ReturnTyp
 function History({ details: { history, instance } }: { details: InstanceDetails }) {
   if (history.length === 0) return null;
   return (
-    <Section title="What happened to it">
+    <Section title="History">
       <Steady rows={history} keyOf={({ revision }) => String(revision)}>
         {(events, classOf) => (
           <ol class="log">
@@ -189,7 +195,7 @@ function Registration({ details: { instance, lease, readAt } }: { details: Detai
     Object.keys(entries).length > 0 &&
     Object.entries(entries).map((entry) => <div key={entry[0]}>{entry.join(between)}</div>);
   return (
-    <Section title="As registered">
+    <Section title="Registration">
       <dl class="facts">
         <Fact name="Address" mono>
           {addressOf(instance)}

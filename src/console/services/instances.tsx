@@ -22,7 +22,7 @@ interface Props {
 }
 
 const idOf = ({ id }: Instance) => id;
-/** They come in the order of their ids, and sorting is stable. */
+/** Sort orders. Ties stay in ID order, because the API returns that order and sorting is stable. */
 const orders: Record<string, (a: Instance, b: Instance) => number> = {
   State: (a, b) => worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state),
   Instance: (a, b) => compare(a.id, b.id),
@@ -39,12 +39,13 @@ export function InstancesTab({ name, service, instances }: Props) {
   const actions = useActions(name, service, instances ?? []);
   const none = selected.length === 0 && 'Select instances first';
   const marked = selected.filter(({ mark }) => mark);
-  // What somebody has set, and their reason, is not overwritten by a “select all”.
+  // Skip instances with a status override, so that "select all" does not overwrite another operator's status and
+  // reason.
   const unmarked = selected.filter(({ mark }) => !mark);
   const inService = selected.filter(({ mark }) => mark?.status !== 'DOWN');
   const empty =
     instances?.length === 0 ? (
-      <Empty command={quorate('service', 'register', nameOf(name), '127.0.0.1:80')}>No instance is registered.</Empty>
+      <Empty command={quorate('service', 'register', nameOf(name), '127.0.0.1:80')}>No instances are registered.</Empty>
     ) : (
       <NoMatch what="instance" onClear={() => setQuery({ q: '', state: '', zone: '' })} />
     );
@@ -63,14 +64,14 @@ export function InstancesTab({ name, service, instances }: Props) {
             )}
             <Button
               writes
-              disabled={none || (unmarked.length === 0 && 'Drained or out of service already')}
+              disabled={none || (unmarked.length === 0 && 'Already drained or out of service')}
               onClick={() => actions.ask('drain', unmarked)}
             >
               Drain
             </Button>
             <Button
               writes
-              disabled={none || (inService.length === 0 && 'Out of service already')}
+              disabled={none || (inService.length === 0 && 'Already out of service')}
               onClick={() => actions.ask('out', inService)}
             >
               Take out of service
@@ -116,7 +117,7 @@ function useFilters(all: readonly Instance[] | undefined, service: Service | und
     }));
   const filters = (
     <>
-      <TextFilter label="Filter by id, address, version or metadata" placeholder="Id, address or key=value" />
+      <TextFilter label="Filter by ID, address, version or metadata" placeholder="ID, address or key=value" />
       <Chips name="state" label="State" choices={[{ value: '', text: 'All', count: all?.length }, ...states]} />
       {(zones.length > 0 || zone) && <SelectFilter name="zone" label="Zone" all="All zones" values={zones} />}
     </>
@@ -129,7 +130,7 @@ function textOf(instance: Instance): string {
   return [instance.id, addressOf(instance), instance.version, ...metadata].join(' ').toLowerCase();
 }
 
-/** Only what the filter shows counts as selected: nothing is done to an instance out of sight. */
+/** Only rows that match the filter count as selected, so that actions never affect hidden instances. */
 function useSelection(rows: readonly Instance[]) {
   const [ids, setIds] = useState<ReadonlySet<string>>(new Set());
   const selected = ids.size === 0 ? [] : rows.filter(({ id }) => ids.has(id));
@@ -187,7 +188,7 @@ function stateOf({ state, called, reason, mark, replacedBy }: Instance) {
     <>
       <State tone={tone} icon={icon}>
         {word}
-        {called && state !== 'usable' && ', still called'}
+        {called && state !== 'usable' && ', still receives traffic'}
       </State>
       {state !== 'usable' && note && (
         <span class="note" title={note}>

@@ -13,7 +13,7 @@ import { SettingsTab } from './settings.js';
 import { serviceText } from './states.js';
 import { SubscribersTab, useSubscribers } from './subscribers.js';
 
-/** Which instances, and what do the bad ones share? */
+/** The service page: its instances, subscribers and settings. */
 export function ServiceView({ name }: { name: ServiceName }) {
   const view = useParameter('view');
   const live = useLive(
@@ -27,7 +27,7 @@ export function ServiceView({ name }: { name: ServiceName }) {
   const service = useMemo(() => data && { ...data.summary, subscribers: total }, [data, total]);
   const text = useMemo(() => data && service && serviceText(service, data.instances), [service]);
 
-  const stillCalled = service?.failOpen && service.states.failing ? ': failing, still called' : '';
+  const stillCalled = service?.failOpen && service.states.failing ? ': failing, but still receives traffic' : '';
   const head = (
     <Head
       title={nameOf(name)}

@@ -14,7 +14,7 @@ import { State } from '../ui/state.js';
 import { manyRows, Table } from '../ui/table.js';
 import { type Column, useOrder } from '../ui/table-head.js';
 import { Time } from '../ui/time.js';
-import { attentionOf, looks, marksOf, predicate, rankOf, worstState } from './states.js';
+import { attentionOf, looks, marksOf, rankOf, worstState } from './states.js';
 
 const byName = (a: Service, b: Service) => compare(a.namespace, b.namespace) || compare(a.service, b.service);
 const orders = {
@@ -62,7 +62,7 @@ const columns: readonly Column<Service>[] = [
   },
 ];
 
-/** Which service has instances that get no calls? */
+/** The list of services, with the least healthy first. */
 export function Services() {
   const live = useStore(services);
   const { may } = useSession();
@@ -78,7 +78,7 @@ export function Services() {
   }, [sorted, allTroubled, namespace, typed]);
   const rows = state === 'attention' ? troubled : named;
 
-  if (may.readServices.length === 0) return <Head title="Services">You may not see any service.</Head>;
+  if (may.readServices.length === 0) return <Head title="Services">You do not have access to any service.</Head>;
   if (live.error && !sorted)
     return (
       <>
@@ -91,7 +91,7 @@ export function Services() {
       <>
         <Head title="Services" />
         <Empty command={quorate('service', 'register', 'prod/web', '127.0.0.1:80')}>
-          No service {may.readServices.includes('*') ? '' : 'that you may see '}is registered.
+          No services {may.readServices.includes('*') ? '' : 'that you can access '}are registered.
         </Empty>
       </>
     );
@@ -106,7 +106,7 @@ export function Services() {
           label="State"
           choices={[
             { value: '', text: 'All', count: named?.length },
-            { value: 'attention', text: 'Need attention', count: troubled?.length },
+            { value: 'attention', text: 'Needs attention', count: troubled?.length },
           ]}
         />
         {rows && (
@@ -134,14 +134,14 @@ export function Services() {
 }
 
 function ServiceState({ service }: { service: Service }) {
-  if (service.called === 0 && service.subscribers) return <State tone="bad">nobody to call</State>;
+  if (service.called === 0 && service.subscribers) return <State tone="bad">no usable instance</State>;
   if (service.instances === 0) return <State tone="rest">no instances</State>;
   const state = worstState(service);
   if (state === 'usable') return <State tone="ok">all usable</State>;
   const { tone, icon, word } = looks[state];
   const affected = service.states[state] ?? 0;
   const stillCalled = service.failOpen && (state === 'failing' || state === 'suspect');
-  const text = stillCalled ? `${word}, still called` : state === 'failing' ? predicate(state, affected) : word;
+  const text = stillCalled ? `${word}, still in use` : word;
   return (
     <State tone={tone} icon={icon}>
       {number(affected)} {text}
@@ -149,7 +149,7 @@ function ServiceState({ service }: { service: Service }) {
   );
 }
 
-/** One element for each state; its marks are a pattern. */
+/** A bar with one tick per instance. Each state is one element, and its ticks are a CSS pattern. */
 function Strip({ service }: { service: Service }) {
   return (
     <span class="strip" role="img" aria-label={`${service.states.usable ?? 0} of ${service.instances} usable`}>

@@ -8,11 +8,11 @@ interface Field<T> {
 }
 
 const policies = {
-  weighted_round_robin: 'turns by weight',
-  least_request: 'the one with fewer calls under way',
-  consistent_hash: 'the same key, the same instance',
-  round_robin: 'strict turns',
-  pick_first: 'one while it can be reached',
+  weighted_round_robin: 'in turn, by weight',
+  least_request: 'fewest requests in flight',
+  consistent_hash: 'same key, same instance',
+  round_robin: 'in turn, ignoring weights',
+  pick_first: 'one instance while it is reachable',
 };
 
 const protocols: Readonly<Record<string, Pick<Check, 'kind' | 'tls'>>> = {
@@ -23,14 +23,14 @@ const protocols: Readonly<Record<string, Pick<Check, 'kind' | 'tls'>>> = {
   tcp: { kind: 'tcp' },
 };
 
-/** The member fills in its default for each 0. */
+/** The member replaces each 0 with its default. */
 const newCheck: Check = { kind: 'http', path: '/', port: 0, intervalMs: 0, timeoutMs: 0, rise: 0, fall: 0 };
 
 export function PolicyField({ value, onChange }: Field<string>) {
   return (
     <>
       <label>
-        How callers choose an instance
+        Load balancing policy
         <select value={value} onChange={(event) => onChange(event.currentTarget.value)}>
           {Object.entries(policies).map(([policy, text]) => (
             <option key={policy} value={policy}>
@@ -39,7 +39,7 @@ export function PolicyField({ value, onChange }: Field<string>) {
           ))}
         </select>
       </label>
-      <p class="hint">For callers that do not say it themselves. They look about every 30 s.</p>
+      <p class="hint">Applies to clients that do not set their own policy. They poll this setting about every 30 s.</p>
     </>
   );
 }
@@ -47,7 +47,7 @@ export function PolicyField({ value, onChange }: Field<string>) {
 export function ChecksField({ value, onChange }: Field<Check[]>) {
   return (
     <fieldset class="field">
-      <legend class="label">Checks for instances that bring none</legend>
+      <legend class="label">Default health checks (for instances that define none)</legend>
       {value.map((check, at) => (
         <fieldset key={at} class="fields check" aria-label={`Check ${at + 1}`}>
           <CheckFields value={check} onChange={(changed) => onChange(value.with(at, changed))} />
@@ -56,11 +56,11 @@ export function ChecksField({ value, onChange }: Field<Check[]>) {
           </Button>
         </fieldset>
       ))}
-      <Button onClick={() => onChange([...value, newCheck])}>Add a check</Button>
+      <Button onClick={() => onChange([...value, newCheck])}>Add check</Button>
       <p class="hint">
         {value.length === 0
-          ? 'There is none: such an instance passes as long as it is registered.'
-          : 'An instance that fails one of them is not usable.'}
+          ? 'No default checks: an instance without its own checks is healthy while it is registered.'
+          : 'An instance that fails any check is not usable.'}
       </p>
     </fieldset>
   );
@@ -84,7 +84,7 @@ function CheckFields({ value, onChange }: Field<Check>) {
           ))}
         </select>
       </label>
-      <Amount label="Port" unset="its own" value={value.port} onChange={(port) => edit({ port })} />
+      <Amount label="Port" unset="instance port" value={value.port} onChange={(port) => edit({ port })} />
       {kind !== 'tcp' && (
         <label class="long">
           {kind === 'http' ? 'Path' : 'Service'}
@@ -95,10 +95,15 @@ function CheckFields({ value, onChange }: Field<Check>) {
           />
         </label>
       )}
-      <Amount label="Every, s" unit={1000} value={value.intervalMs} onChange={(intervalMs) => edit({ intervalMs })} />
-      <Amount label="Timeout, s" unit={1000} value={value.timeoutMs} onChange={(timeoutMs) => edit({ timeoutMs })} />
-      <Amount label="Checks to fail" value={value.fall} onChange={(fall) => edit({ fall })} />
-      <Amount label="Checks to pass" value={value.rise} onChange={(rise) => edit({ rise })} />
+      <Amount
+        label="Interval (s)"
+        unit={1000}
+        value={value.intervalMs}
+        onChange={(intervalMs) => edit({ intervalMs })}
+      />
+      <Amount label="Timeout (s)" unit={1000} value={value.timeoutMs} onChange={(timeoutMs) => edit({ timeoutMs })} />
+      <Amount label="Unhealthy threshold" value={value.fall} onChange={(fall) => edit({ fall })} />
+      <Amount label="Healthy threshold" value={value.rise} onChange={(rise) => edit({ rise })} />
     </>
   );
 }
@@ -108,23 +113,28 @@ export function GuardField({ value, onChange }: Field<Settings['guard']>) {
   return (
     <div class="field">
       <label class="state">
-        <input type="checkbox" checked={!value.off} onChange={() => edit({ off: !value.off })} /> Guard against losing
-        most instances at once
+        <input type="checkbox" checked={!value.off} onChange={() => edit({ off: !value.off })} /> Enable
+        self-preservation
       </label>
-      <p class="hint">When many vanish together without deregistering, they stay listed as suspect.</p>
+      <p class="hint">If many instances expire at once without deregistering, they stay listed as suspect.</p>
       {!value.off && (
         <div class="fields">
-          <Amount label="More than, %" value={value.percent} onChange={(percent) => edit({ percent })} />
-          <Amount label="And at least" value={value.atLeast} onChange={(atLeast) => edit({ atLeast })} />
-          <Amount label="Within, s" unit={1000} value={value.windowMs} onChange={(windowMs) => edit({ windowMs })} />
-          <Amount label="Listed for, s" unit={1000} value={value.holdMs} onChange={(holdMs) => edit({ holdMs })} />
+          <Amount label="Threshold (%)" value={value.percent} onChange={(percent) => edit({ percent })} />
+          <Amount label="Minimum instances" value={value.atLeast} onChange={(atLeast) => edit({ atLeast })} />
+          <Amount label="Window (s)" unit={1000} value={value.windowMs} onChange={(windowMs) => edit({ windowMs })} />
+          <Amount
+            label="Keep listed for (s)"
+            unit={1000}
+            value={value.holdMs}
+            onChange={(holdMs) => edit({ holdMs })}
+          />
         </div>
       )}
     </div>
   );
 }
 
-/** A number in `unit`s; empty for 0. */
+/** A number field that displays its value divided by `unit`. 0 is shown as empty. */
 function Amount({
   label,
   unit = 1,
@@ -132,7 +142,7 @@ function Amount({
   value,
   onChange,
 }: Field<number> & { label: string; unit?: number; unset?: string }) {
-  // What is half typed, such as "0.", stays as it is.
+  // Preserve partial input such as "0." while the user is typing.
   const [typed, setTyped] = useState<string>();
   const type = (text: string) => {
     setTyped(text);

@@ -12,6 +12,7 @@ import { Notice, ReadFailure, WriteFailure } from '../ui/notice.js';
 import { ChecksField, GuardField, PolicyField } from './settings-fields.js';
 
 const parts = ['policy', 'checks', 'guard'] as const;
+const partNames = { policy: 'policy', checks: 'health checks', guard: 'self-preservation settings' };
 
 export function SettingsTab({ name }: { name: ServiceName }) {
   const live = useLive(
@@ -25,12 +26,16 @@ export function SettingsTab({ name }: { name: ServiceName }) {
 
 function Form({ name, published }: { name: ServiceName; published: Settings }) {
   const manages = covers(useSession().may.manageServices, name.namespace, name.service);
-  // Only the parts that were touched, with the version that they were made on.
+  // The edited settings only, plus the version that they are based on.
   const [draft, setDraft] = useState<Partial<Settings>>();
   const write = useWrite();
   const { version, ...shown } = { ...published, ...draft };
   const edit = (change: Partial<Settings>) => setDraft({ ...draft, ...change, version });
-  const changed = list(parts.filter((part) => JSON.stringify(shown[part]) !== JSON.stringify(published[part])));
+  const changed = list(
+    parts
+      .filter((part) => JSON.stringify(shown[part]) !== JSON.stringify(published[part]))
+      .map((part) => partNames[part]),
+  );
   const overtaken = version !== published.version && changed !== '' && !write.busy;
   const undo = () => {
     setDraft(undefined);
@@ -49,12 +54,12 @@ function Form({ name, published }: { name: ServiceName; published: Settings }) {
       {overtaken && (
         <Notice
           tone="warn"
-          title={`Somebody published version ${published.version} meanwhile`}
+          title={`Someone published version ${published.version} while you were editing`}
           actions={
             <Button onClick={() => setDraft({ ...draft, version: published.version })}>Keep my {changed}</Button>
           }
         >
-          Your edit is still here, and would replace its {changed}. “Undo changes” shows it.
+          Your edits are preserved and would overwrite their {changed}. Choose “Undo changes” to see their version.
         </Notice>
       )}
       <WriteFailure of={write} whether={`version ${version + 1} was published`} />
@@ -70,7 +75,7 @@ function Form({ name, published }: { name: ServiceName; published: Settings }) {
             submit
             writes
             busy={write.busy && 'Publishing…'}
-            disabled={overtaken ? 'There is a newer version' : !changed && 'Nothing is changed'}
+            disabled={overtaken ? 'A newer version exists' : !changed && 'No changes'}
           >
             Publish version {published.version + 1}
           </Button>

@@ -1,16 +1,16 @@
-/** The states of instances and services, in words. */
+/** Human-readable descriptions of instance and service states. */
 import type { Instance, InstanceEvent, InstanceState, ServiceSummary } from '../../wire/http/services.js';
 import { count, list, number, quoted, sentence } from '../text/words.js';
 
-/** `one` and `many` follow a number; `why` follows "gets no calls:". */
+/** How each state is displayed. `one` and `many` follow a count, and `why` follows "receives no traffic:". */
 export const looks = {
   failing: {
     tone: 'bad',
     icon: 'bad',
     word: 'failing',
-    one: 'fails its check',
-    many: 'fail their check',
-    why: 'its check fails',
+    one: 'is failing its health check',
+    many: 'are failing their health checks',
+    why: 'its health check is failing',
   },
   suspect: {
     tone: 'warn',
@@ -18,15 +18,15 @@ export const looks = {
     word: 'suspect',
     one: 'is suspect',
     many: 'are suspect',
-    why: 'its lease has ended',
+    why: 'its lease has expired',
   },
   down: {
     tone: 'warn',
     icon: 'warn',
     word: 'down',
-    one: 'says it is down',
-    many: 'say they are down',
-    why: 'it says it is down',
+    one: 'reports that it is down',
+    many: 'report that they are down',
+    why: 'it reports that it is down',
   },
   draining: {
     tone: 'rest',
@@ -66,7 +66,7 @@ export const looks = {
     word: 'not checked yet',
     one: 'is not checked yet',
     many: 'are not checked yet',
-    why: 'no check has passed yet',
+    why: 'no health check has passed yet',
   },
   usable: { tone: 'ok', icon: 'ok', word: 'usable', one: 'is usable', many: 'are usable', why: '' },
 } as const satisfies Record<InstanceState, object>;
@@ -79,50 +79,53 @@ export function worstState({ states }: ServiceSummary): InstanceState {
   return worstFirst.find((state) => states[state]) ?? 'usable';
 }
 
-/** "fails its check", for so many. */
+/** Returns the singular or plural phrase for a state, such as "is draining". */
 export function predicate(state: InstanceState, instances: number): string {
   return instances === 1 ? looks[state].one : looks[state].many;
 }
 
-/** Undefined: it needs nobody. */
+/** Returns the severity of a service's problem, or undefined if it needs no attention. */
 export function attentionOf(service: Counted): 'bad' | 'warn' | undefined {
-  // Whatever the reason: programs want to call it, and cannot.
+  // A service with subscribers but no instance to call is always critical.
   if (service.called === 0 && service.subscribers) return 'bad';
   const { tone } = looks[worstState(service)];
   return tone === 'bad' || tone === 'warn' ? tone : undefined;
 }
 
-/** The lower, the worse: by state, then by the share that is usable. */
+/** Returns a sort key (lower is worse) based on the worst state and then the usable fraction. */
 export function rankOf(service: Counted): number {
   if (service.called === 0 && service.subscribers) return -1;
   if (service.instances === 0) return worstFirst.length + 1;
   return worstFirst.indexOf(worstState(service)) + (service.states.usable ?? 0) / service.instances;
 }
 
-/** "3 of 12 instances fail their check". */
+/** Summarizes a service's worst state, such as "3 of 12 instances are draining". */
 export function troubleText(service: ServiceSummary): string {
   const state = worstState(service);
   const affected = service.states[state] ?? 0;
-  if (service.instances === 0) return 'no instance is registered';
+  if (service.instances === 0) return 'no instances are registered';
   const who =
     service.instances === 1 ? 'its only instance' : `${number(affected)} of ${number(service.instances)} instances`;
   return `${who} ${predicate(state, affected)}`;
 }
 
-/** What it means for callers that not all instances are usable. */
+/** Describes the effect on clients when some instances are not usable. */
 export function callersText(service: Counted): string {
   const { failOpen, called, subscribers } = service;
   if (failOpen)
     return called === 1
-      ? 'No other is up, so callers still use it.'
-      : `Fewer than half pass, so callers use all ${number(called)} that are up.`;
+      ? 'No other instance is up, so clients still use it.'
+      : `Fewer than half are healthy, so clients use all ${number(called)} that are up.`;
   if (called > 0 && called + (service.states[worstState(service)] ?? 0) === service.instances)
-    return `Callers use the other ${called === 1 ? 'one' : number(called)}.`;
-  if (called > 0) return `Callers use ${called === 1 ? 'the one that is' : `the ${number(called)} that are`} usable.`;
-  return `${subscribers ? count(subscribers, 'subscriber has', 'subscribers have') : 'Callers have'} nobody to call.`;
+    return `Clients use the other ${called === 1 ? 'one' : number(called)}.`;
+  if (called > 0) return `Clients use ${called === 1 ? 'the one that is' : `the ${number(called)} that are`} usable.`;
+  return `${subscribers ? count(subscribers, 'subscriber has', 'subscribers have') : 'Clients have'} no instance to call.`;
 }
 
-/** "9 of 12 instances are usable. 3 fail their check; all of them run 2.14.1, the others 2.14.0." */
+/**
+ * Summarizes a service, such as "9 of 12 instances are usable. 3 are suspect; all of them run 2.14.1, the others
+ * 2.14.0."
+ */
 export function serviceText(service: Counted, instances: readonly Instance[]): string {
   const { usable = 0 } = service.states;
   if (service.instances === 0) return callersText(service);
@@ -142,7 +145,7 @@ export function serviceText(service: Counted, instances: readonly Instance[]): s
   ].join(' ');
 }
 
-/** What all in this state have in common, and none of the usable ones has. */
+/** Describes a version, address or zone that all instances in this state share and no usable instance has. */
 function sharedBy(state: InstanceState, instances: readonly Instance[]): string {
   const affected = instances.filter((instance) => instance.state === state);
   const usable = instances.filter((instance) => instance.state === 'usable');
@@ -160,7 +163,10 @@ function sharedBy(state: InstanceState, instances: readonly Instance[]): string 
   return '';
 }
 
-/** @param who such as "c-04 and c-07", who are `instances` in number */
+/**
+ * @param who The affected instances, such as "c-04 and c-07".
+ * @param instances How many instances `who` refers to.
+ */
 export function eventText(
   { what, status, health, version, reason, by }: InstanceEvent,
   who: string,
@@ -168,18 +174,21 @@ export function eventText(
 ): string {
   if (what === 'registered') return `${who} registered${version && `, version ${version}`}`;
   if (what === 'health') {
-    if (health === 'PASSING') return `${who} ${instances === 1 ? 'passes its' : 'pass their'} check`;
+    if (health === 'PASSING')
+      return `${who} ${instances === 1 ? 'is passing its health check' : 'are passing their health checks'}`;
     return `${who} ${predicate(({ FAILING: 'failing', SUSPECT: 'suspect', UNCHECKED: 'unchecked' } as const)[health], instances)}`;
   }
   if (status === 'UP') return `${who} ${instances === 1 ? 'is' : 'are'} up`;
-  if (by && status === 'DRAINING') return `${by} drains ${who}${quoted(reason)}`;
+  if (by && status === 'DRAINING') return `${by} started draining ${who}${quoted(reason)}`;
   if (by && status === 'DOWN') return `${by} took ${who} out of service${quoted(reason)}`;
   return `${who} ${predicate(({ DRAINING: 'draining', DOWN: 'down', STARTING: 'starting' } as const)[status], instances)}${quoted(reason)}`;
 }
 
 const mostMarks = 60;
 
-/** How many marks of a strip each state gets: one an instance, or above 60 in proportion, and never none. */
+/**
+ * Returns the number of ticks for each state: one per instance, or scaled to 60 in total with at least one per state.
+ */
 export function marksOf({
   states,
   instances,

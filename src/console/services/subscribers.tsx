@@ -18,28 +18,28 @@ export function useSubscribers(name: ServiceName): Live<Subscribers> {
   );
 }
 
-/** Who calls it, and who has the newest list? */
+/** Lists a service's subscribers and whether each has the latest instance list. */
 export function SubscribersTab({ name, of }: { name: ServiceName; of: Live<Subscribers> }) {
   return (
     <>
       <p class="lead">
-        Programs that follow the instances. A drain waits until each that has a name has confirmed. Those that only ask
-        now and then, as by DNS, are not known.
+        Clients that watch this service. A drain waits for every named subscriber to acknowledge it. Clients that poll,
+        for example through DNS, are not listed.
       </p>
       <SubscriberTable
         of={of}
         has={listOf}
-        empty={<Empty command={quorate('service', 'watch', nameOf(name))}>No program follows this service.</Empty>}
+        empty={<Empty command={quorate('service', 'watch', nameOf(name))}>No clients are watching this service.</Empty>}
       />
     </>
   );
 }
 
 function listOf({ current, revision }: Subscriber) {
-  if (current) return <State tone="ok">the newest list</State>;
+  if (current) return <State tone="ok">the latest list</State>;
   return (
     <State tone="warn">
-      {revision === 0 ? 'no list confirmed yet' : `an older list, of revision ${number(revision)}`}
+      {revision === 0 ? 'no list acknowledged yet' : `an older list (revision ${number(revision)})`}
     </State>
   );
 }

@@ -9,7 +9,7 @@ export function hexOf(bytes: Uint8Array, between = ''): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(between);
 }
 
-/** As text; as hex if they are no UTF-8, or hold control characters that nobody would see. */
+/** Formats bytes as text, or as hex if they are not UTF-8 or contain invisible control characters. */
 export function readable(given: Bytes): string {
   if ('hex' in given) return `0x${given.hex}`;
   return /(?![\t\n\r])\p{Cc}/u.test(given.text) ? `0x${hexOf(bytesOf(given))}` : given.text;

@@ -5,7 +5,7 @@ const hour = 60 * minute;
 const day = 24 * hour;
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
-/** "240 ms", "1.5 s", "4 min", "9 days". */
+/** Formats a duration, such as "240 ms", "1.5 s", "4 min" or "9 days". */
 export function duration(ms: number): string {
   if (ms < 1000) return `${Number(Math.max(0, ms).toFixed(ms < 10 ? 1 : 0))} ms`;
   if (ms < minute) return `${Number((ms / 1000).toFixed(ms < 10_000 ? 1 : 0))} s`;
@@ -13,19 +13,19 @@ export function duration(ms: number): string {
   return ms < day ? `${Math.floor(ms / hour)} h` : count(Math.floor(ms / day), 'day');
 }
 
-/** To the nearest unit: what comes in 8 h 59 min does not come "in 8 h". */
+/** Formats a future offset, rounded to the nearest unit so that 8 h 59 min is not shown as "in 8 h". */
 export function ahead(ms: number): string {
   const unit = [day, hour, minute].find((each) => ms >= each) ?? 1000;
   return `in ${duration(Math.max(1, Math.round(ms / unit)) * unit)}`;
 }
 
-/** "4 min ago" up to a day, then the date. */
+/** Formats a past time as "4 min ago", or as a date if it is more than a day ago. */
 export function ago(at: number, now: number): string {
   if (now - at < minute) return 'just now';
   return now - at < day ? `${duration(now - at)} ago` : date(at, now);
 }
 
-/** "14:02:11" today, else "16 Dec, 09:12". */
+/** Formats a time as "14:02:11" if it is today, and otherwise as "16 Dec, 09:12". */
 export function clock(at: number, now: number): string {
   const time = new Date(at).toTimeString();
   const today = new Date(at).toDateString() === new Date(now).toDateString();

@@ -2,12 +2,12 @@ export function number(value: number): string {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
-/** "1 instance", "2,000 instances"; `count(3, 'fails', 'fail')` for verbs. */
+/** Formats a count with a singular or plural word: "1 instance", "2,000 instances". */
 export function count(value: number, one: string, many = `${one}s`): string {
   return `${number(value)} ${value === 1 ? one : many}`;
 }
 
-/** "a, b and c"; beyond `most`, "a, b, c and 7 more". */
+/** Joins words as "a, b and c". Beyond `max` words, ends with "and 7 more". */
 export function list(words: readonly string[], most = 7): string {
   const shown = words.length > most ? [...words.slice(0, most), `${number(words.length - most)} more`] : words;
   return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
@@ -20,18 +20,18 @@ export function size(bytes: number): string {
   return `${value < 10 ? Number(value.toFixed(1)) : number(value)} ${units[power]}`;
 }
 
-/** A member's message as a sentence. One that begins with a name such as n1 keeps its spelling. */
+/** Capitalizes a server message and adds a period. A leading name such as n1 is left unchanged. */
 export function sentence(text: string): string {
   const begun = text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase());
   return /[.?]$|^$/.test(begun) ? begun : `${begun}.`;
 }
 
-/** Somebody's words after what they did, if there are any: `ann drains it` + `: “new disk”`. */
+/** Formats an optional comment as a suffix, such as `: “new disk”`. */
 export function quoted(words: string): string {
   return words === '' ? '' : `: “${words}”`;
 }
 
-/** The order of names, as the command lists them. */
+/** Compares names in the same order as the CLI. */
 export function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

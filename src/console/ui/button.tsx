@@ -3,11 +3,11 @@ import { useNotLive } from '../data/live.js';
 
 interface Props {
   readonly kind?: 'main' | 'harm' | 'bare';
-  /** Why it cannot be pressed. It stays focusable, and its title says this. */
+  /** The reason why the button is disabled. It stays focusable and shows the reason as its tooltip. */
   readonly disabled?: string | false | undefined;
-  /** It changes something in the cluster, so it is off while the page is not live. */
+  /** True if the button changes the cluster. It is then disabled while the page is disconnected. */
   readonly writes?: boolean;
-  /** What it says while it works, such as "Publishing…". */
+  /** The label to show while the action is running, such as "Publishing…". */
   readonly busy?: string | false | undefined;
   readonly submit?: boolean;
   readonly autofocus?: boolean;
@@ -17,7 +17,7 @@ interface Props {
 
 export function Button({ kind, disabled, writes, busy, submit, autofocus, onClick, children }: Props) {
   const notLive = useNotLive();
-  const why = (writes && notLive && 'The page is not live: nothing can be changed from it') || disabled || undefined;
+  const why = (writes && notLive && 'Changes are disabled while the page is disconnected') || disabled || undefined;
   const off = Boolean(why || busy);
   return (
     <button

@@ -4,7 +4,7 @@ import { Icon } from './icon.js';
 
 const confirmMs = 1500;
 
-/** A command to copy. Each of `words` reaches the program as one argument, whatever is in it. */
+/** A copyable shell command. Each of `words` is quoted as one argument. */
 export function Command({ words }: { words: readonly string[] }) {
   const code = useRef<HTMLElement>(null);
   const [copied, setCopied] = useState(false);
@@ -25,7 +25,7 @@ export function Command({ words }: { words: readonly string[] }) {
       <button
         class="button bare icon"
         type="button"
-        aria-label={copied ? 'Copied' : 'Copy the command'}
+        aria-label={copied ? 'Copied' : 'Copy command'}
         onClick={() => code.current && void copy(code.current).then(setCopied)}
       >
         <Icon name={copied ? 'yes' : 'copy'} />
@@ -39,13 +39,13 @@ async function copy(element: HTMLElement): Promise<boolean> {
     await navigator.clipboard.writeText(element.textContent);
     return true;
   } catch {
-    // Without TLS there is no navigator.clipboard. If this fails too, the text is left selected.
+    // navigator.clipboard is unavailable without TLS. If this fallback also fails, the text stays selected.
     getSelection()?.selectAllChildren(element);
     return document.execCommand('copy');
   }
 }
 
-/** A command of ours for the cluster that this page shows. */
+/** Builds a `quorate` command line that targets the cluster that this console shows. */
 export function quorate(...words: string[]): string[] {
   const endpoint =
     location.protocol === 'https:'

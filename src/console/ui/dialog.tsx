@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 
-/** The ref of a native dialog that is open as long as it is rendered. The focus goes in, and comes back. */
+/** Returns a ref for a native modal dialog that is open while it is rendered. Focus is restored when it closes. */
 export function useModal() {
   const ref = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
@@ -10,7 +10,7 @@ export function useModal() {
     dialog?.showModal();
     return () => {
       dialog?.close();
-      // What was done in it may have taken away the button that opened it.
+      // The dialog's action may have removed the button that opened it.
       if (!opener?.isConnected) document.querySelector('main')?.focus({ preventScroll: true });
     };
   }, []);
@@ -19,9 +19,9 @@ export function useModal() {
 
 interface Props {
   readonly title: ComponentChildren;
-  /** Esc was pressed. */
+  /** Called when the user presses Esc. */
   readonly onClose: () => void;
-  /** Enter in a field, or a button with `submit`. */
+  /** Called on Enter in a field, or when a `submit` button is pressed. */
   readonly onSubmit?: () => void;
   readonly actions: ComponentChildren;
   readonly children: ComponentChildren;

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { Button } from './button.js';
 import { Command } from './command.js';
 
-/** One sentence, and the command that fills it. */
+/** An empty state: a short message and, optionally, a command that creates the first item. */
 export function Empty({ command, children }: { command?: readonly string[] | undefined; children: ComponentChildren }) {
   return (
     <div class="empty">
@@ -12,12 +12,12 @@ export function Empty({ command, children }: { command?: readonly string[] | und
   );
 }
 
-/** @param props.what such as "instance" */
+/** @param props.what A singular noun, such as "instance". */
 export function NoMatch({ what, onClear }: { what: string; onClear: () => void }) {
   return (
     <div class="empty actions">
       <p>No {what} matches</p>
-      <Button onClick={onClear}>Clear the filter</Button>
+      <Button onClick={onClear}>Clear filter</Button>
     </div>
   );
 }

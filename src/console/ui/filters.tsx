@@ -1,4 +1,4 @@
-/** Controls that keep their value in the query, under `name`. */
+/** Filter controls that store their value in the query parameter `name`. */
 import { setQuery, usePlace } from '../frame/router.js';
 import { number } from '../text/words.js';
 import type { Choice } from './layout.js';
@@ -32,7 +32,7 @@ export function TextFilter({
 
 export function SelectFilter(props: { name: string; label: string; all: string; values: readonly string[] }) {
   const chosen = useParameter(props.name);
-  // A link may name a value that is gone.
+  // The URL may contain a value that no longer exists.
   const values = chosen === '' || props.values.includes(chosen) ? props.values : [chosen, ...props.values];
   return (
     <select
@@ -69,7 +69,7 @@ export function Chips({ name, label, choices }: { name: string; label: string; c
   );
 }
 
-/** Whether a text in lower case has every word of what was typed. */
+/** Returns a function that tests whether a lowercase text contains every typed word. */
 export function matcher(typed: string): (text: string) => boolean {
   const words = typed.toLowerCase().split(/\s+/).filter(Boolean);
   return (text) => words.every((word) => text.includes(word));

@@ -76,7 +76,7 @@ const shapes = {
 
 export type IconName = keyof typeof shapes;
 
-/** Decoration: what it means stands beside it in words. */
+/** A decorative icon, hidden from screen readers. Always accompany it with text. */
 export function Icon(props: { name: IconName; class?: string }) {
   return (
     <svg class={props.class} viewBox="0 0 16 16" aria-hidden="true">

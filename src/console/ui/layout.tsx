@@ -12,23 +12,23 @@ export function useTitle(title: string): void {
 }
 
 interface HeadProps {
-  /** Of the window. */
+  /** The browser window's title. */
   readonly title: string;
-  /** A sentence that answers the view's question; by default the title. */
+  /** The page heading, usually a one-line status. Defaults to the title. */
   readonly heading?: ComponentChildren;
   readonly crumbs?: readonly (readonly [text: string, href: string])[];
   readonly actions?: ComponentChildren;
   readonly children?: ComponentChildren;
 }
 
-/** The beginning of every view, with its one h1. */
+/** The header of every view, which contains its only h1. */
 export function Head({ title, heading = title, crumbs, actions, children }: HeadProps) {
   useTitle(title);
   return (
     <div class="head">
       <div>
         {crumbs && (
-          <nav class="crumbs" aria-label="Where you are">
+          <nav class="crumbs" aria-label="Breadcrumb">
             {crumbs.map(([text, to], at) => (
               <>
                 {at > 0 && ' / '}
@@ -64,13 +64,13 @@ export function Section(props: {
 }
 
 export interface Choice {
-  /** In the query; empty for the default. */
+  /** The query parameter's value. Empty for the default choice. */
   readonly value: string;
   readonly text: string;
   readonly count?: number | undefined;
 }
 
-/** Links to `?view=`. */
+/** Tabs that link to `?view=`. */
 export function Tabs({ label, tabs }: { label: string; tabs: readonly Choice[] }) {
   const { path, query } = usePlace();
   const current = tabs.find((tab) => tab.value === query.get('view')) ?? tabs[0];
@@ -89,7 +89,7 @@ export function Tabs({ label, tabs }: { label: string; tabs: readonly Choice[] }
   );
 }
 
-/** One of `<ol class="steps">`. */
+/** An item in `<ol class="steps">`. */
 export function Step({ title, children }: { title: ComponentChildren; children: ComponentChildren }) {
   return (
     <li>
@@ -101,7 +101,7 @@ export function Step({ title, children }: { title: ComponentChildren; children: 
   );
 }
 
-/** One of `<dl class="facts">`; nothing if there is nothing to say. */
+/** An entry in `<dl class="facts">`. Renders nothing if it has no content. */
 export function Fact({ name, mono, children }: { name: string; mono?: boolean; children: ComponentChildren }) {
   return children ? (
     <>

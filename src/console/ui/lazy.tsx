@@ -5,7 +5,7 @@ import { Button } from './button.js';
 import { Loading } from './loading.js';
 import { Notice } from './notice.js';
 
-/** A component whose code is fetched when it is first shown. */
+/** Wraps a component whose code is loaded when it is first rendered. */
 export function lazy<Props extends object>(load: () => Promise<ComponentType<Props>>): ComponentType<Props> {
   const loaded = new Store<{ View?: ComponentType<Props>; failed?: boolean }>({});
   return (props: Props) => {
@@ -19,11 +19,11 @@ export function lazy<Props extends object>(load: () => Promise<ComponentType<Pro
     }, []);
     if (View) return <View {...props} />;
     if (!failed) return <Loading what="this view" />;
-    // A browser does not ask a second time for a module that failed.
-    const reload = <Button onClick={() => location.reload()}>Load the page again</Button>;
+    // Reload the whole page, because browsers do not retry a failed module import.
+    const reload = <Button onClick={() => location.reload()}>Reload page</Button>;
     return (
       <Notice tone="bad" title="This part of the console could not be loaded" actions={reload}>
-        The member did not answer, or has been upgraded since the page was loaded.
+        The member did not respond, or it has been upgraded since the page was loaded.
       </Notice>
     );
   };

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 
 const patienceMs = 300;
 
-/** Nothing at first, as most answers come sooner than an eye; then grey bars that do not move. */
+/** A static loading skeleton. It appears only after a short delay, so that fast responses cause no flicker. */
 export function Loading({ what, children }: { what: string; children?: ComponentChildren }) {
   const [late, setLate] = useState(false);
   useEffect(() => {

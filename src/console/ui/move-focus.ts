@@ -1,4 +1,4 @@
-/** For `onKeyDown` of a list that is no table: the arrows move among its controls. */
+/** An `onKeyDown` handler that moves the focus through a list's controls with the arrow keys. */
 export function moveFocus(event: KeyboardEvent & { currentTarget: HTMLElement }): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   if (step === undefined) return;

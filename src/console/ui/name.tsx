@@ -1,4 +1,4 @@
-/** `prod/checkout`, as on the command line, with the namespace paler. */
+/** Shows a name such as `prod/checkout`, with the namespace dimmed. */
 export function Name({ namespace, name }: { namespace: string; name: string }) {
   return (
     <>

@@ -9,13 +9,13 @@ import { LoginLink } from './login-link.js';
 interface Props {
   readonly tone?: 'calm' | 'warn' | 'bad';
   readonly title?: ComponentChildren;
-  /** As in docs/reference/errors.md. */
+  /** The error reason (see docs/reference/errors.md). */
   readonly reason?: string | undefined;
   readonly actions?: ComponentChildren;
   readonly children?: ComponentChildren;
 }
 
-/** What happened, whether anything changed, and what to do. */
+/** A message box that should say what happened, whether anything changed, and what to do. */
 export function Notice({ tone = 'calm', title, reason, actions, children }: Props) {
   return (
     <div class={`notice ${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
@@ -34,7 +34,7 @@ export function Notice({ tone = 'calm', title, reason, actions, children }: Prop
   );
 }
 
-/** @param props.what such as "the services" */
+/** @param props.what A noun phrase, such as "the services". */
 export function ReadFailure({ what, of }: { what: string; of: { error: ApiError | undefined; reload(): void } }) {
   const { error } = of;
   if (!error) return null;
@@ -42,16 +42,16 @@ export function ReadFailure({ what, of }: { what: string; of: { error: ApiError 
   return (
     <Notice
       tone={denied ? 'calm' : 'bad'}
-      title={denied ? `You may not see ${what}` : `Cannot read ${what}`}
+      title={denied ? `You do not have access to ${what}` : `Cannot load ${what}`}
       reason={error.reason}
-      actions={error.status === 401 ? <LoginLink /> : error.mayPass && <Button onClick={of.reload}>Ask again</Button>}
+      actions={error.status === 401 ? <LoginLink /> : error.mayPass && <Button onClick={of.reload}>Retry</Button>}
     >
       {sentence(error.message)}
     </Notice>
   );
 }
 
-/** @param props.whether ends "It is not known yet if …": "version 13 was published" */
+/** @param props.whether Completes "It is unknown whether …", for example with "version 13 was published". */
 export function WriteFailure({ whether, of }: { whether: string; of: Write }) {
   const { error } = of;
   if (!error) return null;
@@ -61,22 +61,22 @@ export function WriteFailure({ whether, of }: { whether: string; of: Write }) {
         {sentence(error.message)}
       </Notice>
     );
-  // The member's own sentence may say "not applied", which holds only for this one try.
+  // The member's message may say "not applied", which is true only for this attempt.
   const cause =
-    error.reason === 'NO_QUORUM' ? 'No majority of the members confirmed it in time.' : sentence(error.message);
+    error.reason === 'NO_QUORUM' ? 'A quorum of members did not confirm the write in time.' : sentence(error.message);
   const actions = (
     <>
-      <Button writes busy={of.busy && 'Asking…'} onClick={of.again}>
-        Ask again
+      <Button writes busy={of.busy && 'Retrying…'} onClick={of.again}>
+        Retry
       </Button>
       <a class="button" href="/members">
-        Look at the members
+        View members
       </a>
     </>
   );
   return (
-    <Notice tone="bad" title={`It is not known yet if ${whether}`} reason={error.reason} actions={actions}>
-      {cause} Ask again: this sends the same request, and it counts once.
+    <Notice tone="bad" title={`It is unknown whether ${whether}`} reason={error.reason} actions={actions}>
+      {cause} Retrying is safe: the request is applied at most once.
     </Notice>
   );
 }

@@ -5,7 +5,7 @@ import { ReadFailure } from './notice.js';
 import { Table } from './table.js';
 import type { Column } from './table-head.js';
 
-/** Things with ids, newest first, of which older ones are read when the person asks. */
+/** A table of rows with IDs, newest first, with a button that loads older rows. */
 export function PagedTable<Row extends { readonly id: number }>({
   of,
   ...table
@@ -28,7 +28,7 @@ export function PagedTable<Row extends { readonly id: number }>({
       )}
       {of.more && (
         <Button kind="bare" onClick={of.more}>
-          Show older ones
+          Show older
         </Button>
       )}
     </>

@@ -1,9 +1,12 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-/** Beyond those in sight, at each end. */
+/** The number of extra rows to render above and below the viewport. */
 const spareRows = 2;
 
-/** Which of `total` rows of one height are in sight in the element of `port`. All, unless `virtual`. */
+/**
+ * Virtual scrolling: returns the range of equal-height rows that are visible in `port`. Returns all rows unless
+ * `virtual` is set.
+ */
 export function useRowWindow(total: number, virtual: boolean) {
   const port = useRef<HTMLElement>(null);
   const [top, setTop] = useState(0);
@@ -25,7 +28,7 @@ export function useRowWindow(total: number, virtual: boolean) {
 
   const inSight = Math.ceil(portHeight / rowHeight);
   const onScroll = () => setTop(Math.floor((port.current?.scrollTop ?? 0) / rowHeight));
-  /** Scrolls no further than it takes to see the row below the table's head. */
+  /** Scrolls just far enough to show the row below the table header. */
   const reveal = (index: number) => {
     const element = port.current;
     if (!element || !virtual || (index === 0 && top === 0)) return;

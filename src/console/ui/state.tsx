@@ -1,10 +1,10 @@
 import type { ComponentChildren } from 'preact';
 import { Icon, type IconName } from './icon.js';
 
-/** `bad`: something fails. `warn`: it works, and somebody should look. `rest`: somebody wanted it so. */
+/** `bad` is a failure, `warn` works but needs attention, and `rest` is an intentional state such as maintenance. */
 export type Tone = 'ok' | 'bad' | 'warn' | 'rest';
 
-/** A shape and a word, then a colour. */
+/** A status label. The icon and text carry the meaning, so that it does not depend on color. */
 export function State({ tone, icon, children }: { tone: Tone; icon?: IconName; children: ComponentChildren }) {
   return (
     <span class={`state is-${tone}`}>

@@ -1,11 +1,14 @@
 const newForMs = 4000;
 
-/** Keeps a list from moving under the hand: values change in place, while rows keep their order, and come and go only when the hand is away. */
+/**
+ * Keeps a live list from shifting under the pointer. Values update in place and rows keep their order. Rows are added
+ * or removed only while the user is not interacting with the list.
+ */
 export class SteadyRows<Row> {
   rows: readonly Row[];
-  /** New rows that are held back. */
+  /** The number of new rows that are not shown yet. */
   waiting = 0;
-  /** Keys of rows that are only shown so that the others stay where they are. */
+  /** The keys of removed rows that are still shown so that the other rows do not move. */
   gone: ReadonlySet<string> = new Set();
   private given: readonly Row[];
   private readonly arrivals = new Map<string, number>();
@@ -32,7 +35,7 @@ export class SteadyRows<Row> {
     return this.arrivals.has(key);
   }
 
-  /** When the last row stops being new; undefined: none is. */
+  /** When the last new row loses its highlight, or undefined if no row is new. */
   get settlesAt(): number | undefined {
     const last = [...this.arrivals.values()].at(-1);
     return last === undefined ? undefined : last + newForMs;
@@ -44,7 +47,10 @@ export class SteadyRows<Row> {
     this.waiting = current.size - (shown.size - this.gone.size);
   }
 
-  /** New rows take the places that they have in the given order; the others fill the rest in their old order. */
+  /**
+   * Inserts new rows at their positions in the given order. Existing rows fill the other positions in their previous
+   * order.
+   */
   private merge(current: ReadonlyMap<string, Row>, shown: ReadonlySet<string>, now: number): void {
     const kept = [...shown].filter((key) => current.has(key)).values();
     this.rows = [...current].map(([key, row]) => {

@@ -6,12 +6,12 @@ import { SteadyRows } from './steady-rows.js';
 interface Props<Row> {
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
-  /** Changes when the person asks for other rows or another order: these are shown at once. */
+  /** Identifies the filter and sort order. When it changes, the new rows are shown immediately. */
   readonly asked?: string;
   readonly children: (rows: readonly Row[], classOf: (row: Row) => string | undefined) => ComponentChildren;
 }
 
-/** Around a live list. While the pointer or the focus is in it, new rows wait behind "3 new". */
+/** Wraps a live list. While it has the pointer or the focus, new rows are held behind a "3 new" button. */
 export function Steady<Row>({ rows, keyOf, asked = '', children }: Props<Row>) {
   const box = useRef<HTMLDivElement>(null);
   const state = useRef<{ asked: string; list: SteadyRows<Row> }>(null);
@@ -20,7 +20,7 @@ export function Steady<Row>({ rows, keyOf, asked = '', children }: Props<Row>) {
   list.update(rows, box.current?.matches(':hover, :has(:focus-visible)') ?? false, Date.now());
   const redraw = useRedraw(list.settlesAt);
 
-  // A moment later it is known where the focus went.
+  // Redraw asynchronously, once the focus has moved to its new element.
   const left = () => list.waiting + list.gone.size > 0 && setTimeout(redraw);
   const release = () => redraw(list.update(rows, false, Date.now()));
   const classOf = (row: Row) => (list.gone.has(keyOf(row)) ? 'gone' : list.isNew(keyOf(row)) ? 'new' : undefined);
@@ -36,7 +36,7 @@ export function Steady<Row>({ rows, keyOf, asked = '', children }: Props<Row>) {
   );
 }
 
-/** Renders again at that time, and whenever what it returns is called. */
+/** Re-renders at the given time. Returns a function that re-renders immediately. */
 function useRedraw(at: number | undefined): (cause: unknown) => void {
   const [, redraw] = useReducer<number, unknown>((turn) => turn + 1, 0);
   useEffect(() => {

@@ -10,33 +10,33 @@ import { withKeys } from './with-keys.js';
 
 interface Props {
   readonly of: Live<Subscribers>;
-  /** What a subscriber works with. */
+  /** Renders the version or instance list that a subscriber is using. */
   readonly has: (subscriber: Subscriber) => ComponentChildren;
   readonly empty: ComponentChildren;
 }
 
 type Row = Subscriber & { readonly key: string };
 
-/** Who follows a service or a document. */
+/** Lists the subscribers of a service or document. */
 export function SubscriberTable({ of, has, empty }: Props) {
   const { data, error } = of;
   if (error && !data) return <ReadFailure what="the subscribers" of={of} />;
   const columns: Column<Row>[] = [
     {
-      title: 'Program',
+      title: 'Subscriber',
       names: true,
       cellClass: 'mono',
-      cell: ({ name, consumer }) => consumer || name || <span class="faint">no name</span>,
+      cell: ({ name, consumer }) => consumer || name || <span class="faint">unnamed</span>,
     },
-    { title: 'Has', cell: has },
+    { title: 'Using', cell: has },
     { title: 'Address', class: 'opt', cellClass: 'mono', cell: ({ address }) => address },
-    { title: 'Served by', class: 'opt', cell: ({ member }) => member },
+    { title: 'Member', class: 'opt', cell: ({ member }) => member },
     { title: 'Since', class: 'num opt', cellClass: 'quiet', cell: ({ sinceMs }) => <Time at={sinceMs} as="span" /> },
   ];
   return (
     <>
       {data && data.silent.length > 0 && (
-        <Notice tone="warn">No answer from {list(data.silent)}: subscribers that are served there are missing.</Notice>
+        <Notice tone="warn">No response from {list(data.silent)}: some subscribers are missing.</Notice>
       )}
       <Table
         label="Subscribers"
@@ -47,7 +47,7 @@ export function SubscriberTable({ of, has, empty }: Props) {
       />
       {data && data.total > data.subscribers.length && (
         <p class="hint">
-          {number(data.subscribers.length)} of {number(data.total)} are listed, those that lag first.
+          {number(data.subscribers.length)} of {number(data.total)} are shown, lagging subscribers first.
         </p>
       )}
     </>

@@ -8,26 +8,32 @@ export interface Column<Row> {
   /** Shown in place of the title. */
   readonly head?: ComponentChildren;
   readonly cell: (row: Row) => ComponentChildren;
-  /** Its cells name their rows. */
+  /** True if the column's cells are row headers. */
   readonly names?: boolean;
-  /** Of head and cells: `num`; `opt`, `snug` and `roomy` for what narrower windows do without. */
+  /**
+   * Classes for the header and cells: `num` for numbers, and `opt`, `snug` or `roomy` to hide the column in narrower
+   * windows.
+   */
   readonly class?: string;
-  /** Of the cells alone: `mono`, `quiet`. */
+  /** Classes for the cells only, such as `mono` or `quiet`. */
   readonly cellClass?: string;
-  /** In a long table, whose columns cannot follow their contents. */
+  /** The column's width in a virtualized table, where columns cannot size to their content. */
   readonly width?: string;
 }
 
 export interface Order {
-  /** Titles of the columns that one can sort by. */
+  /** The titles of the sortable columns. */
   readonly titles: readonly string[];
   readonly by: string;
-  /** Counts the times that the person asked. */
+  /** Counts clicks on a column header, so that clicking the same column sorts again. */
   readonly turn: number;
   choose(title: string): void;
 }
 
-/** Sorts by `?sort=`. @param orders by the title of a column; the first is the default */
+/**
+ * Sorts rows by the `?sort=` parameter.
+ * @param orders Comparators by column title. The first is the default.
+ */
 export function useOrder<Row>(
   rows: readonly Row[] | undefined,
   orders: Readonly<Record<string, (a: Row, b: Row) => number>>,
@@ -65,7 +71,7 @@ export function TableHead<Row>({
             aria-sort={order?.by === title ? 'other' : undefined}
           >
             {order?.titles.includes(title) ? (
-              <button type="button" title="Sort anew" onClick={() => order.choose(title)}>
+              <button type="button" title="Sort by this column" onClick={() => order.choose(title)}>
                 {title}
                 {order.by === title && ' ↓'}
               </button>

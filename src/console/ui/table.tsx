@@ -5,34 +5,34 @@ import { useRowWindow } from './row-window.js';
 import { Steady } from './steady.js';
 import { type Column, type Order, TableHead } from './table-head.js';
 
-/** From so many rows on only those in sight are in the page. */
+/** Tables with at least this many rows are virtualized. */
 export const manyRows = 200;
 
 interface Props<Row> {
   readonly label: string;
   readonly columns: readonly Column<Row>[];
-  /** Undefined while they load. */
+  /** The rows, or undefined while loading. */
   readonly rows: readonly Row[] | undefined;
   readonly keyOf: (row: Row) => string;
-  /** Changes with the filter; see Steady. */
+  /** Identifies the current filter. See Steady. */
   readonly asked?: string;
-  /** How many are read: the rows of a further page were asked for, and do not wait. */
+  /** The number of loaded pages. Rows of a newly loaded page are shown immediately. */
   readonly pages?: number | undefined;
   readonly order?: Order;
-  /** In place of a table without rows. */
+  /** Shown instead of the table if there are no rows. */
   readonly empty?: ComponentChildren;
-  /** Long, however few rows the filter leaves. */
+  /** Virtualizes the table even if the filter leaves few rows. */
   readonly many?: boolean;
   readonly class?: string;
-  /** Key of the chosen row. */
+  /** The key of the selected row. */
   readonly chosen?: string | undefined;
-  /** A row was clicked, or reached by an arrow. */
+  /** Called when a row is clicked or reached with the arrow keys. */
   readonly onChoose?: (row: Row) => void;
-  /** The last row is in sight: time for the next page. */
+  /** Called when the last row becomes visible, to load the next page. */
   readonly onEnd?: () => void;
 }
 
-/** A live table. Arrows move in it, Enter follows the link of a row, Space ticks its box. */
+/** A live table. Arrow keys move between rows, Enter follows a row's link, and Space toggles its checkbox. */
 export function Table<Row>(props: Props<Row>) {
   const { rows, order } = props;
   if (!rows) return <Placeholder {...props} />;
@@ -56,7 +56,7 @@ function Rows<Row>(props: Props<Row> & { rows: readonly Row[]; classOf: (row: Ro
   const { port, first, end, rowHeight, page, onScroll, reveal } = useRowWindow(rows.length, many);
   const chosenIndex = () => (chosen === undefined ? -1 : rows.findIndex((row) => keyOf(row) === chosen));
 
-  // A row that an arrow reaches may only be in the page after the next render.
+  // The row to focus. In a virtualized table it may exist only after the next render.
   const wanted = useRef<number | undefined>(undefined);
   const focusWanted = () => {
     const row = port.current?.querySelector<HTMLElement>(`[data-index="${wanted.current}"]`);
@@ -65,7 +65,7 @@ function Rows<Row>(props: Props<Row> & { rows: readonly Row[]; classOf: (row: Ro
   };
   useLayoutEffect(() => {
     focusWanted();
-    // Tab enters a long table once.
+    // Make a virtualized table a single tab stop.
     for (const control of port.current?.querySelectorAll<HTMLElement>('tbody :is(a, input, button)') ?? [])
       if (control.tabIndex < 0 !== many) control.tabIndex = many ? -1 : 0;
   });
@@ -94,7 +94,7 @@ function Rows<Row>(props: Props<Row> & { rows: readonly Row[]; classOf: (row: Ro
     <section
       ref={port}
       class={many ? 'many' : 'scroll'}
-      aria-label={`${props.label}: arrow keys move`}
+      aria-label={`${props.label}: use the arrow keys to navigate`}
       tabIndex={0}
       onScroll={onScroll}
       onKeyDown={onKeyDown}
@@ -104,7 +104,7 @@ function Rows<Row>(props: Props<Row> & { rows: readonly Row[]; classOf: (row: Ro
         <tbody style={{ '--above': `${first * rowHeight}px`, '--below': `${(rows.length - end) * rowHeight}px` }}>
           {rows.slice(first, end).map((row, at) => (
             <tr
-              // By place, so that a key press in the filter changes texts and builds no rows.
+              // Key by position, so that filtering updates existing rows instead of recreating them.
               key={many ? first + at : keyOf(row)}
               class={props.classOf(row)}
               tabIndex={-1}
@@ -163,7 +163,9 @@ function Placeholder<Row>({ label, columns }: Props<Row>) {
   );
 }
 
-/** Calls the function of the latest render. An effect keeps its function until it runs again, and with it all the rows of that render. */
+/**
+ * Returns a wrapper that calls the latest `act`. An effect would otherwise retain an old closure and all of its rows.
+ */
 function useLatest(act: () => void): () => void {
   const latest = useRef(act);
   latest.current = act;

@@ -6,12 +6,12 @@ interface Props {
   readonly value: string;
   readonly onChange: (value: string) => void;
   readonly hint?: string;
-  /** Shown in place of the hint. */
+  /** An error message, shown instead of the hint. */
   readonly problem?: string | undefined;
   readonly placeholder?: string;
   readonly maxLength?: number;
   readonly required?: boolean;
-  /** A date and a time, without a zone. */
+  /** Renders a date and time input without a time zone. */
   readonly isTime?: boolean;
   readonly autocomplete?: 'username' | 'current-password' | 'new-password';
   readonly inputRef?: Ref<HTMLInputElement>;

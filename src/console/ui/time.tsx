@@ -5,11 +5,11 @@ import { ago, clock, duration } from '../text/times.js';
 const forms = {
   ago,
   clock,
-  /** How long it has been so. */
+  /** The time elapsed since `at`. */
   span: (at: number, until: number) => duration(Math.max(1, Math.floor((until - at) / 1000)) * 1000),
 };
 
-/** @param props.at milliseconds since 1970 */
+/** @param props.at Unix time in milliseconds. */
 export function Time({ at, as = 'ago' }: { at: number; as?: keyof typeof forms }) {
   const exact = new Date(at);
   return (

@@ -1,4 +1,4 @@
-/** Keys for rows that can be alike in everything. */
+/** Adds unique keys to rows that may be identical. */
 export function withKeys<Row>(rows: readonly Row[], nameOf: (row: Row) => string): (Row & { key: string })[] {
   const seen = new Map<string, number>();
   return rows.map((row) => {

@@ -7,26 +7,26 @@ import { Notice, WriteFailure } from './notice.js';
 interface Props {
   readonly title: string;
   readonly button: string;
-  /** What the button says while it works. */
+  /** The button's label while the write is in flight. */
   readonly busy: string;
   readonly harms?: boolean;
-  /** Why the button cannot be pressed. */
+  /** The reason why the button is disabled. */
   readonly disabled?: string | false | undefined;
   /** See WriteFailure. */
   readonly whether: string;
   readonly send: (requestId: string) => Promise<unknown>;
-  /** After a success, in place of `onClose`. */
+  /** Called after a successful write, instead of `onClose`. */
   readonly onDone?: () => void;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
 
-/** A dialog that ends in one write. */
+/** A confirmation dialog that performs one write. */
 export function WriteDialog({ onClose, onDone = onClose, ...props }: Props) {
   const write = useWrite();
   const submit = () => write.run((requestId) => props.send(requestId).then(onDone));
-  const overtaken = write.error?.reason === 'VERSION_MISMATCH' && 'The document has changed meanwhile';
-  const over = overtaken || (write.error?.outcomeUnknown && 'It may be done already: ask again');
+  const overtaken = write.error?.reason === 'VERSION_MISMATCH' && 'The document has changed in the meantime';
+  const over = overtaken || (write.error?.outcomeUnknown && 'The change may already be applied: use Retry');
   const actions = (
     <>
       <Button onClick={onClose}>{over ? 'Close' : 'Cancel'}</Button>
@@ -46,7 +46,7 @@ export function WriteDialog({ onClose, onDone = onClose, ...props }: Props) {
       {props.children}
       {overtaken ? (
         <Notice tone="warn" title={overtaken} reason={write.error?.reason}>
-          You changed nothing. Close this, and look at the newest version first.
+          Your change was not applied. Close this dialog and review the latest version first.
         </Notice>
       ) : (
         <WriteFailure whether={props.whether} of={write} />
