@@ -159,11 +159,8 @@ describe('numbers, texts and names', () => {
     [{ ports: { metrics: '9o' } }, 'instance.ports.metrics must be a whole number, not the text "9o"'],
     [{ zone: 5 }, 'instance.zone must be text, not the number 5'],
     [{ metadata: { lane: 5 } }, 'instance.metadata.lane must be text, not the number 5'],
-    [{ metadata: ['a'] }, 'instance.metadata must be an object with a value for each name, not an array'],
-    [
-      { metadata: new Map([['a', 'b']]) },
-      'instance.metadata must be an object with a value for each name, not an object (Map)',
-    ],
+    [{ metadata: ['a'] }, 'instance.metadata must be a plain object, not an array'],
+    [{ metadata: new Map([['a', 'b']]) }, 'instance.metadata must be a plain object, not an object (Map)'],
     [{ status: 'dwn' }, 'status must be one of UP, DRAINING, DOWN, STARTING, not the text "dwn"'],
     [{ checks: [{ kind: 'https' }] }, 'kind of a check must be grpc, http or tcp, not the text "https"'],
     [{ checks: { kind: 'tcp' } }, 'checks must be a list, not an object (Object)'],
@@ -247,8 +244,8 @@ describe('options of this process', () => {
     expect(() => new ServicePicker(untyped(client), { namespace: 'prod' })).toThrow('source must be quorate.registry');
     const make = (options: object) => () => new ServicePicker(registry, { namespace: 'prod', ...options });
     expect(make({ policy: 'fastest' })).toThrow('policy must be one of pick_first');
-    expect(make({ port: 8080 })).toThrow('port, a name of `ports`, must be text');
-    expect(make({ loadFactor: 0.5 })).toThrow('loadFactor must be a number from 1 on');
+    expect(make({ port: 8080 })).toThrow('port (a key of `ports`) must be a string');
+    expect(make({ loadFactor: 0.5 })).toThrow('loadFactor must be a number of at least 1');
     expect(make({ loadFactor: '1.5', slowStartMs: '0', zone: null })).not.toThrow();
   });
 
@@ -266,6 +263,6 @@ describe('options of this process', () => {
 test.each([new Headers({ a: 'b' }), new Map([['a', 'b']])])('rejects %o as the headers of a check', async (headers) => {
   const checks = [{ kind: 'http', headers: untyped<Record<string, string>>(headers) }] as const;
   await expect(client.registry.register({ ...instance, checks })).rejects.toThrow(
-    'instance.checks[0].http.headers must be an object with a value for each name',
+    'instance.checks[0].http.headers must be a plain object',
   );
 });

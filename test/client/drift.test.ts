@@ -77,12 +77,12 @@ test.each<[string, (missed: number) => WatchRegistryResponseIn]>([
   snapshot(5, [a], checksum(a));
   await first;
   send(response(checksum(a, b, c)));
-  await until('it begins anew', () => streams.length === 2);
+  await until('restarting it with a snapshot', () => streams.length === 2);
   expect(requests[1]?.afterRevision).toBeUndefined();
   snapshot(8, [a, b, c], checksum(a, b, c));
   expect(await next()).toMatchObject({ kind: 'snapshot', revision: 8, resync: true });
   expect(requests).toHaveLength(2);
-  expect(complaints).toEqual(['a watch differs from the store: it begins anew']);
+  expect(complaints).toEqual(['a watch has diverged from the store; restarting it with a snapshot']);
 });
 
 test('a snapshot that contradicts itself is told of and passed on: there is nothing better', async () => {
@@ -93,7 +93,7 @@ test('a snapshot that contradicts itself is told of and passed on: there is noth
   expect(await first).toMatchObject({ kind: 'snapshot', revision: 5 });
   send({ header: { revision: 6 }, changes: { updated: [instance('b', 6)] }, checksum: 2 });
   expect(await next()).toMatchObject({ kind: 'changes', revision: 6 });
-  expect([requests.length, complaints]).toEqual([1, ['a snapshot of a watch is not what its checksum says']]);
+  expect([requests.length, complaints]).toEqual([1, ['a watch snapshot does not match its checksum']]);
 });
 
 test('a watch that was resumed by its caller has nothing to compare', async () => {
@@ -113,7 +113,7 @@ test('a view counts how often it was put right', async () => {
   await view.ready();
   expect(view.drifts).toBe(0);
   send({ header: { revision: 6 }, changes: { updated: [instance('b', 6)] }, checksum: checksum(a) });
-  await until('it begins anew', () => streams.length === 2);
+  await until('restarting it with a snapshot', () => streams.length === 2);
   snapshot(6, [a], checksum(a));
   await until('it is put right', () => view.revision === 6);
   expect([view.drifts, [...view.current.keys()]]).toEqual([1, ['a']]);

@@ -17,12 +17,12 @@ test.each<[string | string[], string[]]>([
 
 test.each([
   ['grpc://n1:7101', "endpoint 'grpc://n1:7101' is not host:port: leave the grpc:// away"],
-  ['http://n1:7101/v3', "endpoint 'http://n1:7101/v3' is not host:port: leave the path away"],
-  ['http://n1', "endpoint 'http://n1' is not host:port: it names no port, as in n1:7101"],
-  ['n1', "endpoint 'n1' is not host:port: it names no port, as in n1:7101"],
+  ['http://n1:7101/v3', "endpoint 'http://n1:7101/v3' is not host:port: remove the path"],
+  ['http://n1', "endpoint 'http://n1' is not host:port: add a port, as in n1:7101"],
+  ['n1', "endpoint 'n1' is not host:port: add a port, as in n1:7101"],
   ['n1:71010', "endpoint 'n1:71010' is not host:port"],
   ['https://ann:secret@n1:7101', "endpoint 'https://…@n1:7101' is not host:port"],
-  ['', 'endpoints names no member'],
+  ['', 'endpoints is empty'],
 ])('%j is refused', (endpoints, message) => {
   expect(() => connect({ endpoints })).toThrow(expect.objectContaining({ reason: 'INVALID_FIELD', message }));
 });

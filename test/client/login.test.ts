@@ -92,7 +92,7 @@ describe('a password', () => {
   it('may have blank lines around it in its file, but spaces count', async () => {
     expect(await put(client({ user: 'ann', passwordFile: saved(`\n${ann.password}\n \t\n`) }))).toBe('ok');
     await expect(client({ user: 'ann', passwordFile: saved(`${ann.password} \n`) }).auth.whoAmI()).rejects.toThrow(
-      'spaces around',
+      'leading or trailing whitespace',
     );
   });
 
@@ -267,8 +267,8 @@ describe('credentials', () => {
   });
 
   it('that cannot be used are refused at once, and not shown', () => {
-    expect(() => client({ user: 'ann' })).toThrow('needs a password');
-    expect(() => client({ password: 'p' })).toThrow('needs a user');
+    expect(() => client({ user: 'ann' })).toThrow('requires a password');
+    expect(() => client({ password: 'p' })).toThrow('requires a user');
     expect(() => client(JSON.parse('{"user":"ann","password":1234}'))).toThrow(/^password must be text$/);
     const files = { 'is empty': '\n', 'one line': 'a\nb', 'too long': 'a'.repeat(20_000), 'printable ASCII': 'ä' };
     for (const [problem, content] of Object.entries(files))

@@ -67,5 +67,5 @@ test('says at once what is wrong with its certificates', async () => {
   const endpoints = await serve();
   const { cert, key } = await clientTexts(ca);
   expect(() => connect({ endpoints, tls: { cert } })).toThrow('tls needs both cert and key, or neither');
-  expect(() => connect({ endpoints, tls: { cert: 'x', key } })).toThrow(/^tls holds something else than certificates/);
+  expect(() => connect({ endpoints, tls: { cert: 'x', key } })).toThrow(/^tls must contain PEM certificates/);
 });

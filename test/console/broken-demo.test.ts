@@ -25,14 +25,14 @@ describeInBrowser('the broken demo', (visit) => {
       for (const name of names) await page.getByRole('link', { name }).first().click();
     };
 
-    await follow('prod/checkout', 'See what changed');
+    await follow('prod/checkout', 'View change');
     await sees(page.locator('mark'), 'exmaple');
     await press(page, 'Roll back to version 2');
-    await sees(page, '6 programs get it at once');
+    await sees(page, '6 consumers receive it immediately');
     await press(page, 'Publish version 4');
 
     await follow('Services', 'prod/payments', 'p-2');
-    await sees(page, 'p-2 gets no calls');
+    await sees(page, 'p-2 receives no traffic');
     await press(page, 'Put back in service');
 
     await follow('Services', 'prod/images');

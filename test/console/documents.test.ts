@@ -8,7 +8,7 @@ import { savedAs } from '../support/saved-as.js';
 import { describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
 
 const limitsText = (orders: number, burst: number) => `{\n  "orders": ${orders},\n  "burst": ${burst}\n}\n`;
-const editorOf = (page: Page) => page.getByLabel(/^Text of/);
+const editorOf = (page: Page) => page.getByLabel(/^Content of/);
 
 async function publish(page: Page, version: number): Promise<void> {
   await press(page, `Publish version ${version}`);
@@ -33,12 +33,12 @@ describeInBrowser('a document in the console', (visit) => {
     await press(page, 'New document');
     await page.getByLabel('Name').fill('limits.json');
     await page.keyboard.press('Enter');
-    await sees(page, 'A name is a namespace, a slash and a key');
+    await sees(page, 'Enter the name as namespace/key');
     await page.getByLabel('Name').fill(name);
     await page.keyboard.press('Enter');
 
     await editorOf(page).fill('{\n  "orders": ten\n}');
-    await sees(page, 'Not valid JSON, line 2');
+    await sees(page, 'Invalid JSON, line 2');
     expect(await page.getByRole('button', { name: 'Review changes' }).isDisabled()).toBe(true);
     await editorOf(page).fill(limitsText(10, 1));
     await page.keyboard.press('Control+Enter');
@@ -48,7 +48,7 @@ describeInBrowser('a document in the console', (visit) => {
     await editorOf(page).fill(limitsText(20, 1));
     expect(await page.locator('.numbers .changed').allTextContents()).toEqual(['2']);
     await press(page, 'Review changes');
-    await sees(page, '1 program gets it at once');
+    await sees(page, '1 consumer receives it immediately');
     expect(await page.locator('mark').allTextContents()).toEqual(['10', '20']);
     await page.getByLabel('Comment').fill('more room');
     await expectAccessible(page);
@@ -62,7 +62,7 @@ describeInBrowser('a document in the console', (visit) => {
 
     await page.goBack();
     await press(page, 'Delete');
-    await press(page, 'Delete the document');
+    await press(page, 'Delete document');
     await press(page, 'Roll back to version 3');
     expect(await config.get(name)).toBeUndefined();
     await publish(page, 5);
@@ -79,24 +79,24 @@ describeInBrowser('a document in the console', (visit) => {
     await sees(page, 'ben published version 2 while you were editing');
     expect(await editorOf(page).inputValue()).toBe(limitsText(20, 1));
     await press(page, 'Review changes');
-    await sees(page, 'both fit together');
+    await sees(page, 'the changes can be merged');
     await expectAccessible(page);
-    await press(page, 'Add my changes to version 2');
+    await press(page, 'Merge my changes into version 2');
 
     // A page that is held hears of the next version only by the member's refusal.
     await press(page, /^Live/);
     await byBen(limitsText(30, 2));
     await press(page, 'Publish version 3');
-    await sees(page, 'If you go on, their change at line 2 is dropped');
+    await sees(page, 'If you keep your changes, their change at line 2 is dropped');
     await sees(page, 'VERSION_MISMATCH');
-    await press(page, 'Go on with mine');
+    await press(page, 'Keep my changes');
     await publish(page, 4);
     expect(String(await stored(name))).toBe(limitsText(20, 2));
 
     await press(page, 'Roll back to version 3');
     await byBen(limitsText(40, 2));
     await press(page, 'Publish version 5');
-    await sees(page, 'The document has changed meanwhile');
+    await sees(page, 'The document has changed in the meantime');
     expect(String(await stored(name))).toBe(limitsText(40, 2));
   });
 
@@ -114,8 +114,8 @@ describeInBrowser('a document in the console', (visit) => {
       await route.abort();
     });
     await press(page, 'Publish version 2');
-    await sees(page, 'It is not known yet if version 2 was published');
-    await press(page, 'Ask again');
+    await sees(page, 'It is unknown whether version 2 was published');
+    await press(page, 'Retry');
     await page.waitForURL(/view=history/);
     expect(sent).toEqual([sent[0], sent[0]]);
     expect((await config.history('prod/lost')).map((each) => each.text())).toEqual(['later', 'mine', 'old']);
@@ -139,7 +139,7 @@ describeInBrowser('a document in the console', (visit) => {
     const load = (buffer: Buffer) =>
       page.setInputFiles('[type=file]', { name: 'a.bin', mimeType: 'image/png', buffer });
     await load(Buffer.alloc(limits.configValueBytes + 1));
-    await sees(page, 'a document at most 1 MiB');
+    await sees(page, 'the limit for a document is 1 MiB');
     const binary = Buffer.alloc(limits.configValueBytes, '00ff0d0a80', 'hex');
     await load(binary);
     await press(page, 'Review changes');

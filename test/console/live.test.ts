@@ -29,7 +29,7 @@ describeInBrowser('the console follows the cluster', (visit) => {
     await register('later');
     await Promise.all(others.map((tab) => sees(tab, 'later')));
     expect(await held.innerText('main')).not.toContain('later');
-    await press(held, /^Held/);
+    await press(held, /^Paused/);
     await sees(held, 'later');
   });
 
@@ -40,7 +40,7 @@ describeInBrowser('the console follows the cluster', (visit) => {
     const hide = (hidden: boolean) =>
       page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${hidden}, configurable: true });
         document.dispatchEvent(new Event('visibilitychange'))`);
-    await sees(page, /No service|\d+ services?,/);
+    await sees(page, /No services|\d+ services?,/);
     await register('seen');
     await sees(page, 'seen');
     await Promise.all([page.waitForEvent('requestfailed'), hide(true)]);
@@ -59,26 +59,26 @@ describeInBrowser('the console follows the cluster', (visit) => {
     await expectAccessible(page);
 
     await cluster.kill(leader);
-    await sees(page.locator('h1'), `${leader} does not answer`);
-    await sees(page, `${survivor} and ${third} are a majority. If one more fails, nothing can be written.`);
+    await sees(page.locator('h1'), `${leader} is unreachable`);
+    await sees(page, `${survivor} and ${third} form a quorum. If one more member fails, writes will fail.`);
     await sees(page, `quorate cluster replace ${leader} n4`);
     await sees(page.getByRole('row', { name: await cluster.leader() }), 'leader');
     await register('meanwhile');
     await expectAccessible(page);
 
     await cluster.kill(third);
-    await sees(orphan, 'Not live');
-    await sees(orphan.getByRole('alert'), `No answer from ${leader} since`);
-    expect(await orphan.getByRole('link', { name: `Go on with ${survivor}` }).getAttribute('href')).toBe(page.url());
-    expect(await orphan.getByRole('button', { name: 'Hand leadership over' }).isDisabled()).toBe(true);
+    await sees(orphan, 'Disconnected');
+    await sees(orphan.getByRole('alert'), `No response from ${leader} since`);
+    expect(await orphan.getByRole('link', { name: `Switch to ${survivor}` }).getAttribute('href')).toBe(page.url());
+    expect(await orphan.getByRole('button', { name: 'Transfer leadership' }).isDisabled()).toBe(true);
     await expectAccessible(orphan);
 
     await page.reload();
-    await sees(page.locator('h1'), 'Nothing can be written. Reads may be old');
+    await sees(page.locator('h1'), 'No quorum: writes fail and reads may be stale');
     await sees(page, /one of n\d and n\d must come back/);
     await expectAccessible(page);
     await page.keyboard.type('gs');
-    await sees(page.getByRole('alert'), 'Nothing can be written');
+    await sees(page.getByRole('alert'), 'No quorum: writes fail');
     await sees(page, 'meanwhile');
 
     for (const name of [leader, third]) cluster.boot(name);
@@ -94,9 +94,9 @@ describeInBrowser('the console follows the cluster', (visit) => {
     const page = await (await visit(cluster.endpoints)).open(`/members/${successor}`);
     await sees(page, `${successor} is up to date`);
     await expectAccessible(page);
-    await press(page, 'Hand leadership over');
+    await press(page, 'Transfer leadership');
     await page.getByRole('combobox').selectOption(successor);
-    await press(page, `Hand over to ${successor}`);
+    await press(page, `Transfer to ${successor}`);
     await sees(page.getByRole('row', { name: successor }), 'leader');
     expect(await cluster.leader()).toBe(successor);
   });

@@ -25,26 +25,26 @@ describeInBrowser('the console with users on', (visit) => {
     const visitor = await visit(cluster.endpoints);
     const page = await visitor.open('/config/prod/motto');
     await logIn(page, 'ann', 'wrong');
-    await sees(page, 'User and password do not match.');
+    await sees(page, 'Incorrect user name or password.');
     await expectAccessible(page);
     await logIn(page, 'ann');
-    await sees(page, 'You may read this document, but not publish it.');
+    await sees(page, 'You have read-only access to this document.');
     await sees(page, 'banner');
     expect(await page.textContent('body')).not.toMatch(/secret|Delete|Services|Keys|Users and audit/);
     expect(await visitor.context.cookies()).toMatchObject([{ httpOnly: true, sameSite: 'Lax' }]);
     expect(await page.evaluate('[document.cookie, localStorage.length, sessionStorage.length]')).toEqual(['', 0, 0]);
 
     await page.getByRole('link', { name: 'banner' }).click();
-    await page.getByLabel('Text of banner').fill('second');
+    await page.getByLabel('Content of banner').fill('second');
     await root.auth.setPassword('another password', { user: 'ann' });
-    await sees(page, 'Your session has ended');
+    await sees(page, 'Your session has expired');
     await logIn(page, 'ann', 'another password');
     await press(page, 'Review changes');
     await press(page, 'Publish version 2');
     await sees(page, 'Version 2, published by ann');
     expect((await root.config.get('prod/banner'))?.text()).toBe('second');
 
-    await page.getByLabel('Menu of ann').click();
+    await page.getByLabel('User menu for ann').click();
     await press(page, 'Log out');
     await sees(page, 'Log in to test');
     expect(await visitor.context.cookies()).toEqual([]);
@@ -77,7 +77,7 @@ describeInBrowser('the console with users on', (visit) => {
     await page.goto(`http://${site}/`);
     const [linked] = await Promise.all([page.waitForResponse(view), page.getByText('look').click()]);
     expect(linked.headers()['content-security-policy']).toContain("frame-ancestors 'none'");
-    expect(await page.getByLabel('Text of key').inputValue()).toBe('first');
+    expect(await page.getByLabel('Content of key').inputValue()).toBe('first');
   });
 
   it('lets an administrator add, change and delete a user, and shows it in the audit', async () => {
@@ -86,17 +86,17 @@ describeInBrowser('the console with users on', (visit) => {
     await press(page, 'New user');
     await page.getByLabel('Name', { exact: true }).fill('cleo');
     await page.getByRole('checkbox', { name: /^web/ }).check();
-    await press(page, 'Add the user');
+    await press(page, 'Add user');
     await page.getByRole('link', { name: 'cleo' }).click();
-    await press(page, 'Take away web');
+    await press(page, 'Revoke web');
     await sees(page, 'Roles: none');
-    await press(page, 'Give root');
+    await press(page, 'Grant root');
     await sees(page, 'Roles: root');
     await press(page, 'Delete');
-    await press(page, 'Delete the user');
+    await press(page, 'Delete user');
     await page.mouse.move(0, 0);
     await sees(page, 'deleted user cleo');
-    await sees(page, 'took role web from cleo');
+    await sees(page, 'revoked role web from cleo');
     expect((await root.auth.users()).map(({ name }) => name)).toEqual(['ann', 'root']);
   });
 });

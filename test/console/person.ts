@@ -23,7 +23,7 @@ export function follow(page: Page, name: string | RegExp): Promise<void> {
 
 /** Replaces the text in the editor, and goes on to its review. */
 export async function review(page: Page, text: string): Promise<void> {
-  await page.getByLabel(/^Text of/).fill(text);
+  await page.getByLabel(/^Content of/).fill(text);
   await press(page, 'Review changes');
 }
 

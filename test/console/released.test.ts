@@ -31,37 +31,37 @@ describeInBrowser('released configuration in the console', (visit) => {
     expect(
       await page.evaluate('performance.getEntriesByType("resource").map(({ name }) => name).join()'),
     ).not.toContain('/later-');
-    await press(page, 'Choose to whom and when');
-    await page.getByLabel('step by step').check();
-    await page.getByLabel('A guard').uncheck();
+    await press(page, 'Rollout and schedule options');
+    await page.getByLabel('as a canary release').check();
+    await page.getByLabel('based on canary analysis').uncheck();
     await page.getByLabel('Steps', { exact: true }).fill('1, 120%');
-    await sees(page, 'shares from 1% to 100%');
+    await sees(page, 'percentages from 1% to 100%');
     await page.getByLabel('Steps', { exact: true }).fill('1, 100%');
-    await page.getByLabel('Only where').fill('zone in (eu, asia)');
+    await page.getByLabel('Label selector').fill('zone in (eu, asia)');
     await sees(page, '1 of 1 process. Adds eu.');
     await expectAccessible(page);
     await page.getByLabel('Comment').fill(markup);
-    await press(page, 'Begin the release');
+    await press(page, 'Start release');
     await sees(page, markup);
-    await confirm(page, 'Take the next step');
+    await confirm(page, 'Advance');
     await sees(page, 'is at step 2 of 2');
     await sees(page, '1 has version 2 and 1 has version 1');
     await expectAccessible(page);
 
     await follow(page, name);
-    expect(await page.getByLabel(/^Text of/).inputValue()).toBe('1');
+    expect(await page.getByLabel(/^Content of/).inputValue()).toBe('1');
     await review(page, '3');
     await press(page, 'Publish version 3');
     await sees(page, 'RELEASE_RUNNING');
-    await page.getByLabel('Take the running release back').check();
+    await page.getByLabel('Abort the running release').check();
     await press(page, 'Publish version 3');
-    await sees(page, 'never for all');
+    await sees(page, 'not promoted');
     await sees(page, 'Roll back to version 1');
 
     const { id } = await config.release(name, '4', { byHand: true });
     await follow(page, `release ${id}`);
-    await confirm(page, 'Give it to all');
-    await sees(page, `Release ${id} is for all`);
+    await confirm(page, 'Promote');
+    await sees(page, `Release ${id} was promoted`);
     expect(await stored(name)).toBe('4');
   });
 
@@ -70,11 +70,11 @@ describeInBrowser('released configuration in the console', (visit) => {
     await config.put('web/app.json', { port: 8080 });
     const page = await open('/config/web?view=schemas&pattern=*');
     await review(page, '{"properties": {"port": {"maximum": 1024}}}');
-    await press(page, 'Set the schema');
+    await press(page, 'Save schema');
     await sees(page, '8080 is more than 1024');
-    await page.getByLabel('Only from now on').check();
-    await press(page, 'Set the schema');
-    await sees(page, 'Set in revision');
+    await page.getByLabel('Skip validating existing documents').check();
+    await press(page, 'Save schema');
+    await sees(page, /^Revision$/);
 
     await follow(page, 'app.json');
     await review(page, '{"port": 70000}');
@@ -85,14 +85,14 @@ describeInBrowser('released configuration in the console', (visit) => {
     await config.put('web/app.json', '{"port": 81}');
     await sees(page, 'Version 2, published');
     await follow(page, 'Layers');
-    await press(page, 'Choose the layers');
-    await page.getByRole('dialog').getByLabel('Builds on').fill('base/all.json');
+    await press(page, 'Edit layers');
+    await page.getByRole('dialog').getByLabel('Layers', { exact: true }).fill('base/all.json');
     await page.getByRole('dialog').getByLabel('Merge rules').selectOption('spring');
     await press(page, 'Publish version 3');
     await sees(page, 'Merged from base/all.json@1');
     await follow(page, /^Document/);
-    await sees(page, 'This is its own part');
-    expect(await page.getByLabel(/^Text of/).inputValue()).toBe('{"port": 81}');
+    await sees(page, 'You are editing the overrides');
+    expect(await page.getByLabel(/^Content of/).inputValue()).toBe('{"port": 81}');
     await review(page, '{"port": 82}');
     await press(page, 'Publish version 4');
     await sees(page, 'Version 4 changed');
@@ -114,14 +114,14 @@ describeInBrowser('released configuration in the console', (visit) => {
     expect(await stored(name)).toBe('correct horse');
     expect(await page.content()).not.toContain('horse');
     await follow(page, /^1 no comment/);
-    await confirm(page, 'Forget this version', 'Empty it for good');
-    await sees(page, '(forgotten)');
+    await confirm(page, 'Redact this version', 'Redact permanently');
+    await sees(page, '(redacted)');
 
     await follow(page, /^Document/);
-    expect(await page.getByLabel('Text of password').inputValue()).toBe('');
+    expect(await page.getByLabel('Content of password').inputValue()).toBe('');
     await review(page, 'battery staple');
     await config.delete(name);
-    await press(page, 'Go on with mine');
+    await press(page, 'Keep my changes');
     await press(page, 'Publish version 4');
     await sees(page, 'Version 4, published');
     expect(await config.get(name)).toMatchObject({ secret: true });
@@ -131,12 +131,12 @@ describeInBrowser('released configuration in the console', (visit) => {
     const day = new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10);
     const page = await open('/config/prod/banner');
     await review(page, 'sale');
-    await press(page, 'Choose to whom and when');
-    await page.getByLabel('Not before').fill(`${day}T12:00`);
-    await press(page, 'Schedule the change');
-    await sees(page, /12:00:00 Asia.Tokyo, which is .* 03:00:00 UTC/);
+    await press(page, 'Rollout and schedule options');
+    await page.getByLabel('Publish at').fill(`${day}T12:00`);
+    await press(page, 'Schedule change');
+    await sees(page, /12:00:00 Asia.Tokyo \/ .* 03:00:00 UTC/);
     await config.put('prod/banner', 'hello');
-    await confirm(page, 'Propose it again', 'Make a new proposal');
+    await confirm(page, 'Renew proposal', 'Create new proposal');
     await sees(page, 'is due in');
     await confirm(page, 'Withdraw');
     await sees(page, 'was withdrawn');
@@ -151,14 +151,14 @@ describeInBrowser('released configuration in the console', (visit) => {
     await auth.enable('ann', 'password of ann');
     const ann = await open('/config/bank?view=settings');
     await logIn(ann, 'ann');
-    await press(ann, 'Change the settings');
+    await press(ann, 'Edit settings');
     await ann.getByLabel('Approvals').selectOption('1');
-    await press(ann, 'Set them');
+    await press(ann, 'Save');
     await sees(ann, 'Every change needs 1 approval');
     await ann.goto('/config/bank/rate');
     await review(ann, markup);
-    await press(ann, 'Propose the change');
-    await sees(ann, 'somebody else must approve');
+    await press(ann, 'Propose change');
+    await sees(ann, 'someone else must approve');
 
     const bob = await open('/config');
     await logIn(bob, 'bob');

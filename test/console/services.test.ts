@@ -35,30 +35,33 @@ describeInBrowser('services in the console', (visit) => {
     await once(program, 'listening');
 
     const page = await open('/');
-    await sees(page, `quorate config put prod/greeting hello --comment 'first words' --endpoints ${cluster.endpoints}`);
+    await sees(
+      page,
+      `quorate config put prod/greeting hello --comment 'first version' --endpoints ${cluster.endpoints}`,
+    );
     await expectAccessible(page);
 
     const checks = [{ kind: 'http', port, path: '/ready', intervalMs: 500, rise: 1, fall: 1 } as const];
     await client.config.put('prod/limits', '0');
     for (const id of ['c-1', 'c-2']) await register('checkout', id, { version: '2.0' });
     for (const id of ['c-3', 'c-4']) await register('checkout', id, { version: '2.1', checks });
-    await sees(page, 'prod/checkout: 2 of 4 instances fail their check');
+    await sees(page, 'prod/checkout: 2 of 4 instances are failing their health checks');
     await sees(page.getByRole('status'), 'prod/checkout needs attention.');
     await expectAccessible(page);
 
-    await follow(page, 'See why');
-    await sees(page, '2 fail their check; all of them run 2.1, the others 2.0.');
+    await follow(page, 'View details');
+    await sees(page, '2 are failing their health checks; all of them run 2.1, the others 2.0.');
     await sees(page, /prod\/limits was published .* before/);
     expect(await page.title()).toBe('prod/checkout · test');
     expect(await page.locator('main:focus').count()).toBe(1);
     await expectAccessible(page);
 
     await follow(page, 'c-4');
-    await sees(page, 'c-4 gets no calls: its check fails');
-    expect(await page.innerText('.why li')).toMatch(/Its checks pass.*503.*What to do.*curl/s);
+    await sees(page, 'c-4 receives no traffic: its health check is failing');
+    expect(await page.innerText('.why li')).toMatch(/Health checks pass.*503.*What to do.*curl/s);
     await expectAccessible(page);
     status = 200;
-    await sees(page, 'c-4 gets calls');
+    await sees(page, 'c-4 is receiving traffic');
     await page.goBack();
     await sees(page, 'All 4 instances are usable.');
   });
@@ -72,13 +75,13 @@ describeInBrowser('services in the console', (visit) => {
     await Promise.all([quick.ready, events.next()]);
 
     const page = await open('/services/prod/images?view=subscribers');
-    await sees(page.getByRole('row', { name: 'quick' }), 'the newest list');
+    await sees(page.getByRole('row', { name: 'quick' }), 'the latest list');
     await expectAccessible(page);
     await follow(page, 'Instances');
     await follow(page, 'i-1');
     await press(page, 'Drain');
     const dialog = page.getByRole('dialog');
-    await sees(dialog, '2 subscribers hear of it at once. 1 usable instance is left.');
+    await sees(dialog, '2 subscribers are notified immediately. 1 usable instance will remain.');
     await page.keyboard.press('Escape');
     expect(await page.innerText('button:focus')).toBe('Drain');
     expect(await statuses('images')).toEqual(['UP', 'UP']);
@@ -86,14 +89,14 @@ describeInBrowser('services in the console', (visit) => {
     await press(page, 'Drain');
     await dialog.getByLabel('Reason').fill('new disk');
     await page.keyboard.press('Enter');
-    await sees(dialog, '1 of 2 subscribers has confirmed. Do not stop it yet.');
+    await sees(dialog, '1 of 2 subscribers has acknowledged the drain. Do not stop it yet.');
     expect(await dialog.locator('dt').allInnerTexts()).toEqual(['slow']);
     await expectAccessible(page);
 
     await events.next();
     const undone = events.next();
     await sees(dialog, 'i-1 is drained: you can stop it now');
-    await press(dialog, 'Undo the drain');
+    await press(dialog, 'Undo drain');
     await undone;
     expect(await statuses('images')).toEqual(['UP', 'UP']);
   });
@@ -115,8 +118,8 @@ describeInBrowser('services in the console', (visit) => {
     await press(page, 'Delete');
     await page.route('**/instances/m-1', (route) => route.fetch().then(() => route.abort()), { times: 1 });
     await press(dialog, 'Delete');
-    await sees(dialog, 'It is not known yet');
-    await press(dialog, 'Ask again');
+    await sees(dialog, 'It is unknown whether');
+    await press(dialog, 'Retry');
     await sees(page, 'Its only instance is out of service.');
   });
 
@@ -133,22 +136,22 @@ describeInBrowser('services in the console', (visit) => {
     await sees(page, 'p-2 and p-3 are drained');
     await takeOut('p-2');
     await sees(page, '2 are out of service');
-    await press(page, 'Undo the drain');
+    await press(page, 'Undo drain');
     await sees(page, '1 of 3 instances is usable');
     expect(await statuses('pay')).toEqual(['DOWN', 'DOWN', 'UP']);
   });
 
   it('publishes settings, and overwrites neither an edit nor what somebody else published', async () => {
     const page = await open('/services/prod/search?view=settings');
-    await press(page, 'Add a check');
-    await page.getByLabel('Every, s').fill('0.1');
+    await press(page, 'Add check');
+    await page.getByLabel('Interval (s)').fill('0.1');
     await press(page, 'Publish version 1');
     await sees(page, 'Nothing was changed');
-    await page.getByLabel('Every, s').fill('2.5');
+    await page.getByLabel('Interval (s)').fill('2.5');
     await client.registry.putService('prod', 'search', { policy: 'pick_first' });
-    await sees(page, 'Somebody published version 1 meanwhile');
+    await sees(page, 'Someone published version 1 while you were editing');
     await expectAccessible(page);
-    await press(page, 'Keep my checks');
+    await press(page, 'Keep my health checks');
     await page.keyboard.press('Control+Enter');
     await sees(page, 'This is version 2.');
     expect(await client.registry.getService('prod', 'search')).toMatchObject({
@@ -215,7 +218,7 @@ describeInBrowser('services in the console', (visit) => {
     await ann.context.request.post('/api/v1/session', { data: { user: 'ann', password: 'a long password' } });
 
     const page = await ann.open('/services/prod/theirs/x-1');
-    await sees(page, 'x-1 gets calls');
+    await sees(page, 'x-1 is receiving traffic');
     expect(await page.locator('main button').count()).toBe(0);
     expect(await page.locator('.areas a').allInnerTexts()).toEqual(['Overview', 'Services', 'Members']);
     await follow(page, 'Services');

@@ -34,20 +34,20 @@ function clusterOf(states: readonly Member['state'][]): Cluster {
 }
 
 it.each([
-  [['upToDate'], /^n1 is the only member.*If it fails, nothing can be written/],
-  [['upToDate', 'upToDate'], /2 are needed. If one fails/],
-  [['upToDate', 'upToDate', 'behind'], /^n3 is 18,204 entries behind.*survives the loss of one\.$/],
+  [['upToDate'], /^n1 is the only member.*If it fails, writes will fail/],
+  [['upToDate', 'upToDate'], /a quorum is 2. If one member fails/],
+  [['upToDate', 'upToDate', 'behind'], /^n3 is 18,204 entries behind.*can tolerate one failure\.$/],
   [['upToDate', 'unknown', 'unknown'], /^All members are connected/],
-  [['upToDate', 'behind', 'upToDate', 'upToDate', 'silent'], /^n5 does not answer.*loss of one more/],
-  [['upToDate', 'silent'], /^Nothing can be written.*: n2 must come back/],
+  [['upToDate', 'behind', 'upToDate', 'upToDate', 'silent'], /^n5 is unreachable.*tolerate one more failure/],
+  [['upToDate', 'silent'], /^No quorum.*: n2 must come back/],
   [['upToDate', 'silent', 'silent', 'silent', 'silent'], /2 of n2, n3, n4 and n5 must come back/],
 ] as const)('says of members that are %j whether the cluster is safe', (states, expected) => {
   expect([clusterHeading, quorumText, marginText].map((text) => text(clusterOf(states))).join(' ')).toMatch(expected);
 });
 
 it('promises no end of a lag that does not shrink', () => {
-  expect(catchUpText(member(3, 'behind'), 450)).toContain('about 41 s to go');
-  expect(catchUpText(member(3, 'behind'), -20)).toContain('does not gain');
+  expect(catchUpText(member(3, 'behind'), 450)).toContain('about 41 s remaining');
+  expect(catchUpText(member(3, 'behind'), -20)).toContain('not catching up');
   expect(catchUpText(member(3, 'behind'), undefined)).toBe('');
 });
 

@@ -93,7 +93,7 @@ describe('a bound prefix', () => {
   test('is an object of the type that the schema makes, and follows what is published', async () => {
     const binding = client.config.bind('prod', 'app', limits);
     const { changes, change } = hearing(binding);
-    expect(() => binding.current).toThrow('wait for ready()');
+    expect(() => binding.current).toThrow('await ready() first');
     await snapshot(4, url1, document('db/pool', 4, { text: '5' }), document('ignored', 4, { text: 'x' }));
     const first = await binding.ready();
     const url: string = first.db.url;
@@ -196,7 +196,7 @@ describe('what is invalid', () => {
     const { is } = await problem(1);
     expect(is?.error.reason).toBe('CONFIG_INVALID');
     expect(is?.error.message).toMatch(
-      /^the configuration prod\/app\/ is not valid; the last good state stays in force: prod\/app\/feature at dark: .*boolean/,
+      /^the configuration prod\/app\/ is not valid; keeping the last valid value: prod\/app\/feature at dark: .*boolean/,
     );
     expect(is?.error.message).not.toContain('secret');
     expect(is?.issues).toEqual([{ document: 'prod/app/feature', path: ['dark'], message: expect.any(String) }]);
@@ -233,9 +233,10 @@ describe('what is invalid', () => {
     await snapshot(3, document('db', 3, { json: '{' }), document('db/pool', 2, { text: '1' }));
     await expect(begun).rejects.toMatchObject({
       reason: 'CONFIG_INVALID',
-      message: 'the configuration prod/app/ is not valid: prod/app/db/pool: a document above it has its place',
+      message:
+        'the configuration prod/app/ is not valid: prod/app/db/pool: a parent path of this key is itself a document',
     });
-    expect(() => binding.current).toThrow('a document above it has its place');
+    expect(() => binding.current).toThrow('a parent path of this key is itself a document');
     publish(4, document('db', 4, { json: { url: 'postgres://x' } }), document('db/pool', 4, { deleted: true }));
     await until('it is good', () => binding.problem === undefined);
     expect(await binding.ready()).toEqual({ db: { url: 'postgres://x', pool: 10 } });
@@ -256,7 +257,7 @@ describe('what is invalid', () => {
     );
     await until('the third one watches', () => streams.length === 3);
     await snapshot(3);
-    await expect(choking.ready()).rejects.toThrow('the schema failed: ');
+    await expect(choking.ready()).rejects.toThrow('the schema threw an error: ');
   });
 });
 
@@ -338,7 +339,7 @@ describe('a local file', () => {
     await until('the second binding watches', () => streams.length === 2);
     await snapshot(9, document('db/url', 9, { text: 'no url' }));
     expect((await binding.ready()).db.url).toBe('postgres://db-1');
-    expect((await problem(1)).is?.error.message).toContain('the last good state stays in force');
+    expect((await problem(1)).is?.error.message).toContain('keeping the last valid value');
     expect(await readFile(file(), 'utf8')).toBe(before);
   });
 
@@ -367,7 +368,7 @@ describe('a local file', () => {
 
   test.each([
     ['{', /cannot be used: .*JSON/],
-    ['{}', /cannot be used: it is not of the format quorate-binding-1/],
+    ['{}', /cannot be used: it is not in the quorate-binding-1 format/],
     ['{"format":"quorate-binding-1","of":"prod/other/","documents":[]}', /it is of prod\/other\/, not of prod\/app\//],
     [
       '{"format":"quorate-binding-1","of":"prod/app/","documents":[{"key":"x","value":""}]}',
@@ -375,7 +376,7 @@ describe('a local file', () => {
     ],
     [
       '{"format":"quorate-binding-1","of":"prod/app/","documents":[]}',
-      /the local file is no help: .*prod\/app\/ at db/,
+      /ignoring the local cache file: .*prod\/app\/ at db/,
     ],
   ])('%s is said to be of no use, and the store is waited for', async (text, complaint) => {
     const name = path.join(directory, 'bad.json');

@@ -23,7 +23,7 @@ export class Tour {
 
   async run(): Promise<void> {
     await this.show('empty', 'quorate config put');
-    await this.open('config-empty', '/config', 'There is no document yet');
+    await this.open('config-empty', '/config', 'No documents yet');
     await this.shop.open();
     await breakShop(this.shop);
     await this.services();
@@ -40,18 +40,18 @@ export class Tour {
   private async services(): Promise<void> {
     await this.open('overview', '/', '2 of 6');
     await this.open('services', '/services', 'payments');
-    await this.open('service', '/services/prod/checkout', 'See what changed');
-    await this.open('subscribers', '/services/prod/checkout?view=subscribers', 'the newest list');
-    await this.open('settings', '/services/prod/checkout?view=settings', 'Add a check');
-    await this.open('instance', '/services/prod/checkout/c-5', 'gets no calls');
-    await this.open('instance-out', '/services/prod/payments/p-2', 'gets no calls');
+    await this.open('service', '/services/prod/checkout', 'View change');
+    await this.open('subscribers', '/services/prod/checkout?view=subscribers', 'the latest list');
+    await this.open('settings', '/services/prod/checkout?view=settings', 'Add check');
+    await this.open('instance', '/services/prod/checkout/c-5', 'receives no traffic');
+    await this.open('instance-out', '/services/prod/payments/p-2', 'receives no traffic');
     await this.page.goto('/services/prod/checkout/c-1');
     await press(this.page, 'Drain');
     await press(this.page.getByRole('dialog'), 'Drain');
     await this.dialog('drain', 'you can stop it now');
-    await this.show('instance-draining', 'Undo the drain');
+    await this.show('instance-draining', 'Undo drain');
     await this.page.keyboard.press('?');
-    await this.dialog('keyboard', 'Single keys');
+    await this.dialog('keyboard', 'single-key shortcuts');
   }
 
   private async documents(): Promise<void> {
@@ -61,16 +61,16 @@ export class Tour {
     await page.locator('.wait-bar').first().waitFor();
     await this.camera.take(page, 'loading');
     await page.unrouteAll();
-    await this.open('config', '/config', 'all 6 have it');
+    await this.open('config', '/config', 'all 6 up to date');
     await press(page, 'New document');
-    await this.dialog('new-document', 'Write the text');
+    await this.dialog('new-document', 'Open editor');
     await this.open('history', `/config/${database}?view=history`, 'changed 1 line');
     await press(page, 'Roll back to version 2');
-    await this.dialog('rollback', 'at once');
+    await this.dialog('rollback', 'immediately');
     await this.shop.quorate.config.put('prod/web/logo.png', Buffer.alloc(3_000, '89504e470d0a1a0a00', 'hex'));
-    await this.open('binary', '/config/prod/web/logo.png', 'As hex');
+    await this.open('binary', '/config/prod/web/logo.png', 'Hex dump');
     await press(page, 'Delete');
-    await this.dialog('delete', 'The history stays');
+    await this.dialog('delete', 'The history is kept');
   }
 
   private async editing(): Promise<void> {
@@ -79,24 +79,24 @@ export class Tour {
     const modest = z.object({ pool: z.object({ size: z.number().max(50) }) });
     await config.bind('prod', { key: 'checkout/database.json' }, modest).ready();
     await page.goto(`/config/${database}`);
-    const editor = page.getByLabel(/^Text of/);
+    const editor = page.getByLabel(/^Content of/);
     const text = await editor.inputValue();
     await editor.fill(text.replace('40,', '40'));
-    await this.show('invalid', 'Not valid JSON');
+    await this.show('invalid', 'Invalid JSON');
     await editor.fill(text.replace('exmaple', 'example'));
     await this.show('document', '1 line changed');
     await press(page, 'Review changes');
     await page.getByLabel('Comment').fill('a typo in the host of zone b');
-    await this.show('diff', 'at once');
+    await this.show('diff', 'immediately');
     await config.put(database, text.replace('40', '60'), { ...json, author: 'ben', comment: 'a larger pool' });
-    await this.show('conflict', 'Both changes');
-    await press(page, 'Add my changes to version 4');
+    await this.show('conflict', 'Merged changes');
+    await press(page, 'Merge my changes into version 4');
     await page.route(`**/api/v1/documents/prod/*.json`, (route) => route.abort(), { times: 1 });
     await press(page, 'Publish version 5');
-    await this.show('error', 'It is not known yet');
-    await press(page, 'Ask again');
+    await this.show('error', 'It is unknown whether');
+    await press(page, 'Retry');
     await page.waitForURL(/view=history/);
-    await this.open('document-subscribers', `/config/${database}?view=subscribers`, 'refused version 5');
+    await this.open('document-subscribers', `/config/${database}?view=subscribers`, 'rejected version 5');
   }
 
   private async releases(): Promise<void> {
@@ -113,24 +113,24 @@ export class Tour {
       const plan = async (rate: number) => {
         await page.goto(`/config/${name}`);
         await review(page, `{"rate": ${rate}}`);
-        await press(page, 'Choose to whom and when');
-        await page.getByLabel('step by step').check();
+        await press(page, 'Rollout and schedule options');
+        await page.getByLabel('as a canary release').check();
       };
       await plan(0);
-      await this.show('plan', 'Time of each step');
-      await press(page, 'Begin the release');
-      await this.show('taken-back', 'was taken back by the guard');
+      await this.show('plan', 'Step duration');
+      await press(page, 'Start release');
+      await this.show('taken-back', 'was rolled back by canary analysis');
       await plan(0);
-      await press(page, 'Begin the release');
-      await sees(page, 'Send it although');
+      await press(page, 'Start release');
+      await sees(page, 'Publish even though');
       await page.goBack();
       await review(page, '{"rate": 20}');
-      await press(page, 'Begin the release');
-      await this.show('release', 'Judged');
-      await confirm(page, 'Hold it');
-      await sees(page, 'waits for a person');
+      await press(page, 'Start release');
+      await this.show('release', 'Analyzed');
+      await confirm(page, 'Pause');
+      await sees(page, 'is paused');
       await this.open('who-has-it', `/config/${name}?view=subscribers`, '1 has version 3');
-      await this.open('releases', '/config/prod?view=releases', 'taken back');
+      await this.open('releases', '/config/prod?view=releases', 'rolled back');
     } finally {
       await Promise.all(clients.map((client) => client.close()));
     }
@@ -144,14 +144,14 @@ export class Tour {
     await config.put('prod/web/app.yaml', 'timeout: 10\n', { layers: ['base/defaults.yaml', 'base/eu.yaml'] });
     await page.goto('/config/prod?view=schemas');
     await press(page, 'New schema');
-    await page.getByLabel('For', { exact: true }).fill('prod/web/app*');
-    await press(page, 'Write the schema');
+    await page.getByLabel('Applies to', { exact: true }).fill('prod/web/app*');
+    await press(page, 'Open editor');
     await review(page, '{"properties": {"timeout": {"maximun": 60}}}');
-    await press(page, 'Set the schema');
+    await press(page, 'Save schema');
     await this.dialog('schema', 'did you mean');
     await review(page, '{"properties": {"timeout": {"maximum": 60}}}');
-    await press(page, 'Set the schema');
-    await this.show('schemas', 'Set in revision');
+    await press(page, 'Save schema');
+    await this.show('schemas', /^Revision$/);
     await follow(page, 'Settings');
     await this.show('namespace', 'need no approval');
     await this.open('layers', '/config/prod/web/app.yaml?view=layers', 'base/eu.yaml@1');
@@ -175,7 +175,7 @@ export class Tour {
     await giveMasterKey(this.cluster);
     await config.put('prod/checkout/password', 'correct horse', { secret: true });
     await this.open('secret', '/config/prod/checkout/password', 'This is a secret');
-    await this.open('master-keys', '/config?view=secrets', 'sealed under k1');
+    await this.open('master-keys', '/config?view=secrets', 'encrypted with master key k1');
   }
 
   private async keys(): Promise<void> {
@@ -183,7 +183,7 @@ export class Tour {
     const lease = this.shop.instances('web')[0]?.lease;
     for (let n = 10; n < 50; n++) await putKey(client, `/apps/cart/shards/${n}`, `{"owner":"worker-${n % 4}"}`);
     for (const worker of [1, 2, 3]) await putKey(client, '/apps/cart/leader', `worker-${worker}`, lease);
-    await this.open('keys', '/keys?key=/apps/cart/leader', 'Earlier values');
+    await this.open('keys', '/keys?key=/apps/cart/leader', 'Previous values');
     await this.page.keyboard.type('/checkout');
     await this.dialog('search', 'features.yaml');
   }
@@ -197,23 +197,23 @@ export class Tour {
     await auth.enable('ann', 'password of ann');
     await this.open('login', '/access', 'Log in to shop');
     await logIn(page, 'ann', 'wrong');
-    await this.show('login-wrong', 'do not match');
+    await this.show('login-wrong', 'Incorrect user name or password');
     await logIn(page, 'ann');
-    await this.show('access', 'turned users on');
+    await this.show('access', 'enabled authentication');
     await press(page, 'New user');
-    await this.dialog('new-user', 'Add the user');
-    await this.open('user', '/access?user=ben', 'Set the password');
+    await this.dialog('new-user', 'Add user');
+    await this.open('user', '/access?user=ben', 'Set password');
   }
 
   private async members(): Promise<void> {
     await this.open('member', '/members/n2', 'n2');
     await this.open('members', '/members', 'All members are up to date');
     await this.cluster.kill('n3');
-    await this.show('member-lost', 'are a majority');
+    await this.show('member-lost', 'form a quorum');
     await this.cluster.kill('n2');
-    await this.show('no-majority', 'Reads may be old');
+    await this.show('no-majority', 'reads may be stale');
     await this.cluster.kill('n1');
-    await this.show('lost', 'No answer from n1');
+    await this.show('lost', 'No response from n1');
   }
 
   private async open(view: string, url: string, text: string): Promise<void> {

@@ -224,7 +224,7 @@ describe('the command', () => {
     expect(await quorate('config get prod/a', { environment: { QUORATE_CONSUMER: '{"zome": "east"}' } })).toMatchObject(
       {
         code: 2,
-        errors: expect.stringContaining('QUORATE_CONSUMER has "zome", which is none of name,'),
+        errors: expect.stringContaining('QUORATE_CONSUMER has the unknown field "zome"; valid fields are name,'),
       },
     );
   });

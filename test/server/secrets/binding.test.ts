@@ -32,7 +32,7 @@ it('a binding takes only the secrets that it lists and may read', async () => {
   await config.put(password, 'one', secret);
   await config.put('prod/app.json', app(1));
   expect(await config.bind('prod', at, z.unknown()).ready()).toEqual(app(1));
-  await expect(config.bind('prod', at, schema, { secrets: ['prod/db'] }).ready()).rejects.toThrow('option "secrets"');
+  await expect(config.bind('prod', at, schema, { secrets: ['prod/db'] }).ready()).rejects.toThrow('"secrets" option');
   expect(() => config.bind('prod', at, schema, { ...options, file: 'a' })).toThrow(TypeError);
   const stranger = userWith('config read prod/app.json');
   await expect(stranger.config.bind('prod', at, schema, options).ready()).rejects.toThrow('lacks the grant');
