@@ -144,7 +144,8 @@ export class ClientCall<Res extends Answer, Result> implements WaitingCall {
     // with it.
     const travelMs = Math.min(this.timeoutMs / 3, (1_000 * this.request.length) / limits.slowestLineBytes);
     this.hedgeAt = now + travelMs + (this.procedure.hedgeAfterMs ?? this.ring.tuning.hedgeAfterMs);
-    // grpc-js cannot time a distant deadline, and throws an uncatchable error for a very distant one. sweep() enforces those.
+    // grpc-js cannot time a distant deadline, and throws an uncatchable error for a very distant one.
+    // sweep() enforces such deadlines instead.
     const deadline =
       this.timeoutMs > maxTimerMs ? Number.POSITIVE_INFINITY : Date.now() + Math.max(1, this.deadline - now);
     attempt.call = endpoint.transport.unary(this.procedure.method, this.request, shown, deadline, (error, response) => {

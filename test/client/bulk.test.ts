@@ -212,7 +212,7 @@ describe('client.bulk()', () => {
       for (const key of ['a', 'bad1', 'bad2']) await bulk.put(key, 'v');
       await expect(bulk.flush()).rejects.toMatchObject({
         reason: 'RESERVED_KEY',
-        message: 'operation 2 was refused: no',
+        message: 'operation 2 was rejected: no',
         metadata: { number: '2' },
       });
       await bulk.put('c', 'v');

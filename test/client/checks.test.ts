@@ -113,8 +113,8 @@ describe('the value of a document', () => {
     });
     const bulk = client.bulk();
     await bulk.publish('prod/a', { limit: 10 });
-    await expect(bulk.put('a', untyped<string>({ limit: 10 }))).rejects.toThrow('value must be text or bytes');
-    await expect(bulk.put('a', 'b', { lease: untyped<string>(5) })).rejects.toThrow('lease must be text');
+    await expect(bulk.put('a', untyped<string>({ limit: 10 }))).rejects.toThrow('value must be a string or bytes');
+    await expect(bulk.put('a', 'b', { lease: untyped<string>(5) })).rejects.toThrow('lease must be a string');
     expect(await bulk.end()).toMatchObject({ number: 1, refused: 0 });
     expect(operations).toEqual(['application/json {"limit":10}']);
     expect(bulkService.write.path).toContain('Write');
@@ -150,20 +150,20 @@ describe('numbers, texts and names', () => {
   });
 
   test.each<[object, string]>([
-    [{ port: '80a' }, 'instance.port must be a whole number, not the text "80a"'],
-    [{ port: '' }, 'instance.port must be a whole number, not the text ""'],
-    [{ port: Number.NaN }, 'instance.port must be a whole number, not the number NaN'],
-    [{ port: 80.5 }, 'instance.port must be a whole number, not the number 80.5'],
-    [{ port: true }, 'instance.port must be a whole number, not the boolean true'],
-    [{ port: 2 ** 32 + 80 }, 'instance.port must be a whole number of at most 4294967295, not the number 4294967376'],
-    [{ ports: { metrics: '9o' } }, 'instance.ports.metrics must be a whole number, not the text "9o"'],
-    [{ zone: 5 }, 'instance.zone must be text, not the number 5'],
-    [{ metadata: { lane: 5 } }, 'instance.metadata.lane must be text, not the number 5'],
+    [{ port: '80a' }, 'instance.port must be an integer, not the string "80a"'],
+    [{ port: '' }, 'instance.port must be an integer, not the string ""'],
+    [{ port: Number.NaN }, 'instance.port must be an integer, not the number NaN'],
+    [{ port: 80.5 }, 'instance.port must be an integer, not the number 80.5'],
+    [{ port: true }, 'instance.port must be an integer, not the boolean true'],
+    [{ port: 2 ** 32 + 80 }, 'instance.port must be an integer of at most 4294967295, not the number 4294967376'],
+    [{ ports: { metrics: '9o' } }, 'instance.ports.metrics must be an integer, not the string "9o"'],
+    [{ zone: 5 }, 'instance.zone must be a string, not the number 5'],
+    [{ metadata: { lane: 5 } }, 'instance.metadata.lane must be a string, not the number 5'],
     [{ metadata: ['a'] }, 'instance.metadata must be a plain object, not an array'],
     [{ metadata: new Map([['a', 'b']]) }, 'instance.metadata must be a plain object, not an object (Map)'],
-    [{ status: 'dwn' }, 'status must be one of UP, DRAINING, DOWN, STARTING, not the text "dwn"'],
-    [{ checks: [{ kind: 'https' }] }, 'kind of a check must be grpc, http or tcp, not the text "https"'],
-    [{ checks: { kind: 'tcp' } }, 'checks must be a list, not an object (Object)'],
+    [{ status: 'dwn' }, 'status must be one of UP, DRAINING, DOWN, STARTING, not the string "dwn"'],
+    [{ checks: [{ kind: 'https' }] }, 'the kind of a health check must be grpc, http or tcp, not the string "https"'],
+    [{ checks: { kind: 'tcp' } }, 'checks must be an array, not an object (Object)'],
   ])('%j is refused: %s', async (given, sentence) => {
     await expect(register(given)).rejects.toMatchObject({ name: 'TypeError', message: sentence });
     expect(registered).toBeUndefined();
@@ -202,7 +202,7 @@ describe('numbers, texts and names', () => {
     expect(seen).toEqual([5, 5, false]);
     for (const ifVersion of ['5a', '', true, 5.5, Number.NaN])
       await expect(client.config.put('prod/a', 'x', { ifVersion: untyped<number>(ifVersion) })).rejects.toThrow(
-        'ifVersion must be a whole number',
+        'ifVersion must be an integer',
       );
     await expect(client.config.listPage('prod', { keysOnly: untyped<boolean>('no') })).rejects.toThrow('keysOnly');
     await expect(client.config.get('prod/a', { consistency: untyped('fast') })).rejects.toThrow('consistency');
@@ -227,16 +227,16 @@ describe('options of this process', () => {
 
   test('who makes a watch, a view or a binding hears of a wrong type at once', () => {
     const { config, registry } = client;
-    expect(() => config.watch({ namespace: untyped<string>(5) })).toThrow('namespace must be text');
+    expect(() => config.watch({ namespace: untyped<string>(5) })).toThrow('namespace must be a string');
     expect(() => config.watch({ namespace: 'prod', afterRevision: Number.NaN })).toThrow('afterRevision');
-    expect(() => config.view({ namespace: 'prod', prefix: untyped<string>(['a']) })).toThrow('prefix must be text');
-    expect(() => registry.view('prod', untyped<string>(5))).toThrow('services[0] must be text');
+    expect(() => config.view({ namespace: 'prod', prefix: untyped<string>(['a']) })).toThrow('prefix must be a string');
+    expect(() => registry.view('prod', untyped<string>(5))).toThrow('services[0] must be a string');
     expect(() => registry.watch({ namespace: 'prod', services: untyped<string[]>(5) })).toThrow(
-      'services must be a list',
+      'services must be an array',
     );
     const schema: StandardSchema = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
     expect(() => config.bind('prod', 'app', untyped<StandardSchema>({ parse: () => 5 }))).toThrow('schema must be');
-    expect(() => config.bind('prod', untyped<string>(5), schema)).toThrow('prefix must be text');
+    expect(() => config.bind('prod', untyped<string>(5), schema)).toThrow('prefix must be a string');
   });
 
   test('a picker takes the registry and policies that there are', () => {
@@ -251,7 +251,7 @@ describe('options of this process', () => {
 
   test('bulk writes know what they wait for', () => {
     expect(() => client.bulk({ window: Number.NaN })).toThrow('window');
-    expect(() => client.bulk({ author: untyped<string>(5) })).toThrow('author must be text');
+    expect(() => client.bulk({ author: untyped<string>(5) })).toThrow('author must be a string');
   });
 
   test('a client needs endpoints', () => {

@@ -269,7 +269,7 @@ describe('credentials', () => {
   it('that cannot be used are refused at once, and not shown', () => {
     expect(() => client({ user: 'ann' })).toThrow('requires a password');
     expect(() => client({ password: 'p' })).toThrow('requires a user');
-    expect(() => client(JSON.parse('{"user":"ann","password":1234}'))).toThrow(/^password must be text$/);
+    expect(() => client(JSON.parse('{"user":"ann","password":1234}'))).toThrow(/^password must be a string$/);
     const files = { 'is empty': '\n', 'one line': 'a\nb', 'too long': 'a'.repeat(20_000), 'printable ASCII': 'ä' };
     for (const [problem, content] of Object.entries(files))
       expect(() => client({ tokenFile: saved(content) })).toThrow(problem);

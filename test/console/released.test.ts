@@ -74,7 +74,7 @@ describeInBrowser('released configuration in the console', (visit) => {
     await sees(page, '8080 is more than 1024');
     await page.getByLabel('Skip validating existing documents').check();
     await press(page, 'Save schema');
-    await sees(page, /^Revision$/);
+    await sees(page, 'Applies to');
 
     await follow(page, 'app.json');
     await review(page, '{"port": 70000}');

@@ -2,7 +2,10 @@ import { declaredFormat } from '../../base/content-type.js';
 import type { ConfigDocument } from '../document.js';
 import { exactNumber } from '../exact-json.js';
 
-/** Explains a type mismatch that comes from how the document was parsed. Schemas share no error codes, so their message is the only evidence. */
+/**
+ * Explains a type mismatch that comes from how the document was parsed. Schema libraries share no error codes, so this
+ * matches on their messages.
+ */
 export function causeOf(message: string, value: unknown, document: ConfigDocument): string | undefined {
   if (typeof value === 'bigint')
     return /\b(?:number|int)/i.test(message)

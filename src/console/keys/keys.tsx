@@ -69,7 +69,7 @@ export function Keys() {
   return (
     <>
       <Head title="Keys">
-        {admin ? 'All keys' : 'The keys that you can read'} in the store, whichever protocol wrote it.
+        {admin ? 'All keys' : 'The keys that you can read'} in the store, whichever protocol wrote them.
       </Head>
       <div class="filters">
         <TextFilter name="prefix" label="Key prefix" placeholder="Key prefix, such as /apps/" />

@@ -369,10 +369,13 @@ describe('a local file', () => {
   test.each([
     ['{', /cannot be used: .*JSON/],
     ['{}', /cannot be used: it is not in the quorate-binding-1 format/],
-    ['{"format":"quorate-binding-1","of":"prod/other/","documents":[]}', /it is of prod\/other\/, not of prod\/app\//],
+    [
+      '{"format":"quorate-binding-1","of":"prod/other/","documents":[]}',
+      /it belongs to prod\/other\/, not to prod\/app\//,
+    ],
     [
       '{"format":"quorate-binding-1","of":"prod/app/","documents":[{"key":"x","value":""}]}',
-      /prod\/x is not of prod\/app\//,
+      /prod\/x does not belong to prod\/app\//,
     ],
     [
       '{"format":"quorate-binding-1","of":"prod/app/","documents":[]}',

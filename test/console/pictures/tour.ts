@@ -151,7 +151,7 @@ export class Tour {
     await this.dialog('schema', 'did you mean');
     await review(page, '{"properties": {"timeout": {"maximum": 60}}}');
     await press(page, 'Save schema');
-    await this.show('schemas', /^Revision$/);
+    await this.show('schemas', 'Applies to');
     await follow(page, 'Settings');
     await this.show('namespace', 'need no approval');
     await this.open('layers', '/config/prod/web/app.yaml?view=layers', 'base/eu.yaml@1');

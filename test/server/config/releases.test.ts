@@ -153,7 +153,7 @@ it('says what is wrong with its steps', async () => {
     [{ steps: [{ services: ['web'] }] }, 'must be namespace/service'],
     [{ steps: [{ expressions: ['a b'] }] }, 'steps[0].who.expressions "a b" must be'],
     [{ steps: Array(11).fill({}) }, 'steps of 11 entries must have at most 10'],
-    [JSON.parse('{"steps": [{"percentage": 5}]}'), 'nothing but count, percent'],
+    [JSON.parse('{"steps": [{"percentage": 5}]}'), 'only the fields count, percent'],
   ];
   for (const [options, sentence] of wrong) await expect(config.release(name, '2', options)).rejects.toThrow(sentence);
 });
