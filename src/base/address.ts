@@ -1,7 +1,7 @@
-/** Addresses of ports, as text in the settings and on command lines. */
+/** Parses and formats the host:port addresses used in settings and on the command line. */
 import { BlockList, isIP, isIPv6 } from 'node:net';
 
-/** Where a port is: `host` without brackets. */
+/** A network address. An IPv6 `host` has no brackets. */
 export interface Address {
   readonly host: string;
   readonly port: number;
@@ -10,7 +10,7 @@ export interface Address {
 const hostName =
   /^(?=.{1,253}$)[A-Za-z0-9_](?:[A-Za-z0-9_-]*[A-Za-z0-9_])?(?:\.[A-Za-z0-9_](?:[A-Za-z0-9_-]*[A-Za-z0-9_])?)*$/;
 
-/** Made when first needed: most commands only parse addresses. */
+/** Created lazily, because most CLI commands only parse addresses. */
 let loopback: BlockList | undefined;
 let unspecified: BlockList | undefined;
 
@@ -21,7 +21,10 @@ function listOf(ipv4: string, bits: number, ipv6: string): BlockList {
   return list;
 }
 
-/** Parses "127.0.0.1:7101", "[::1]:7101" or "name:7101"; undefined when it is none of these or the port is not in 1..65535. */
+/**
+ * Parses "127.0.0.1:7101", "[::1]:7101" or "name:7101". Returns undefined for any other form, or if the port is outside
+ * 1..65535.
+ */
 export function parseAddress(text: string): Address | undefined {
   const match = /^(?:\[([^[\]]+)\]|([^:[\]]+)):(\d{1,5})$/.exec(text);
   if (!match) return undefined;
@@ -33,25 +36,28 @@ export function parseAddress(text: string): Address | undefined {
   return { host: plain, port };
 }
 
-/** A name or an IPv4 address; one of digits and dots only must be a real address: no name server knows "127.0.0.256". */
+/**
+ * Accepts a host name or an IPv4 address. Text with only digits and dots must be a valid address, which rules out
+ * "127.0.0.256".
+ */
 export function isHost(host: string): boolean {
   return /^[\d.]+$/.test(host) ? isIP(host) === 4 : hostName.test(host);
 }
 
-/** "host:port", with brackets around an IPv6 host. */
+/** Formats an address as "host:port", with brackets around an IPv6 host. */
 export function formatAddress({ host, port }: Address): string {
-  // The first use of isIPv6 compiles a pattern for milliseconds.
+  // Avoid isIPv6 where possible: its first call spends milliseconds compiling a regular expression.
   return host.includes(':') && isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Whether only this machine can reach the host: 127.0.0.0/8, ::1, localhost. */
+/** Whether the host is a loopback address: 127.0.0.0/8, ::1 or localhost. */
 export function isLoopback(host: string): boolean {
   if (host.toLowerCase() === 'localhost') return true;
   loopback ??= listOf('127.0.0.0', 8, '::1');
   return isIP(host) !== 0 && loopback.check(host, isIPv6(host) ? 'ipv6' : 'ipv4');
 }
 
-/** Whether the host means "every interface": one can listen there but not connect to it. */
+/** Whether the host is a wildcard address (0.0.0.0 or ::), which is valid for listening but not for connecting. */
 export function isUnspecified(host: string): boolean {
   unspecified ??= listOf('0.0.0.0', 32, '::');
   return isIP(host) !== 0 && unspecified.check(host, isIPv6(host) ? 'ipv6' : 'ipv4');

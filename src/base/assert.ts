@@ -1,9 +1,11 @@
-/** An assertion that failed: a bug in Quorate, never bad input and never the environment. */
+/** A failed assertion. It always indicates a bug in Quorate, never bad input or an environment failure. */
 export class AssertionFailure extends Error {
   override readonly name = 'AssertionFailure';
 }
 
-/** States what must be true here. Stays on in production: going on with broken state could lose data. */
+/**
+ * Asserts an invariant. Assertions stay enabled in production, because continuing with corrupt state could lose data.
+ */
 export function assert(condition: unknown, statement: string): asserts condition {
   if (!condition) throw new AssertionFailure(statement);
 }
@@ -13,7 +15,7 @@ export function unreachable(value: never): never {
   throw new AssertionFailure(`unexpected value ${JSON.stringify(value)}`);
 }
 
-/** Unwraps a value that cannot be absent here. */
+/** Asserts that a value is neither null nor undefined, and returns it. */
 export function present<T>(value: T | undefined | null, statement: string): T {
   assert(value !== undefined && value !== null, statement);
   return value;

@@ -1,2 +1,2 @@
-/** In a member's data directory, unless the settings name another place. */
+/** The default audit log directory, relative to a member's data directory. */
 export const AUDIT_FOLDER = 'audit';

@@ -6,11 +6,13 @@
 /** A small buffer is not rejected while a large one can be evicted for it. */
 export const smallBufferBytes = 64 * 1024;
 
-/** One buffer's share of a budget. It takes no room, and needs no release, while its size is 0. */
+/** One buffer's share of a budget. A reservation of size 0 costs nothing and does not need to be released. */
 export class Reservation {
   bytes = 0;
   progressAt = 0;
-  /** An intrusive list: most reservations last microseconds, and a Set would keep them alive (see StreamTable). */
+  /**
+   * Links of an intrusive list. Most reservations last microseconds, and a Set would keep them alive (see StreamTable).
+   */
   older: Reservation | undefined;
   newer: Reservation | undefined;
 
@@ -19,17 +21,20 @@ export class Reservation {
     readonly onEvicted: () => void,
   ) {}
 
-  /** @returns false if it grew and the budget is exceeded. The bytes are counted either way. */
+  /** Returns false if the reservation grew and the budget is now exceeded. The bytes are counted either way. */
   resize(bytes: number): boolean {
     return this.budget.resize(this, bytes);
   }
 
-  /** Moves it to the end of the eviction order. */
+  /** Moves this reservation to the end of the eviction order. */
   noteProgress(): void {
     if (this.bytes > 0) this.budget.moveToEnd(this);
   }
 
-  /** Adds a buffer that others may hold too; it is counted once. The holder must drop() it, also when it is evicted. */
+  /**
+   * Adds a buffer that may be shared with other reservations and is counted only once. The holder must drop() it, even
+   * after eviction.
+   */
   retain(buffer: Uint8Array): void {
     this.budget.retain(this, buffer);
   }
@@ -46,9 +51,9 @@ export class Reservation {
 export interface EvictionPolicy {
   /** How long a buffer is safe from eviction after its last progress. */
   readonly stalledMs: number;
-  /** Small buffers also evict those that have not stalled. */
+  /** Whether small buffers may also evict buffers that have not stalled. */
   readonly favorsSmall?: boolean;
-  /** Above this total, no buffer is safe. */
+  /** Above this total, any buffer can be evicted, stalled or not. */
   readonly ceilingBytes?: number;
 }
 
@@ -69,7 +74,7 @@ export class BufferBudget {
     return new Reservation(this, onEvicted);
   }
 
-  /** Evicts stalled buffers while the budget is exceeded. @returns whether it is kept now */
+  /** Evicts stalled buffers while the budget is exceeded. Returns true if usage is now within the budget. */
   makeRoom(): boolean {
     return this.evict(undefined);
   }

@@ -1,11 +1,11 @@
 const noMemory = Buffer.alloc(0);
 
 /**
- * Bytes that arrive in chunks, kept contiguous. A list of chunks would cost an object for each, and a caller can send one byte at a time. Bytes are never
- * overwritten, so views of them stay valid.
+ * Accumulates incoming chunks in contiguous memory. A list of chunks would cost one object per chunk, and a client can
+ * send one byte at a time. Bytes are never overwritten, so views of them stay valid.
  */
 export class ByteQueue {
-  /** The queued bytes are those from `start` to `end`. */
+  /** The queued bytes are `memory[start..end)`. */
   memory: Buffer = noMemory;
   start = 0;
   private end = 0;

@@ -1,9 +1,9 @@
-/** The same bytes as a Buffer, which is not copied. */
+/** Returns a Buffer view of the bytes, without copying. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Of JSON that this program has written: its type is not checked. */
+/** Parses JSON that Quorate itself wrote. The result is not validated against the type. */
 export function decodeJson<T>(bytes: Uint8Array): T {
   return JSON.parse(asBuffer(bytes).toString()) as T;
 }

@@ -1,4 +1,4 @@
-/** What one run of the command keeps for the next. Whatever goes wrong here costs time and nothing else. */
+/** Files that the CLI caches between runs. Caching is best effort: a failure only makes the next run slower. */
 import {
   accessSync,
   closeSync,
@@ -14,7 +14,10 @@ import {
 import path from 'node:path';
 import { packageFile } from './package.js';
 
-/** In the package, with which it is removed; where that is read-only, in the user's own folder. */
+/**
+ * Cache files live inside the package, so that uninstalling removes them. If the package is read-only, the user's cache
+ * directory is used.
+ */
 function pathOf(name: string): string {
   const dist = packageFile('dist');
   try {
@@ -28,12 +31,16 @@ function pathOf(name: string): string {
   }
 }
 
-/** Only a file of the user's own: it may hold code, or say where a password is sent. @throws when there is none */
+/**
+ * Opens a cache file only if the current user owns it, because it may contain code or determine where a password is
+ * sent.
+ * @throws if the file is missing or owned by another user
+ */
 export function openCache(name: string): number {
   const file = openSync(pathOf(name), 'r');
   if (!process.geteuid || fstatSync(file).uid === process.geteuid()) return file;
   closeSync(file);
-  throw new Error(`the cache ${name} is another user's`);
+  throw new Error(`the cache file ${name} is owned by another user`);
 }
 
 export function readCache<T>(name: string, parse: (text: string) => T): T | undefined {
@@ -48,7 +55,7 @@ export function readCache<T>(name: string, parse: (text: string) => T): T | unde
   }
 }
 
-/** Whole or not at all, and at once: the process may be exiting. */
+/** Writes a cache file atomically. The write is synchronous because the process may be exiting. */
 export function writeCache(name: string, content: () => Buffer | string): void {
   try {
     const file = pathOf(name);
@@ -61,6 +68,6 @@ export function writeCache(name: string, content: () => Buffer | string): void {
       rmSync(temporary, { force: true });
     }
   } catch {
-    // The next run does the work again.
+    // Ignore the failure: the next run recomputes the content.
   }
 }

@@ -1,25 +1,27 @@
-/** The limits on what callers can make a member hold: the `limits` section of cluster.yml. */
+/** Limits on the memory that clients can make a member use: the `limits` section of cluster.yml. */
 import { getHeapStatistics } from 'node:v8';
 
 const KiB = 1024;
 const MiB = 1024 * KiB;
 
 export interface CallerLimits {
-  /** Partly received requests, on all connections of all protocols together. */
+  /** Total size of partially received requests, across all connections and protocols. */
   readonly requestBufferBytes: number;
-  /** Responses that callers have not read yet. The messages of streams have the same limit again. */
+  /**
+   * Total size of responses that clients have not read yet. Stream messages have a separate budget of the same size.
+   */
   readonly responseBufferBytes: number;
   /** The largest response of etcd's JSON gateway, measured as protobuf. Its JSON form takes many times that on the heap. */
   readonly gatewayResponseBytes: number;
-  /** Fields and list items in one request. Each becomes an object, however few bytes it takes on the wire. */
+  /** Maximum fields and list items in one request. Each becomes an object, however few bytes it takes on the wire. */
   readonly requestElements: number;
-  /** Estimated heap of all watches and open requests together. */
+  /** Limit on the estimated heap usage of all watches and open requests. */
   readonly watchMemoryBytes: number;
   /** The largest Consul service or node record. */
   readonly consulRecordBytes: number;
 }
 
-/** Undefined stands for the default. */
+/** Limits from the settings. An undefined limit takes its default. */
 export type ConfiguredLimits = { readonly [Name in keyof CallerLimits]?: number | undefined };
 
 /** Fills in the defaults, some of which scale with V8's heap limit. */

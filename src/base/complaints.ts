@@ -2,15 +2,16 @@ import type { Log } from './log.js';
 
 const PERIOD_MS = 60_000;
 
-/** Warnings about things that come again at every retry: each cause is told at most once a minute. */
+/** Throttles warnings that would recur on every retry: each cause is logged at most once a minute. */
 export class Complaints {
   private readonly lastTold = new Map<string, Map<string, number>>();
 
   constructor(private readonly log: Log) {}
 
   /**
-   * `cause` and `kind` come from small fixed sets, never from what a stranger sent.
-   * @param kind of the cause: a passing one must not hide one that lasts
+   * Logs a warning unless it was logged recently. `cause` and `kind` must come from small fixed sets, never from
+   * untrusted input.
+   * @param kind throttled separately, so that a transient failure does not hide a persistent one with the same cause
    */
   tell(cause: string, fields: Record<string, unknown>, message: string, kind = ''): void {
     const now = performance.now();
@@ -21,7 +22,7 @@ export class Complaints {
     this.log.warn(fields, message);
   }
 
-  /** The trouble is over: if it comes again, tell at once. */
+  /** Marks a cause as resolved, so that its next occurrence is logged immediately. */
   settle(cause: string): void {
     this.lastTold.delete(cause);
   }

@@ -1,4 +1,4 @@
-/** A part of a member that has a lifetime. */
+/** A part of a member that can be started and stopped. */
 export interface Component {
   start?(): void | Promise<void>;
   /** @param graceMs how long requests in progress may continue */
@@ -13,7 +13,7 @@ export async function stopInReverse(components: readonly Component[], graceMs: n
   for (const component of components.toReversed()) await component.stop?.(graceMs);
 }
 
-/** Calls `step` at an interval while it is started. */
+/** Returns a component that calls `step` at a fixed interval while it is running. */
 export function every(ms: number, step: () => void): Component {
   let timer: NodeJS.Timeout | undefined;
   return {

@@ -7,7 +7,10 @@ const typesByExtension = new Map([
   ['properties', 'text/x-java-properties'],
 ]);
 
-/** The content type for a new document of this name, or an empty string. */
+/**
+ * Infers the content type of a new document from its file extension. Returns an empty string if the extension is
+ * unknown.
+ */
 export function contentTypeFor(name: string): string {
   return typesByExtension.get(/\.(\w+)$/.exec(name)?.[1]?.toLowerCase() ?? '') ?? '';
 }
@@ -22,7 +25,7 @@ const formats = [
 
 export type Format = (typeof formats)[number]['format'] | 'text';
 
-/** What its content type says, or else the ending of its key. */
+/** Returns a document's format, based on its content type or, failing that, the file extension of its key. */
 export function declaredFormat({ contentType, key }: { contentType: string; key: string }): Format | undefined {
   const mediaType = contentType.replace(/;.*/s, '').trim().toLowerCase();
   return (formats.find(({ type }) => type.test(mediaType)) ?? formats.find(({ ending }) => ending.test(key)))?.format;

@@ -4,14 +4,14 @@ export const controlCharacters = /[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
 const exceptLayout = new RegExp(`(?![\\t\\n]|\\r\\n)${controlCharacters.source}`, 'gu');
 
 /**
- * Replaces control characters, except tabs and line endings, with visible escapes.
- * JSON stays valid and equal: the only ones it can hold unescaped get the form `\u009b`.
+ * Replaces control characters, except tabs and line endings, with visible escapes. JSON stays valid and keeps its
+ * meaning, because the only control characters that it allows unescaped are replaced in the form `\u009b`.
  */
 export function escapeTerminalControls(text: string): string {
   return text.replace(exceptLayout, (character) => escapeOf(character, 0x20));
 }
 
-/** `\x1b` for codes below `shortBelow`, else `\u202e`. */
+/** Escapes a character in the form `\x1b` if its code is below `shortBelow`, and in the form `\u202e` otherwise. */
 export function escapeOf(character: string, shortBelow: number): string {
   const code = character.charCodeAt(0);
   const hex = code.toString(16);

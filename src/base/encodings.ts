@@ -1,8 +1,8 @@
-/** Decodes text in legacy encodings, and lists the encodings that unlabelled bytes could be in. */
+/** Decodes text in legacy encodings, and guesses the encoding of unlabeled bytes. */
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from './bytes.js';
 
-/** Names that Java and Windows use and TextDecoder does not know. */
+/** Encoding names that Java and Windows use but TextDecoder does not recognize. */
 const aliases = new Map([
   ['cp932', 'shift_jis'],
   ['cp936', 'gbk'],
@@ -23,12 +23,15 @@ export function encodingNamed(label: string): string | undefined {
   }
 }
 
-/** 0x80 to 0x9f, where Latin-1 has control characters. Node 20 decodes Windows-1252 as Latin-1. */
+/**
+ * Windows-1252 characters 0x80 to 0x9f, where Latin-1 has control characters. Needed because Node 20 decodes
+ * Windows-1252 as Latin-1.
+ */
 const windowsCharacters = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ';
 
 /**
- * Drops a byte order mark. Returns undefined if the bytes are not text in this encoding.
- * @param truncated the bytes may end within a character
+ * Decodes text and strips any byte order mark. Returns undefined if the bytes are not valid text in this encoding.
+ * @param truncated whether the bytes may end in the middle of a character
  */
 export function decode(bytes: Uint8Array, encoding: string, truncated = false): string | undefined {
   try {
@@ -45,7 +48,7 @@ export function decode(bytes: Uint8Array, encoding: string, truncated = false): 
   }
 }
 
-/** Recognizes UTF-16 that begins with two Latin characters by its zero bytes. */
+/** Detects UTF-16 without a byte order mark from the zero bytes in its first two characters, which must be Latin. */
 export function unmarkedUtf16(bytes: Uint8Array): 'UTF-16LE' | 'UTF-16BE' | undefined {
   const [first, second, third, fourth] = bytes;
   if (first && second === 0 && (bytes.length === 2 || (third && fourth === 0))) return 'UTF-16LE';
@@ -66,7 +69,10 @@ const commonEncodings = [
 const sampleBytes = 4096;
 const notText = /[^\P{Cc}\t\n\f\r]|\p{Co}/u;
 
-/** Lists the common encodings in which a sample of the bytes is text. Empty for UTF-8 and for binary data. */
+/**
+ * Returns the common encodings in which a sample of the bytes is valid text. The list is empty for UTF-8 and for binary
+ * data.
+ */
 export function candidateEncodings(bytes: Uint8Array): string[] {
   const utf16 = unmarkedUtf16(bytes);
   if (utf16) return [utf16];

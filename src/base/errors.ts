@@ -1,9 +1,9 @@
 /**
- * The one error type of Quorate and its stable reasons. Clients branch on `reason` (or the gRPC code), never on the text. docs/reference/errors.md explains
- * every reason; a test keeps the two equal.
+ * Quorate's error type and its stable reasons. Clients branch on `reason` or the gRPC code, never on the message.
+ * docs/reference/errors.md explains every reason, and a test keeps the two in sync.
  */
 
-/** gRPC status codes that Quorate answers with (numbers of the gRPC specification). */
+/** The gRPC status codes that Quorate returns, numbered as in the gRPC specification. */
 export const Code = {
   CANCELLED: 1,
   UNKNOWN: 2,
@@ -22,7 +22,7 @@ export const Code = {
 } as const;
 export type Code = (typeof Code)[keyof typeof Code];
 
-/** Every reason with the gRPC code that it travels under. */
+/** Maps each error reason to its gRPC status code. */
 export const reasons = {
   INVALID_NAME: Code.INVALID_ARGUMENT,
   INVALID_KEY: Code.INVALID_ARGUMENT,
@@ -106,8 +106,8 @@ export const reasons = {
   VERSION_IN_FORCE: Code.FAILED_PRECONDITION,
   AUTH_LIMIT: Code.FAILED_PRECONDITION,
   CANCELLED: Code.CANCELLED,
-  // The client's own: no answer in time, no endpoint to talk to, no instance to pick, a call that the server does not know,
-  // a reason that this version does not know, a configuration that does not fit its schema.
+  // Raised by the client, in this order: timeout, no reachable endpoint, no instance to pick, an RPC that the server
+  // does not implement, a reason unknown to this version, and configuration that violates its schema.
   DEADLINE_EXCEEDED: Code.DEADLINE_EXCEEDED,
   UNREACHABLE: Code.UNAVAILABLE,
   NO_INSTANCE: Code.UNAVAILABLE,
@@ -118,25 +118,31 @@ export const reasons = {
 } as const satisfies Record<string, Code>;
 export type Reason = keyof typeof reasons;
 
-/** The caller is not let in, or may not do that. */
+/** Whether the reason is an authentication or authorization failure. */
 export function isDenial(reason: Reason): boolean {
   return reasons[reason] === Code.UNAUTHENTICATED || reason === 'PERMISSION_DENIED' || reason === 'LOGIN_DELAYED';
 }
 
-/** The member that took the request rebuilds the command and submits it again, so this outcome is neither deduplicated nor audited. */
+/**
+ * Whether the receiving member rebuilds and resubmits the command after this error. Such an outcome is neither
+ * deduplicated nor audited.
+ */
 export function isProvisional(reason: Reason): boolean {
   return reason === 'PUBLICATION_STALE';
 }
 
-/** A refused or failed request: expected, answered to the caller, nothing changed unless the text says so. */
+/**
+ * An expected error that is returned to the caller of a rejected or failed request. Nothing was changed unless the
+ * message says otherwise.
+ */
 export class QuorateError extends Error {
   override readonly name = 'QuorateError';
   readonly code: Code;
 
   /**
-   * @param reason what programs branch on
-   * @param message one sentence for people: what was wrong and with which value
-   * @param metadata facts for programs, such as the version that was found
+   * @param reason the stable identifier that programs branch on
+   * @param message a human-readable description of the problem, including the offending value
+   * @param metadata machine-readable details, such as the version that was found
    */
   constructor(
     readonly reason: Reason,
@@ -148,7 +154,7 @@ export class QuorateError extends Error {
   }
 }
 
-/** The environment failed (disk, port, settings): the process says one sentence and stops with this exit code. */
+/** An environment failure (disk, port, settings). The process prints the message and exits with `exitCode`. */
 export class FatalError extends Error {
   override readonly name = 'FatalError';
   constructor(

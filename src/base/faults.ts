@@ -1,13 +1,14 @@
 /**
  * Error boundaries for everything outside Raft, storage and applying the log.
  *
- * Raft replicates software faults: a stored record that makes one member throw makes all of them throw. So an unexpected
- * exception at the edge fails only the request, probe or record at hand. It is logged, counted and reported as an alarm.
+ * Raft replicates software faults: a stored record that makes one member throw makes all of them throw. An unexpected
+ * exception in these outer layers therefore fails only the current request, probe or record. It is logged, counted and
+ * reported as an alarm.
  */
 import { FatalError } from './errors.js';
 import type { Log } from './log.js';
 
-/** The values of the metric's `task` label. The runbook in docs/operations/runbook.md explains each. */
+/** Values of the `task` label on the fault metric. docs/operations/runbook.md explains each one. */
 export const taskNames = [
   'requests',
   'watches',
@@ -34,24 +35,24 @@ const firstBackoffMs = 500;
 const maxBackoffMs = 30_000;
 /** A fault that has not recurred for this long no longer keeps the alarm raised. */
 export const faultExpiryMs = 300_000;
-/** A recurring fault is logged this often at most. */
+/** Minimum interval between log lines for a recurring fault. */
 const repeatLogMs = 60_000;
 
 export interface FaultsOptions {
   readonly log: Log;
-  /** Monotonic milliseconds. */
+  /** Returns monotonic time in milliseconds. */
   now(): number;
   /** Runs the callback after a delay, without keeping the process alive. Returns a function that cancels it. */
   after(milliseconds: number, callback: () => void): () => void;
-  /** A FatalError, such as a failed disk read, passes through every boundary. */
+  /** Called for a FatalError, such as a failed disk read, which no boundary contains. */
   onFatal(error: FatalError): void;
-  /** The set of failing tasks may have changed. */
+  /** Called when the set of failing tasks may have changed. */
   onChange(failing: readonly TaskName[]): void;
 }
 
-/** The faults of one member. */
+/** Tracks the faults in all error boundaries of a member. */
 export class Faults {
-  /** Exceptions caught since the start, by task. */
+  /** Number of exceptions caught since startup, by task. */
   readonly counts = new Map<TaskName, number>(taskNames.map((task) => [task, 0]));
   private readonly failing = new Set<Boundary>();
 
@@ -93,8 +94,8 @@ interface Fault {
 }
 
 /**
- * The error boundary of one task. Every method takes a `subject`, which names what was being worked on: a record's key,
- * a route, a peer. Subjects appear in the log, and fail and recover independently of each other.
+ * The error boundary of one task. Every method takes a `subject` that identifies the work, such as a record's key, a
+ * route or a peer. Subjects appear in the log, and they fail and recover independently.
  */
 export class Boundary {
   private readonly faults = new Map<string, Fault>();
@@ -110,7 +111,7 @@ export class Boundary {
     this.record(subject, error);
   }
 
-  /** Runs work that is not repeated. Returns false if it threw. */
+  /** Runs work once, without retries. Returns false if it threw. */
   guard(subject: string, work: () => void): boolean {
     try {
       work();
@@ -132,7 +133,10 @@ export class Boundary {
     };
   }
 
-  /** Runs work now, and again with backoff until it succeeds, is replaced by newer work on the subject, or is cleared. */
+  /**
+   * Runs work now and retries it with backoff until it succeeds, newer work on the subject replaces it, or the subject
+   * is cleared.
+   */
   retry(subject: string, work: () => void): void {
     try {
       work();
@@ -154,7 +158,7 @@ export class Boundary {
     }
   }
 
-  /** The subject has recovered or is gone. */
+  /** Clears the fault of a subject that has recovered or no longer exists. */
   clear(subject: string): void {
     const fault = this.faults.size > 0 ? this.faults.get(subject) : undefined;
     if (!fault) return;
@@ -163,7 +167,7 @@ export class Boundary {
     if (this.faults.size === 0) this.options.onFailing(false);
   }
 
-  /** Cancels all retries, when the task stops. */
+  /** Cancels all retries. Call this when the task stops. */
   clearAll(): void {
     for (const subject of this.faults.keys()) this.clear(subject);
   }

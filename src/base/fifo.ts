@@ -1,10 +1,10 @@
 const leastSlots = 16;
-/** An emptied queue that once held more than this gives its memory back. */
+/** A queue that grew beyond this many slots releases its memory when it becomes empty. */
 const keptSlots = 4_096;
 
 /**
- * A first-in first-out queue in a ring: no allocation per element, and any element can be looked at. What has left the queue is not held any more, which
- * an array that is cut now and then would do until the next full garbage collection.
+ * A FIFO queue backed by a ring buffer, with random access and no allocation per element. Dequeued elements are
+ * released immediately, whereas a periodically trimmed array would retain them until the next full GC.
  */
 export class Fifo<T> {
   length = 0;
@@ -16,7 +16,7 @@ export class Fifo<T> {
     this.slots[(this.head + this.length++) & (this.slots.length - 1)] = item;
   }
 
-  /** The i-th oldest; undefined past the end. */
+  /** Returns the i-th oldest element, or undefined if `i` is out of range. */
   at(i: number): T | undefined {
     return i < this.length ? this.slots[(this.head + i) & (this.slots.length - 1)] : undefined;
   }
@@ -37,7 +37,7 @@ export class Fifo<T> {
     this.length = 0;
   }
 
-  /** Oldest first. The queue must not change meanwhile. */
+  /** Iterates oldest first. The queue must not be modified during iteration. */
   *[Symbol.iterator](): Iterator<T> {
     for (let i = 0; i < this.length; i++) yield this.at(i) as T;
   }

@@ -1,21 +1,24 @@
 /**
- * Hashes that spread things evenly: fast, and not for secrets. Equal on every machine and in every version: leases of the replicated state, who checks which
- * instance, and which instance gets which key follow from them.
+ * Fast non-cryptographic hashes. Their output must be identical on every host and in every version: it determines lease
+ * IDs in replicated state, which member checks which instance, and which instance a key is routed to.
  */
 
-/** 32 bits of a text (FNV-1a over its UTF-16 code units). */
+/** 32-bit FNV-1a over the UTF-16 code units of a string. */
 export function fnv1a(text: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   return hash >>> 0;
 }
 
-/** The same with every bit of the text in every bit of the result. */
+/** FNV-1a followed by a mixing step, so that every input bit affects every output bit. */
 export function hashText(text: string): number {
   return mix(fnv1a(text));
 }
 
-/** One to one on 32 bits; every bit of the input moves about half of those of the result (the finalizer of MurmurHash3, public domain). */
+/**
+ * The MurmurHash3 finalizer (public domain): a bijection on 32 bits in which each input bit flips about half of the
+ * output bits.
+ */
 export function mix(value: number): number {
   let hash = value | 0;
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);

@@ -1,6 +1,6 @@
 /**
- * How often something took how long. The buckets are fixed: the first holds what takes up to 64 microseconds, each next one twice as much. Recording
- * allocates nothing.
+ * A latency histogram with fixed exponential buckets. The first bound is 64 microseconds and each further bound
+ * doubles. Recording does not allocate.
  */
 const firstMs = 0.064;
 const buckets = 18;
@@ -10,7 +10,7 @@ export class Histogram {
   private total = 0;
   private sum = 0;
 
-  /** Upper bounds of all buckets but the last, which has none, ms. */
+  /** Upper bucket bounds in milliseconds. The last bucket is unbounded and not listed. */
   static readonly boundsMs: readonly number[] = Array.from({ length: buckets }, (_, i) => firstMs * 2 ** i);
 
   record(ms: number): void {
@@ -30,7 +30,7 @@ export class Histogram {
     return this.sum;
   }
 
-  /** How many are in each bucket, the last one too. */
+  /** The count in each bucket, including the unbounded last one. */
   get inBuckets(): readonly number[] {
     return [...this.counts];
   }

@@ -1,7 +1,7 @@
 /**
  * Host name lookups for health checks and Eureka peers.
  *
- * `getaddrinfo` cannot be cancelled, and libuv runs it on at most half of its thread pool: two lookups at a time by
+ * `getaddrinfo` cannot be canceled, and libuv runs it on at most half of its thread pool: two lookups at a time by
  * default, with an unbounded queue behind them. Members need those threads to reconnect to each other, so all other
  * lookups share half of them and queue here instead.
  */
@@ -9,16 +9,16 @@ import dns, { type LookupAddress, type LookupOptions } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { RecentMap } from './recent-map.js';
 
-/** Error code of a lookup that found no free slot in time. It says nothing about the host. */
+/** Error code of a lookup that timed out waiting for a slot. It does not mean that the host is down. */
 export const lookupBusy = 'ELOOKUPBUSY';
 
-/** A name whose lookup took this long queues behind the others next time. */
+/** A host name whose lookup took this long goes into the low-priority queue next time. */
 const slowMs = 1_000;
-/** A slow name gets a turn at least this often, so that its recovery is noticed. */
+/** The low-priority queue is served at least this often, so that a slow name's recovery is noticed. */
 const slowTurnMs = 30_000;
 /** How long a caller waits for a slot: briefly if there is a recent result to fall back on. */
 const waitMs = { withRecentResult: 100, without: 750 };
-/** Results count as recent for this long, and a queued name that nobody has asked for since is dropped. */
+/** How long a lookup result counts as recent. A queued name that nobody has requested for this long is dropped. */
 const recentMs = 60_000;
 const maxNames = 10_000;
 
@@ -39,7 +39,9 @@ export class HostLookup {
   private readonly slowQueue = new Map<string, Lookup>();
   private slowTurnAtMs = 0;
   private readonly results = new RecentMap<string, { outcome: Outcome; atMs: number; wasSlow: boolean }>(maxNames);
-  /** Whether the last lookup in a domain was slow. Names tend to hang together, when their name server is down. */
+  /**
+   * Whether the last lookup in each domain was slow. When a name server is down, lookups of all its names tend to hang.
+   */
   private readonly slowDomains = new RecentMap<string, boolean>(maxNames);
 
   constructor(
@@ -72,7 +74,10 @@ export class HostLookup {
     this.startNext();
   }
 
-  /** The name stays queued, so that the next check finds a result even if the slots are never free while it waits. */
+  /**
+   * Ends a caller's wait with the last known result or a busy error. The name stays queued, so that the next check
+   * finds a result even if no slot ever frees up during a wait.
+   */
   private fallBackLater({ host, waiters }: Lookup, done: (outcome: Outcome) => void): NodeJS.Timeout {
     const last = this.results.get(host);
     const isRecent = last !== undefined && performance.now() - last.atMs < recentMs;
@@ -100,7 +105,7 @@ export class HostLookup {
     return this.results.get(host)?.wasSlow ?? this.slowDomains.get(domainOf(host)) ?? false;
   }
 
-  /** Holds its slot until the resolver returns, even if every caller has given up. */
+  /** Runs a lookup. It occupies its slot until the resolver returns, even if every caller has given up. */
   private async run(lookup: Lookup): Promise<void> {
     const { host, options, waiters } = lookup;
     this.running.set(host, lookup);
@@ -132,11 +137,11 @@ export function lookupSlots(poolSize = '4'): number {
   return Math.max(1, Math.floor((threads + 1) / 4));
 }
 
-/** The system's resolver, so that /etc/hosts and search domains apply. */
+/** Uses the system resolver, so that /etc/hosts and search domains apply. */
 const systemResolve: Resolve = (host, options) =>
   new Promise((resolve, reject) => {
     dns.lookup(host, { ...options, all: true }, (error, addresses) => (error ? reject(error) : resolve(addresses)));
   });
 
-/** Pass it as `lookup` to every connection that a member opens, except those to other members. */
+/** Pass this as the `lookup` option of every outgoing connection, except connections to other members. */
 export const { lookup: sharedLookup } = new HostLookup(lookupSlots(process.env.UV_THREADPOOL_SIZE), systemResolve);

@@ -1,11 +1,11 @@
-/** The checksum of a list of instances (see ListInstancesResponse.checksum), for those who make it and those who compare it. */
+/** The checksum of an instance list (see ListInstancesResponse.checksum), shared by the server and the client. */
 import { hash } from 'node:crypto';
 
 const TWO_48 = 2 ** 48;
 
-/** What one instance adds. @param name "namespace/service/id" */
+/** Returns one instance's contribution to the checksum. @param name "namespace/service/id" */
 export function instanceShare(name: string, revision: number): number {
-  // Half the time of asking for a buffer.
+  // A hex digest is twice as fast as a Buffer digest.
   return Number.parseInt(hash('sha256', `${name}/${revision}`, 'hex').slice(0, 12), 16);
 }
 

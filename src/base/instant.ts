@@ -1,4 +1,7 @@
-/** Times as people write them. Each names its offset or zone, so it means the same wherever it is read. */
+/**
+ * Parses and formats human-readable timestamps. Input must include a UTC offset or time zone, so that it is
+ * unambiguous.
+ */
 import { parseDuration } from './duration.js';
 import { QuorateError } from './errors.js';
 
@@ -10,16 +13,17 @@ const written = /^(\d{4}-\d\d-\d\d)[T ](\d\d?:\d\d)(:\d\d(?:\.\d+)?)? ?(\S*)$/i;
 const examples = '"2027-03-01 09:00 Europe/Paris", 2027-03-01T09:00:00+01:00 or +90m';
 
 /**
- * Milliseconds since 1970 of RFC 3339, of a time with an IANA zone, or of `+90m` from now.
- * @throws QuorateError INVALID_FIELD, also for a time that its zone skips or has twice
+ * Parses an RFC 3339 timestamp, a local time with an IANA time zone, or a relative time such as `+90m`. Returns Unix
+ * milliseconds.
+ * @throws QuorateError INVALID_FIELD, including for a local time that a DST change skips or repeats
  */
 export function parseInstant(text: string, field: string, nowMs: number): number {
-  const found = text.length > longestText ? 'is too long for a time' : instantOf(text.trim(), nowMs);
+  const found = text.length > longestText ? 'is too long to be a timestamp' : instantOf(text.trim(), nowMs);
   if (typeof found === 'number') return found;
   throw new QuorateError('INVALID_FIELD', `${field} ${JSON.stringify(text.slice(0, longestText))} ${found}`, { field });
 }
 
-/** Or what is wrong with it. */
+/** Returns Unix milliseconds, or a description of why the text is invalid. */
 function instantOf(text: string, nowMs: number): number | string {
   const ahead = text.startsWith('+') ? parseDuration(text.slice(1)) : undefined;
   if (ahead !== undefined) return nowMs + ahead;
@@ -27,16 +31,16 @@ function instantOf(text: string, nowMs: number): number | string {
   if (!day) return `must be a time such as ${examples}`;
   const minute = time.padStart('09:00'.length, '0');
   const localMs = Date.parse(`${day}T${minute}${seconds}Z`);
-  // Date.parse takes 30 February for a day in March.
+  // Date.parse rolls February 30 over into March instead of rejecting it.
   if (Number.isNaN(localMs) || !new Date(localMs).toISOString().startsWith(`${day}T${minute}`))
-    return 'does not exist: the calendar has no such day or time';
-  if (zone === '') return `names no zone or offset: write it as ${examples}`;
+    return 'is not a valid calendar date or time';
+  if (zone === '') return `has no time zone or UTC offset: use a form such as ${examples}`;
   const offset = parseOffset(zone);
   if (offset !== undefined) return localMs - offset;
   const offsetAt = zoneNamed(zone);
   return offsetAt
     ? inZone(localMs, offsetAt)
-    : 'names no zone that is known: give one such as Europe/Paris, or an offset such as +01:00';
+    : 'has an unknown time zone: use a name such as Europe/Paris, or an offset such as +01:00';
 }
 
 function parseOffset(text: string): number | undefined {
@@ -49,7 +53,7 @@ function parseOffset(text: string): number | undefined {
 type OffsetAt = (ms: number) => number;
 
 function zoneNamed(timeZone: string): OffsetAt | undefined {
-  // Intl takes abbreviations, too, but its CST is Chicago's and not China's.
+  // Reject abbreviations, which Intl accepts but are ambiguous: it reads CST as Chicago time, not China time.
   if (!timeZone.includes('/')) return undefined;
   try {
     const format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
@@ -59,23 +63,24 @@ function zoneNamed(timeZone: string): OffsetAt | undefined {
   }
 }
 
-/** @param localMs what the clocks there show, read as UTC */
+/** @param localMs the wall-clock time in the zone, interpreted as UTC */
 function inZone(localMs: number, offsetAt: OffsetAt): number | string {
   const around = new Set([offsetAt(localMs - dayMs), offsetAt(localMs + dayMs)]);
   const [first, second] = [...around].filter((offset) => offsetAt(localMs - offset) === offset);
-  if (first === undefined) return 'does not exist: the clocks there skip it';
+  if (first === undefined) return 'does not exist in that time zone: a clock change skips it';
   if (second === undefined) return localMs - first;
-  return `exists twice, as the clocks there go back: give ${offsetText(first)} or ${offsetText(second)} instead of the zone`;
+  const offsets = `${offsetText(first)} or ${offsetText(second)}`;
+  return `is ambiguous, because a clock change repeats it: specify ${offsets} instead of the time zone`;
 }
 
 function offsetText(ms: number): string {
   return (ms < 0 ? '-' : '+') + new Date(Math.abs(ms)).toISOString().slice(11, 16);
 }
 
-/** "2027-03-01 08:00 UTC (2027-03-01 09:00 here, in 9 h)". */
+/** Formats a timestamp for display, such as "2027-03-01 08:00 UTC (2027-03-01 09:00 local time, in 9 h)". */
 export function describeInstant(ms: number, nowMs: number): string {
   const behindMs = new Date(ms).getTimezoneOffset() * minuteMs;
-  const here = behindMs === 0 ? '' : `${clockText(ms - behindMs)} here, `;
+  const here = behindMs === 0 ? '' : `${clockText(ms - behindMs)} local time, `;
   const span = spanText(Math.abs(ms - nowMs));
   return `${clockText(ms)} UTC (${here}${ms >= nowMs ? `in ${span}` : `${span} ago`})`;
 }

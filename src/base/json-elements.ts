@@ -19,7 +19,10 @@ export function exceedsJsonElements(text: string, maxElements: number): boolean 
   return false;
 }
 
-/** The index of the quote that ends the string which opens at `opening`, or the length of the text if there is none. */
+/**
+ * Returns the index of the quote that closes the string starting at `opening`, or the text's length if the string is
+ * unterminated.
+ */
 export function closingQuote(text: string, opening: number): number {
   for (let at = text.indexOf('"', opening + 1); at >= 0; at = text.indexOf('"', at + 1)) {
     let first = at;

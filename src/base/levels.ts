@@ -1,68 +1,86 @@
 /**
- * What each level of a cluster brings.
+ * The feature level that introduced each change in replicated behavior.
  *
- * Members of two versions run side by side during an upgrade, and all of them, learners too, must make the same state of the same log. So the state has a
- * *level*: one number that only rises, by an entry of the log, once every member knows the new one (src/replica/membership/upgrade.ts). Until then all do as the
- * oldest of them does, and going back to its version works.
+ * Members of two versions run side by side during an upgrade, and all of them, including learners, must derive the same
+ * state from the same log. The state therefore has a feature level: a number that a log entry raises once every member
+ * supports the new value (src/replica/membership/upgrade.ts). It never decreases. Until it is raised, all members
+ * behave like the oldest one, and a downgrade to that version is safe.
  *
- * Ask `machine.level >= since.…` wherever this version differs from one that was released:
- * - what `apply` makes of an entry, also where the result of an old command is corrected;
- * - a limit that the machine goes by: that one stands in `boundsAt` (src/core/machine/bounds.ts);
- * - before a new command is proposed, a new kind of record written, or a new message sent to another member.
+ * Check `machine.level >= since.…` wherever this version differs from a released one:
+ * - when `apply` handles an entry differently, even to fix the result of an existing command;
+ * - when a limit that the state machine enforces changes (see `boundsAt` in src/core/machine/bounds.ts);
+ * - before proposing a new command, writing a new record type, or sending a new message to another member.
  *
- * A difference gets a line in `since`, with the next level, so that clusters which run a commit between two releases upgrade safely, too. What was released never
- * changes: test/replica/levels replays a log of each released level.
+ * Add each difference to `since` with the next level, so that clusters running a commit between two releases also
+ * upgrade safely. Released levels never change: test/replica/levels replays a log from each of them.
  */
 export const since = {
-  /** Everything that version 0.1.0 does. It knows nothing of levels, and where none is told, written or kept it is this one. */
+  /**
+   * The behavior of version 0.1.0, which predates feature levels. This is the default wherever no level is sent or
+   * stored.
+   */
   first: 1,
-  /** The level is part of the state: kept with it, in images, and in the hash over all that was applied. */
+  /**
+   * The feature level is part of the state: it is persisted, included in Raft snapshots, and covered by the chain hash.
+   */
   level: 2,
-  /** Instances that the guard has no room for in a revision stay listed as they are until their revision comes. */
+  /**
+   * Instances that self-preservation cannot fit into one revision stay listed, unchanged, until a later revision
+   * handles them.
+   */
   patientGuard: 2,
-  /** What an operator sets of an instance stays until an operator ends it. */
+  /** Status overrides persist until an operator removes them. */
   marks: 2,
-  /** The lease of a registration outlives the instance that a newer registration has taken over, and cannot take it back. */
+  /**
+   * When a newer registration takes over an instance, the old registration's lease stays alive but cannot reclaim the
+   * instance.
+   */
   succession: 2,
-  /** Answers to bulk writes, which are part of the state, may have the reason NO_SPACE. */
+  /** Bulk write results, which are part of the replicated state, may have the reason NO_SPACE. */
   noSpace: 2,
-  /** Members make health checks over TLS where a check says so. */
+  /** Health checks can use TLS. */
   encryptedChecks: 2,
-  /** Protocols write records of their own under the reserved root in a txn. */
+  /** Protocol adapters can write their own records under the reserved key prefix in a txn. */
   ownedRecords: 2,
-  /** Users, roles and tokens: commands say who has asked for them, and are checked when they are applied. */
+  /** Users, roles and tokens. Commands carry their principal and are authorized when they are applied. */
   users: 2,
-  /** Members ask each other for their status, subscribers, last probes and audit. */
+  /** Members query each other for their status, subscribers, latest probe results and audit log. */
   inquiries: 2,
-  /** Schemas and settings of namespaces; a publication names what it was checked with. */
+  /** Schemas and namespace settings. A publish command records the versions that it was validated against. */
   schemas: 3,
-  /** Versions of documents that only some consumers get. */
+  /** Canary releases: document versions that only some consumers receive. */
   releases: 4,
-  /** The machine moves a release on, or takes it back, by the numbers that the leader gathers. */
+  /** Canary analysis: the state machine advances or rolls back a release based on metrics that the leader collects. */
   releaseGuard: 5,
-  /** Documents that build on others. */
+  /** Layers: documents that inherit from other documents. */
   layers: 6,
-  /** Changes that wait for approvals or for a time. */
+  /** Proposals: configuration changes that wait for approval or for a scheduled time. */
   proposals: 7,
-  /** Documents whose bytes are sealed. */
+  /** Secrets: documents with encrypted values. */
   secrets: 8,
-  /** ZooKeeper's nodes and sessions. */
+  /** ZooKeeper znodes and sessions. */
   znodes: 9,
-  /** Aborted versions are pruned separately from stable ones, temporary changes of layers are always undone, and deleted documents can be purged. */
+  /**
+   * Aborted versions are pruned separately from stable ones, temporary changes to layers are always undone, and deleted
+   * documents can be purged.
+   */
   stableHistory: 10,
-  /** Releases choose their canaries and judge them more accurately. */
+  /** Releases select and analyze their canaries more accurately. */
   canaryAccuracy: 10,
-  /** Layers can be merged by Spring's rules. */
+  /** Layers can be merged with Spring's rules. */
   springMerge: 10,
-  /** A put that names no content type keeps the one that the document has when the put is applied. */
+  /** A put without a content type keeps the content type that the document has when the put is applied. */
   stickyContentType: 10,
   /** The leases of ZooKeeper sessions and of registrations record their user, and other users cannot use them. */
   leaseOwners: 11,
-  /** A txn over a protocol's records can change instances and leases, and stored check results outrank a service's checks. */
+  /**
+   * A txn on a protocol adapter's records can change instances and leases, and stored check results take precedence
+   * over a service's checks.
+   */
   registryTxn: 11,
   /** Native checks have HTTP and TLS options, and a check of "localhost" is run by a member on that host. */
   checkOptions: 11,
 } as const;
 
-/** The highest level that this version knows. */
+/** The highest feature level that this version supports. */
 export const KNOWN_LEVEL = Math.max(...Object.values(since));

@@ -1,4 +1,7 @@
-/** The rejections of the `limits` section of cluster.yml. Each names its setting, in the message and as `metadata.limit`. */
+/**
+ * Errors for requests that exceed the `limits` section of cluster.yml. Each names its setting in the message and in
+ * `metadata.limit`.
+ */
 import { QuorateError } from './errors.js';
 
 export function tooManyElements(maxElements: number): QuorateError {
@@ -8,7 +11,10 @@ export function tooManyElements(maxElements: number): QuorateError {
 }
 
 export function requestBuffersFull(maxBytes: number): QuorateError {
-  return overloaded(`partly received requests exceed ${mebibytes(maxBytes)} on this member`, 'limits.requestBuffers');
+  return overloaded(
+    `partially received requests exceed ${mebibytes(maxBytes)} on this member`,
+    'limits.requestBuffers',
+  );
 }
 
 export function responseBuffersFull(maxBytes: number): QuorateError {

@@ -1,433 +1,518 @@
-/** Bounds that users can meet, or that must fit together: the end of this file checks that. What one file alone needs to know stands there. */
+/**
+ * Limits that users can hit, or that depend on each other (asserted at the end of this file). A limit that only one
+ * file needs is defined in that file.
+ */
 import { assert } from './assert.js';
 
 const KiB = 1024;
 const MiB = 1024 * KiB;
 
 export const limits = {
-  /** Longest name of a namespace, service or instance, characters. */
+  /** Maximum length of a namespace, service or instance name, in characters. */
   nameLength: 128,
-  /** Longest config key, characters. */
+  /** Maximum length of a document key, in characters. */
   configKeyLength: 512,
-  /** Largest config value. */
+  /** Maximum size of a document value. */
   configValueBytes: 1 * MiB,
-  /** Largest encoded command; etcd refuses requests over 1.5 MiB too. */
+  /** Maximum size of an encoded command. This matches etcd's 1.5 MiB request limit. */
   commandBytes: 1.5 * MiB,
-  /** Most changes in a publish, and operations in each list of a txn (etcd's number). */
+  /** Maximum changes per publish request, and operations in each list of a txn (as in etcd). */
   changesPerPublish: 128,
-  /** Attempts at a command whose schemas or layers are changed concurrently. */
+  /** Maximum attempts to prepare a command while its schemas or layers change concurrently. */
   preparations: 20,
   schemaBytes: 256 * KiB,
   schemasPerNamespace: 1_000,
-  /** That a new schema is checked against, and that its refusal names. */
+  /** Maximum existing documents that a new schema is validated against. */
   documentsPerSchema: 5_000,
+  /** Maximum schema violations listed when a new schema is rejected. */
   misfitsListed: 5,
   layersPerDocument: 16,
   layerDepth: 8,
-  /** Values that a null has removed, and properties that Spring would read differently, as the answer to a publication lists them for each document. */
+  /**
+   * Maximum entries that a publish response lists per document for values removed by a null, and for properties that
+   * Spring would read differently.
+   */
   removalsListed: 20,
-  /** A document or schema that is parsed: how deep it is nested, and its size with the aliases of YAML written out. */
+  /** Maximum nesting depth of a parsed document or schema. */
   contentDepth: 64,
+  /** Maximum size of a parsed document or schema with its YAML aliases expanded. */
   expandedCharacters: 2 * MiB,
-  /** The full names of a document's properties under Spring's merge rules, added up. */
+  /** Maximum total length of a document's fully qualified property names under Spring's merge rules. */
   propertyNameCharacters: 32 * MiB,
-  /** One job of the thread that merges and checks: its time, its heap, and what it reads; and what all jobs that wait have read. */
+  /** Base timeout of one job in the worker thread that merges and validates documents. */
   contentJobMs: 2_000,
   /** Parsing YAML takes about a second per MiB, so a large job gets more time, up to a maximum. */
   contentJobMsPerMiB: 4_000,
   contentJobMaxMs: 10_000,
+  /** Heap limit of the worker thread that merges and validates documents. */
   contentHeapMiB: 256,
+  /** Maximum input size of one merge or validation job, and of all queued jobs together. */
   contentJobBytes: 16 * MiB,
   contentWaitingBytes: 64 * MiB,
-  /** The same in txns by which protocols write records of their own. */
+  /** Maximum operations in a txn that writes a protocol adapter's own records. */
   recordsPerTxn: 1_024,
-  /** The same from feature level `registryTxn` on: enough to delete a node with several thousand services. */
+  /**
+   * Replaces `recordsPerTxn` from feature level `registryTxn` on. Enough to delete a Consul node with several thousand
+   * services.
+   */
   recordsPerRegistryTxn: 16_384,
-  /** Longest author, content type, zone, version string; characters. */
+  /** Maximum length of an author, content type, zone or version string, in characters. */
   labelLength: 256,
   commentLength: 1024,
   requestIdLength: 128,
-  /** Instance metadata: entries, and bytes of all keys and values. */
+  /** Maximum entries in an instance's metadata, and total size of their keys and values. */
   metadataEntries: 64,
   metadataBytes: 16 * KiB,
-  /** Further ports of an instance, and the longest name of one (a label of DNS). */
+  /** Maximum additional ports per instance, and maximum length of a port name (one DNS label). */
   portsPerInstance: 16,
   portNameLength: 63,
-  /** Health checks of an instance or service. */
+  /** Maximum health checks per instance or service. */
   checksPerInstance: 4,
   minCheckIntervalMs: 500,
   maxCheckIntervalMs: 3_600_000,
   minCheckTimeoutMs: 100,
   maxCheckTimeoutMs: 60_000,
-  /** Checks in a row that change the health. */
+  /** Maximum number of consecutive check results that can be required to change an instance's health. */
   maxCheckThreshold: 100,
   checkPathLength: 1024,
   checkHeaders: 16,
-  /** The headers and body of a check together. */
+  /** Maximum combined size of a health check's request headers and body. */
   checkRequestBytes: 4 * KiB,
-  /** The guard of a service: ended instances that it needs at least, its window and how long it holds. */
+  /** Allowed ranges for a service's self-preservation settings: minimum lost instances, window and hold time. */
   maxGuardAtLeast: 10_000,
   minGuardWindowMs: 1_000,
   maxGuardWindowMs: 600_000,
   minGuardHoldMs: 1_000,
   maxGuardHoldMs: 86_400_000,
   servicesPerWatch: 128,
-  /** The numbers of a service's instances are kept up to date for so long after somebody has asked for them, milliseconds. */
+  /** How long a service's instance counts are kept up to date after they were last requested. */
   tallyKeptMs: 300_000,
-  /** Zones, versions and expressions that a selector may name, and the characters of an expression. */
+  /** Maximum zones, versions and expressions in a selector, and characters per expression. */
   zonesPerSelector: 64,
   versionsPerSelector: 64,
   expressionsPerSelector: 32,
   expressionLength: 1024,
-  /** Largest weight of an instance. */
   maxWeight: 10_000,
-  /** TTL of a native lease. */
+  /** Allowed TTL range of a lease in the native API. */
   minTtlMs: 1_000,
   maxTtlMs: 86_400_000,
-  /** Stable versions kept per document, and as many aborted ones. */
+  /** Stable versions retained per document. The same number of aborted versions is retained. */
   keptVersions: 100,
-  /** History records that one log entry purges, and documents that one request does. */
+  /** Maximum history records purged per log entry, and documents purged per request. */
   purgedVersionsPerCommand: 500,
   purgedDocumentsPerCall: 2_000,
-  /** Request deduplication: how long, how many and how many bytes of results. */
+  /** Request deduplication: retention time, number of requests and total size of their results. */
   requestRetentionMs: 600_000,
   requestsKept: 100_000,
   requestResultBytes: 64 * MiB,
   requestsForgottenPerEntry: 1_000,
-  /** Leases expired, or instances changed by the machine itself, and keys scrubbed by a compaction, with one log entry. */
+  /** Maximum leases expired, or instances changed by the state machine itself, per log entry. */
   expiriesPerEntry: 500,
+  /** Maximum keys that a compaction scrubs per log entry. */
   scrubsPerEntry: 2_000,
-  /** Instances that the machine itself changes with one revision: a watch must be able to send it as one message. */
+  /** Maximum instances that the state machine itself changes in one revision, which must fit into one watch message. */
   instancesPerRevision: 64,
-  /** A read answers at most this many bytes of values before it ends the page. */
+  /** A paginated read ends its page after this many value bytes or items. */
   pageBytes: 1 * MiB,
   pageItems: 1_000,
-  /** Data of one log entry: a batch closes when it reaches this (one command may be larger). */
+  /** A batch of commands is closed when its log entry reaches this size. A single command may be larger. */
   entryBytes: 512 * KiB,
-  /** Writes of one log entry: applying them takes the event loop a few microseconds each. */
+  /** Maximum writes per log entry. Applying each one blocks the event loop for a few microseconds. */
   entryWrites: 1_024,
-  /** While the data need the room of old revisions, these are compacted so often. */
+  /** Interval between compactions while the data size is under memory quota pressure. */
   pressedCompactionMs: 5_000,
-  /** Members of a cluster in all, and those of them that vote. */
+  /** Maximum members in a cluster, and maximum voting members. */
   members: 32,
   voters: 7,
-  /** All members know a higher level for so long before the leader raises that of the cluster by itself: until then going back to the old version works. */
+  /**
+   * How long all members must support a higher feature level before the leader upgrades the cluster automatically. A
+   * downgrade is possible until then.
+   */
   levelWaitMs: 86_400_000,
-  /** Entries in flight to one follower: messages and bytes. */
+  /** Maximum append messages and bytes in flight to one follower. */
   inflightAppends: 64,
   inflightBytes: 8 * MiB,
-  /** Entries of one append message. */
+  /** Maximum size of the entries in one append message. */
   appendBytes: 1 * MiB,
-  /** Live log tail in memory. */
+  /** Size of the Raft log tail that is cached in memory. */
   logTailBytes: 32 * MiB,
-  /** Most entries that are kept in the log for members that lack them. */
+  /** Maximum log entries and bytes retained for lagging members. */
   logKeepEntries: 10_000,
   logKeepBytes: 64 * MiB,
-  /** Up to this size a log keeps its first entry, also when no member needs it. */
+  /** The Raft log is not truncated below this size, even if no member needs its oldest entries. */
   wholeLogBytes: 8 * MiB,
-  /**
-   * Members compare what they hold: as of one of so many entries, so often while there is news, judged with those that have answered after the next time,
-   * and given up after the last one; milliseconds.
-   */
+  /** Number of recent log entries whose chain hash is kept for consistency checks between members. */
   comparableEntries: 4_096,
+  /** Interval between consistency checks while new entries are being applied. */
   compareMs: 1_000,
+  /** After this long, a consistency check is evaluated with the responses received so far. */
   comparePatienceMs: 3_000,
+  /** After this long, an incomplete consistency check is abandoned. */
   compareGivenUpMs: 10_000,
-  /** They also compare what is on their disks: so many bytes with each question, from the first record to the last, and then pause so long. */
+  /** Members also compare their data on disk, from first record to last. This is the amount compared per request. */
   compareBytes: 1 * MiB,
+  /** Pause between two full comparisons of the data on disk. */
   comparePauseMs: 600_000,
-  /** Members compare their wall clocks so often, and raise an alarm when they are further apart than this. */
+  /** How often members compare their wall clocks, and the skew that raises an alarm. */
   clockCheckMs: 10_000,
   clockSkewMs: 60_000,
-  /** Before a join file founds a cluster, its member listens so long for members of an existing one. They call every two seconds at least. */
+  /**
+   * How long a member with a join file listens for an existing cluster before it bootstraps a new one. Existing members
+   * redial at least every two seconds.
+   */
   foundingMs: 2_500,
-  /** Commands of this member's callers that wait to be handed to the leader: in all, and of one connection. */
+  /**
+   * Maximum client commands waiting to be sent to the leader: per member (`pending…`) and per connection (`queue…`).
+   */
   pendingCommands: 20_000,
   pendingBytes: 64 * MiB,
   queueCommands: 10_000,
   queueBytes: 32 * MiB,
-  /** A connection whose commands wait for longer than this, for so long without a break, gets no more of them accepted; milliseconds. */
+  /**
+   * Load shedding: a connection's new commands are rejected once its queueing delay has exceeded `slowWaitMs`
+   * continuously for `slowGraceMs`.
+   */
   slowWaitMs: 1_000,
   slowPatienceMs: 500,
-  /** Bytes of commands, and number of them at least, that may be on their way to the leader and not applied yet. */
+  /**
+   * Window of commands forwarded to the leader but not yet applied: its size in bytes, and the number of commands that
+   * it always allows.
+   */
   forwardBytes: 8 * MiB,
   forwardCommands: 1_000,
-  /** Linearizable reads, and reads of a revision, that wait. */
+  /** Maximum reads waiting for a read index or for a specific revision. */
   pendingReads: 50_000,
-  /** Newest values kept in memory. */
+  /** Size of the in-memory cache of current values. */
   valueCacheBytes: 64 * MiB,
   /** Recent changes kept in memory for watches that are slightly behind. */
   recentChangesBytes: 16 * MiB,
   /** Bytes queued for one watch stream before it counts as slow. */
   watchQueueBytes: 1 * MiB,
-  /** A part of a watch's snapshot ends at about this; a message of conflated changes does not grow beyond the other. */
+  /** Approximate size at which a watch's initial snapshot is split into parts. */
   watchPartBytes: 512 * KiB,
+  /** Maximum size of a watch message with conflated changes. */
   watchMessageBytes: 1 * MiB,
-  /** A quiet watch hears of progress so often, milliseconds. */
+  /** Interval between progress notifications on an idle watch. */
   watchProgressMs: 2_000,
-  /** A watch whose consumer is behind for longer gets the newest value per key instead of every change. */
+  /** A watcher that lags for longer than this receives only the latest value per key instead of every change. */
   watchSlowMs: 1_000,
-  /** An etcd watch that catches up gathers so many revisions, or bytes, for a message, and holds them no longer than so many milliseconds. */
+  /**
+   * An etcd watch that is catching up batches up to this many revisions or bytes per message, for at most
+   * `watchHoldMs`.
+   */
   watchHeldRevisions: 1_000,
   watchHeldBytes: 256 * KiB,
   watchHoldMs: 50,
-  /** An etcd watch with `fragment` gets no longer message, unless for a single event (etcd: the largest request and 512 KiB). */
-  watchFragmentBytes: 2 * MiB,
   /**
-   * Longest name of a subscriber, characters; how many a drain names; and how long one whose watch ended is waited for, as it may come back: 3 s, and as
-   * long as an answer about the subscribers of another member counts.
+   * Maximum message size of an etcd watch with `fragment`, except for a single event. etcd uses its request limit plus
+   * 512 KiB.
    */
+  watchFragmentBytes: 2 * MiB,
+  /** Maximum length of a subscriber name, in characters. */
   subscriberLength: 128,
+  /** Maximum subscribers that a drain response lists. */
   subscribersNamed: 100,
+  /** How long a drain waits for a disconnected subscriber to reconnect: 3 s plus `drainResponseMs`. */
   subscriberReturnMs: 4_000,
+  /** How long another member's report about its subscribers stays valid. */
   drainAnswerMs: 1_000,
-  /** A drain waits for subscribers so long, unless told, and so long at most; it asks members so often. Milliseconds. */
+  /** Default and maximum time that a drain waits for subscribers, and the interval at which it polls members. */
   drainWaitMs: 30_000,
   maxDrainWaitMs: 600_000,
   drainPollMs: 50,
-  /** A drain no longer waits for the word of a member that has been out of reach for so long: its clients have left it. */
+  /**
+   * A drain stops waiting for a member that has been unreachable for this long, because its clients have moved
+   * elsewhere.
+   */
   memberAwayMs: 15_000,
   /** How long a new watch waits for the cluster to confirm that this member is up to date. */
   watchBarrierMs: 4_000,
-  /** The same for a snapshot; after that it is made of what this member has. */
+  /**
+   * How long a snapshot request waits for a read barrier. After that, the snapshot is taken from this member's local
+   * state.
+   */
   snapshotBarrierMs: 4_000,
-  /** Bulk writes: operations of one message, bytes of them, and messages of a stream whose answers the client may not have. */
+  /** Bulk writes: maximum operations and bytes per message, and maximum unacknowledged messages per stream. */
   bulkOperations: 512,
   bulkBytes: 1.5 * MiB - 16 * KiB,
   bulkPackets: 20,
-  /** Streams of bulk writes that are remembered, and bytes of their unheard answers; how long is requestRetentionMs. */
+  /**
+   * Number of bulk write streams, and bytes of their unacknowledged results, that are retained for
+   * `requestRetentionMs`.
+   */
   bulkStreamsKept: 10_000,
   bulkResultBytes: 16 * MiB,
-  /** How long a member tries to have such a message committed before it ends the stream, milliseconds. */
+  /** How long a member tries to commit a bulk write message before it ends the stream. */
   bulkDeadlineMs: 5_000,
-  /** Largest message on the client port and on the peer port. */
+  /** Maximum message size on the client port and on the peer port. */
   clientMessageBytes: 4 * MiB,
   peerMessageBytes: 16 * MiB,
   /**
-   * What a stream may send before it has been taken. Between members it is much, as else the receiver's event loop would be the clock of every large
-   * append.
+   * Flow control window per stream. The peer window is large so that the receiver's event loop does not throttle large
+   * appends.
    */
   clientWindowBytes: 1 * MiB,
   peerWindowBytes: 8 * MiB,
-  /** What the slowest line that is waited for carries in a second. */
+  /** The lowest link throughput that timeouts allow for, in bytes per second. */
   slowestLineBytes: 32 * KiB,
-  /** Queued for one peer before the transport drops messages (Raft repeats them). */
+  /** Maximum bytes queued for one peer. Beyond this the transport drops messages, which Raft retransmits. */
   peerQueueBytes: 32 * MiB,
   snapshotChunkBytes: 256 * KiB,
-  /** Calls at once on one client connection. */
+  /** Maximum concurrent RPCs on one client connection. */
   streamsPerConnection: 100_000,
-  /** Longest answer of etcd's API, where clients bound what they take themselves; and how long a request waits there at most, milliseconds. */
+  /** Maximum response size in the etcd API, where clients set their own receive limit. */
   etcdAnswerBytes: 512 * MiB,
+  /** Maximum time that an etcd request waits for the cluster. */
   etcdWaitMs: 7_000,
-  /** How long an etcd watch with progress_notify is silent, unless the settings say otherwise. */
+  /** Default interval between progress notifications on an etcd watch with progress_notify. */
   etcdProgressMs: 600_000,
-  /** Connections that wait to be accepted, as far as the system allows: past it, a burst of clients that connect at once loses some. */
+  /** The listen backlog, which the OS may cap. A larger burst of new connections loses some of them. */
   waitingConnections: 4_096,
-  /** How long a connection to the client port may take for its first bytes, an HTTP/1.1 request for its head, and for its body; milliseconds. */
+  /** Timeouts for the first bytes on a client connection, for HTTP/1.1 request headers, and for the request body. */
   firstBytesMs: 10_000,
   httpHeadMs: 10_000,
   httpBodyMs: 60_000,
-  /** How long such a connection is kept between two requests; clients that reuse one while it is being closed lose a request. */
+  /**
+   * HTTP keep-alive timeout. It is long because a client that reuses a connection while it is being closed loses a
+   * request.
+   */
   httpIdleMs: 600_000,
-  /** Longest that a read over HTTP may wait for a change. */
+  /** Maximum wait time of an HTTP long poll. */
   httpWaitMs: 600_000,
-  /** Largest JSON body of `/api/v1` that holds no document. */
+  /** Maximum size of a JSON request body in `/api/v1` that does not contain a document. */
   jsonBodyBytes: 64 * KiB,
-  /** How long a member waits for another to say how it is, and for a page of its audit. */
+  /** Timeouts for querying another member's status, and a page of its audit log. */
   inquiryMs: 1_000,
   auditInquiryMs: 5_000,
-  /** Of one service or document, by each member. */
+  /** Maximum subscribers that each member lists for one service or document. */
   subscribersListed: 1_000,
-  /** Documents that a watch says it holds back. */
+  /** Maximum documents that a watch can report as rejected by the consumer. */
   heldBackDocuments: 100,
-  /** Documents that a watch names one by one. */
+  /** Maximum document keys that one watch can list individually. */
   keysPerWatch: 128,
-  /** Of a consumer: its labels, all its facts together, and the releases of a namespace that it holds. */
+  /**
+   * Per consumer: maximum labels, total size of its attributes, and releases of one namespace whose versions it reports
+   * holding.
+   */
   consumerLabels: 32,
   consumerBytes: 4 * KiB,
   consumerHolds: 100,
-  /** Registered instances of one client whose health counts in a release. */
+  /** Maximum registered instances per client whose health counts toward canary analysis. */
   consumerInstances: 256,
-  /** Consumers of a release that are gathered; and how long a watch is remembered that ended during one. */
+  /** Maximum consumers collected for a release. */
   censusConsumers: 20_000,
+  /** How long a watch that ended during a release is remembered. */
   endedWatchMs: 900_000,
-  /** Reports after a change are spread over so much time for each watch of the member. */
+  /** After a change, consumer reports are spread over this many milliseconds per watch on the member. */
   reportSpreadMs: 0.5,
-  /** Consumers report their calls so often, and those count for so long. */
+  /** How often consumers report their request statistics, and how long a report stays valid. */
   reportEveryMs: 10_000,
   reportedCallsMs: 30_000,
-  /** A call waits for the consumers of documents so long at most, and asks the members so often. */
+  /** Maximum time that a request waits for consumers to adopt a version, and the interval at which it polls members. */
   maxUptakeWaitMs: 600_000,
   uptakePollMs: 150,
-  /** Keys that one page of `/api/v1/keys` looks through, and a search. */
+  /** Maximum keys scanned for one page of `/api/v1/keys`, and for a search. */
   keysCounted: 50_000,
   keysSearched: 200_000,
-  /** Bytes of each member's audit in which the writers of a key are looked for. */
+  /** Bytes of each member's audit log that are scanned to find who wrote a key. */
   writersScanBytes: 2 * MiB,
-  /** Most services and documents in one server-sent event, and most revisions that a stream catches up on: past them it is told to read anew. */
+  /**
+   * Maximum services and documents per server-sent event, and revisions replayed when a stream resumes. Beyond these
+   * the client is told to reload.
+   */
   eventServices: 2_500,
   eventDocuments: 256,
   eventResumeRevisions: 10_000,
-  /** Largest body of an HTTP/1.1 request: base64 makes four bytes of three. */
+  /** Maximum HTTP/1.1 request body. It allows for base64, which expands data by a third. */
   httpBodyBytes: 6 * MiB,
-  /** The same where Consul's API is spoken, whose clients know this bound; and how many connections of one address its own port takes. */
+  /**
+   * Maximum request body in the Consul API (Consul's own limit), and connections per client address on the dedicated
+   * Consul port.
+   */
   consulBodyBytes: 512 * KiB,
   consulConnections: 200,
-  /** Eureka's API: the body of a registration, characters of a URL or of VIP addresses in it, and tasks in a batch of a peer. */
+  /**
+   * Eureka API: maximum size of a registration body, length of a URL or VIP address field, and tasks per replication
+   * batch.
+   */
   eurekaBodyBytes: 128 * KiB,
   eurekaTextLength: 1_024,
   eurekaBatchTasks: 1_000,
-  /** Fields and list items of a full batch, whose instances have all the metadata that is allowed. */
+  /** Fields and list items in a full replication batch in which every instance has the maximum metadata. */
   eurekaBatchElements: 150_000,
-  /** How long a change stays in the delta, and how many removals do. */
+  /** How long a change stays in the Eureka delta, and the maximum number of removals in it. */
   eurekaDeltaMs: 180_000,
   eurekaDeltaRemovals: 10_000,
-  /** How long heartbeats and polls gather at most, the lull that ends that, and how long a call waits for the cluster: clients give up after 8 s. */
+  /**
+   * Eureka heartbeats and polls are batched for at most `eurekaBatchWindowMs`, or until none has arrived for
+   * `eurekaBatchIdleMs`.
+   */
   eurekaGatherMs: 900,
   eurekaLullMs: 60,
+  /** How long a Eureka request waits for the cluster. Eureka clients time out after 8 s. */
   eurekaWaitMs: 4_000,
-  /** How often a peer is sent what has changed, and is tried again after a failure. */
+  /** Interval for replicating changes to a Eureka peer, and retry delay after a failure. */
   eurekaPeerTickMs: 250,
   eurekaPeerRetryMs: 1_000,
-  /** How long a peer may take for an answer, and how large that may be. */
+  /** Timeout and maximum size of a Eureka peer's response. */
   eurekaPeerWaitMs: 15_000,
   eurekaPeerAnswerBytes: 64 * MiB,
-  /** JSON values in it; an object or array counts as several. An instance has about 75. */
+  /**
+   * Maximum JSON values in a Eureka peer's response. An object or array counts as several, and an instance has about
+   * 75.
+   */
   eurekaPeerAnswerValues: 5_000_000,
-  /** The path of a znode: bytes, and names in it. The machine goes by both, so other numbers need a level. */
+  /**
+   * Maximum size and depth of a znode path. The state machine enforces both, so changing them requires a new feature
+   * level.
+   */
   znodePathBytes: 16_000,
   znodeDepth: 128,
-  /** Entries of an ACL, and characters of each. */
+  /** Maximum entries in a znode's ACL, and characters per entry. */
   znodeAclEntries: 64,
   znodeIdentityLength: 512,
-  /** ZooKeeper's protocol: a request (its `jute.maxbuffer`), a reply, and operations in a multi. */
+  /** ZooKeeper protocol: maximum request size (`jute.maxbuffer`), reply size and operations per multi. */
   zookeeperRequestBytes: 1 * MiB - 1,
   zookeeperReplyBytes: 8 * MiB,
   zookeeperMultiOperations: 10_000,
-  /** Per connection: unread bytes, and passwords presented. */
+  /** Per ZooKeeper connection: maximum reply bytes that the client has not read, and maximum digest credentials. */
   zookeeperUnsentBytes: 16 * MiB,
   zookeeperDigests: 16,
-  /** Timeouts of sessions, by how much at most their leases are longer, and how long a handshake or sync waits for the cluster. */
+  /** Allowed range of ZooKeeper session timeouts. */
   zookeeperMinTimeoutMs: 4_000,
   zookeeperMaxTimeoutMs: 300_000,
+  /** Maximum amount by which a session's lease TTL exceeds its timeout. */
   zookeeperSlackMs: 1_000,
+  /** How long a ZooKeeper handshake or sync waits for the cluster. */
   zookeeperWaitMs: 5_000,
-  /** Objects and arrays inside one another in such a body. */
+  /** Maximum nesting depth of a JSON request body. */
   jsonDepth: 100,
-  /**
-   * Files that a member needs for itself: the database, its log, two connections for each other member. With fewer than fewFiles it warns at its start.
-   */
+  /** File descriptors that a member reserves for itself: the database, the log, and two connections per peer. */
   ownFiles: 128,
+  /** A member warns at startup if its open file limit is below this. */
   fewFiles: 4_096,
-  /** Connections that have not asked for anything yet and always find room; and how long one has had nothing to do that makes way for another, milliseconds. */
+  /** Slots reserved for connections that have not sent a request yet. */
   inactiveConnections: 1_000,
+  /** How long a connection must be idle before it can be closed to admit a new one. */
   connectionRestMs: 5_000,
-  /** TCP connections to the DNS port, and how long one may say nothing, milliseconds. */
+  /** Maximum TCP connections to the DNS port, and their idle timeout. */
   dnsConnections: 256,
   dnsIdleMs: 10_000,
-  /** A call without a deadline gives up after this. */
+  /** Timeout for a request that specifies no deadline. */
   defaultDeadlineMs: 60_000,
-  /** Keep-alives: leases renewed by one command, how long they gather for one while others were just sent, unanswered ones of a stream before it is read no further, and how long one may take. */
+  /** Maximum leases renewed by one keep-alive command. */
   keepAlivesPerCommand: 500,
+  /** How long keep-alives are batched when another batch was just sent. */
   keepAliveGatherMs: 50,
+  /** Backpressure: a stream is not read while it has this many pending keep-alives. */
   keepAlivesPerStream: 1_000,
   keepAliveDeadlineMs: 5_000,
-  /** With this many unanswered keep-alives on all streams together, each stream gets one at a time. */
+  /** Once this many keep-alives are pending across all streams, each stream is limited to one at a time. */
   pendingKeepAlives: 20_000,
-  /** Health checks: probes of a member at once, head and body that an instance may answer with, how long it may take to end a body that nobody reads. */
+  /** Maximum concurrent health probes per member, and maximum size of a probe's response headers and body. */
   healthProbesAtOnce: 256,
   healthHeadBytes: 16 * KiB,
   healthBodyBytes: 16 * KiB,
+  /** How long an instance may take to finish a response body that the probe discards. */
   healthDrainMs: 1_000,
-  /** How long a member tries to tell the cluster what its checks have found before it tries anew. */
+  /** Timeout for reporting health check results to the cluster, after which the member retries. */
   healthReportMs: 5_000,
 
-  // ---- users ----
+  // Authentication and authorization.
 
   users: 10_000,
   roles: 10_000,
   rolesPerUser: 100,
   tokens: 10_000,
   tokensPerUser: 1_000,
-  /** Characters of a grant as it is written, and of all those of a role, and of a token. */
+  /** Maximum length of one grant in text form, and of all grants of a role or of a token. */
   grantLength: 4_096,
   roleGrantBytes: 65_536,
   tokenGrantBytes: 4_096,
   passwordLength: 1_024,
-  /** How long a token lasts of which nothing is said, and at most. */
+  /** Default and maximum lifetime of a token. */
   tokenMs: 90 * 86_400_000,
   maxTokenMs: 3_650 * 86_400_000,
-  /** How long a login lasts. */
+  /** Lifetime of a login session. */
   sessionMs: 86_400_000,
-  /** Passwords that wait to be hashed. */
+  /** Maximum logins queued for password hashing. */
   waitingLogins: 1_000,
-  /** New ones, in a line of their own. */
+  /** Maximum new passwords queued for hashing. They have a separate queue from logins. */
   waitingPasswords: 100,
-  /** How long a member tries to catch up before it refuses a caller by the rights that it knows. */
+  /** How long a member tries to catch up with the leader before it denies a request based on its local permissions. */
   rightsCatchUpMs: 1_000,
-  /** Kinds of calls without a name, by address, that a member counts. */
+  /** Maximum combinations of client address and request type that a member tracks for anonymous requests. */
   anonymousCallers: 1_000,
 
-  /** Of the file of master keys. */
+  /** Maximum size of the master key file. */
   keyFileBytes: 16 * KiB,
-  /** Data keys that one command wraps anew. */
+  /** Maximum data keys that one command rewraps. */
   keysPerRewrap: 128,
-  /** Secrets that the documents of one binding name. */
+  /** Maximum secrets that the documents of one binding can reference. */
   secretReferences: 128,
 
-  /** Lines of the audit gather for so long, and so many bytes of them may wait for the disk. */
+  /** How long audit records are batched, and how many bytes of them may wait to be written to disk. */
   auditBlockMs: 100,
   auditBufferBytes: 16 * 1_024 * 1_024,
-  /** Of one member, however short they are. */
+  /** Maximum audit log files per member, regardless of their size. */
   auditFiles: 1_000,
-  /** Longer names are cut. */
+  /** Longer resource names are truncated in audit records. Records of denied requests have the lower limit. */
   auditNameLength: 2_048,
   auditRefusedNameLength: 256,
-  /** Different refusals that get a line of their own: at once, and then in each minute. See server/audit/refusals.ts. */
+  /** Rate limit for distinct denied requests that get their own audit record: burst size and refill per minute. */
   auditRefusalBurst: 1_000,
   auditRefusalsPerMinute: 6,
-  /** Addresses that further refusals of a minute are counted by. */
+  /** Denials beyond the rate limit are counted per minute, for up to this many client addresses. */
   auditFloodAddresses: 8,
-  /** Refusals whose repeats are counted. */
+  /** Maximum distinct denials whose repeats are counted. */
   auditFolded: 10_000,
-  /** Proposals of a namespace, and how long after a version was replaced a rollback to it needs no review. The machine goes by all three. */
+  /**
+   * Maximum open and closed proposals per namespace, and how long after a version is replaced a rollback to it needs no
+   * review. The state machine enforces all three.
+   */
   openProposals: 1_000,
   endedProposals: 1_000,
   freeRollbackMs: 24 * 3_600_000,
-  /** That a namespace or a proposal asks for. */
+  /** Maximum approvals that a namespace or proposal can require. */
   approvals: 10,
   scheduleAheadMs: 366 * 24 * 3_600_000,
-  /** Of an export of Apollo or Nacos, unpacked. */
+  /** Maximum entries and uncompressed size of an Apollo or Nacos export. */
   archiveEntries: 100_000,
   archiveBytes: 256 * MiB,
-  /** Releases that have not ended. The machine goes by both. */
+  /** Maximum active releases per cluster and per namespace. The state machine enforces both. */
   openReleases: 1_000,
   openReleasesPerNamespace: 100,
-  /** Steps of a release, bytes of all of them as JSON, and entries in each list of a step's audience. */
+  /** Maximum steps per release, total size of the steps as JSON, and entries in each list of a step's audience. */
   stepsPerRelease: 10,
   rolloutBytes: 16 * KiB,
   conditionsPerAudience: 32,
-  /** How long a guarded step lasts; to the least comes the time that health checks need to fail. */
+  /**
+   * Allowed duration of a step with canary analysis. The time that health checks need to fail is added to the minimum.
+   */
   leastStepMs: 15_000,
   mostStepMs: 7 * 86_400_000,
   releasesPerPage: 100,
   /** Consumers that the preview of a release lists for each step. */
   previewedConsumers: 1_000,
-  /** Once a release record has this many admissions or pinned places, a step is refilled only if it has no canary left. */
+  /**
+   * Once a release record has this many admissions or pinned canary slots, a step is refilled only if it has no canary
+   * left.
+   */
   releaseAdmissions: 200,
   releasePins: 20_000,
-  /** The leader counts the consumers of a release so often, and doubts its counts while it is younger than this. */
+  /** Interval at which the leader collects a release's consumers for canary analysis. */
   judgeEveryMs: 5_000,
+  /** A new leader treats its consumer counts as unreliable for this long. */
   youngLeaderMs: 10_000,
-  /** A consumer whose watch broke off so long ago counts as failing. */
+  /** A consumer whose watch has been disconnected for this long counts as failing. */
   consumerGoneMs: 15_000,
-  /** A page of the audit ends with so many entries, bytes of them, or bytes that were looked through. */
+  /** An audit log page ends after this many entries, bytes returned, or bytes scanned. */
   auditPageEntries: 1_000,
   auditPageBytes: 1_024 * 1_024,
   auditScanBytes: 16 * 1_024 * 1_024,
-  /** Calls that wait to read the audit; one reads at a time. */
+  /** Maximum requests queued to read the audit log. They run one at a time. */
   auditReaders: 16,
-  /** In one file; further ones are joined with the last. */
+  /** Maximum integrity findings per audit file. Further findings are merged into the last one. */
   auditFindings: 100,
 } as const;
 
@@ -437,12 +522,12 @@ assert(
 );
 assert(
   limits.bulkBytes + 3 * (limits.commentLength + limits.labelLength + limits.requestIdLength) < limits.commandBytes,
-  'a command must hold the operations of a message of bulk writes and its labels',
+  'a command must hold the operations of a bulk write message and its labels',
 );
 assert(limits.commandBytes < limits.clientMessageBytes, 'a client message must hold the largest command');
 assert(
   Math.max(limits.watchPartBytes, limits.watchMessageBytes) + limits.commandBytes < limits.clientMessageBytes,
-  'a watch message may go over its bound by one revision',
+  'a client message must hold a watch message that exceeds its limit by one revision',
 );
 assert(
   limits.appendBytes + limits.commandBytes + limits.entryBytes < limits.peerMessageBytes,
@@ -450,14 +535,14 @@ assert(
 );
 assert(
   2 * (limits.forwardBytes + limits.appendBytes + limits.commandBytes) < limits.peerQueueBytes,
-  'commands on their way must leave room in the queue for what Raft has to say, also when they are sent again',
+  'forwarded commands must leave room for Raft messages in the peer queue, even when they are resent',
 );
 assert(
   limits.bulkPackets * limits.bulkBytes < limits.queueBytes,
-  'what a stream of bulk writes sends ahead must have room in its queue',
+  "the unacknowledged messages of a bulk write stream must fit in its connection's queue",
 );
 assert(
   2 * limits.queueCommands <= limits.pendingCommands && 2 * limits.queueBytes <= limits.pendingBytes,
   'one connection must leave room for others',
 );
-assert(limits.logTailBytes > limits.inflightBytes, 'what is in flight should be in memory');
+assert(limits.logTailBytes > limits.inflightBytes, 'log entries in flight must fit in the in-memory log tail');

@@ -1,5 +1,6 @@
 /**
- * Line differences between two texts: the shortest edit script (Myers 1986, "An O(ND) Difference Algorithm"), shown as unified hunks.
+ * Line-based diff using the shortest edit script (Myers 1986, "An O(ND) Difference Algorithm"), with unified diff
+ * output.
  */
 
 export interface DiffLine {
@@ -7,10 +8,12 @@ export interface DiffLine {
   readonly line: string;
 }
 
-/** Beyond this many edits the rest is shown as replaced: cost and memory grow with the square of it. */
+/**
+ * Beyond this many edits the differing region is shown as fully replaced, because time and memory grow quadratically.
+ */
 const maxEdits = 1_500;
 
-/** Splits into lines; a newline at the very end does not begin another line. */
+/** Splits text into lines. A trailing newline does not start another line. */
 export function lines(text: string): string[] {
   if (text === '') return [];
   const parts = text.split('\n');
@@ -18,7 +21,7 @@ export function lines(text: string): string[] {
   return parts;
 }
 
-/** Every line of both texts in order, with what happened to it. */
+/** Returns every line of both texts in order, marked as same, removed or added. */
 export function lineDiff(before: readonly string[], after: readonly string[]): DiffLine[] {
   let start = 0;
   while (start < before.length && start < after.length && before[start] === after[start]) start++;
@@ -64,8 +67,8 @@ function middle(before: readonly string[], after: readonly string[]): DiffLine[]
 }
 
 /**
- * For every number of edits d, the furthest x reached on each diagonal with d - 1 edits (stored for k = -d..d at k + d); undefined when
- * more than `maxEdits` are needed.
+ * The forward pass of Myers' algorithm. For each edit count d, it records the furthest x reached on each diagonal k
+ * with d - 1 edits, at index k + d. Returns undefined if more than `maxEdits` are needed.
  */
 function forward(before: readonly string[], after: readonly string[]): Int32Array[] | undefined {
   const limit = Math.min(before.length + after.length, maxEdits);
@@ -99,7 +102,9 @@ function goesDown(furthest: Int32Array, edits: number, k: number): boolean {
   return k === -edits || (k !== edits && at(furthest, edits, k - 1) < at(furthest, edits, k + 1));
 }
 
-/** Unified hunks with `context` lines around each change; empty when nothing differs. */
+/**
+ * Formats a diff as unified hunks with `context` lines around each change. Returns an empty array if nothing differs.
+ */
 export function unified(diff: readonly DiffLine[], context = 3): string[] {
   const output: string[] = [];
   let beforeLine = 1;
@@ -132,7 +137,7 @@ function nextChange(diff: readonly DiffLine[], from: number): number {
   return diff.length;
 }
 
-/** As in unified diffs: an empty range names the line before it. */
+/** Formats a hunk's line range. As in unified diffs, an empty range refers to the preceding line. */
 function range(start: number, length: number): string {
   return length === 1 ? String(start) : `${length === 0 ? start - 1 : start},${length}`;
 }

@@ -1,4 +1,4 @@
-/** Where the parts write what an operator should read. Made by src/member; parts get it handed in. */
+/** A structured logger. A member creates one in src/member and injects it into its components. */
 export interface Log {
   debug(fields: Record<string, unknown>, message: string): void;
   info(fields: Record<string, unknown>, message: string): void;
@@ -6,7 +6,7 @@ export interface Log {
   error(fields: Record<string, unknown>, message: string): void;
 }
 
-/** Says nothing; for tests and tools. */
+/** A logger that discards everything, for tests and tools. */
 export const silentLog: Log = {
   debug() {},
   info() {},

@@ -1,50 +1,56 @@
-/** How much memory a member may use, and how much data it can hold with that. */
+/** Derives a member's heap size and data quota from the available memory. */
 import { totalmem } from 'node:os';
 
 const MiB = 1024 * 1024;
 
-/** V8's heap has this share of what a member may use: the rest is for buffers, the database and the system's cache of its files. */
+/** Share of a member's memory given to the V8 heap. The rest is for buffers, the database and the OS page cache. */
 const heapShare = 0.6;
-/** With less a member does not start. */
+/** The minimum heap size that a member needs to start. */
 const leastHeap = 128 * MiB;
 
-/** Of V8's limit this is for young objects, and what is kept never lies there. */
+/** The part of V8's heap limit taken by the young generation, which holds no long-lived data. */
 const young = 48 * MiB;
-/** What a heap has to hold beside the data: the program, caches, connections and what is under way. A third within these bounds. */
+/** Heap reserved for code, caches, connections and in-flight requests: a third of the heap, clamped to these bounds. */
 const leastBeside = 40 * MiB;
 const mostBeside = 384 * MiB;
 /**
- * The rest holds the data twice while an image takes the place of the state, with history each time, and a collector that has no room to spare does nothing but
- * collect: so this share of it is for the data.
+ * Share of the remaining heap available for data. Installing a Raft snapshot briefly holds two copies of the data and
+ * its history, and the GC thrashes without headroom.
  */
 const dataShare = 0.4;
-/** Up to this share there may be data in memory, of one state or two: they take less than is reckoned, and what is beside them is small at a start. */
+/**
+ * Share of the remaining heap that data may fill at startup, in one or two copies of the state. It exceeds 1 because
+ * data size is overestimated and overhead is low at startup.
+ */
 const startShare = 1.05;
 
-/** Options of Node.js with which members are started (docs/operations/runbook.md#memory). */
+/** V8 garbage collector flags for the member process (see docs/operations/tuning.md). */
 export const memberGcFlags = [
   // Waking V8's helper threads for each small young collection costs more than they save.
   '--no-parallel-scavenge',
   // V8 would allocate all requests in the old generation once a few have outlived a collection while waiting for a commit.
   '--no-allocation-site-pretenuring',
-  // V8's own factor under heavy allocation. With its smaller ones, large values and responses cause a full collection every few MiB.
+  // Pins the growth factor that V8 uses under heavy allocation. With its smaller factors, large values and responses
+  // cause a full GC every few MiB.
   '--heap-growing-percent=300',
 ];
 
-/** Bytes that this process may use: of the machine, or of its container (cgroup v1 and v2). */
+/**
+ * Returns the bytes of memory available to this process: the host's total, or its container's limit (cgroup v1 and v2).
+ */
 export function memoryThere(total = totalmem(), constrained = process.constrainedMemory()): number {
-  // 0, or a number beyond all memory: there is no limit.
+  // A constraint of 0, or one larger than physical memory, means that there is no limit.
   return constrained > 0 && constrained < total ? constrained : total;
 }
 
-/** The heap of each of so many members that share the memory, bytes. */
+/** Returns the heap size per member, in bytes, when this many members share the memory. */
 export function heapOfEach(members: number, memory = memoryThere()): number {
   return Math.max(leastHeap, Math.floor((memory * heapShare) / members / MiB) * MiB);
 }
 
 /**
- * Options of Node.js for a member with such a heap, unless somebody has said how large it is to be: in these options, or in the environment. V8 takes both
- * spellings of its own.
+ * Adds a heap size flag to the Node.js options, unless the options or the environment already set one. V8 accepts flags
+ * with either dashes or underscores.
  */
 export function withHeap(options: readonly string[], heapBytes: number, environment: string): readonly string[] {
   const isSaid = [...options, environment].some((option) =>
@@ -53,17 +59,17 @@ export function withHeap(options: readonly string[], heapBytes: number, environm
   return isSaid ? options : [...options, `--max-old-space-size=${heapBytes / MiB}`];
 }
 
-/** Bytes of data (core/machine/footprint.ts) that a member takes with such a heap: V8's limit. */
+/** Returns the data quota in bytes (see core/machine/footprint.ts) for a given V8 heap limit. */
 export function quotaOf(heapBytes: number): number {
   return Math.max(MiB, Math.floor(roomIn(heapBytes) * dataShare));
 }
 
-/** Bytes of data with which it still starts. */
+/** Returns the largest data size, in bytes, with which a member can still start on this heap. */
 export function mostDataOf(heapBytes: number): number {
   return Math.floor(roomIn(heapBytes) * startShare);
 }
 
-/** The heap whose quota holds so much, as a number for --max-old-space-size. */
+/** Returns the --max-old-space-size value whose data quota fits `dataBytes`. */
 export function heapMiBFor(dataBytes: number): number {
   const rest = dataBytes / dataShare;
   return Math.ceil((rest + Math.max(leastBeside, Math.min(mostBeside, rest / 2))) / MiB / 64) * 64;

@@ -1,20 +1,23 @@
-/** How many files, connections among them, this process may have open at once. */
+/** The limit on this process's open file descriptors, which include sockets. */
 import { readFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 
-/** What to do when it may not open enough. */
+/** Advice appended to errors about the open file limit. */
 export const moreFiles =
-  'let it open more files (ulimit -n 65536, LimitNOFILE=65536 in a unit of systemd, docker run --ulimit nofile=65536)';
+  'raise the open file limit ' +
+  '(ulimit -n 65536, LimitNOFILE=65536 in a systemd unit, or docker run --ulimit nofile=65536)';
 
 let known: number | undefined;
 
-/** Infinity where there is no such limit. Node raises it to the highest that it may have when it starts. */
+/**
+ * Returns the open file limit, or Infinity if there is none. Node raises the soft limit to the hard limit at startup.
+ */
 export function openFilesLimit(): number {
   known ??= fromLinux() ?? fromReport();
   return known;
 }
 
-/** How many it has open; undefined where the system does not tell. */
+/** Returns the number of open file descriptors, or undefined if the OS does not expose it. */
 export function countOpenFiles(): Promise<number | undefined> {
   return readdir('/dev/fd').then(
     (names) => names.length,
@@ -30,16 +33,16 @@ function fromLinux(): number | undefined {
   }
 }
 
-/** @param text of /proc/self/limits; undefined: it does not say */
+/** Extracts the soft open file limit from the contents of /proc/self/limits. Returns undefined if it is not listed. */
 export function parseLimits(text: string): number | undefined {
   const soft = /^Max open files\s+(\S+)/m.exec(text)?.[1];
   return soft === undefined ? undefined : numberOf(soft);
 }
 
-/** Takes some tens of milliseconds. */
+/** Reads the limit from Node's diagnostic report, which takes tens of milliseconds to generate. */
 function fromReport(): number {
   const { report } = process;
-  // Else it would ask name servers for whom it is connected to.
+  // Otherwise the report does a reverse DNS lookup for every open socket.
   Object.assign(report, { excludeNetwork: true });
   const found: { userLimits?: { open_files?: { soft?: number | string } } } = Object(report.getReport());
   return numberOf(found.userLimits?.open_files?.soft ?? 'unlimited');

@@ -16,7 +16,7 @@ export function disabledMessage(protocol: OptionalProtocol): string {
 }
 
 /**
- * `quorate export` reads keys with etcd's Range, and marks its requests with this gRPC header so that it also works while etcd's API is disabled. The header
- * grants nothing: permissions apply as usual, and `/api/v1/keys` shows the same keys.
+ * `quorate export` reads keys with etcd's Range RPC, and sets this gRPC header so that it also works while the etcd API
+ * is disabled. The header confers no access: permissions apply as usual, and `/api/v1/keys` exposes the same keys.
  */
 export const exportHeader = 'quorate-export';

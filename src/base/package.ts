@@ -1,8 +1,8 @@
-/** The package that this program is of: what lies in it beside the program. */
+/** Locates files in the installed npm package and reads its manifest. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-/** `src/base`, `dist/base` and `dist/bin`, where the build puts the whole program, are at one distance from it. */
+/** The package root is two levels up from `src/base`, `dist/base` and the bundle in `dist/bin` alike. */
 const root = new URL('../../', import.meta.url);
 
 export function packageFile(name: string): string {

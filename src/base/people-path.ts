@@ -1,21 +1,21 @@
 /**
- * Paths in settings and options, which no shell has read: it would have put the home directory for `~/` and a value for `$HOME`. Version 0.1.0 made
- * folders of these names.
+ * Resolves paths from settings and options, where no shell has expanded `~/` or `$HOME`. Version 0.1.0 created
+ * directories with those literal names.
  */
 import { readdirSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 
 export interface PeoplePath {
-  /** Absolute. */
+  /** The absolute path. */
   readonly path: string;
-  /** A sentence for the log: something of that very name is there, and stays in use. */
+  /** A log message, set if the unexpanded path already holds data and therefore stays in use. */
   readonly note?: string;
 }
 
 /**
- * @param from what a relative path begins at
- * @throws Error with a text that completes "data …"
+ * @param from the base directory for a relative path
+ * @throws Error whose message is meant to follow the name of the setting
  */
 export function readPeoplePath(given: string, from: string): PeoplePath {
   const literal = path.resolve(from, given);
@@ -24,16 +24,17 @@ export function readPeoplePath(given: string, from: string): PeoplePath {
   const otherHome = !home && given.startsWith('~');
   if (!home && variable === undefined && !otherHome) return { path: literal };
   if (isInUse(literal))
-    return { path: literal, note: `${JSON.stringify(given)} stays ${literal}, because there is data already` };
+    return {
+      path: literal,
+      note: `${JSON.stringify(given)} is not expanded, because ${literal} already contains data`,
+    };
   if (variable !== undefined)
-    throw new Error(
-      `is "${given}", and ${variable} is not replaced here: write the path itself, or ~/ for the home directory`,
-    );
-  if (otherHome) throw new Error(`is "${given}", and only ~/ is known, the home directory: write the path itself`);
+    throw new Error(`is "${given}", but ${variable} is not expanded: use a literal path, or ~/ for the home directory`);
+  if (otherHome) throw new Error(`is "${given}", but only ~/ (your home directory) is expanded: use a literal path`);
   return { path: path.join(homedir(), home?.[1] ?? '') };
 }
 
-/** Whether it is a file, or a folder with something in it. */
+/** Whether the path is a file or a non-empty directory. */
 export function isInUse(place: string): boolean {
   try {
     return !statSync(place).isDirectory() || readdirSync(place).length > 0;

@@ -1,14 +1,17 @@
 /**
- * Text in files that people save. Editors write several encodings; a byte order mark says for certain which, and without one a file is UTF-8 or of
- * unknown encoding.
+ * Decodes text files saved by editors, which use various encodings. A byte order mark identifies the encoding. A file
+ * without one is either UTF-8 or of unknown encoding.
  */
 import { isUtf8 } from 'node:buffer';
 import { candidateEncodings, listOfEncodings, unmarkedUtf16 } from './encodings.js';
 
 export interface PeopleText {
-  /** Without its mark, and with U+FFFD for what cannot be read. */
+  /** The text without its byte order mark, and with U+FFFD in place of undecodable bytes. */
   readonly text: string;
-  /** Completes "FILE …": in which encoding it seems to be, and what to do. Undefined: all is read. */
+  /**
+   * An error message to follow the file name, giving the likely encoding and the fix. Undefined if the file decoded
+   * cleanly.
+   */
   readonly problem: string | undefined;
 }
 
@@ -18,7 +21,7 @@ const marks = [
   { encoding: 'utf-16be', mark: Buffer.from([0xfe, 0xff]) },
 ] as const;
 
-/** What its byte order mark says. */
+/** Returns the encoding indicated by the byte order mark, if there is one. */
 export function markedEncoding(bytes: Uint8Array): (typeof marks)[number]['encoding'] | undefined {
   return marks.find(({ mark }) => mark.equals(bytes.subarray(0, mark.length)))?.encoding;
 }
@@ -32,10 +35,13 @@ export function readPeopleText(bytes: Uint8Array): PeopleText {
   return { text, problem: `is not UTF-8${seems}: save it as UTF-8` };
 }
 
-/** Explains why programs that read UTF-8 will misread this text; completes "the value …". Returns undefined for UTF-8 and for binary data. */
+/**
+ * Returns a warning, worded to follow "the value", if programs that expect UTF-8 would misread these bytes. Returns
+ * undefined for plain UTF-8 and for binary data.
+ */
 export function strangeEncoding(bytes: Uint8Array): string | undefined {
   const marked = markedEncoding(bytes);
-  if (marked === 'utf-8') return 'begins with a byte order mark, which many programs take for a part of it';
+  if (marked === 'utf-8') return 'starts with a byte order mark, which many programs treat as part of the content';
   const candidates = marked ? [marked.toUpperCase()] : candidateEncodings(bytes);
   return candidates.length === 0 ? undefined : `seems to be ${listOfEncodings(candidates)}, not UTF-8`;
 }

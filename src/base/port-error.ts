@@ -1,15 +1,15 @@
 import { ExitCode, FatalError } from './errors.js';
 
 /**
- * The error of a port that cannot be bound.
- * @param name of the address in the settings: client, peer or dns
+ * Builds the fatal error for a port that cannot be bound.
+ * @param name the address's name in the settings: client, peer or dns
  */
 export function portError(name: string, address: string, cause: NodeJS.ErrnoException): FatalError {
   const isElsewhere = cause.code === 'EADDRNOTAVAIL' && name !== 'dns';
-  const behindNat = isElsewhere ? ', or add --listen 0.0.0.0 if that address is forwarded to this machine' : '';
+  const behindNat = isElsewhere ? ', or add --listen 0.0.0.0 if that address is forwarded to this host' : '';
   const why =
     cause.code === 'EADDRINUSE'
-      ? `another process listens there: stop it or change the ${name} address in the settings`
+      ? `the address is already in use: stop the other process or change the ${name} address in the settings`
       : `${cause.message}: change the ${name} address in the settings${behindNat}`;
   return new FatalError(`cannot listen on the ${name} address ${address}: ${why}`, ExitCode.PORT, { cause });
 }

@@ -1,9 +1,10 @@
-/** With fewer passing ones than this part of those that are up, the health checks are not believed. */
+/** Panic threshold: health checks are ignored if less than this fraction of the UP instances is passing. */
 const panicBelow = 0.5;
 
 /**
- * The instances to call: those that are up and pass their checks. When these are fewer than half of those that are up, all that are up: that so
- * many should have failed is less likely than that the checks err, and the few could not carry the load. Never one that drains, starts or is down.
+ * Selects the instances that should receive traffic: those that are UP and pass their health checks. If fewer than half
+ * of the UP instances pass, all UP instances are selected (panic mode), because the checks are probably wrong and the
+ * remaining few could not carry the load. Draining, starting and down instances are never selected.
  */
 export function preferred<Instance extends { readonly status: string; readonly health: string }>(
   instances: Iterable<Instance>,

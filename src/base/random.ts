@@ -1,4 +1,6 @@
-/** A source of numbers in [0, 1). Product code below the shell gets it as an argument, so that a seed decides everything. */
+/**
+ * A source of random numbers in [0, 1). Core code receives it as an argument, so that a seed makes a run deterministic.
+ */
 export type Random = () => number;
 
 /** Deterministic generator (mulberry32): good enough for timers and tests, not for secrets. */

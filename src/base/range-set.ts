@@ -1,12 +1,15 @@
 import { ABOVE_ALL_KEYS } from './ranges.js';
 
-/** from ≤ name < bound. */
+/** A half-open interval of names: from ≤ name < bound. */
 export type Interval = readonly [from: string, bound: string];
 
-/** A set of names, as sorted intervals that do not touch. */
+/** A set of names, stored as sorted intervals that neither overlap nor touch. */
 export class RangeSet {
   readonly intervals: readonly Interval[];
-  /** How many of them have an end. No name is compared with ABOVE_ALL_KEYS, which is slow as it has two bytes. */
+  /**
+   * The number of intervals with a finite upper bound. This avoids comparisons with ABOVE_ALL_KEYS, which are slow
+   * because it is a two-byte string.
+   */
   private readonly bounded: number;
 
   constructor(intervals: readonly Interval[]) {
@@ -26,7 +29,7 @@ export class RangeSet {
     return found !== undefined && found[0] <= name;
   }
 
-  /** An interval without names counts as its beginning. */
+  /** Whether the set contains the entire interval. An empty interval is treated as the single name `from`. */
   covers(from: string, bound: string): boolean {
     const found = this.intervals[this.firstBeyond(from)];
     return found !== undefined && found[0] <= from && bound <= found[1];
@@ -52,7 +55,7 @@ export class RangeSet {
     return new RangeSet(common);
   }
 
-  /** Place of the first interval that ends after the name. */
+  /** Returns the index of the first interval that ends after the name. */
   private firstBeyond(name: string): number {
     let low = 0;
     let high = this.bounded;

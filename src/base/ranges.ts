@@ -1,18 +1,21 @@
-/** Ranges of keys as etcd writes them: `end` undefined = the one key, '\0' = to the end of the key space, else exclusive. */
+/**
+ * Key ranges in etcd's notation. `end` is exclusive, undefined means a single key, and '\0' means the end of the key
+ * space.
+ */
 import type { Key } from './ids.js';
 
-/** As a range end: to the end of the key space. */
+/** A range end that means "to the end of the key space". */
 export const TO_THE_END = '\0' as Key;
 
-/** Greater than every key: keys have one char per byte, so no char of theirs is above 0xff. */
+/** Sorts after every key, because keys have one character per byte and none is above 0xff. */
 export const ABOVE_ALL_KEYS = '\u0100' as Key;
 
-/** What begins so belongs to the typed views: documents, services and what the machine keeps beside them. */
+/** The key prefix reserved for documents, services and the state machine's internal records. */
 export const RESERVED_ROOT = '/quorate/' as Key;
-/** The first key after them. */
+/** The first key after the reserved prefix. */
 export const RESERVED_BOUND = prefixEnd(RESERVED_ROOT);
 
-/** The end of the range of all keys that begin with `prefix`; TO_THE_END when no key is above them. */
+/** Returns the exclusive end of the range of keys with this prefix, or TO_THE_END if no key sorts after them. */
 export function prefixEnd(prefix: Key): Key {
   for (let i = prefix.length - 1; i >= 0; i--) {
     const char = prefix.charCodeAt(i);
@@ -21,24 +24,24 @@ export function prefixEnd(prefix: Key): Key {
   return TO_THE_END;
 }
 
-/** All keys that begin with `prefix`. */
+/** Returns the range of all keys with this prefix. */
 export function prefixRange(prefix: Key): { readonly key: Key; readonly end: Key } {
   return { key: prefix, end: prefixEnd(prefix) };
 }
 
-/** The least string above all keys of the range, so that `start <= k && k < upperBound` holds for exactly these. */
+/** Returns the exclusive upper bound of a range, so that `start <= k && k < upperBound` holds for exactly its keys. */
 export function upperBound(start: Key, end: Key | undefined): Key {
   if (end === undefined) return `${start}\0` as Key;
   return end === TO_THE_END ? ABOVE_ALL_KEYS : end;
 }
 
-/** Whether the key is in the range; an upside-down range holds nothing. */
+/** Whether the key is in the range. An inverted range is empty. */
 export function inRange(key: Key, start: Key, end: Key | undefined): boolean {
   if (end === undefined) return key === start;
   return key >= start && (end === TO_THE_END || key < end);
 }
 
-/** The parts of a range before and after the reserved root. */
+/** Returns the parts of a range that lie before and after the reserved prefix. */
 export function outsideReserved(
   key: Key,
   end: Key | undefined,

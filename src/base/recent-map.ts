@@ -1,4 +1,4 @@
-/** A map of bounded size: what was set longest ago makes room. */
+/** A bounded map that evicts the least recently set entry. */
 export class RecentMap<K, V> extends Map<K, V> {
   constructor(private readonly most: number) {
     super();

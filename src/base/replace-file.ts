@@ -1,13 +1,13 @@
 import { open, rename, rm } from 'node:fs/promises';
 
 /**
- * Puts a content into a file, whole or not at all, which replaces one of that name. Only its owner may read it: what is written for users holds their data,
- * and some of that is secret.
+ * Atomically creates or replaces a file. Only the owner can read it, because files written for users may contain
+ * secrets.
  */
 export async function replaceFile(target: string, content: string | Uint8Array): Promise<void> {
   const temporary = `${target}.${process.pid}.tmp`;
   try {
-    // One that a killed process left behind would keep its mode.
+    // Remove any temporary file left by a killed process, which would keep its old permissions.
     await rm(temporary, { force: true });
     const file = await open(temporary, 'wx', 0o600);
     try {

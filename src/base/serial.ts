@@ -1,11 +1,14 @@
-/** Runs steps one after the other, whether they fail or not. */
+/** Runs async steps one at a time, continuing after failures. */
 export class Serial {
-  /** Steps that wait or run. */
+  /** The number of queued and running steps. */
   size = 0;
   private last: Promise<unknown> = Promise.resolve();
   private due: Promise<void> | undefined;
 
-  /** For one and the same step: who asks before it has begun shares that run, so no line grows. */
+  /**
+   * Coalesces calls for the same step: callers that arrive before it has started share one run, so the queue does not
+   * grow.
+   */
   runShared(step: () => Promise<void>): Promise<void> {
     this.due ??= this.run(() => {
       this.due = undefined;

@@ -1,12 +1,15 @@
-/** Long work whose result is the same for all who ask at one time: it runs once for everybody who asked before it began, and never twice at once. */
+/**
+ * Coalesces calls to an expensive operation. All callers that arrive before a run starts share its result, and runs
+ * never overlap.
+ */
 export class SharedWork<T> {
   private last: Promise<unknown> = Promise.resolve();
-  /** Has not begun. */
+  /** The queued run that has not started yet. */
   private next: Promise<T> | undefined;
 
   constructor(private readonly work: () => Promise<T>) {}
 
-  /** Never older than the question. */
+  /** Returns the result of a run that starts after this call, so it is never stale. */
   result(): Promise<T> {
     if (this.next !== undefined) return this.next;
     const next = this.last.then(() => {

@@ -1,4 +1,4 @@
-/** A text as one word of a POSIX shell. */
+/** Quotes text as a single POSIX shell word. */
 export function shellWord(text: string): string {
   return /^[\w./:,@+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 
-/** Makes what was renamed in a directory durable. */
+/** Fsyncs a directory to make renames within it durable. */
 export async function syncDirectory(directory: string): Promise<void> {
   const handle = await open(directory);
   try {

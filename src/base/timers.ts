@@ -8,8 +8,8 @@ export interface Timer {
 }
 
 /**
- * Like `setTimeout`, for any delay. Use it wherever the delay comes from a caller, a setting or a stored record.
- * With `Infinity` the callback never runs; with a negative delay or NaN it runs at once.
+ * Like `setTimeout`, but supports any delay. Use it wherever the delay comes from a caller, a setting or a stored
+ * record. With `Infinity` the callback never runs. With a negative delay or NaN it runs as soon as possible.
  */
 export function setLongTimeout(callback: () => void, ms: number): Timer {
   return new LongTimeout(callback, ms);

@@ -1,7 +1,9 @@
-/** Who makes a token draws its secret, and tells the cluster only the hash: so asking twice makes one token. */
+/**
+ * The client generates a token's secret and sends only its hash to the cluster, which makes token creation idempotent.
+ */
 import { createHash, randomBytes } from 'node:crypto';
 
-/** The prefix lets scanners for secrets find it. */
+/** Generates a token secret. Its `qt_` prefix lets secret scanners detect leaks. */
 export function newTokenSecret(): string {
   return `qt_${randomBytes(32).toString('base64url')}`;
 }

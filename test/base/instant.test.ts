@@ -22,23 +22,23 @@ it.each([
 });
 
 it.each([
-  ['2027-03-01 09:00', 'names no zone or offset'],
+  ['2027-03-01 09:00', 'has no time zone or UTC offset'],
   ['2027-03-01', 'must be a time such as'],
-  ['2027-02-29 09:00Z', 'does not exist: the calendar'],
-  ['2027-03-01 24:00Z', 'does not exist: the calendar'],
-  ['2027-03-28 02:30 Europe/Paris', 'does not exist: the clocks there skip it'],
-  ['2027-10-03 02:15 Australia/Lord_Howe', 'does not exist: the clocks there skip it'],
-  ['2027-10-31 02:30 Europe/Paris', 'exists twice, as the clocks there go back: give +02:00 or +01:00'],
-  ['2027-03-01 09:00 CST', 'names no zone that is known'],
-  ['2027-03-01 09:00 Europe/Atlantis', 'names no zone that is known'],
-  ['2027-03-01 09:00 +25:00', 'names no zone that is known'],
+  ['2027-02-29 09:00Z', 'is not a valid calendar date or time'],
+  ['2027-03-01 24:00Z', 'is not a valid calendar date or time'],
+  ['2027-03-28 02:30 Europe/Paris', 'does not exist in that time zone: a clock change skips it'],
+  ['2027-10-03 02:15 Australia/Lord_Howe', 'does not exist in that time zone: a clock change skips it'],
+  ['2027-10-31 02:30 Europe/Paris', 'is ambiguous, because a clock change repeats it: specify +02:00 or +01:00'],
+  ['2027-03-01 09:00 CST', 'has an unknown time zone'],
+  ['2027-03-01 09:00 Europe/Atlantis', 'has an unknown time zone'],
+  ['2027-03-01 09:00 +25:00', 'has an unknown time zone'],
 ])('refuses %s', (text, sentence) => {
   expect(() => parseInstant(text, 'at', now)).toThrow(`at "${text}" ${sentence}`);
 });
 
 it('shows a time in UTC, here, and from now', () => {
   vi.stubEnv('TZ', 'Europe/Paris');
-  expect(describeInstant(now + 9 * 3_600_000, now)).toBe('2027-03-01 08:00 UTC (2027-03-01 09:00 here, in 9 h)');
+  expect(describeInstant(now + 9 * 3_600_000, now)).toBe('2027-03-01 08:00 UTC (2027-03-01 09:00 local time, in 9 h)');
   vi.stubEnv('TZ', 'UTC');
   expect(describeInstant(now - 5_000, now)).toBe('2027-02-28 22:59:55 UTC (5 s ago)');
 });

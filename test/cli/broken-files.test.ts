@@ -8,12 +8,12 @@ const { quorate, api, address } = workplace();
 const versionOf = (key: string) => api().replica.machine.config('prod', key)?.version;
 
 it.each([
-  ['a.json', '{"a":1,}', 'is not JSON in line 1'],
+  ['a.json', '{"a":1,}', 'is not valid JSON at line 1'],
   ['a.json', '', 'is not JSON: it is empty'],
-  ['a.json', '{"password":hunter2}', 'is not JSON'],
-  ['a.yaml', 'a: [hunter2\nb: 2', 'is not YAML'],
-  ['a.yml', 'a: 1\na: 2', 'is not YAML in line 2'],
-  ['a.toml', 'a = hunter2', 'is not TOML in line 1'],
+  ['a.json', '{"password":hunter2}', 'is not valid JSON'],
+  ['a.yaml', 'a: [hunter2\nb: 2', 'is not valid YAML'],
+  ['a.yml', 'a: 1\na: 2', 'is not valid YAML at line 2'],
+  ['a.toml', 'a = hunter2', 'is not valid TOML at line 1'],
   ['a.xml', '<a>\n</hunter2>', 'is not XML in line 2'],
   ['a.properties', 'a=1\nb=C:\\users', 'has a malformed \\u escape in line 2'],
 ])('%s with %j gets a warning in a pipe, and --strict rejects it', async (file, text, problem) => {
@@ -35,7 +35,7 @@ it('the bundled CLI loads every parser', async () => {
   for (const format of ['json', 'toml', 'xml', 'yaml']) save(`conf/a.${format}`, '[');
   const words = [packageFile('dist/bin/quorate.cjs'), 'config', 'push', 'conf', 'prod', '--endpoints', address()];
   const { stderr } = await promisify(execFile)(process.execPath, words);
-  expect(stderr.match(/(?<=this is not )\w+/g)).toEqual(['JSON', 'TOML', 'XML', 'YAML']);
+  expect(stderr.match(/(?<=this is not (?:valid )?)[A-Z]+/g)).toEqual(['JSON', 'TOML', 'XML', 'YAML']);
 });
 
 it('--strict accepts valid files in unusual forms', async () => {
@@ -55,7 +55,7 @@ it.each(['put', 'check', 'release', 'propose'])(
     await quorate('config put prod/a {} --content-type application/json');
     expect(await quorate(`config ${verb} prod/a { --strict`)).toMatchObject({
       code: 4,
-      errors: expect.stringContaining('this is not JSON'),
+      errors: expect.stringContaining('this is not valid JSON'),
     });
   },
 );

@@ -39,8 +39,8 @@ describe('output', () => {
     'of "%s" warns of broken JSON, terminal or not',
     async (line) => {
       save('a.json', '{a');
-      expect((await quorate(line, { interactive: true })).errors).toContain('prod/a.json: this is not JSON');
-      expect(await quorate(line)).toMatchObject({ code: 0, errors: expect.stringContaining('this is not JSON') });
+      expect((await quorate(line, { interactive: true })).errors).toContain('prod/a.json: this is not valid JSON');
+      expect(await quorate(line)).toMatchObject({ code: 0, errors: expect.stringContaining('this is not valid JSON') });
       save('a.json', '{}');
       expect((await quorate(line, { interactive: true })).errors).not.toContain('JSON');
     },

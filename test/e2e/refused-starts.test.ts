@@ -74,7 +74,7 @@ describe('a port that is taken', () => {
       await once(server, 'listening');
       const sentence = lastWords(await runToEnd(cluster.settingsPath, 'n1'), ExitCode.PORT);
       expect(sentence).toContain(address);
-      expect(sentence).toMatch(/another process.*: ?stop|stop that process or change "peer"/);
+      expect(sentence).toMatch(/already in use: stop the other process|stop that process or change "peer"/);
       expect(sentence).toContain('in the settings');
     } finally {
       server.close();

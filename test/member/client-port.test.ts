@@ -35,7 +35,7 @@ describe('the port', () => {
       expect(error).toBeInstanceOf(FatalError);
       expect(error).toMatchObject({
         exitCode: ExitCode.PORT,
-        message: `cannot listen on the client address ${address}: another process listens there: stop it or change the client address in the settings`,
+        message: `cannot listen on the client address ${address}: the address is already in use: stop the other process or change the client address in the settings`,
       });
       await server.stop(0);
     } finally {

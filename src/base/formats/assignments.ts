@@ -1,4 +1,7 @@
-/** Java's properties and env files. Readers differ in quoting and interpolation, so a merge passes each assignment on as it was written. */
+/**
+ * Parsers for Java properties and env files. Applications differ in how they handle quoting and interpolation, so
+ * merging preserves each assignment verbatim.
+ */
 import { Malformed } from './tree.js';
 
 export interface Assignment {
@@ -7,14 +10,14 @@ export interface Assignment {
   readonly written: string;
 }
 
-/** A comment, or a line with those that a backslash joins to it. */
+/** Matches a comment, or a logical line including its backslash continuations. */
 const propertiesLine = /[#!][^\n]*|((?:[^\\ \t\f\n]|\\.)(?:[^\\\n]|\\.)*)/gs;
 const property = /^((?:[^\\=: \t\f]|\\.)*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s;
 const escapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
 
 /**
- * Returns the sections that Spring Boot finds. It splits at an unindented `#---` or `!---`, unless a comment with the same prefix directly precedes that
- * line, or any comment comes before the next assignment.
+ * Parses a properties file into sections the way Spring Boot does. An unindented `#---` or `!---` starts a new section,
+ * unless a comment with the same prefix directly precedes that line, or any comment comes before the next assignment.
  */
 export function readProperties(text: string): Assignment[][] {
   const sections: Assignment[][] = [];
@@ -41,7 +44,7 @@ function unescaped(text: string): string {
   );
 }
 
-/** A comment; an assignment, which in quotes may have several lines; or another line. */
+/** Matches a comment, an assignment (which may span lines if quoted), or any other line. */
 const envLine = /#[^\n]*|(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(?:"((?:[^"\\]|\\.)*)"|'([^']*)')?([^\n]*)|\S[^\n]*/gs;
 
 /** @throws Malformed */
@@ -50,7 +53,9 @@ export function readEnv(text: string): Assignment[] {
     const [written, key, doubleQuoted, singleQuoted, rest = ''] = match;
     if (written.startsWith('#')) return [];
     if (key === undefined)
-      throw new Malformed(`has no NAME=value in line ${match.input.slice(0, match.index).split('\n').length}`);
+      throw new Malformed(
+        `is not a valid env file: expected NAME=value at line ${match.input.slice(0, match.index).split('\n').length}`,
+      );
     const value =
       doubleQuoted === undefined ? (singleQuoted ?? rest.replace(/\s#.*/, '').trimEnd()) : unescaped(doubleQuoted);
     return { key, value, written };

@@ -1,4 +1,4 @@
-/** Reads and writes JSON. Both throw Malformed. */
+/** JSON parser and serializer. Both throw Malformed. */
 import {
   checkDepth,
   childrenOf,
@@ -14,7 +14,7 @@ import {
 } from './node.js';
 import { Malformed } from './tree.js';
 
-/** JSON.parse only validates: it rounds numbers and reorders integer keys. */
+/** JSON.parse is used only for validation, because it rounds numbers and reorders integer keys. */
 export function readJson(text: string): Node {
   checkSyntax(text);
   const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}]|[\w.+-]+/g;
@@ -40,8 +40,8 @@ function checkSyntax(text: string): void {
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     const [, what, position] = /^(.*?)(?: in JSON)? at position (\d+)/s.exec(error.message) ?? [];
-    if (what === undefined) throw new Malformed('is not JSON', error.message);
-    throw new Malformed(`is not JSON in line ${text.slice(0, Number(position)).split('\n').length}`, what);
+    if (what === undefined) throw new Malformed('is not valid JSON', error.message);
+    throw new Malformed(`is not valid JSON at line ${text.slice(0, Number(position)).split('\n').length}`, what);
   }
 }
 
@@ -57,7 +57,8 @@ function unquoted(token: string): string {
 
 export function writeJson(node: Node): string {
   const at = findScalar(node, isNonFinite);
-  if (at !== undefined) throw new Malformed('would have an infinity or NaN, which JSON cannot represent', `at ${at}`);
+  if (at !== undefined)
+    throw new Malformed('would contain an infinity or NaN, which JSON cannot represent', `at ${at}`);
   return `${written(node, '')}\n`;
 }
 

@@ -1,4 +1,7 @@
-/** A parsed document without loss: numbers keep every digit, keys keep their order, and scalars remember how they were written. Nodes are never mutated. */
+/**
+ * A lossless parse tree of a document. Numbers keep every digit, keys keep their order, and scalars keep their source
+ * text. Nodes are never mutated.
+ */
 import type { Format } from '../content-type.js';
 import { limits } from '../limits.js';
 import { below, branchOf, cut, Malformed, type Tree } from './tree.js';
@@ -14,9 +17,12 @@ export interface Entry {
 
 export interface Scalar {
   readonly type: 'string' | 'integer' | 'float' | 'boolean' | 'null';
-  /** A string's value. Other types in JSON syntax, or `inf`, `-inf`, `nan`. */
+  /** The value of a string. Other types use JSON syntax, or `inf`, `-inf` or `nan`. */
   readonly text: string;
-  /** Written again verbatim if the result has this format. For properties and env files it is the whole assignment. */
+  /**
+   * The source text, emitted verbatim if the output has the same format. For properties and env files it is the entire
+   * assignment.
+   */
   readonly source?: { readonly format: Format; readonly text: string } | undefined;
 }
 
@@ -65,7 +71,7 @@ export function checkDepth(depth: number): void {
 }
 
 export function tooDeep(): Malformed {
-  return new Malformed(`is nested more than ${limits.contentDepth} deep`);
+  return new Malformed(`is nested more than ${limits.contentDepth} levels deep`);
 }
 
 export function childrenOf(node: Node[] | Mapping): [string, Node][] {
@@ -97,7 +103,7 @@ export function treeOf(node: Node, numberOf = doubleOf): Tree {
   return node.type === 'null' ? null : node.text === 'true';
 }
 
-/** The beginning of a value as JSON, with numbers as they were written. */
+/** Returns a truncated JSON preview of a node, with numbers as they appear in the source. */
 export function previewNode(node: Node): string {
   const compact = (each: Node): string => {
     if (Array.isArray(each)) return `[${each.map(compact).join()}]`;

@@ -1,4 +1,4 @@
-/** Reads and writes TOML. Both throw Malformed. */
+/** TOML parser and serializer. Both throw Malformed. */
 import { parse, TomlError } from 'smol-toml';
 import {
   checkDepth,
@@ -15,13 +15,16 @@ import {
 } from './node.js';
 import { Malformed } from './tree.js';
 
-/** The parser rounds floats and times and reorders integer keys. So it validates the text, and then reads a copy in which it can do neither. */
+/**
+ * The TOML library rounds floats and times and reorders integer keys. It therefore validates the original text, then
+ * parses a rewritten copy in which those values and keys are preserved.
+ */
 export function readToml(text: string): Node {
   try {
     parse(text, { integersAsBigInt: true });
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
-    throw new Malformed(`is not TOML in line ${error.line}`, /: (.*)/.exec(error.message)?.[1]);
+    throw new Malformed(`is not valid TOML at line ${error.line}`, /: (.*)/.exec(error.message)?.[1]);
   }
   return nodeOf(parse(disguised(text)), 0);
 }
@@ -72,11 +75,11 @@ function scalarOf(literal: string): Scalar {
 }
 
 export function writeToml(node: Node): string {
-  if (!isMapping(node)) throw new Malformed('would be no table, which TOML must be');
+  if (!isMapping(node)) throw new Malformed('would not be a table, which TOML requires at the top level');
   const nullAt = findScalar(node, isNull);
-  if (nullAt !== undefined) throw new Malformed('would have a null, which TOML cannot represent', `at ${nullAt}`);
+  if (nullAt !== undefined) throw new Malformed('would contain a null, which TOML cannot represent', `at ${nullAt}`);
   const hugeAt = findScalar(node, exceeds64Bits);
-  if (hugeAt !== undefined) throw new Malformed('would have an integer beyond the 64 bits of TOML', `at ${hugeAt}`);
+  if (hugeAt !== undefined) throw new Malformed("would contain an integer outside TOML's 64-bit range", `at ${hugeAt}`);
   return table(node, []).trimStart() || '\n';
 }
 
@@ -113,6 +116,6 @@ function keyText(key: string): string {
 }
 
 function quoted(text: string): string {
-  if (/\p{Cs}/u.test(text)) throw new Malformed('would have an unpaired surrogate, which TOML does not allow');
+  if (/\p{Cs}/u.test(text)) throw new Malformed('would contain an unpaired surrogate, which TOML does not allow');
   return JSON.stringify(text).replaceAll('\x7f', '\\u007f');
 }

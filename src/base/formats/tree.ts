@@ -1,15 +1,18 @@
-/** Documents and schemas as the plain values that the validator takes, and JSON Pointers (RFC 6901) into them. */
+/** Plain-value trees of documents and schemas for the validator, and JSON Pointers (RFC 6901) into them. */
 
 export type Tree = null | boolean | number | string | Tree[] | Branch;
 
-/** Without a prototype: `__proto__` and `constructor` are keys like others. */
+/** An object without a prototype, so that `__proto__` and `constructor` are ordinary keys. */
 export interface Branch {
   [key: string]: Tree;
 }
 
-/** Completes "DOCUMENT …". */
+/**
+ * A parse or serialization error. The message is meant to follow the document's name, as in "app.json is not valid
+ * JSON".
+ */
 export class Malformed extends Error {
-  /** @param detail may quote from the document */
+  /** @param detail may quote the document's content */
   constructor(
     message: string,
     readonly detail = '',
@@ -48,7 +51,9 @@ export function valueAt(tree: Tree, pointer: string): Tree | undefined {
   return keysOf(pointer).reduce<Tree | undefined>(child, tree);
 }
 
-/** For messages, which travel in headers and end up in terminals. */
+/**
+ * Truncates text and replaces control characters, because error messages are sent in headers and printed to terminals.
+ */
 export function cut(text: string, most = 128): string {
   const kept = text
     .slice(0, most)
@@ -57,7 +62,7 @@ export function cut(text: string, most = 128): string {
   return text.length > most ? `${kept}…` : kept;
 }
 
-/** The beginning of a value as JSON. */
+/** Returns a truncated JSON preview of a value. */
 export function preview(tree: Tree | undefined, numberText: (value: number) => string = String): string {
   const json = JSON.stringify(tree ?? null);
   const exact = json.replace(/"(?:[^"\\]|\\.)*"|(-?\d[\de.+-]*)/g, (token, number) =>

@@ -1,6 +1,6 @@
 /**
- * Parses YAML as people write it. SnakeYAML and PyYAML ignore indentation inside brackets and quotes, and need no space before a comment that follows
- * them. The `yaml` package follows the specification, which forbids both.
+ * Parses YAML leniently. SnakeYAML and PyYAML ignore indentation inside brackets and quotes, and need no space before a
+ * comment that follows them. The `yaml` package follows the specification, which forbids both.
  */
 import {
   Composer,
@@ -25,7 +25,7 @@ type Options = ParseOptions & DocumentOptions & SchemaOptions;
 /** Spaces to insert at an offset. */
 type Padding = readonly [offset: number, spaces: number];
 
-/** Far beyond real files, and below what would exhaust the stack. */
+/** A nesting limit far above that of real files, but low enough to avoid a stack overflow. */
 const maxNesting = 500;
 
 export class YamlTooDeep extends Error {}
@@ -52,7 +52,7 @@ function parse(text: string, options: Options): Document.Parsed[] {
   return documents;
 }
 
-/** Stops at once on deep nesting, which would otherwise fill the heap before anything is checked. */
+/** Tokenizes YAML and fails fast on deep nesting, which would otherwise fill the heap before validation starts. */
 function* tokensOf(text: string): Generator<CST.Token> {
   const parser = new Parser();
   for (const lexeme of new Lexer().lex(text)) {
@@ -77,7 +77,7 @@ function missingIndentation(text: string): Padding[] {
   let lineStart = 0;
   /** Column of the key or dash that owns the next value. */
   let parent = -1;
-  /** Column where the current node began, if on this line. */
+  /** Column where the current node started, if it started on this line. */
   let node: number | undefined;
   for (let at = 0; at < text.length; ) {
     const column = at - lineStart;

@@ -1,4 +1,4 @@
-/** Reads YAML 1.2, with the merge key `<<` of 1.1. */
+/** Parses YAML 1.2, plus the `<<` merge key from YAML 1.1. */
 import * as yaml from 'yaml';
 import { limits } from '../limits.js';
 import { isMapping, isScalar, type Mapping, type Node, type Scalar, stringOf, tooDeep } from './node.js';
@@ -14,11 +14,11 @@ const taggedTypes = new Map([
   ['null', 'null'],
 ]);
 
-/** Returns a node for each document of the text. @throws Malformed */
+/** Returns one node per YAML document in the text. @throws Malformed */
 export function readYaml(text: string): Node[] {
   const { documents, offsetOf } = parse(text);
   const malformed = (position: number, problem: string) =>
-    new Malformed(`is not YAML in line ${text.slice(0, offsetOf(position)).split(/\r\n?|\n/).length}`, problem);
+    new Malformed(`is not valid YAML at line ${text.slice(0, offsetOf(position)).split(/\r\n?|\n/).length}`, problem);
   const reader = new Reader(malformed);
   return documents.map(({ errors: [error], contents }) => {
     if (error) throw malformed(error.pos[0], error.message);
@@ -28,7 +28,7 @@ export function readYaml(text: string): Node[] {
 
 function parse(text: string): ParsedYaml {
   try {
-    // The failsafe schema leaves scalars as text. The parser's own search for duplicate keys is quadratic.
+    // The failsafe schema leaves scalars as text. The parser's duplicate key check is disabled because it is quadratic.
     return parseYamlDocuments(text, { schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false });
   } catch (error) {
     throw error instanceof YamlTooDeep ? tooDeep() : error;
@@ -37,17 +37,20 @@ function parse(text: string): ParsedYaml {
 
 interface Anchored {
   readonly node: Node;
-  /** The characters and the levels of nesting that each alias adds. */
+  /** The number of characters (`size`) and nesting levels (`height`) that each alias of this anchor adds. */
   readonly size: number;
   readonly height: number;
 }
 
-/** Aliases share their node, but count against the limits as if they were copies: a few lines can stand for gigabytes, or for a cycle. */
+/**
+ * Converts parsed YAML to nodes. Aliases share their node but count against the limits as copies, because a few lines
+ * can expand to gigabytes or form a cycle.
+ */
 class Reader {
   private room: number = limits.expandedCharacters;
   /** The deepest level reached within the current anchor. */
   private deepest = 0;
-  /** A value is undefined while its node is being read. */
+  /** Anchors by name. `value` is undefined while the anchored node is still being read. */
   private readonly anchors = new Map<string, { value?: Anchored }>();
 
   constructor(private readonly malformed: (position: number, problem: string) => Malformed) {}
@@ -141,12 +144,13 @@ class Reader {
   private spend(characters: number): void {
     this.room -= characters;
     if (this.room < 0)
-      throw new Malformed(`has more than ${limits.expandedCharacters} characters when its aliases are written out`);
+      throw new Malformed(`has more than ${limits.expandedCharacters} characters when its aliases are expanded`);
   }
 }
 
 function plainScalar(text: string): Scalar {
-  // These are strings in every version, and not valid unquoted in every position.
+  // These scalars are strings in every YAML version, but may need quotes in another position, so drop their source
+  // text.
   if (/\n|^[-?]$|:$|^(?:---|\.\.\.)/.test(text)) return stringOf(text);
   const resolved = resolveYaml12(text);
   return { type: resolved?.type ?? 'string', text: resolved?.text ?? text, source: { format: 'YAML', text } };

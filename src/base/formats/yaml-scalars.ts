@@ -1,7 +1,10 @@
-/** The types of unquoted YAML scalars. The versions disagree: in YAML 1.1, which Spring reads, `0755` is octal and `off` is false. */
+/**
+ * Resolves the types of unquoted YAML scalars. The versions disagree: in YAML 1.1, which Spring uses, `0755` is octal
+ * and `off` is false.
+ */
 import { decimalOf, NULL, type Scalar } from './node.js';
 
-/** The core schema of YAML 1.2. Returns undefined for a string. */
+/** Resolves a scalar with the YAML 1.2 core schema. Returns undefined for a string. */
 export function resolveYaml12(text: string): Scalar | undefined {
   if (/^(?:true|True|TRUE|false|False|FALSE)$/.test(text)) return { type: 'boolean', text: text.toLowerCase() };
   if (/^(?:0o[0-7]+|0x[\da-fA-F]+)$/.test(text)) return decimalOf(String(BigInt(text)));

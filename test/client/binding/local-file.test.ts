@@ -44,5 +44,5 @@ test('its path may begin at the home directory, and has no variables', async () 
   // A folder cannot be read as a file: the message tells which one it was.
   await make('~/').load();
   expect(failures).toEqual([expect.stringContaining(`the local file ${homedir()} cannot be used`)]);
-  expect(() => make('$HOME/app.json')).toThrow('$HOME is not replaced here');
+  expect(() => make('$HOME/app.json')).toThrow('$HOME is not expanded');
 });

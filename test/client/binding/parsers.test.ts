@@ -84,7 +84,7 @@ it('parses YAML, TOML and properties', async () => {
 });
 
 it.each([
-  ['a.yaml', 'a: 1\na: hunter2', /^the document is not YAML in line 2$/],
+  ['a.yaml', 'a: 1\na: hunter2', /^the document is not valid YAML at line 2$/],
   ['a.json', '{"a": hunter2}', /^the document is not JSON$/],
   ['a.yaml', 'a: 1\n---\na: 2', /has 2 sections/],
   ['a.properties', 'a=1\n#---\na=2', /has 2 sections/],

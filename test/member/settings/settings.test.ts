@@ -387,10 +387,10 @@ describe('the file itself', () => {
     });
 
     it.each([
-      ['$HOME/quorate', 'c.yml:6:7: data is "$HOME/quorate", and $HOME is not replaced here'],
-      ['/srv/$USER/quorate', '$USER is not replaced here'],
-      ["'%APPDATA%/quorate'", '%APPDATA% is not replaced here'],
-      ['~ann/quorate', 'only ~/ is known'],
+      ['$HOME/quorate', 'c.yml:6:7: data is "$HOME/quorate", but $HOME is not expanded'],
+      ['/srv/$USER/quorate', '$USER is not expanded'],
+      ["'%APPDATA%/quorate'", '%APPDATA% is not expanded'],
+      ['~ann/quorate', 'only ~/ (your home directory) is expanded'],
     ])('%s is refused', (data, expected) => {
       expect(complaint(() => load(data))).toContain(expected);
     });
@@ -400,7 +400,7 @@ describe('the file itself', () => {
       mkdirSync(path.join(literal, 'n1'), { recursive: true });
       expect(load(data)).toMatchObject({
         directory: literal,
-        notes: [`the data directory "${data}" stays ${literal}, because there is data already`],
+        notes: [`the data directory "${data}" is not expanded, because ${literal} already contains data`],
       });
     });
 

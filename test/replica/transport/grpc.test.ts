@@ -344,7 +344,7 @@ describe('GrpcTransport', () => {
       expect(error).toBeInstanceOf(FatalError);
       expect(error).toMatchObject({
         exitCode: ExitCode.PORT,
-        message: `cannot listen on the peer address ${addressOf(A)}: another process listens there: stop it or change the peer address in the settings`,
+        message: `cannot listen on the peer address ${addressOf(A)}: the address is already in use: stop the other process or change the peer address in the settings`,
       });
     });
   });

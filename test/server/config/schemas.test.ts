@@ -157,7 +157,7 @@ describe('in a race', () => {
 it('a slow pattern and a YAML bomb are refused, while other puts go on', async () => {
   const { config } = client();
   await config.schemas.put('prod/*', { pattern: '^(a+)+$' });
-  expect(await said(config.put('prod/a.yaml', yamlBomb))).toContain('when its aliases are written out');
+  expect(await said(config.put('prod/a.yaml', yamlBomb))).toContain('when its aliases are expanded');
   const slow = said(config.put('prod/a', `${'a'.repeat(60)}b`));
   for (let i = 0; i < 10; i++) expect(await Promise.race([slow, said(config.put('other/a', '1'))])).toBe('ok');
   expect(await slow).toContain('CHECK_TOO_COSTLY: checking prod/a against the schema prod/* was not done after 2 s');

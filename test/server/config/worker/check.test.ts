@@ -63,20 +63,20 @@ describe('a document', () => {
   });
 
   it.each([
-    ['d.json', 'is not JSON in line 2', '{"a": 1,\n}'],
-    ['d.json', 'is nested more than 64 deep', '['.repeat(100_000) + ']'.repeat(100_000)],
+    ['d.json', 'is not valid JSON at line 2', '{"a": 1,\n}'],
+    ['d.json', 'is nested more than 64 levels deep', '['.repeat(100_000) + ']'.repeat(100_000)],
     ['d.json', 'seems to be Windows-1252', Buffer.from('"ü"', 'latin1')],
-    ['d.yaml', 'is not YAML in line 1', 'a: !mine 1'],
-    ['d.yaml', 'when its aliases are written out', yamlBomb],
-    ['d.yaml', 'is nested more than 64 deep', '&a [*a]'],
+    ['d.yaml', 'is not valid YAML at line 1', 'a: !mine 1'],
+    ['d.yaml', 'when its aliases are expanded', yamlBomb],
+    ['d.yaml', 'is nested more than 64 levels deep', '&a [*a]'],
     [
       'd.yaml',
-      'is nested more than 64 deep',
+      'is nested more than 64 levels deep',
       `a: &a ${'['.repeat(40)}${']'.repeat(40)}\nb: ${'['.repeat(40)}*a${']'.repeat(40)}`,
     ],
-    ['d.yaml', 'is nested more than 64 deep', '['.repeat(1_000_000)],
-    ['d.toml', 'is not TOML in line 2', 'a = 1\na = 2'],
-    ['d.env', 'has no NAME=value in line 2', 'A=1\nB'],
+    ['d.yaml', 'is nested more than 64 levels deep', '['.repeat(1_000_000)],
+    ['d.toml', 'is not valid TOML at line 2', 'a = 1\na = 2'],
+    ['d.env', 'expected NAME=value at line 2', 'A=1\nB'],
   ])('%s %s', (key, sentence, value) => expect(checked(true, key, value)).toContain(sentence));
 
   it.each([

@@ -150,7 +150,7 @@ it.each(lenientYaml)('layers and the console accept %j', (text, value) => {
 
 it('reports an error after unindented lines at its own position', () => {
   const text = 'a:\n  b: [\n1,\n2\n]\nc: *nope\n';
-  expect(merged({ 'l.yaml': text, 'd.yaml': '' })).toBe('l.yaml is not YAML in line 6: there is no anchor &nope');
+  expect(merged({ 'l.yaml': text, 'd.yaml': '' })).toBe('l.yaml is not valid YAML at line 6: there is no anchor &nope');
   expect(checkYaml(text)?.offset).toBe(text.indexOf('*nope'));
 });
 
@@ -163,5 +163,5 @@ it.each([
   'a: {[1]: 2}',
   '['.repeat(5_000) + ']'.repeat(5_000),
 ])('rejects broken YAML %#', (text) =>
-  expect(merged({ 'l.yaml': text, 'd.yaml': '' })).toMatch(/^l\.yaml is (not YAML in line|nested more)/),
+  expect(merged({ 'l.yaml': text, 'd.yaml': '' })).toMatch(/^l\.yaml is (not valid YAML at line|nested more)/),
 );
