@@ -14,13 +14,13 @@ import type { ConsulRequest, Json } from './request.js';
 import type { Endpoints, Handler } from './router.js';
 import { nodeOfVersion } from './views.js';
 
-/** The release of Consul whose behaviour is followed. */
+/** The Consul release whose behavior Quorate emulates. */
 export const consulVersion = '1.16.2';
 export const raftProtocol = '3';
 const revision = 'quorate';
 const serfStatus = { alive: 1, failed: 4 } as const;
 
-/** Clients know this response. Those that probe for ACLs with a read get it word for word. */
+/** Consul clients match on this text, so reads that probe for ACL support get it verbatim. */
 const aclsDisabled = 'ACL support disabled';
 const onAclWrite = rejectAcl(`${aclsDisabled}: use "quorate auth", "quorate user", "quorate role" and "quorate token"`);
 
@@ -33,7 +33,10 @@ export const aboutEndpoints: Endpoints = {
   'status/peers': { GET: forEveryone(({ call }) => call.replica.members.map(({ peerAddress }) => peerAddress)) },
 };
 
-/** These need no token in Consul either, and readiness probes send none. */
+/**
+ * Builds a handler that requires no permission. Consul needs no token for these endpoints either, and readiness probes
+ * send none.
+ */
 function forEveryone(about: (request: ConsulRequest) => Json): Handler {
   return (request) => {
     request.call.require();
@@ -44,7 +47,8 @@ function forEveryone(about: (request: ConsulRequest) => Json): Handler {
 function rejectAcl(message: string): Handler {
   return ({ call }) => {
     call.require();
-    // Lists do not tell an anonymous caller that they are filtered, so the import has to learn that they may be.
+    // List responses do not tell an anonymous client that they were filtered, so the importer needs this flag to know
+    // that they may be.
     const isAnonymous = call.caller.isAnonymous && !call.rights.isAdmin;
     throw refusal(401, message, isAnonymous ? { anonymous: 'true' } : {});
   };
@@ -55,7 +59,10 @@ function leaderOf({ call }: ConsulRequest): string {
   return call.replica.members.find(({ id }) => id === leader)?.peerAddress ?? '';
 }
 
-/** A member's Raft ID is the ID of its node, as in Consul. A member has no name until its first start. */
+/**
+ * Returns a member's Raft ID, which equals its node ID as in Consul. A member that has never started has no name, so
+ * its peer address is used.
+ */
 export function serverId({ name, peerAddress }: Pick<MemberInfo, 'name' | 'peerAddress'>): string {
   return idOfNode(name || peerAddress);
 }
@@ -83,7 +90,10 @@ function servers({ call: { replica } }: ConsulRequest): readonly Agent[] {
     }));
 }
 
-/** The node that the caller's registrations belong to. It is a client agent, unless a member has the same name. */
+/**
+ * Returns the agent for the node that owns the caller's registrations. It is a client agent, unless a member has the
+ * same name.
+ */
 function ownAgent(request: ConsulRequest): Agent {
   const { call, machine } = request;
   const all = servers(request);
@@ -162,7 +172,7 @@ function onSelf(request: ConsulRequest): void {
 
 const raftStates = { leader: 'Leader', follower: 'Follower', candidate: 'Candidate', preCandidate: 'Candidate' };
 
-/** The sections that `consul info` prints, for the member that answers. Every value is a string. */
+/** Returns the sections that `consul info` prints, for this member. Every value is a string. */
 function statsOf(request: ConsulRequest): Json {
   const { replica, version } = request.call;
   const status = replica.status();

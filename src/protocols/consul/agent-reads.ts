@@ -27,7 +27,7 @@ export const agentReadEndpoints: Endpoints = {
   'agent/checks': { GET: onChecks },
 };
 
-/** Services that the agent of the calling machine has registered. */
+/** Returns the services that the calling host has registered through the agent API. */
 export function ownServices({ call, machine }: ConsulRequest): readonly ServiceView[] {
   return recordsIn(call.machine, servicesOf(machine.node)).flatMap((index) => {
     const version = indexedInstance(call.machine, index);
@@ -69,7 +69,7 @@ function onService(request: ConsulRequest): void {
     const view = version && serviceOf(version);
     if (view?.agent.id !== id || isCopiedService(machine, host.node, id))
       throw refusal(404, `unknown service ID: ${id}`);
-    // The call keeps what it has required and checks it again before each read.
+    // The request remembers each required permission and rechecks it before every read.
     if (view.key !== authorized) call.require(instanceNeed('read', view.key));
     authorized = view.key;
     const service = agentServiceJson(view, request.settings.datacenter);
@@ -84,7 +84,7 @@ function onService(request: ConsulRequest): void {
   );
 }
 
-/** Does not depend on the order of keys in maps such as Meta. */
+/** Hashes a service definition, regardless of the key order in maps such as Meta. */
 function hashOf(definition: Json): string {
   const sorted = (_key: string, value: unknown): unknown =>
     isObject(value) ? Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)) : value;
@@ -104,7 +104,7 @@ function onChecks(request: ConsulRequest): void {
     const services = readableServices(request, readable);
     const shown = ofNode.filter(() => services.length > 0 || readable.shows(wholeCatalog(request, 'read')));
     const checks = [...shown, ...services.flatMap((service) => service.checks)].map((check) =>
-      // An agent does not know the indexes of the catalogue.
+      // Agent endpoints report no catalog indexes, as in Consul.
       checkJson({ ...check, createIndex: 0, modifyIndex: 0 }),
     );
     request.reply(

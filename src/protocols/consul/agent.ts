@@ -69,7 +69,7 @@ function onRegister(request: ConsulRequest): void {
   );
 }
 
-/** The calling host's service. Other hosts may use the same ID, and their services never count. */
+/** Returns the calling host's service with the requested ID. Services with the same ID on other hosts are ignored. */
 function serviceIn(txn: RecordTxn, request: ConsulRequest): Registration {
   const { name: id, machine } = request;
   const own = findRegistration(txn, machine.node, id);
@@ -91,7 +91,7 @@ function onDeregister(request: ConsulRequest): void {
   );
 }
 
-/** An operator's word, whatever way it comes by: other protocols see the same. */
+/** Implements service maintenance mode as a status override, so that it is visible through every protocol. */
 function onServiceMaintenance(request: ConsulRequest): void {
   const enable = enableIn(request);
   const { call } = request;
@@ -104,7 +104,7 @@ function onServiceMaintenance(request: ConsulRequest): void {
       return { key, isEnabled: isInMaintenance(txn, key) };
     },
     ({ key, isEnabled }) => {
-      // As in Consul, the first reason stays.
+      // As in Consul, enabling maintenance again keeps the original reason.
       if (enable && isEnabled) return request.done();
       const { namespace = '', service = '', instance = '' } = parseInstanceKey(key) ?? {};
       const word = {

@@ -1,6 +1,7 @@
 /**
- * Reads that can wait (https://developer.hashicorp.com/consul/api-docs/features/blocking): with `?index=N` they are answered when what was asked for has changed
- * since N, or when `wait` is over. What changes elsewhere in the ranges that they look at wakes nobody: the answer must be another one.
+ * Blocking queries (https://developer.hashicorp.com/consul/api-docs/features/blocking). A request with `?index=N`
+ * returns when its result has changed since index N, or when `wait` expires. A write to the watched ranges that leaves
+ * the response unchanged does not end the wait.
  */
 
 import type { Revision } from '../../base/ids.js';
@@ -19,28 +20,29 @@ import type { Sleeper } from './shared-watches.js';
 
 const defaultWaitMs = 300_000;
 const mostWaitMs = 600_000;
-/** Clients are patient for a sixteenth more than they said. */
+/** Random jitter added to the wait time. Consul clients allow for up to 1/16 more than they requested. */
 const spread = 1 / 20;
 
 export interface Found {
-  /** The last change of what was asked for. */
+  /** The index of the last change to the result. */
   readonly index: number;
-  /** It says nothing of the order: whoever has another one has something else. */
+  /** Set if the index is a hash and therefore unordered: any different value means that the result has changed. */
   readonly isHash?: true;
   /** Set by endpoints that block on `?hash=`. It is sent in place of the index. */
   readonly contentHash?: string;
   readonly body: string | Uint8Array;
   readonly status?: number;
-  /** Of the body: that it is no JSON, or that something is left out. */
+  /** Extra response headers, such as a non-JSON content type or the ACL filtering flag. */
   readonly headers?: HttpAnswer['headers'];
 }
 
-/** Calls back, now or later, with what there is. */
+/** Runs a query against the state machine and passes the result to the callback, either synchronously or later. */
 export type Look = (machine: Machine, found: (found: Found) => void) => void;
 
 /**
- * @param ranges whose changes may change the answer
- * @param question the same for all that get the same answer
+ * Serves a blocking query.
+ * @param ranges the key ranges whose changes may affect the result
+ * @param queryKey identifies requests that get the same result
  */
 export function answerWhenChanged(
   request: ConsulRequest,
@@ -51,7 +53,7 @@ export function answerWhenChanged(
   new BlockingRead(request, ranges, look, question, indexIn(request) || undefined).run();
 }
 
-/** Like answerWhenChanged, but blocks while `?hash=` equals the content hash. */
+/** Like serveBlockingQuery, but blocks while `?hash=` equals the content hash. */
 export function answerWhenHashChanged(
   request: ConsulRequest,
   ranges: readonly KeyRange[],
@@ -74,7 +76,7 @@ class BlockingRead implements Asker, Sleeper, Waiting {
   rights = Rights.none;
   private readonly end: number;
   private readonly form: AnswerForm;
-  /** What the caller has. */
+  /** Fingerprint of the result that the client already has. */
   private seen: Fingerprint | undefined;
   private timer: NodeJS.Timeout | undefined;
 
@@ -112,7 +114,7 @@ class BlockingRead implements Asker, Sleeper, Waiting {
 
   onAnswer(answer: EncodedAnswer, revision: Revision): void {
     const { call } = this;
-    // Rights have changed during the look, or the token has ended just before it.
+    // The caller's permissions changed while the query ran, or its token expired just before, so run the query again.
     if (this.rights !== call.rights || this.rights === Rights.none) {
       this.wake();
       return;

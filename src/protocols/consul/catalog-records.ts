@@ -1,4 +1,6 @@
-/** Writes of nodes, services and checks that `catalog/register` and `txn` share. Members do not run these checks. */
+/**
+ * Node, service and check writes shared by `catalog/register` and `txn`. Members do not run checks registered this way.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type * as z from 'zod';
@@ -35,7 +37,7 @@ export function idOfCheck({ CheckID, ID, Name = '' }: CatalogCheck): string {
   return CheckID || ID || Name;
 }
 
-/** Each method requires the permissions that its change needs. */
+/** Writes catalog records in a txn. Each method authorizes its own change. */
 export class CatalogWriter {
   private readonly rights: ServiceRights;
   private readonly now = Date.now();
@@ -47,14 +49,14 @@ export class CatalogWriter {
     this.rights = new ServiceRights(request, txn);
   }
 
-  /** Replaces everything but the node's checks. */
+  /** Creates or replaces a node, keeping its checks. */
   setNode({ name, address, id, meta, taggedAddresses }: Omit<NodeRecord, 'checks' | 'external'>): NodeRecord {
     const { call } = this.request;
     const known = nodeIn(this.txn, name);
     const node: NodeRecord = {
       name,
       address,
-      // A node whose host uses the agent API stays that host's.
+      // A node that was created through the agent API does not become external.
       ...((!known || known.external) && { external: true }),
       ...(id && { id }),
       ...(meta && { meta }),
@@ -69,7 +71,7 @@ export class CatalogWriter {
     return node;
   }
 
-  /** The service keeps the checks that it has, unless it is written as an import's copy. */
+  /** Creates or replaces a service. It keeps its existing checks, unless it is written as an imported copy. */
   setService(
     { name, address }: NodeRecord,
     service: CatalogService,
@@ -102,7 +104,7 @@ export class CatalogWriter {
     addChecks(this.txn, owner, records, this.now, this.request.call.limits.consulRecordBytes);
   }
 
-  /** Replaces all checks of an import's copy of a node. Unlike `setChecks`, this needs no administrator for `serfHealth`. */
+  /** Replaces all checks of an imported node. Unlike `setChecks`, this needs no admin permission for `serfHealth`. */
   setCopiedNodeChecks(nodeRecord: NodeRecord, checks: readonly CatalogCheck[]): void {
     const { call } = this.request;
     const { name: node } = nodeRecord;

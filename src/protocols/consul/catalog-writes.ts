@@ -41,7 +41,7 @@ function onRegister(request: ConsulRequest): void {
   const body = request.json(registerBody);
   const { Node: name = '', Address: address = '', Service: service, Check: one, Checks: more = [] } = body;
   request.mustBeHere(body.Datacenter);
-  if (body.ID && !isNodeId(body.ID)) throw refusal(500, `Bad node ID: ${body.ID} is no UUID`);
+  if (body.ID && !isNodeId(body.ID)) throw refusal(500, `Bad node ID: ${body.ID} is not a UUID`);
   if (name === '' || (address === '' && !body.SkipNodeUpdate)) throw refusal(500, 'Must provide node and address');
   const given = { name, address, id: body.ID, meta: body.NodeMeta, taggedAddresses: body.TaggedAddresses };
   const checks = byServiceId([...(one ? [one] : []), ...more]);
@@ -65,7 +65,7 @@ function onRegister(request: ConsulRequest): void {
   );
 }
 
-/** The checks of the node are under ''. If two checks have the same ID, the later one counts. */
+/** Groups checks by service ID, with node checks under ''. If two checks have the same ID, the later one wins. */
 function byServiceId(checks: readonly CatalogCheck[]): ReadonlyMap<string, readonly CatalogCheck[]> {
   const groups = new Map<string, CatalogCheck[]>();
   for (const check of new Map(checks.map((each) => [idOfCheck(each), each])).values()) {

@@ -41,7 +41,7 @@ function onService(request: ConsulRequest): void {
   });
 }
 
-/** Those that have all the tags and node metadata that are asked for, in Consul's order. */
+/** Returns the instances that match all requested tags and node metadata, sorted in Consul's order. */
 export function chosen(request: ConsulRequest, located: readonly Located[]): readonly Located[] {
   const tags = request.call.query.getAll('tag').map((tag) => tag.toLowerCase());
   const isWanted = nodeFilterIn(request);
@@ -53,7 +53,7 @@ export function chosen(request: ConsulRequest, located: readonly Located[]): rea
     .sort((a, b) => byNodeAndId(a.service, b.service));
 }
 
-/** The node metadata that is asked for. */
+/** Returns a predicate for the request's `node-meta` parameters. */
 export function nodeFilterIn(request: ConsulRequest): (node: NodeView) => boolean {
   const wanted = request.call.query.getAll('node-meta').map((pair) => {
     const colon = pair.indexOf(':');
@@ -72,7 +72,7 @@ function onNodes(request: ConsulRequest): void {
   });
 }
 
-/** @param unknown the response if there is no such node */
+/** @param unknown the response body if the node does not exist */
 function answerNode(
   request: ConsulRequest,
   unknown: string,

@@ -13,7 +13,7 @@ import { serviceKey } from './names.js';
 import { nodeOfVersion, serviceOf } from './views.js';
 
 const aliasMs = 1_000;
-/** How often storing the critical status of an invalid check is retried. */
+/** Retry interval for storing the critical status of an invalid check. */
 const invalidIntervalMs = 60_000;
 const defaultHeaders = { 'User-Agent': ['Consul Health Check'], Accept: ['text/plain, text/*, */*'] };
 
@@ -48,7 +48,7 @@ function timingOf(definition: CheckDefinition): Timing {
 function httpCheck(url: string, definition: CheckDefinition, timing: Timing): AnyCheck {
   const { method, header = {}, body, disableRedirects, tlsSkipVerify, tlsServerName } = definition;
   try {
-    // Go reads a missing host as the local one.
+    // Go treats a URL without a host as localhost.
     const parsed = new URL(url.replace(/^(https?:\/\/(?:[^/?#]*@)?)(?=:\d+(?:[/?#]|$))/i, '$1localhost'));
     return {
       ...timing,
@@ -81,7 +81,7 @@ function connectionCheck(definition: CheckDefinition, timing: Timing): AnyCheck 
   return { ...common, kind: 'h2ping', tls };
 }
 
-/** Also accepts `:8080`, `127.1:8080` and a name that ends with a dot. */
+/** Parses a check's host:port target. Also accepts `:8080`, `127.1:8080` and a name with a trailing dot. */
 function targetOf(text: string): Address | undefined {
   const colon = text.lastIndexOf(':');
   if (colon < 0 || text.startsWith('[')) return parseAddress(text);
@@ -93,11 +93,11 @@ function targetOf(text: string): Address | undefined {
 function aliasTarget(machine: Machine, node: string, serviceId: string | undefined): ReturnType<AliasCheck['read']> {
   const version = current(machine, nodeKey(node));
   const ofNode = version ? nodeOfVersion(version).checks : [];
-  // The readers of the alias may not be allowed to read its target.
+  // A caller who can read the alias check may lack permission to read its target.
   const isConfidential = machine.auth.enabled;
   if (serviceId === undefined) return { checks: ofNode, isConfidential };
   const index = current(machine, serviceKey(node, serviceId));
   const instance = index && indexedInstance(machine, index);
-  if (!instance) return { missing: `there is no service ${serviceId} on ${node}` };
+  if (!instance) return { missing: `service ${serviceId} does not exist on node ${node}` };
   return { checks: [...ofNode, ...serviceOf(instance).checks], isConfidential };
 }

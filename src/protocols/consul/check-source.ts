@@ -1,4 +1,4 @@
-/** Follows the checks in Consul's service and node records, and hands them to the health-check engine. */
+/** Watches the checks in Consul service and node records, and registers them with the health-check engine. */
 import type { Key, MemberId } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
 import { current } from '../../core/machine/kv/range-query.js';
@@ -20,7 +20,7 @@ export interface CheckSourceOptions {
   readonly replica: Replica;
   readonly instances: InstanceMirror;
   readonly engine: HealthChecks;
-  /** Whether another member runs Consul's checks. */
+  /** Whether the given member runs Consul checks. */
   readonly isEligible: (member: MemberId) => boolean;
   readonly log: Log;
 }
@@ -38,9 +38,9 @@ export class CheckSource implements InstanceSubscriber {
   private readonly pool: Pool;
   private readonly writer: ResultWriter;
   private readonly holders = new Map<Key, Holder>();
-  /** The keys of the holders, by node. */
+  /** The keys of `holders`, grouped by node name. */
   private readonly onNode = new Map<string, Set<Key>>();
-  /** TTL checks, by the key that exists while they are renewed in time. */
+  /** TTL checks by their TTL key, which exists as long as the check is renewed in time. */
   private readonly byTtlKey = new Map<Key, StoredCheck>();
   private unsubscribe: () => void = () => {};
   private watcher: Watcher | undefined;
@@ -51,7 +51,7 @@ export class CheckSource implements InstanceSubscriber {
     this.writer = new ResultWriter(replica, new CommandQueue(true), engine.clock, log, this.pool.boundary);
   }
 
-  /** Call it after the replica has started. */
+  /** Must be called after the replica has started. */
   start(): void {
     this.unsubscribe = this.options.instances.subscribe(this);
     this.startWatch();
@@ -78,7 +78,7 @@ export class CheckSource implements InstanceSubscriber {
     this.pool.boundary.retry('reading nodes', () => this.watch());
   }
 
-  /** Watches nodes, which have checks of their own, and the keys of TTLs. */
+  /** Watches node records, which hold node checks, and TTL keys. */
   private watch(): void {
     const { machine, hub } = this.options.replica;
     const everything = { revision: machine.revision, limit: Number.MAX_SAFE_INTEGER };
@@ -124,7 +124,7 @@ export class CheckSource implements InstanceSubscriber {
     }
   }
 
-  /** Brings the engine up to date with the checks of a service or node. */
+  /** Reconciles the health-check engine with the current checks of a service or node. */
   private settle(key: Key, node: string, records: readonly CheckRecord[]): void {
     const wanted = new Map(records.filter(({ definition }) => definition).map((record) => [record.id, record]));
     if (wanted.size === 0) {
@@ -177,7 +177,7 @@ export class CheckSource implements InstanceSubscriber {
   }
 
   private remove(key: Key, { node, checks, results }: Holder, id: string): void {
-    // Another service may have taken the ID.
+    // Another service may have taken over the check ID.
     if (this.byTtlKey.get(ttlKey(node, id)) === checks.get(id)?.handle) this.byTtlKey.delete(ttlKey(node, id));
     checks.delete(id);
     results.delete(id);

@@ -1,6 +1,6 @@
 /**
- * Every change to the checks of a service or node goes through `settleChecks`, which keeps the records that depend on
- * them in step: the index, the TTL leases, the previous owner of an ID, and sessions.
+ * Every change to the checks of a service or node goes through `reconcileChecks`, which keeps the dependent records
+ * consistent: the index, TTL leases, the previous owner of a check ID, and sessions.
  */
 import type { Key } from '../../base/ids.js';
 import type { CheckRecord, CheckStatus } from '../../core/model/agent-record.js';
@@ -25,14 +25,14 @@ export interface Report {
   readonly output: string;
 }
 
-/** A list of checks, and the key of the instance that has them; '' for the node. */
+/** A list of checks and their owner: the key of an instance, or '' for the node. */
 interface Owned {
   readonly owner: Key | '';
   readonly checks: readonly CheckRecord[];
 }
 
 /**
- * Adds checks to a service or node. Each replaces the check with its ID, whichever service or node has that.
+ * Adds checks to a service or node. Each one replaces any check with the same ID on that node, whoever owns it.
  * @throws QuorateError 413
  */
 export function addChecks(
@@ -46,7 +46,7 @@ export function addChecks(
   setChecks(txn, owner, [...checksOfOwner(owner).filter(({ id }) => !ids.has(id)), ...checks], now, maxBytes);
 }
 
-/** @param maxBytes undefined for a result, which is never rejected */
+/** @param maxBytes the record size limit; undefined when storing a check result, which is never rejected */
 export function replaceCheck(txn: RecordTxn, place: Place, check: CheckRecord, now: number, maxBytes?: number): void {
   const checks = checksOfOwner(place).map((each) => (each.id === check.id ? check : each));
   setChecks(txn, place, checks, now, maxBytes);
@@ -56,7 +56,7 @@ export function removeCheck(txn: RecordTxn, place: Place, now: number): void {
   setChecks(txn, place, othersAt(place), now);
 }
 
-/** The check after a result. */
+/** Returns the check record updated with a new result. */
 export function reported(place: Place, { status, output }: Report, now: number): CheckRecord {
   const { check } = place;
   return {
@@ -68,7 +68,7 @@ export function reported(place: Place, { status, output }: Report, now: number):
   };
 }
 
-/** As in Consul's agent, a check that is defined again keeps the result of the check with its ID. */
+/** As in Consul's agent, a redefined check keeps the last result of the check with the same ID. */
 export function withLastResults(txn: RecordTxn, node: string, checks: readonly CheckRecord[]): CheckRecord[] {
   const known = checksWithIds(
     txn,
@@ -83,7 +83,7 @@ export function withLastResults(txn: RecordTxn, node: string, checks: readonly C
   });
 }
 
-/** @param maxBytes undefined for results and removals, which are never rejected */
+/** @param maxBytes the record size limit; undefined for check results and removals, which are never rejected */
 export function setChecks(
   txn: RecordTxn,
   owner: Owner,
@@ -101,8 +101,8 @@ export function setChecks(
 }
 
 /**
- * Call this after the owner's record has been written, and write no record that was read before it.
- * A check counts as unchanged if both lists hold the same object.
+ * Updates the records that depend on a list of checks. Call this after writing the owner's record, and do not write any
+ * record that was read before the call. A check counts as unchanged if both lists contain the same object.
  */
 export function settleChecks(txn: RecordTxn, node: string, before: Owned, after: Owned, now: number): void {
   const kept = new Set(after.checks.map(({ id }) => id));
@@ -117,7 +117,7 @@ export function settleChecks(txn: RecordTxn, node: string, before: Owned, after:
       if (before.owner !== after.owner && pointsTo(txn, index, before.owner)) pointTo(txn, index, after.owner);
       continue;
     }
-    // No session can depend on a check that is new, except on the default one.
+    // No session can depend on a new check, unless it is the default check (`serfHealth`).
     const mayHaveSessions = check.id === nodeAlive || txn.get(checkKey(node, check.id)) !== undefined;
     takeOver(txn, node, check.id, after.owner, now);
     const ttlMs = check.definition?.ttlMs;
@@ -128,7 +128,7 @@ export function settleChecks(txn: RecordTxn, node: string, before: Owned, after:
   endSessionsOn(txn, node, lost);
 }
 
-/** The check turns critical unless its service reports again within `ttlMs`. */
+/** Restarts a check's TTL. The check turns critical unless it is updated again within `ttlMs`. */
 export function restartTtl(txn: RecordTxn, node: string, id: string, ttlMs: number): void {
   const key = ttlKey(node, id);
   const lease = txn.get(key)?.lease;
@@ -140,7 +140,10 @@ export function restartTtl(txn: RecordTxn, node: string, id: string, ttlMs: numb
   txn.put(key, '', txn.grant(ttlMs));
 }
 
-/** A check ID belongs to one service of a node, or to the node. Sessions that depend on it follow it. */
+/**
+ * Moves a check ID to a new owner. Each ID belongs to one service on the node or to the node itself, and dependent
+ * sessions follow the ID.
+ */
 function takeOver(txn: RecordTxn, node: string, id: string, owner: Key | '', now: number): void {
   const index = checkKey(node, id);
   if (pointsTo(txn, index, owner)) return;
@@ -161,7 +164,7 @@ function storeChecks(txn: RecordTxn, owner: Owner, checks: readonly CheckRecord[
   }
 }
 
-/** A check with an invalid ID is indexed under another one. */
+/** Deletes the owner's leftover check index records. A check with an invalid ID is indexed under a different ID. */
 function deleteStrayCheckIndexes(txn: RecordTxn, node: string, owner: Key | '', kept: ReadonlySet<string>): void {
   const needed = new Set([...kept].map((id) => checkKey(node, id)));
   for (const { key } of recordsIn(txn.machine, checksOf(node)))

@@ -1,4 +1,4 @@
-/** The results that services report for their TTL checks. */
+/** Handles TTL check updates (pass, warn, fail and update). */
 
 import type { Key, LeaseId } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
@@ -18,7 +18,8 @@ import { ServiceRights, someService } from './service-rights.js';
 import { serviceOf } from './views.js';
 
 /**
- * The calling host's check with this ID, for a change. Other hosts may use the same ID, and their checks never count.
+ * Finds the calling host's check with this ID and authorizes a change to it. Checks with the same ID on other hosts are
+ * ignored.
  * @throws QuorateError 404
  */
 export function ownCheckToChange(request: ConsulRequest, txn: RecordTxn, id: string): Place {
@@ -29,7 +30,7 @@ export function ownCheckToChange(request: ConsulRequest, txn: RecordTxn, id: str
   return place;
 }
 
-/** Takes what a service says of a check that it has to tell in time. */
+/** Processes the status updates that services send for their TTL checks. */
 export class ReportedChecks {
   constructor(private readonly batcher: KeepAliveBatcher) {}
 
@@ -44,14 +45,17 @@ export class ReportedChecks {
     }
     const { lease, instance } = known;
     call.require(instanceNeed('register', instance));
-    // Nothing has changed: only the clock begins anew, with those of many others in one command.
+    // The status is unchanged, so only renew the TTL lease. Many renewals are batched into one command.
     call.after(this.batcher.renew(lease, call.caller.principal), (isRenewed) => {
       if (isRenewed) request.done();
       else this.write(request, id, report);
     });
   }
 
-  /** The lease that keeps the check alive, and whose it is, if that is all that is to be done. */
+  /**
+   * Returns the check's TTL lease and its instance if the update only needs to renew the lease. Returns undefined if it
+   * must be written.
+   */
   private isNoNews(
     machine: State,
     node: string,
@@ -76,7 +80,7 @@ export class ReportedChecks {
         const ttlMs = place.check.definition?.ttlMs;
         if (ttlMs === undefined) throw refusal(500, `CheckID "${id}" does not have associated TTL`);
         replaceCheck(txn, place, reported(place, report, now), now);
-        // With a lease, repeating the same failure only renews it.
+        // Keep a lease for a critical check too, so that repeating the same failure only renews the lease.
         if (report.status === 'critical') restartTtl(txn, place.node, id, ttlMs);
       },
       () => request.done(),

@@ -1,4 +1,7 @@
-/** Consul's HTTP API under /v1/ (docs/compatibility/consul.md), on the registry and the key space that all protocols share. */
+/**
+ * Serves Consul's HTTP API under /v1/ (docs/compatibility/consul.md), backed by the registry and key space that all
+ * protocols share.
+ */
 import type { Log } from '../../base/log.js';
 
 import type { Calls } from '../../server/call/calls.js';

@@ -1,4 +1,4 @@
-/** Services and checks as clients define them, checked by Consul's rules. */
+/** Parses service and check definitions and validates them with Consul's rules. */
 import type * as z from 'zod';
 import type { AgentRecord, CheckDefinition, CheckRecord, CheckStatus } from '../../core/model/agent-record.js';
 import { defaultTimeoutMs, minIntervalMs } from '../../core/model/agent-record-reader.js';
@@ -7,7 +7,7 @@ import { duration, flag, integer, listOf, mapOf, struct, text, textMap, texts } 
 import { checkCheckCount } from './record-limits.js';
 import { refusal } from './refusal.js';
 
-/** The fields that checks have in the agent, catalog and transaction APIs alike. */
+/** Check fields common to the agent, catalog and transaction APIs. */
 export const checkFields = { ID: text, CheckID: text, Name: text, Notes: text, Status: text, ServiceID: text };
 
 export const checkBody = struct({
@@ -40,7 +40,7 @@ export const checkBody = struct({
   DeregisterCriticalServiceAfter: duration,
 });
 
-/** The fields that services have in the agent and catalog APIs alike. */
+/** Service fields common to the agent and catalog APIs. */
 export const serviceFields = {
   ID: text,
   Name: text,
@@ -115,7 +115,7 @@ function checkMeta(meta: Readonly<Record<string, string>>): void {
   }
 }
 
-/** The checks that come with a service. */
+/** Returns the checks embedded in a service registration. */
 export function checksOfService(
   service: Pick<AgentRecord, 'id' | 'name'>,
   body: ServiceBody,
@@ -149,7 +149,7 @@ export function checkRecord(id: string, name: string, body: CheckBody, now: numb
   };
 }
 
-/** @throws QuorateError 400 for another word */
+/** @throws QuorateError 400 if the text is not a check status */
 export function statusOf(text: string, what: string): CheckStatus {
   if (text === 'passing' || text === 'warning' || text === 'critical') return text;
   throw refusal(400, `Invalid ${what}: '${text}'`);
@@ -208,14 +208,14 @@ function definitionOf(body: CheckBody): CheckDefinition {
   };
 }
 
-/** For the kinds whose target does not say it. */
+/** Whether a TCP, gRPC or H2PING check uses TLS. For HTTP checks the URL decides. */
 function usesTls(body: CheckBody): boolean {
   if (body.HTTP) return false;
   if (body.TCP) return body.TCPUseTLS === true;
   return body.GRPC ? body.GRPCUseTLS === true : Boolean(body.H2PING) && body.H2PingUseTLS !== false;
 }
 
-/** Which kind of check it is, as clients are told. */
+/** Returns the check type as reported to clients. */
 export function typeOf(definition: CheckDefinition | undefined): string {
   if (!definition) return '';
   if (definition.ttlMs !== undefined) return 'ttl';

@@ -1,4 +1,4 @@
-/** Durations as Go writes and reads them (https://pkg.go.dev/time#ParseDuration), in milliseconds. */
+/** Parses and formats Go durations (https://pkg.go.dev/time#ParseDuration), converting to and from milliseconds. */
 import { maxDurationMs } from '../../core/model/agent-record-reader.js';
 
 const units: Readonly<Record<string, number>> = {
@@ -13,7 +13,7 @@ const units: Readonly<Record<string, number>> = {
 };
 const one = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/y;
 
-/** "1h5m", "15.0s", "120000ms"; undefined: it is none. */
+/** Parses a duration such as "1h5m", "15.0s" or "120000ms". Returns undefined if it is invalid. */
 export function parseGoDuration(text: string): number | undefined {
   if (text === '0') return 0;
   const sign = /^[+-]/.exec(text)?.[0] ?? '';
@@ -29,7 +29,7 @@ export function parseGoDuration(text: string): number | undefined {
   return sign === '-' ? -ms : ms;
 }
 
-/** Such as "1m30s", "10s", "500ms"; "0s" for nothing. */
+/** Formats a duration as Go does, such as "1m30s", "10s", "500ms" or "0s". */
 export function goDuration(ms: number): string {
   if (ms === 0) return '0s';
   if (ms < 1_000) return `${ms}ms`;

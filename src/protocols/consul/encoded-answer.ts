@@ -4,10 +4,10 @@ import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { Found } from './blocking.js';
 import { indented } from './json-text.js';
 
-/** What may differ between the answers to one question. */
+/** The options that can differ between responses to the same query. */
 export interface AnswerForm {
   readonly isPretty: boolean;
-  /** Undefined: the endpoint tells none. */
+  /** The X-Consul-Effective-Consistency header, or undefined if the endpoint does not send it. */
   readonly consistency: string | undefined;
 }
 
@@ -19,7 +19,7 @@ export interface Fingerprint {
 /** Shorter bodies are compared directly, which is faster than hashing them. */
 const minHashedLength = 1024;
 
-/** What was found, as it is sent: compared and encoded once, however many get it. */
+/** A query result that is fingerprinted and encoded only once, however many clients receive it. */
 export class EncodedAnswer {
   private readonly encodings = new Map<string, HttpAnswer>();
   private known: Fingerprint | undefined;

@@ -1,4 +1,4 @@
-/** A stored user event, and its filters. */
+/** Stored Consul user events and their filters. */
 import type { RE2JS } from 're2js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { StoredFields } from '../../core/model/stored-fields.js';
@@ -16,16 +16,21 @@ export interface EventRecord extends Filters {
   readonly LTime: number;
 }
 
-/** An empty filter is undefined, and matches everything. */
+/** The compiled filters of an event. An empty filter is undefined and matches everything. */
 export type EventPatterns = Readonly<Record<'node' | 'service' | 'tag', RE2JS | undefined>>;
 
-/** For the three filters together. A member keeps the compiled filters of all 256 events. */
+/**
+ * Maximum combined length of an event's three filters. A member caches the compiled filters of all 256 retained events.
+ */
 const maxFilterLength = 512;
 
 /** @throws QuorateError 400 */
 export function compileFilters({ NodeFilter, ServiceFilter, TagFilter }: Filters): EventPatterns {
   if (expandedLength(NodeFilter) + expandedLength(ServiceFilter) + expandedLength(TagFilter) > maxFilterLength)
-    throw refusal(400, `Invalid filter: the filters of an event may expand to ${maxFilterLength} characters in total`);
+    throw refusal(
+      400,
+      `Invalid filter: the filters of an event must not expand to more than ${maxFilterLength} characters in total`,
+    );
   const compile = (name: string, pattern: string) =>
     pattern === '' ? undefined : compilePattern(pattern, (why) => refusal(400, `Invalid ${name} filter: ${why}`));
   return {
@@ -60,7 +65,8 @@ export function parseEvent(
   };
   if (problems.length > 0) return undefined;
   const patterns = patternsOf(event);
-  if (!patterns) problems.push('NodeFilter, ServiceFilter or TagFilter is not a valid regular expression, or too long');
+  if (!patterns)
+    problems.push('NodeFilter, ServiceFilter or TagFilter is too long or is not a valid regular expression');
   return patterns && { event, patterns };
 }
 

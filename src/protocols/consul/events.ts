@@ -1,4 +1,4 @@
-/** Events that clients send each other; the last ones are kept. */
+/** Consul's user event endpoints. Only the most recent events are retained. */
 
 import { createHash, randomUUID } from 'node:crypto';
 import type { Key } from '../../base/ids.js';
@@ -56,7 +56,7 @@ function onFire(request: ConsulRequest): void {
       for (const { key } of events.slice(0, Math.max(0, events.length + 1 - kept))) txn.delete(key);
       txn.put(`${eventRoot}${String(number).padStart(digits, '0')}` as Key, JSON.stringify({ ...sent, LTime: number }));
     },
-    // When it was sent is not known yet, as Consul has it.
+    // As in Consul, the response to firing an event has no Lamport time yet.
     () => request.reply({ ...sent, LTime: 0 }),
   );
 }
@@ -74,7 +74,7 @@ function onList(request: ConsulRequest): void {
   answerWhenChanged(request, [all], look, `${request.question} ${request.machine.node}`);
 }
 
-/** Whether the machine that asks is among those that the event is for. */
+/** Whether the calling host matches the event's node, service and tag filters. */
 function isFor({ node, service, tag }: EventPatterns, request: ConsulRequest): boolean {
   if (node && !node.matcher(request.machine.node).find()) return false;
   if (!service) return true;
@@ -86,7 +86,7 @@ function isFor({ node, service, tag }: EventPatterns, request: ConsulRequest): b
   );
 }
 
-/** Below 2^53, as clients compare it as a number. */
+/** Derives the blocking index from an event ID. It stays below 2^53, because clients compare it as a number. */
 function hashOf(id: string): number {
   return 1 + createHash('sha256').update(id).digest().readUIntBE(0, 6);
 }

@@ -1,18 +1,19 @@
 /**
- * `?filter=`: expressions over the fields of an answer, in the language of go-bexpr (https://developer.hashicorp.com/consul/api-docs/features/filtering):
- * `ServiceMeta.env == "prod" and "v2" in ServiceTags`. Consul's parser is a Go library, so we have our own.
+ * Evaluates `?filter=` expressions, such as `ServiceMeta.env == "prod" and "v2" in ServiceTags`, against response
+ * fields. The language is go-bexpr (https://developer.hashicorp.com/consul/api-docs/features/filtering). Consul's
+ * parser is a Go library, so this file reimplements it.
  */
 import type { RE2JS } from 're2js';
 import { compilePattern, expandedLength } from './pattern.js';
 import { refusal } from './refusal.js';
 import type { ConsulRequest, Json } from './request.js';
 
-/** The item is only made when there is an expression. */
+/** Tests one response item. The item is built lazily, only if the request has a filter. */
 export type Filter = (item: () => Json) => boolean;
 type Test = (item: Json) => boolean;
 
 const mostDepth = 100;
-/** For all regular expressions of one filter together, with their counted repetitions written out. */
+/** Maximum combined length of a filter's regular expressions, with counted repetitions expanded. */
 const maxPatternLength = 2_048;
 
 /** @throws QuorateError 500 for an expression that does not parse */
@@ -52,7 +53,7 @@ function unquoted(quoted: string): string {
   try {
     return String(JSON.parse(quoted));
   } catch {
-    throw refused(`${quoted} is no text`);
+    throw refused(`${quoted} is not a valid string literal`);
   }
 }
 
@@ -73,7 +74,7 @@ class Parser {
   parse(): Test {
     const test = this.or();
     const left = this.tokens[this.at];
-    if (left) throw refused(`"${left.text}" is not expected here`);
+    if (left) throw refused(`unexpected "${left.text}"`);
     return test;
   }
 
@@ -96,7 +97,7 @@ class Parser {
   }
 
   private not(): Test {
-    if (++this.depth > mostDepth) throw refused('it is nested too deeply');
+    if (++this.depth > mostDepth) throw refused('the expression is nested too deeply');
     const test = this.takes('not') ? this.negated(this.not()) : this.one();
     this.depth--;
     return test;
@@ -147,7 +148,7 @@ class Parser {
   private pattern(text: string): RE2JS {
     this.patternLength += expandedLength(text);
     if (this.patternLength > maxPatternLength)
-      throw refused(`its regular expressions may expand to ${maxPatternLength} characters in total`);
+      throw refused(`the regular expressions must not expand to more than ${maxPatternLength} characters in total`);
     return compilePattern(text, refused);
   }
 
@@ -156,14 +157,14 @@ class Parser {
     return this.compare(path, negates, (value) => isEqual(value, text));
   }
 
-  /** On lists it holds if one element does. */
+  /** Builds a test of the field at `path`. If the path goes through a list, one matching element is enough. */
   private compare(path: readonly string[], negates: boolean, holds: (value: Json) => boolean): Test {
     return (item) => valuesAt(item, path).some((value) => holds(value) !== negates);
   }
 
-  /** Such as `Service.Meta["a-b"]`. */
+  /** Parses a field selector, such as `Service.Meta["a-b"]`. */
   private selector(first: Token): readonly string[] {
-    if (first.kind !== 'word') throw refused(`"${first.text}" is no field`);
+    if (first.kind !== 'word') throw refused(`"${first.text}" is not a field name`);
     const path = [first.text];
     for (;;) {
       if (this.takes('.')) path.push(this.next().text);
@@ -176,7 +177,7 @@ class Parser {
 
   private next(): Token {
     const token = this.tokens[this.at++];
-    if (!token) throw refused('it ends too early');
+    if (!token) throw refused('unexpected end of expression');
     return token;
   }
 
@@ -188,12 +189,14 @@ class Parser {
   }
 
   private mustTake(text: string): void {
-    if (!this.takes(text))
-      throw refused(`"${text}" is expected instead of "${this.tokens[this.at]?.text ?? 'the end'}"`);
+    if (!this.takes(text)) throw refused(`expected "${text}" but found "${this.tokens[this.at]?.text ?? 'the end'}"`);
   }
 }
 
-/** Fields that an answer may leave out while they are empty. */
+/**
+ * Returns the values at a selector path. Missing nested fields yield undefined, because responses may omit empty
+ * fields.
+ */
 function valuesAt(item: Json, path: readonly string[]): readonly Json[] {
   let found: readonly Json[] = [item];
   for (const [depth, name] of path.entries()) {

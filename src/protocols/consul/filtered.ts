@@ -1,4 +1,4 @@
-/** Lists without what the caller may not read. */
+/** Filters list responses down to the entries that the caller may read. */
 
 import type { Machine } from '../../core/machine/machine.js';
 import type { Need } from '../../core/model/grant.js';
@@ -7,16 +7,16 @@ import type { HttpAnswer } from '../../server/http/http-call.js';
 import type { Found, Look } from './blocking.js';
 import type { ConsulRequest } from './request.js';
 
-/** Callers without a name do not learn that there is more. */
+/** Returns the header that marks a filtered response. Anonymous callers are not told that results were filtered. */
 export function filteredHeader({ call }: ConsulRequest, { lacked }: ReadFilter): HttpAnswer['headers'] {
   return lacked && !call.caller.isAnonymous ? { 'x-consul-results-filtered-by-acls': 'true' } : {};
 }
 
 /**
- * Reads a list with the permissions that the caller has at the time of each read.
- * @param toList the permission to see any of the list
- * @param empty the response without that permission. Nothing is read for it, and its index is constant, so it reveals
- * neither whether the list has entries nor when they change.
+ * Wraps a list query so that every read uses the caller's current permissions.
+ * @param toList the permission required to see any part of the list
+ * @param empty the response without that permission. It reads nothing and has a constant index, so it reveals neither
+ * whether the list has entries nor when they change.
  */
 export function filteredLook(
   request: ConsulRequest,

@@ -30,7 +30,7 @@ export const healthEndpoints: Endpoints = {
   'health/state/': { GET: onState },
 };
 
-/** For load balancers that look at nothing but the status code. */
+/** Agent health endpoints, for load balancers that only check the HTTP status code. */
 export const agentHealthEndpoints: Endpoints = {
   'agent/health/service/name/': {
     GET: (request) => onAgentHealth(request, ({ name }) => name === request.name, false),
@@ -49,7 +49,7 @@ function onAgentHealth(request: ConsulRequest, wants: (agent: AgentRecord) => bo
   call.readAt(undefined, (machine) => {
     const version = current(machine, nodeKey(request.machine.node));
     const ofNode = version ? nodeOfVersion(version).checks : [];
-    // Services of several namespaces may have the name.
+    // Services in several namespaces may have this name.
     const found = ownServices(request).filter(
       ({ agent, key }) => wants(agent) && (isOne || call.rights.allows(instanceNeed('read', key))),
     );
@@ -61,7 +61,7 @@ function onAgentHealth(request: ConsulRequest, wants: (agent: AgentRecord) => bo
       return {
         AggregatedStatus: aggregated(checks),
         Service: agentServiceJson(service, datacenter),
-        // An agent does not know the indexes of the catalogue.
+        // Agent endpoints report no catalog indexes, as in Consul.
         Checks: checks.map((check) => checkJson({ ...check, createIndex: 0, modifyIndex: 0 })),
       };
     });
@@ -121,7 +121,7 @@ function onState(request: ConsulRequest): void {
   answerChecks(request, ({ status }) => state === 'any' || status === state);
 }
 
-/** Those of nodes and of services. */
+/** Responds with the matching node checks and service checks. */
 function answerChecks(request: ConsulRequest, wants: (check: CheckView) => boolean): void {
   const filter = filterIn(request);
   const isWanted = nodeFilterIn(request);

@@ -7,7 +7,10 @@ import { folded } from './json-body.js';
 import type { ConsulRequest } from './request.js';
 import { unusedCheckFields } from './unused-check-fields.js';
 
-/** By field name: why the field is ignored, or the ignored fields of its value. The value may be an object or a list of objects. */
+/**
+ * Maps a field name to the reason it is ignored, or to the ignored fields nested in its value (an object or a list of
+ * objects).
+ */
 interface Fields {
   readonly [name: string]: string | Fields;
 }
@@ -16,9 +19,9 @@ const noMesh = 'there is no service mesh';
 const onePartition = 'there are no admin partitions';
 const noPeering = 'there is no cluster peering';
 const noLocality = 'there is no locality-aware routing';
-const tokenElsewhere = 'only the token of the request counts';
+const tokenElsewhere = "only the request's own token is used";
 
-const scope: Fields = { Namespace: 'name the namespace with ?ns= or X-Consul-Namespace', Partition: onePartition };
+const scope: Fields = { Namespace: 'specify the namespace with ?ns= or X-Consul-Namespace', Partition: onePartition };
 const check: Fields = {
   ...scope,
   OSService: 'operating system services cannot be checked',
@@ -36,8 +39,8 @@ const service: Fields = {
   Connect: { SidecarService: noMesh, Native: noMesh, Proxy: noMesh },
   SidecarService: noMesh,
   Proxy: noMesh,
-  SocketPath: 'a service is reached by its address and port',
-  Ports: 'a service has one port',
+  SocketPath: 'services are reached by address and port only',
+  Ports: 'a service has only one port',
   Locality: noLocality,
   PeerName: noPeering,
   Token: tokenElsewhere,
@@ -64,9 +67,9 @@ const parameters = new Map([
   ['merge-central-config', noMesh],
 ]);
 
-/** Most transactions only have KV operations, and are not worth parsing twice. */
+/** Detects catalog operations in a txn. Most transactions have only KV operations and are not worth parsing twice. */
 const catalogOperation = /"(?:node|service|check)"\s*:/i;
-/** Consul's own structures are shallower than this. */
+/** A recursion limit. Consul's own structures are less deeply nested than this. */
 const maxDepth = 8;
 const maxLoggedLength = 100;
 
@@ -77,7 +80,10 @@ export class IgnoredInput {
     this.complaints = new Complaints(log);
   }
 
-  /** Logs each name at most once a minute, and never its value. Call it only for a request that was accepted, whose body is valid JSON. */
+  /**
+   * Logs each ignored field or parameter at most once a minute, without its value. Call this only for an accepted
+   * request, whose body is valid JSON.
+   */
   warnAbout(request: ConsulRequest): void {
     for (const [name, value] of request.call.query) {
       const why = parameters.get(name);
@@ -94,7 +100,7 @@ export class IgnoredInput {
     for (const object of Array.isArray(value) ? value : [value]) {
       if (!isObject(object)) continue;
       for (const name of fields === check ? unusedCheckFields(object) : [])
-        this.warn(request, prefix + name, name, 'this kind of check does not use it');
+        this.warn(request, prefix + name, name, 'this check type does not use it');
       for (const [key, given] of Object.entries(object)) {
         const name = names.get(folded(key));
         const rule = name && fields[name];
@@ -124,7 +130,9 @@ function isZero(value: unknown, depth = 0): boolean {
   return depth < maxDepth && Object.values(value).every((each) => isZero(each, depth + 1));
 }
 
-/** Naming the namespace or partition that is used anyway loses nothing. */
+/**
+ * Whether the field specifies the namespace or partition that applies anyway, in which case ignoring it is harmless.
+ */
 function isDefaultScope(request: ConsulRequest, name: string, value: unknown): boolean {
   if (name === 'Namespace') return value === request.namespace;
   return folded(name) === 'partition' && (value === 'default' || value === '');

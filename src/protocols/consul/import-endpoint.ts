@@ -1,6 +1,7 @@
 /**
- * The endpoint through which `quorate import --from-consul` writes the catalog. Unlike `catalog/register`, it replaces
- * all checks of an entry, marks the entry as a copy, and never touches one that was registered in the cluster itself.
+ * The endpoint that `quorate import --from-consul` uses to write the catalog. Unlike `catalog/register`, it replaces
+ * all checks of an entry, marks the entry as a copy, and never modifies an entry that was registered directly with
+ * Quorate.
  */
 import type * as z from 'zod';
 import type { Key } from '../../base/ids.js';
@@ -34,7 +35,7 @@ import { instancesOn } from './service-writes.js';
 
 export const importEndpoints: Endpoints = { 'internal/import': { GET: onList, PUT: onWrite } };
 
-/** With a service, the verb and the checks apply to it. Otherwise they apply to the node. */
+/** An import request. If it has a service, the verb and checks apply to that service, otherwise to the node. */
 const writeBody = struct({
   Verb: text,
   ID: text,
@@ -89,13 +90,13 @@ function onWrite(request: ConsulRequest): void {
       if (verb === 'set') return service ? writer.setService(id, service, body) : writer.setNode(body);
       if (verb === 'delete') return service ? writer.deleteService(id) : writer.deleteNode();
       if (verb === 'move' && service) return writer.moveService(id);
-      throw refusal(400, 'Verb must be set or delete, or move for a service');
+      throw refusal(400, 'Verb must be "set" or "delete", or "move" for a service');
     },
     (isChanged) => request.reply({ Changed: isChanged }),
   );
 }
 
-/** Each method returns true if it has written or deleted a copy. */
+/** Writes imported copies of catalog entries. Each method returns true if it wrote or deleted a copy. */
 class CopyWriter {
   private readonly catalog: CatalogWriter;
 
@@ -141,7 +142,7 @@ class CopyWriter {
     return true;
   }
 
-  /** The program runs against the cluster under another node or ID. */
+  /** Records that a service has migrated to Quorate under a different node or ID. */
   moveService(id: string): boolean {
     if (this.isLiveService(id)) markServiceMoved(this.txn, this.node, id);
     else retireCopy(this.request, this.txn, this.node, id);
@@ -156,7 +157,10 @@ class CopyWriter {
     return isCopy;
   }
 
-  /** An unmarked external node may be a copy made by release 0.2.0, so it is replaced unless the cluster runs checks for it. */
+  /**
+   * Whether the node was registered directly with Quorate. An unmarked external node may be a copy made by version
+   * 0.2.0, so it counts as live only if the cluster runs checks for it.
+   */
   private isLiveNode(): boolean {
     const { txn, node } = this;
     const record = nodeIn(txn, node);

@@ -1,6 +1,7 @@
 /**
- * Marks on the nodes and services that `quorate import --from-consul` has copied. A copy is a placeholder: when its host
- * or program registers in the cluster itself, the mark changes to `moved`, and the import no longer writes that entry.
+ * Markers on the nodes and services that `quorate import --from-consul` has copied. A copy is a placeholder: once its
+ * host or application registers directly with Quorate, the marker changes to `moved` and the import stops writing that
+ * entry.
  */
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
@@ -19,7 +20,10 @@ export type Mark = 'copy' | 'moved';
 
 export const nodeMarkRoot = `${consulRoot}import/node/` as Key;
 export const serviceMarkRoot = `${consulRoot}import/service/` as Key;
-/** Finds the copies of a service on one host without reading all its instances: `{host}/{service}/{node}/{id}`. */
+/**
+ * An index, keyed by `{host}/{service}/{node}/{id}`, for finding a service's copies on one host without reading all its
+ * instances.
+ */
 const hostRoot = `${consulRoot}import/host/`;
 
 export const nodeMarkKey = (node: string) => `${nodeMarkRoot}${keyPart(node)}` as Key;
@@ -73,7 +77,7 @@ export function unmarkService(txn: RecordTxn, node: string, id: string): void {
   for (const key of hostKeys(node, id, fields.text('service') ?? '', fields.texts('hosts') ?? [])) txn.delete(key);
 }
 
-/** Returns the node and ID of each copy of the service that has one of the hosts. */
+/** Returns the node and ID of each imported copy of the service on any of the hosts. */
 export function copiesOn(
   machine: Machine,
   hosts: readonly string[],

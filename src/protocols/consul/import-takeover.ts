@@ -1,4 +1,4 @@
-/** Replaces the copies of an import when their host or program registers in the cluster itself. */
+/** Replaces imported copies when their host or application registers directly with Quorate. */
 import { current } from '../../core/machine/kv/range-query.js';
 import { parseInstanceKey } from '../../core/model/registry-keys.js';
 import { findSameInstance, hostsOf, type Placement } from '../../core/model/same-instance.js';
@@ -15,8 +15,9 @@ import { deregisterService } from './service-writes.js';
 import { nodeOf, serviceOf } from './views.js';
 
 /**
- * Hands a copied node over to the calling host if their names are the same, as EC2's `ip-10-0-0-5` is. The copied checks
- * are dropped, because nothing would update them. This needs no permission: the caller's address proves that it is that host.
+ * Hands an imported node over to the calling host if their names match, as with EC2's `ip-10-0-0-5`. The imported
+ * checks are dropped, because nothing would update them. No permission is needed, because the caller's address proves
+ * that it is that host.
  */
 export function takeOverOwnNode({ machine }: ConsulRequest, txn: RecordTxn): void {
   const { node } = machine;
@@ -28,7 +29,7 @@ export function takeOverOwnNode({ machine }: ConsulRequest, txn: RecordTxn): voi
   setChecks(txn, { node, nodeRecord }, [], Date.now());
 }
 
-/** Removes the copy of the program that is about to register, if there is one. Call this before the registration. */
+/** Removes the imported copy, if any, of a service that is about to register. Call this before the registration. */
 export function takeOverService(
   request: ConsulRequest,
   txn: RecordTxn,
@@ -37,14 +38,14 @@ export function takeOverService(
 ): void {
   const { node, id } = definition.agent;
   if (isCopiedService(txn.machine, node, id)) retireCopy(request, txn, node, id);
-  // A program that registers again has already replaced its copy, and must not take that of another.
+  // A service that re-registers has already replaced its own copy, and must not replace another instance's.
   else if (!registrationOf(txn, node, id)) {
     const copy = findCopy(request, txn, definition, nodeAddress);
     if (copy) retireCopy(request, txn, copy.node, copy.id);
   }
 }
 
-/** Removes a copy, and keeps the import from writing it again. */
+/** Removes an imported copy and prevents the import from writing it again. */
 export function retireCopy(request: ConsulRequest, txn: RecordTxn, node: string, id: string): void {
   const registration = registrationOf(txn, node, id);
   if (registration) {
@@ -61,7 +62,10 @@ export function placementOf(
   return { id: agent.id, nodeAddress, address: agent.address ?? nodeAddress, port };
 }
 
-/** Reads outside the txn, so that a registration is not retried because of an unrelated copy. */
+/**
+ * Finds the imported copy of a registering service. It reads outside the txn, so that an unrelated copy cannot force a
+ * retry.
+ */
 function findCopy(
   { namespace }: ConsulRequest,
   { machine }: RecordTxn,

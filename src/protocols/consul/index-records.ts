@@ -1,6 +1,6 @@
 /**
- * Index records map a node and a service ID or check ID to the key of an instance; the value is empty for a check of
- * the node itself. An index record can outlive its instance, which other protocols can delete or replace.
+ * Index records map a node and a service ID or check ID to the key of an instance. The value is empty for a node check.
+ * An index record can outlive its instance, because other protocols can delete or replace the instance.
  */
 import { asBuffer } from '../../base/bytes.js';
 import type { Key } from '../../base/ids.js';
@@ -25,14 +25,16 @@ export function recordsIn(machine: Machine, { key, end }: Range): readonly KeyVe
   return machine.range(rangeQuery(key, end, { revision: machine.revision, limit: 0, keysOnly: false })).items;
 }
 
-/** Returns undefined if the index record is stale, or belongs to a check of the node. */
+/**
+ * Returns the instance that an index record points to, or undefined if the record is stale or belongs to a node check.
+ */
 export function indexedInstance(machine: Machine, index: KeyVersion): KeyVersion | undefined {
   const key = indexTarget(index);
   const version = key === '' ? undefined : current(machine, key);
   return version && mayHaveAgent(version) ? version : undefined;
 }
 
-/** The services that a range of index records points to. */
+/** Returns the services that a range of index records points to. */
 export function indexedAgents(machine: Machine, range: Range): readonly (readonly [Key, AgentRecord])[] {
   return recordsIn(machine, range).flatMap((index) => {
     const version = indexedInstance(machine, index);
@@ -41,20 +43,20 @@ export function indexedAgents(machine: Machine, range: Range): readonly (readonl
   });
 }
 
-/** Finds the index records of an instance without relying on the IDs in it. This reads the whole index. */
+/** Finds an instance's index records without relying on its stored IDs. This scans the entire index. */
 export function indexKeysOf(machine: Machine, instance: Key): readonly Key[] {
   return [allServices, allChecks]
     .flatMap((range) => recordsIn(machine, range))
     .flatMap((index) => (indexTarget(index) === instance ? [index.key] : []));
 }
 
-/** Also deletes the TTL record of a check. */
+/** Deletes an index record and, for a check, its TTL record. */
 export function deleteIndex(txn: RecordTxn, key: Key): void {
   txn.delete(key);
   if (key.startsWith(checkRoot)) deleteTtl(txn, ttlKeyOf(key));
 }
 
-/** The TTL record that belongs to the index record of a check. */
+/** Returns the key of the TTL record for a check's index record. */
 export function ttlKeyOf(index: Key): Key {
   return `${ttlRoot}${index.slice(checkRoot.length)}` as Key;
 }

@@ -1,4 +1,4 @@
-/** Finds and deletes invalid Consul records, which release 0.2.0 could store. */
+/** Finds and deletes invalid Consul records, which version 0.2.0 could store. */
 import type { Key } from '../../base/ids.js';
 import { agentOfVersion, nodeRecordOf, nodeRoot } from '../../core/model/agent-record.js';
 import { readAgentInstance } from '../../core/model/agent-record-reader.js';
@@ -44,7 +44,10 @@ export function consulRecordProblem(version: KeyVersion): string | undefined {
   return problems[0];
 }
 
-/** An invalid session, key or event is still read. An invalid index record leads nowhere. */
+/**
+ * Whether an invalid record cannot be used at all. Invalid sessions, KV entries and events are still served, but an
+ * invalid index record points to nothing.
+ */
 function isUnusable(version: KeyVersion): boolean {
   const { key } = version;
   if (key.startsWith(serviceRoot) || key.startsWith(checkRoot)) return true;

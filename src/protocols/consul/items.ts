@@ -1,6 +1,7 @@
 /**
- * Keys as Consul has them: those of the one key space that do not begin with a slash. Flags and lock index, which only Consul knows, stand in a record beside a
- * key while one of them is not 0; who holds it, on the lease of the session.
+ * Consul KV entries, which are the keys in the shared key space that do not start with a slash. The Consul-specific
+ * flags and lock index are stored in a companion record while either is nonzero. The lock holder is stored in a record
+ * attached to the session's lease.
  */
 
 import { asBuffer } from '../../base/bytes.js';
@@ -19,13 +20,13 @@ import type { SessionRecord } from './sessions.js';
 export interface Item {
   readonly key: Key;
   readonly value: Uint8Array;
-  /** A whole uint64, as text. */
+  /** A uint64 in decimal, because it may not fit in a JavaScript number. */
   readonly flags: string;
   readonly lockIndex: number;
   readonly session: string | undefined;
   readonly createIndex: number;
   readonly modifyIndex: number;
-  /** That the key itself hangs on. */
+  /** The lease attached to the key. */
   readonly lease: LeaseId;
 }
 
@@ -58,7 +59,8 @@ export function itemOf(machine: Machine, version: KeyVersion): Item {
 
 function assembled(machine: Machine, version: KeyVersion, get: Get): Item {
   const { key, value, createRevision, modRevision, lease } = version;
-  // A record that is older than its key speaks of an earlier one, which somebody has deleted who knows nothing of Consul.
+  // A companion record that is older than its key is stale: the key was deleted through another protocol and then
+  // recreated.
   const valid = (found: KeyVersion | undefined): KeyVersion | undefined =>
     found && found.modRevision >= createRevision ? found : undefined;
   const record = valid(get(beside(itemRoot, key)));
@@ -71,7 +73,7 @@ function assembled(machine: Machine, version: KeyVersion, get: Get): Item {
     lockIndex,
     session: lock && textOf(lock),
     createIndex: createRevision,
-    // The end of a session frees the key without a word to it.
+    // Ending a session releases the lock without writing the key, so the lock record's last change counts too.
     modifyIndex: Math.max(modRevision, machine.lastChange({ key: beside(lockRoot, key), end: undefined })),
     lease,
   };
@@ -81,7 +83,7 @@ function textOf({ value }: KeyVersion): string {
   return asBuffer(value).toString();
 }
 
-/** As clients get it. */
+/** Serializes a KV entry in Consul's response format. */
 export function itemJson(item: Item, hasValue = true): string {
   const { key, value, flags, lockIndex, session, createIndex, modifyIndex } = item;
   const shown = value.length > 0 && hasValue ? `"${asBuffer(value).toString('base64')}"` : 'null';
@@ -89,7 +91,7 @@ export function itemJson(item: Item, hasValue = true): string {
   return `{"LockIndex":${lockIndex},"Key":${JSON.stringify(keyBytes(key).toString())},"Flags":${flags},"Value":${shown},${holder}"CreateIndex":${createIndex},"ModifyIndex":${modifyIndex}}`;
 }
 
-/** Where a change may change what is seen of keys that begin so. */
+/** Returns the key ranges whose changes can affect the KV entries under a prefix. */
 export function rangesBelow(prefix: string): readonly KeyRange[] {
   return [...keysBelow(prefix), prefixRange(beside(lockRoot, keyNamed(prefix)))];
 }
@@ -105,7 +107,7 @@ function isSame(known: Item, value: Uint8Array, flags = '0'): boolean {
   return known.flags === flags && Buffer.compare(known.value, value) === 0;
 }
 
-/** The keys that a txn changes, as they are after each of its steps. */
+/** A txn's view of the KV store, including the txn's own earlier writes. */
 export class Items {
   private readonly changed = new Map<Key, Item | undefined>();
 
@@ -117,7 +119,7 @@ export class Items {
     return version && assembled(this.txn.machine, version, (other) => this.txn.get(other));
   }
 
-  /** All that begin so, by name. */
+  /** Returns all entries under a prefix, sorted by key. */
   below(prefix: string): readonly Item[] {
     const { machine } = this.txn;
     const everything = { revision: machine.revision, limit: 0, keysOnly: false };
@@ -127,22 +129,22 @@ export class Items {
       const { items } = machine.range(rangeQuery(range.key, range.end ?? range.key, everything));
       for (const { key } of items) keys.add(key);
     }
-    // Those that this txn has written are not in the machine yet.
+    // Add the keys written by this txn, which are not in the state machine yet.
     const start = prefix === '' ? '' : keyNamed(prefix);
     for (const key of this.changed.keys()) if (key.startsWith(start)) keys.add(key);
     return [...keys].sort().flatMap((key) => this.get(key) ?? []);
   }
 
-  /** @param change what is to be another */
+  /** @param change the fields to update */
   set(key: Key, change: Partial<Pick<Item, 'value' | 'flags'>>): void {
     const known = this.get(key);
     const { value = known?.value ?? new Uint8Array(0), flags = known?.flags ?? '0' } = change;
-    // Nothing is written, and nobody wakes, for what is so already.
+    // Skip a write that changes nothing, so that it does not wake blocking queries.
     if (known && isSame(known, value, flags)) return;
     this.write(key, { ...known, value, flags }, known?.session === undefined ? NO_LEASE : known.lease);
   }
 
-  /** False: another session holds it, or held it shortly ago. */
+  /** Acquires the lock on a key. Returns false if another session holds it or its lock delay is still active. */
   lock(key: Key, value: Uint8Array, flags: string | undefined, session: SessionRecord): boolean {
     const known = this.get(key);
     const holder = known?.session;
@@ -160,7 +162,7 @@ export class Items {
     return true;
   }
 
-  /** False: it is not this session that holds it. */
+  /** Releases the lock on a key. Returns false if this session does not hold it. */
   unlock(key: Key, value: Uint8Array, flags: string | undefined, session: string): boolean {
     const known = this.get(key);
     if (!known || known.session !== session) return false;
@@ -178,7 +180,7 @@ export class Items {
     this.free(key);
   }
 
-  /** All that begin so. */
+  /** Deletes all entries under a prefix. */
   deleteBelow(prefix: string): void {
     for (const range of keysBelow(prefix)) this.txn.deleteRange(range);
     for (const root of [itemRoot, lockRoot, delayRoot])
@@ -192,7 +194,7 @@ export class Items {
 
   private write(key: Key, item: Partial<Item> & Pick<Item, 'value' | 'flags'>, lease: LeaseId): void {
     const { value, flags, lockIndex = 0, session } = item;
-    // Numbered when the txn is applied.
+    // The indexes are assigned when the txn is applied.
     const [createIndex, modifyIndex] = [item.createIndex ?? 0, 0];
     this.changed.set(key, { key, value, flags, lockIndex, session, lease, createIndex, modifyIndex });
     this.txn.put(key, value, lease);

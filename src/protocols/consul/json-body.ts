@@ -10,7 +10,7 @@ import { maxDurationMs } from '../../core/model/agent-record-reader.js';
 import { parseGoDuration } from './duration.js';
 import { refusal } from './refusal.js';
 
-/** @throws QuorateError 400 that names the first invalid field */
+/** @throws QuorateError 400, naming the first invalid field */
 export function decodeBody<T>(json: string, schema: z.ZodType<T>): T {
   const result = schema.safeParse(parseJson(json));
   if (result.success) return result.data;
@@ -34,7 +34,7 @@ export const text = z.string('expected a string').transform(wellFormed);
 export const flag = z.boolean('expected true or false');
 export const integer = z.int('expected an integer');
 
-/** A Go duration string or a number of nanoseconds. Returns milliseconds; an empty string is 0. */
+/** Decodes a Go duration string or a number of nanoseconds into milliseconds. An empty string is 0. */
 export const duration = z
   .union([z.string(), z.number()], 'expected a duration such as "10s"')
   .transform((value, context) => {

@@ -1,6 +1,6 @@
 const indent = '    ';
 
-/** JSON text on lines of its own, for people. Numbers stay as they are written: some are larger than JavaScript's. */
+/** Pretty-prints JSON without parsing it, so that numbers too large for JavaScript keep their digits. */
 export function indented(json: string): string {
   let depth = 0;
   let text = '';

@@ -41,7 +41,7 @@ function onOne(request: ConsulRequest): void {
 }
 
 function rawAnswer({ modifyIndex, value }: Item): Found {
-  // Whoever may write keys must not get at others by the browser of somebody who looks at them.
+  // Prevent stored XSS: a browser must not run a raw value as HTML or script.
   const headers = {
     'content-type': 'text/plain',
     'x-content-type-options': 'nosniff',
@@ -105,7 +105,7 @@ export function toDeleteBelow(prefix: string): readonly Need[] {
   return keysBelow(prefix).map(({ key, end }) => need.keys('write', key, end));
 }
 
-/** Goes through the keys of the ranges that may be read, in as many turns as it takes. */
+/** Iterates over the readable keys in the ranges, yielding to the event loop between pages. */
 function visit(
   { call }: ConsulRequest,
   ranges: readonly KeyRange[],
@@ -127,7 +127,10 @@ function spanOf({ key, end }: KeyRange): Span {
   return { key, end: end ?? (`${key}\0` as Key) };
 }
 
-/** Compactions forget deletions, so it is never below them: a client with an older index would sleep on. */
+/**
+ * Returns the blocking index for a prefix. Compaction discards tombstones, so the index is at least the compacted
+ * revision. Otherwise a client with an older index could miss a deletion and keep blocking.
+ */
 function indexBelow(machine: Machine, prefix: string): number {
   return Math.max(machine.compactedRevision, ...rangesBelow(prefix).map((range) => machine.lastChange(range)));
 }
@@ -193,7 +196,7 @@ function onDelete(request: ConsulRequest): void {
     (txn) => {
       const items = new Items(txn);
       const item = items.get(key);
-      // Nothing to delete is no failure, whatever index is named.
+      // Deleting a missing key succeeds regardless of the CAS index.
       if (cas !== undefined && item && !isAt(txn.machine, item, cas)) return false;
       items.delete(key);
       return true;
@@ -202,21 +205,24 @@ function onDelete(request: ConsulRequest): void {
   );
 }
 
-/** Whether a key is as it was at an index; 0: it does not exist. Of a lock that ended, the index is forgotten by a compaction. */
+/**
+ * Whether a key matches a check-and-set index, where 0 means that the key must not exist. Compaction discards the index
+ * of a released lock, so a compacted index after the key's own is accepted too.
+ */
 export function isAt({ compactedRevision }: Machine, item: Item | undefined, index: number): boolean {
   if (!item) return index === 0;
-  // What this txn has written has no index yet.
+  // A key written earlier in this txn has no index yet.
   if (index === 0 || item.modifyIndex === 0) return false;
   return item.modifyIndex === index || (index > item.modifyIndex && index < compactedRevision);
 }
 
 function casIn(request: ConsulRequest): number {
   const text = request.text('cas');
-  if (!/^\d+$/.test(text)) throw refusal(400, `Invalid cas: ${JSON.stringify(text)} is no index`);
+  if (!/^\d+$/.test(text)) throw refusal(400, `Invalid cas: ${JSON.stringify(text)} is not a valid index`);
   return Number(text);
 }
 
-/** A uint64, which JavaScript's numbers do not hold. */
+/** Parses the `flags` value. It stays a string, because a uint64 may not fit in a JavaScript number. */
 export function flagsIn(text: string): string {
   if (text === '') return '0';
   const digits = text.replace(/^0+(?=\d)/, '');

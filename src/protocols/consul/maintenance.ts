@@ -1,23 +1,31 @@
-/** Maintenance mode of a service is an operator's status override (a mark), which by itself outlives the instance. */
+/**
+ * Service maintenance mode is stored as a status override, which outlives the instance unless it is removed explicitly.
+ */
 import type { Key } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import { parseMark } from '../../core/machine/registry/instance-status-json.js';
 import { markKey } from '../../core/model/registry-keys.js';
 import type { RecordTxn } from '../../server/call/record-txn.js';
 
-/** The operator of the marks that `agent/service/maintenance` sets. */
+/** The operator name recorded in status overrides that `agent/service/maintenance` sets. */
 export const maintenanceOperator = 'consul';
 
-/** False for an override that was set in another way, such as `quorate service status`. */
+/**
+ * Whether the instance is in Consul maintenance mode. Overrides set another way, such as with `quorate service status`,
+ * do not count.
+ */
 export function isInMaintenance(txn: RecordTxn, instance: Key): boolean {
-  // Not read through the txn: deleting a large node would compare one more key for each service.
+  // Read outside the txn, or deleting a large node would need one more comparison per service.
   const mark = current(txn.machine, markKey(instance));
   return mark !== undefined && parseMark(mark.value)?.operatorName === maintenanceOperator;
 }
 
-/** Deploy scripts enable maintenance, deregister, and expect the next registration to be healthy. */
+/**
+ * Deregisters an instance and ends its maintenance mode. Deploy scripts enable maintenance, deregister, and expect the
+ * next registration to be healthy.
+ */
 export function deregisterAndEndMaintenance(txn: RecordTxn, instance: Key): void {
   txn.deregister(instance);
-  // Read through the txn now, so that an override which replaces it meanwhile is not deleted.
+  // Now read through the txn, so that an override which concurrently replaces this one is not deleted.
   if (isInMaintenance(txn, instance) && txn.get(markKey(instance))) txn.delete(markKey(instance));
 }

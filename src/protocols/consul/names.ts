@@ -1,4 +1,4 @@
-/** Where the records of this protocol are in the key space, and what its nodes and instances are called. */
+/** Key layout of the Consul adapter's records, and naming of its nodes and instances. */
 
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -10,17 +10,17 @@ import type { KeyRange } from '../../replica/watch/types.js';
 import { takenName } from '../../server/registry/taken-name.js';
 import { refusal } from './refusal.js';
 
-/** Flags and lock index of a key, where one is not 0. */
+/** Prefix of the records that hold a KV entry's flags and lock index, when either is nonzero. */
 export const itemRoot = `${consulRoot}item/`;
-/** Where the instance is that an agent knows by an id. */
+/** Prefix of the index from a node and service ID to the key of the instance. */
 export const serviceRoot = `${consulRoot}service/`;
 export const eventRoot = `${consulRoot}event/`;
 
 export const sessionKey = (id: string): Key => `${sessionRoot}${id}` as Key;
 export const claimKey = (id: string): Key => `${claimRoot}${id}` as Key;
-/** Written with each lock that a session takes. */
+/** The key that is written each time a session acquires a lock. */
 export const lastLockKey = (id: string): Key => `${claimRoot}locks/${id}` as Key;
-/** The sessions that depend on checks of a node, by ID. */
+/** The key range of the index of sessions that depend on a node's checks, by session ID. */
 export const dependentsOn = (node: string) => prefixRange(`${claimRoot}checks/${part(node)}/` as Key);
 export const serviceKey = (node: string, id: string): Key => `${serviceRoot}${part(node)}/${part(id)}` as Key;
 export const checkKey = (node: string, id: string): Key => `${checkRoot}${part(node)}/${part(id)}` as Key;
@@ -29,22 +29,25 @@ export const servicesOf = (node: string) => prefixRange(`${serviceRoot}${part(no
 export const checksOf = (node: string) => prefixRange(`${checkRoot}${part(node)}/` as Key);
 export const allServices = prefixRange(serviceRoot as Key);
 export const allChecks = prefixRange(checkRoot as Key);
-/** What is there while services say in time that they are well. */
+/** The key range of TTL records. Each exists as long as its check is updated in time. */
 export const ttlSpan = prefixRange(ttlRoot as Key);
 export const allNodes = prefixRange(nodeRoot);
 
-/** The node and the id that a key of services or checks speaks of. */
+/** Extracts the node name and the ID from a service or check key. */
 export function nodeAndId(key: Key): readonly [node: string, id: string] {
   const [node = '', id = ''] = key.split('/').slice(-2);
   return [textOfKeyPart(node), textOfKeyPart(id)];
 }
 
-/** The record that stands beside a key of the store. */
+/** Returns the key of a KV entry's companion record under the given prefix. */
 export function beside(rootOfRecord: string, key: Key): Key {
   return `${rootOfRecord}${key}` as Key;
 }
 
-/** Keys of Consul do not begin with a slash: what does belongs to others, and to Quorate itself. */
+/**
+ * Converts a Consul KV name to a key. A leading slash is rejected, because such keys belong to other protocols and to
+ * Quorate itself.
+ */
 export function keyNamed(name: string): Key {
   if (name.startsWith('/')) throw refusal(400, `Invalid key. Key must not begin with a '/': ${name}`);
   return keyOfText(name);
@@ -60,26 +63,29 @@ export function keysBelow(prefix: string): readonly KeyRange[] {
 
 const between = '_at_';
 
-/** Ids are an agent's own: two machines may have the same. */
+/**
+ * Builds an instance ID from a node and a service ID. Service IDs are unique only per agent, so two hosts may use the
+ * same one.
+ */
 export function instanceId(node: string, id: string): string {
   const whole = `${id}${between}${node}`;
   return whole.split(between).length === 2 ? takenName(whole) : takenName(JSON.stringify([id, node]));
 }
 
-/** Whether instanceId can have produced the last part of this key. */
+/** Whether the last segment of this key could have been produced by instanceId. */
 export function mayBeConsulInstance(key: Key): boolean {
   const id = key.slice(key.lastIndexOf('/') + 1);
   return id.includes(between) || id !== takenName(id);
 }
 
-/** A machine that is known by its address alone. */
+/** Derives a node name for a host that is known only by its address. */
 export function nodeOfAddress(address: string): string {
   if (isIP(address) === 0) return address;
   if (address === '127.0.0.1' || address === '::1') return 'localhost';
   return `ip-${address.replace(/[.:]+/g, '-').replace(/-$/, '')}`;
 }
 
-/** Nodes have such an id; that of one that has not said any is made from its name. */
+/** Derives a stable UUID from a node's name, for nodes that were registered without an ID. */
 export function idOfNode(name: string): string {
   const hex = createHash('sha256').update(name).digest('hex');
   return [hex.slice(0, 8), hex.slice(8, 12), `5${hex.slice(13, 16)}`, `8${hex.slice(17, 20)}`, hex.slice(20, 32)].join(

@@ -1,4 +1,4 @@
-/** Read-only views of the cluster for `consul operator`, made from the same survey as the console's. */
+/** Read-only cluster views for `consul operator`, built from the same member status survey that the console uses. */
 
 import { limits } from '../../base/limits.js';
 import { need } from '../../core/model/grant.js';
@@ -8,9 +8,9 @@ import { goDuration } from './duration.js';
 import type { ConsulRequest } from './request.js';
 import type { Endpoints, Handlers } from './router.js';
 
-/** Asks all members for their state. */
+/** Collects the status of all members. */
 export interface Survey {
-  /** A member that lags by more log entries than this is behind. */
+  /** A member that trails by more log entries than this counts as lagging. */
   readonly maxTrailingEntries: number;
   read(): Promise<{ readonly cluster: Cluster }>;
 }
@@ -73,7 +73,7 @@ function onState(request: ConsulRequest, cluster: Cluster): void {
   });
 }
 
-/** The fixed thresholds of the survey. Dead members are never removed automatically. */
+/** Reports the survey's fixed thresholds as autopilot configuration. Dead members are never removed automatically. */
 function onAutopilotConfiguration(request: ConsulRequest, survey: Survey): void {
   request.call.require(need.status);
   request.reply({
@@ -117,7 +117,10 @@ function statusOf({ state }: Member): string {
   return state === 'silent' ? 'failed' : 'alive';
 }
 
-/** Never above the leader's: members report at different moments, and Consul's CLI subtracts these as unsigned numbers. */
+/**
+ * Returns a member's last index, capped at the leader's. Members report at different times, and the Consul CLI
+ * subtracts these values as unsigned numbers.
+ */
 function lastIndexOf({ report }: Member, { members, leader }: Cluster): number {
   const own = report?.commitIndex ?? 0;
   return Math.min(own, members.find(({ name }) => name === leader)?.report?.commitIndex ?? own);

@@ -1,6 +1,6 @@
 /**
- * The port that Consul's clients have built in, 127.0.0.1:8500. The members of one machine share it: one listens, and when it has ended another does so. A port that
- * is taken is therefore no failure.
+ * The dedicated Consul listener on 127.0.0.1:8500, the default address of Consul clients. Members on one host share the
+ * port: one listens, and another takes over when it exits. A port that is already in use is therefore not an error.
  */
 
 import type { Socket } from 'node:net';
@@ -14,17 +14,17 @@ import { HttpSide } from '../../server/http/http-side.js';
 import { PageGuard } from '../../server/http/page-guard.js';
 import { Listener } from '../../server/listener.js';
 
-/** How often a member looks whether the port is free. */
+/** Interval between attempts to bind the port. */
 const lookMs = 250;
 
 export interface OwnPortOptions {
   /** host:port */
   readonly address: string;
-  /** Names by which it is reached beside its address. */
+  /** Host names that clients may use for this port, in addition to its address. */
   readonly hosts: readonly string[];
   readonly connections: Connections;
   readonly calls: Calls;
-  /** Of one address. */
+  /** Maximum connections per client address. */
   readonly mostConnections: number;
   readonly security: PortSecurity;
   readonly log: Log;
@@ -43,7 +43,7 @@ export class OwnPort {
     this.side = new HttpSide(new PageGuard(address, hosts, () => this.listener?.onLoopback ?? true), options.calls);
   }
 
-  /** Listens now or as soon as it can. */
+  /** Starts listening, and keeps retrying while the port is unavailable. */
   open(): void {
     const { address, connections, security, log } = this.options;
     const listener = new Listener(address, connections, (accepted, slot) => {
@@ -61,7 +61,7 @@ export class OwnPort {
         }
         this.listener = listener;
         this.complained = false;
-        log.info({ address }, "Consul's clients are answered here");
+        log.info({ address }, 'serving the Consul API on its dedicated port');
       },
       (error: unknown) => {
         if (this.closed) return;
@@ -69,7 +69,7 @@ export class OwnPort {
         const { code } = (error instanceof FatalError ? error.cause : error) as NodeJS.ErrnoException;
         if (code === 'EADDRINUSE' || this.complained) return;
         this.complained = true;
-        log.warn({ address, err: error }, "the port for Consul's clients cannot be opened; trying on");
+        log.warn({ address, err: error }, 'failed to open the Consul API port; retrying');
       },
     );
   }
@@ -85,7 +85,7 @@ export class OwnPort {
     this.listener?.destroy();
   }
 
-  /** False: it has too many connections, and hears so as from Consul. */
+  /** Admits a connection. If the client has too many, sends Consul's 429 response and returns false. */
   private enter(socket: Socket): boolean {
     if (this.callers.admit(socket, this.options.mostConnections)) return true;
     const sentence = 'Your IP is issuing too many concurrent connections, please rate limit your calls\n';

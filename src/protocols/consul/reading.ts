@@ -1,4 +1,4 @@
-/** Goes through the instances that an answer is made of, and says when they last changed. */
+/** Reads the instances and nodes behind a catalog or health response, and computes its blocking index. */
 
 import { parseAddress } from '../../base/address.js';
 import { QuorateError } from '../../base/errors.js';
@@ -24,7 +24,7 @@ export interface Located {
   readonly service: ServiceView;
 }
 
-/** Where the instances of a service are. */
+/** Returns the key prefix of a service's instances. */
 function rangeOfService({ namespace }: ConsulRequest, service: string): Key {
   return servicePrefix(namespace, takenName(service));
 }
@@ -47,8 +47,9 @@ function rangeOfAll({ namespace }: ConsulRequest): Key {
 }
 
 /**
- * Answers with what `made` makes of the instances of a service, in no order, and again when that has become something else.
- * @param name undefined: all services that the caller may read
+ * Serves a blocking query over the instances of a service. `render` builds the response body from the unsorted
+ * instances.
+ * @param name the service, or undefined for all services that the caller may read
  */
 export function answerServices(
   request: ConsulRequest,
@@ -63,7 +64,10 @@ export function answerServices(
   answerWhenChanged(request, [prefixRange(prefix), allNodes], look);
 }
 
-/** The same with all nodes, by name: those without a service too, and that of the caller, which is there before anybody registers it. */
+/**
+ * Like serveServices, but also passes all nodes, sorted by name. They include nodes without services and the caller's
+ * own node, even if it is not registered yet.
+ */
 export function answerNodes(
   request: ConsulRequest,
   made: (nodes: readonly NodeView[], services: readonly Located[]) => string,
@@ -97,11 +101,12 @@ function toList({ namespace }: ConsulRequest): Need {
   return need.some(need.services('read', namespace));
 }
 
-/** The quota keeps the catalog small enough to list, unless version 0.2.0 has filled it with large records. */
+/** The memory quota keeps the catalog small enough to list, unless version 0.2.0 filled it with large records. */
 function tooManyInstances(): QuorateError {
   return new QuorateError(
     'ANSWER_TOO_LARGE',
-    'these services take more memory than limits.watchMemory allows one request: ask for one service at a time, deregister large ones, or give the member a larger heap',
+    'listing these services needs more memory than limits.watchMemory allows for one request: ' +
+      "query one service at a time, deregister large ones, or increase the member's heap",
   );
 }
 
@@ -134,7 +139,7 @@ function readServices(
     },
     (revision) => {
       const ofNodes = [...nodes.values()].reduce((last, { modifyIndex }) => Math.max(last, modifyIndex), 0);
-      // A service of which nothing is known gets the present: whatever comes will be later.
+      // An unknown service gets the current revision as its index, so that any future registration has a higher one.
       const index = changed === 0 && located.length === 0 ? revision : Math.max(changed, ofNodes, floor);
       const ofMembers = prefix === rangeOfAll(request) || prefix === rangeOfService(request, membersService);
       const showsMembers = ofMembers && readable.shows(serviceNamed(request, 'read', membersService));

@@ -20,7 +20,7 @@ export function checkCheckCount(count: number): void {
   if (count > maxChecks) throw refusal(413, `Too many checks: ${count}, but a service or node may have ${maxChecks}`);
 }
 
-/** The part of a service or node that its caller defines. */
+/** The caller-defined part of a service or node, which counts toward its size limit. */
 export interface Sized {
   readonly name: string;
   readonly node?: string;
@@ -40,8 +40,8 @@ export function checkGrowth(kind: 'service' | 'node', before: Sized | undefined,
 }
 
 /**
- * Leaves out the results of checks, so that a result never makes a later registration fail. Responses repeat the names
- * and tags of a service in each of its checks, so those count once per check.
+ * Returns the size of a record without its check results, so that a result never makes a later registration fail.
+ * Responses repeat a service's names and tags in each of its checks, so those count once per check.
  */
 function definedBytes({ checks = [], nodeFault: _, ...rest }: Sized): number {
   const defined = checks.map(({ id, name, notes, definition, output }) => [id, name, notes, definition ?? output]);

@@ -1,6 +1,6 @@
 /**
- * Finds Consul's services, nodes and checks inside a txn. A service is an instance of the registry without a lease;
- * index records lead to it from its node and ID.
+ * Looks up Consul services, nodes and checks inside a txn. A Consul service is a registry instance without a lease,
+ * found through index records keyed by node and ID.
  */
 
 import type { Key } from '../../base/ids.js';
@@ -23,13 +23,13 @@ import { indexedAgents, indexTarget } from './index-records.js';
 import { checkKey, serviceKey, servicesOf } from './names.js';
 import type { Sized } from './record-limits.js';
 
-/** The JSON of an instance with what its agent says of it. */
+/** The stored JSON of an instance, including its Consul-specific `agent` record. */
 type InstanceJson = JsonObject & { readonly agent: AgentRecord };
 
-/** An instance that an agent has registered. */
+/** An instance that was registered through the Consul API. */
 export interface Registration {
   readonly key: Key;
-  /** Validated: invalid fields are converted or dropped. */
+  /** The validated instance, with invalid fields converted or dropped. */
   readonly json: InstanceJson;
   /** False if validation found a problem. */
   readonly isValid: boolean;
@@ -44,7 +44,7 @@ export type Owner = { readonly node: string } & (
 /** A check and its owner. */
 export type Place = Owner & { readonly check: CheckRecord };
 
-/** What was registered as this id of this node; undefined: nothing. */
+/** Returns the service registered with this ID on this node, or undefined if there is none. */
 export function registrationOf(txn: RecordTxn, node: string, id: string): Registration | undefined {
   const index = txn.get(serviceKey(node, id));
   return index && registrationAt(txn, indexTarget(index));
@@ -72,7 +72,10 @@ export function parseRegistration(version: KeyVersion): Registration | undefined
   return validated && { key: version.key, json: { ...stored, ...validated }, isValid: fields.problems.length === 0 };
 }
 
-/** The owner of an invalid check, which may have no index record: the key of an instance, or '' for the node. */
+/**
+ * Finds the owner of an invalid check, which may have no index record. Returns the key of an instance, or '' for the
+ * node.
+ */
 export function ownerOfInvalidCheck(machine: Machine, node: string, id: string): Key | '' | undefined {
   const hasIt = ({ checks = [] }: Pick<NodeRecord, 'checks'>) =>
     checks.some((check) => check.id === id && check.problem !== undefined);
@@ -81,7 +84,7 @@ export function ownerOfInvalidCheck(machine: Machine, node: string, id: string):
   return indexedAgents(machine, servicesOf(node)).find(([, agent]) => hasIt(agent))?.[0];
 }
 
-/** The node of who registers something, as far as it is not known yet. */
+/** Creates the registering host's node if it does not exist, or updates its address unless the node is external. */
 export function ensureNode(txn: RecordTxn, { name, address }: Pick<NodeRecord, 'name' | 'address'>): NodeRecord {
   const known = nodeIn(txn, name);
   if (known && (known.external || known.address === address)) return known;
@@ -95,7 +98,7 @@ export function nodeIn(txn: RecordTxn, name: string): NodeRecord | undefined {
   return version && nodeRecordOf(version);
 }
 
-/** Writes a node. A critical check of the node makes all its services fail. */
+/** Writes a node record. A critical node check makes all services on the node unhealthy. */
 export function putNode(txn: RecordTxn, record: NodeRecord, now: number): void {
   const { name, checks } = record;
   const hadChecks = nodeIn(txn, name)?.checks?.length;
@@ -108,7 +111,7 @@ export function sized({ agent, metadata }: InstanceJson): Sized {
   return { ...agent, meta: metadata ?? {} };
 }
 
-/** The service with this ID, or the node itself for ''. */
+/** Returns the service with this ID as an owner of checks, or the node itself if the ID is ''. */
 export function ownerIn(txn: RecordTxn, node: string, serviceId: string): Owner | undefined {
   if (serviceId === '') {
     const nodeRecord = nodeIn(txn, node);
@@ -118,7 +121,7 @@ export function ownerIn(txn: RecordTxn, node: string, serviceId: string): Owner 
   return registration && { node, registration };
 }
 
-/** The value of the index records of the owner's checks. */
+/** Returns the value stored in the index records of the owner's checks. */
 export function keyOfOwner(owner: Owner): Key | '' {
   return 'registration' in owner ? owner.registration.key : '';
 }
@@ -127,13 +130,13 @@ export function checksOfOwner(owner: Owner): readonly CheckRecord[] {
   return ('registration' in owner ? owner.registration.json.agent : owner.nodeRecord).checks ?? [];
 }
 
-/** The check with this ID on a node. */
+/** Returns the check with this ID on a node, together with its owner. */
 export function placeOn(txn: RecordTxn, node: string, id: string): Place | undefined {
   const index = txn.get(checkKey(node, id));
   return index && placeAt(txn, node, id, indexTarget(index));
 }
 
-/** The checks that these IDs name on a node. Reads each owner once. */
+/** Returns the checks with these IDs on a node, reading each owner only once. */
 export function checksWithIds(txn: RecordTxn, node: string, ids: readonly string[]): ReadonlyMap<string, CheckRecord> {
   const owners = new Map<Key | '', readonly CheckRecord[] | undefined>();
   const found = new Map<string, CheckRecord>();
@@ -149,7 +152,7 @@ export function checksWithIds(txn: RecordTxn, node: string, ids: readonly string
   return found;
 }
 
-/** Like placeOn, but also finds an invalid check that has no index record, by reading all services of the node. */
+/** Like findCheck, but also finds an invalid check that has no index record, by reading all services on the node. */
 export function findPlaceOn(txn: RecordTxn, node: string, id: string): Place | undefined {
   const index = txn.get(checkKey(node, id));
   const owner = index ? indexTarget(index) : ownerOfInvalidCheck(txn.machine, node, id);

@@ -1,4 +1,4 @@
-/** A request of Consul's API: what all of them may say, and how they are answered. */
+/** A Consul API request: the parameters common to all endpoints, and response helpers. */
 
 import { isIP } from 'node:net';
 import type * as z from 'zod';
@@ -13,11 +13,11 @@ import type { SharedAnswers } from './shared-answers.js';
 
 export interface ConsulSettings {
   readonly datacenter: string;
-  /** Of services for which none is named. */
+  /** The default namespace for services. */
   readonly namespace: string;
 }
 
-/** Who has called, as a machine with services. */
+/** The calling host, which the agent API treats as a Consul node. */
 export interface Machine {
   readonly node: string;
   readonly address: string;
@@ -32,7 +32,7 @@ export class ConsulRequest {
     readonly answers: SharedAnswers,
     /** The endpoint, without /v1/. */
     readonly path: string,
-    /** What the path says after the name of the endpoint. */
+    /** The rest of the path after the endpoint, such as a key or service name. */
     readonly name: string,
     readonly body: Buffer,
   ) {
@@ -43,28 +43,31 @@ export class ConsulRequest {
       throw refusal(400, 'Cannot specify ?cached with ?consistent, conflicting semantics.');
   }
 
-  /** @param datacenter that a request names; there is one */
+  /** Rejects a request for any datacenter other than this cluster's. */
   mustBeHere(datacenter = ''): void {
     if (datacenter !== '' && datacenter !== this.settings.datacenter) throw refusal(500, 'No path to datacenter');
   }
 
-  /** The name in its path. @param kind of thing, as an error says it */
+  /**
+   * Returns the name in the request path, which must not be empty.
+   * @param kind what the name identifies, for the error message
+   */
   nameOf(kind: string): string {
     if (this.name === '') throw refusal(400, `Missing ${kind} name`);
     return this.name;
   }
 
-  /** Of the query; '' when it is not there. */
+  /** Returns a query parameter, or '' if it is absent. */
   text(name: string): string {
     return this.call.query.get(name) ?? '';
   }
 
-  /** It is there, whatever its value. */
+  /** Whether a query parameter is present, with any value. */
   has(name: string): boolean {
     return this.call.query.has(name);
   }
 
-  /** As Go reads truths; one without a value is true. */
+  /** Parses a boolean query parameter as Go does. A parameter without a value is true. */
   isTrue(name: string): boolean {
     const value = this.call.query.get(name);
     if (value === null) return false;
@@ -77,14 +80,14 @@ export class ConsulRequest {
     return /^(catalog|health)\//.test(this.path);
   }
 
-  /** What is asked for, the same for all that wait for the same. */
+  /** A key that is equal for all requests with the same result, so that blocking queries can share work. */
   get question(): string {
     const query = new URLSearchParams(this.call.query);
     for (const name of ['index', 'hash', 'wait', 'token', 'pretty', 'stale', 'consistent']) query.delete(name);
     return `${this.path} ${this.name}?${query} ${this.namespace}`;
   }
 
-  /** Where its services are. */
+  /** The namespace that the request's services are in. */
   get namespace(): string {
     const header = String(this.call.metadata.get('x-consul-namespace')[0] ?? '');
     return takenName(this.text('ns') || header || this.settings.namespace);
@@ -95,7 +98,7 @@ export class ConsulRequest {
     return decodeBody(this.body.toString(), schema);
   }
 
-  /** The machine that calls. Who calls from a loopback address is on that of the member. */
+  /** The calling host. A request from a loopback address counts as coming from this member's host. */
   get machine(): Machine {
     const from = (this.call.caller.origin.address || '127.0.0.1').replace(/%.*$/, '');
     const address = isLoopback(from) ? this.ownAddress : from;
@@ -113,13 +116,13 @@ export class ConsulRequest {
     this.replyText(JSON.stringify(value), headers);
   }
 
-  /** @param json that is written already */
+  /** Responds with JSON that is already serialized. */
   replyText(json: string, headers: HttpAnswer['headers'] = {}, status = 200): void {
     const body = this.has('pretty') ? indented(json) : json;
     this.call.reply({ status, headers: { 'content-type': 'application/json', ...headers }, body });
   }
 
-  /** Writes of the agent are answered with nothing. */
+  /** Responds with an empty 200, as the agent's write endpoints do. */
   done(): void {
     this.call.reply({ status: 200, headers: {} });
   }

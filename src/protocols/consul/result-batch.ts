@@ -1,17 +1,17 @@
 import type { Report } from './check-writes.js';
 
-/** How long a result waits for those of the record's other checks. */
+/** How long a check result waits to be batched with other results for the same record. */
 const collectMs = 20;
 
 /**
- * Collects the results of the checks of one service or node. They share a record, so writing each alone would
- * replicate the whole record once per check, and concurrent writes would conflict.
+ * Batches the check results of one service or node. The checks share a record, so separate writes would replicate the
+ * entire record once per check and conflict with each other.
  */
 export class ResultBatch {
   private readonly pending = new Map<string, { readonly result: Report; readonly done: () => void }>();
   private isBusy = false;
 
-  /** @param write calls `done` whether or not it succeeds */
+  /** @param write must call `done` whether or not it succeeds */
   constructor(private readonly write: (results: ReadonlyMap<string, Report>, done: () => void) => void) {}
 
   add(id: string, result: Report, done: () => void): void {

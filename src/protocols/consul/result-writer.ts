@@ -15,7 +15,7 @@ import { mayBeConsulInstance, serviceKey, ttlKey } from './names.js';
 import { checksOfOwner, findPlaceOn, type Place, parseRegistration } from './registrations.js';
 import { deregisterService } from './service-writes.js';
 
-/** Writes what this member finds of checks, as far as it is still true when it is written. */
+/** Stores the check results from this member, unless they are outdated by the time they are written. */
 export class ResultWriter {
   constructor(
     private readonly replica: Replica,
@@ -39,7 +39,7 @@ export class ResultWriter {
     });
   }
 
-  /** A service did not tell it in time. */
+  /** Marks a TTL check as critical because it was not updated in time. */
   lapsed(node: string, id: string): void {
     this.change(node, id, nothing, (txn, place) => {
       const { status, output = '', definition } = place.check;
@@ -49,7 +49,7 @@ export class ResultWriter {
     });
   }
 
-  /** The check was critical for too long: its service goes. */
+  /** Deregisters the service of a check that has been critical for at least `afterMs`. */
   removeCritical(node: string, id: string, afterMs: number): void {
     this.change(node, id, nothing, (txn, place) => {
       const { status, changedAtMs } = place.check;
@@ -57,14 +57,14 @@ export class ResultWriter {
       deregisterService(txn, place.registration);
       this.log.info(
         { node, service: place.registration.json.agent.id, check: id },
-        'a service was critical for too long and is deregistered',
+        'deregistering a service that has been critical for too long',
       );
     });
   }
 
   /**
-   * Another protocol may have deleted a Consul service without its index records and the sessions that depend on it.
-   * Every member tries this, so it is done even if one of them fails.
+   * Removes the index records and dependent sessions of a Consul service that was deleted through another protocol.
+   * Every member attempts this, so it happens even if one of them fails.
    */
   cleanUpAfter(key: Key): void {
     const { machine } = this.replica;
@@ -95,8 +95,8 @@ export class ResultWriter {
 
   private transact(subject: string, done: () => void, plan: (txn: RecordTxn) => void): void {
     transactAlone(this.replica, this.queue, plan, (error) => {
-      // The next probe finds the same result again.
-      if (error instanceof QuorateError) this.log.debug({ subject, err: error }, 'a change to a check was not written');
+      // No retry is needed, because the next probe produces the result again.
+      if (error instanceof QuorateError) this.log.debug({ subject, err: error }, 'failed to write a check update');
       else if (error) this.boundary.report(subject, error);
       done();
     });

@@ -1,4 +1,4 @@
-/** Finds what answers a path of Consul's API; the rules about paths are those of its server. */
+/** Routes Consul API requests to their handlers, following the path rules of Consul's HTTP server. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { limits } from '../../base/limits.js';
@@ -13,9 +13,9 @@ import { SharedAnswers } from './shared-answers.js';
 import { unsupportedMessage } from './unsupported-endpoints.js';
 
 export type Handler = (request: ConsulRequest) => void;
-/** By method. */
+/** An endpoint's handlers by HTTP method. */
 export type Handlers = Readonly<Partial<Record<HttpMethod, Handler>>>;
-/** By path after /v1/. One that ends with a slash takes a name, which may have slashes. */
+/** Endpoints by path after /v1/. A path with a trailing slash takes a name, which may itself contain slashes. */
 export type Endpoints = Readonly<Record<string, Handlers>>;
 
 const base = '/v1/';
@@ -24,7 +24,7 @@ const methods: readonly HttpMethod[] = ['GET', 'PUT', 'DELETE', 'POST', 'HEAD', 
 const dialect: HttpDialect = {
   failureAnswer,
   tokenOf: ({ headersDistinct }, query) => query.get('token') || headersDistinct['x-consul-token']?.[0] || undefined,
-  // Consul's only 401 says that ACLs are disabled.
+  // Consul returns 401 only to say that ACLs are disabled, so no WWW-Authenticate header is sent.
   omitsChallenge: true,
 };
 
@@ -85,7 +85,10 @@ export class Router {
     }
   }
 
-  /** A redirect would have to repeat a token in the query, so such a request is answered as where it would be sent. */
+  /**
+   * A redirect would echo a token from the query string, so such a request is served directly from the redirect's
+   * target.
+   */
   private pathToServe(written: string, query: string): string {
     if (this.calls.replica.machine.auth.users.size === 0 || !new URLSearchParams(query).has('token')) return written;
     const clean = cleaned(written);
@@ -106,13 +109,13 @@ export class Router {
   }
 }
 
-/** What is the same in every cluster. */
+/** Sends a response that contains no cluster data and therefore requires no permission. */
 function tellAnybody(call: HttpCall, answer: HttpAnswer): void {
   call.require();
   call.reply(answer);
 }
 
-/** With the same method and body. */
+/** Builds a 307 redirect, which preserves the method and body. */
 function redirection(clean: string, query: string): HttpAnswer {
   return { status: 307, headers: { location: `${base}${clean}${query === '' ? '' : `?${query}`}` } };
 }
@@ -126,7 +129,7 @@ function otherMethods(method: HttpMethod, handlers: Handlers): HttpAnswer {
   return { status: 405, headers, body: `method ${method} not allowed` };
 }
 
-/** Undefined: there is no such text. */
+/** Percent-decodes a path. Returns undefined if the encoding is invalid. */
 function decoded(path: string): string | undefined {
   try {
     return decodeURIComponent(path);
@@ -135,7 +138,10 @@ function decoded(path: string): string | undefined {
   }
 }
 
-/** Without empty segments and those that lead up; a slash at the end stays. What is escaped is part of a name. */
+/**
+ * Normalizes a path by resolving empty, `.` and `..` segments. A trailing slash is kept, and percent-encoded characters
+ * are left alone.
+ */
 function cleaned(path: string): string {
   const kept: string[] = [];
   for (const segment of path.split('/')) {

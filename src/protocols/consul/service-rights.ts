@@ -1,4 +1,7 @@
-/** What services, checks and nodes need. Ids belong to a node and grants name services, so it depends on whose an id is now. */
+/**
+ * Permissions for services, checks and nodes. IDs are scoped to a node, while grants name services, so the required
+ * permission depends on which service currently owns an ID.
+ */
 import type { Key } from '../../base/ids.js';
 import type { CheckRecord } from '../../core/model/agent-record.js';
 import { type Need, need, type VerbOf } from '../../core/model/grant.js';
@@ -13,7 +16,10 @@ import type { ConsulRequest } from './request.js';
 import { instancesOn } from './service-writes.js';
 import { nodeMaintenance } from './views.js';
 
-/** The address and the checks of a node count for all its services, of whatever namespace, and for those to come. */
+/**
+ * The permission to change nodes. A node's address and checks affect all its current and future services in every
+ * namespace.
+ */
 export const toChangeNodes = need.services('manage');
 
 export function someService(verb: VerbOf<'service'>): Need {
@@ -24,19 +30,22 @@ export function serviceNamed({ namespace }: ConsulRequest, verb: VerbOf<'service
   return need.service(verb, namespace, takenName(name));
 }
 
-/** For what has no namespace, nodes and events: `?ns=` does not choose whose rights count. */
+/**
+ * The permission for resources without a namespace (nodes and events). It uses the default namespace, so `?ns=` cannot
+ * change which grants apply.
+ */
 export function wholeCatalog({ settings }: ConsulRequest, verb: VerbOf<'service'>): Need {
   return need.services(verb, takenName(settings.namespace));
 }
 
-/** Requires of a call what the steps of its txn need. Ask before the step: afterwards the txn sees the new owner. */
+/** Authorizes the steps of a txn. Call each method before its step, because afterward the txn sees the new owner. */
 export class ServiceRights {
   constructor(
     private readonly request: ConsulRequest,
     private readonly txn: RecordTxn,
   ) {}
 
-  /** It takes the place of whatever has its id. */
+  /** Authorizes a registration, including the removal of any service that has the same ID. */
   register({ agent }: ServiceDefinition, checks: readonly CheckRecord[]): void {
     this.request.call.require(serviceNamed(this.request, 'register', agent.name));
     const known = registrationOf(this.txn, agent.node, agent.id);
@@ -49,7 +58,7 @@ export class ServiceRights {
     this.request.call.require(instanceNeed('register', key), ...ofChecks);
   }
 
-  /** @param registration undefined: they are to be the node's */
+  /** @param registration the service that gets the checks, or undefined for node checks */
   addChecks(node: string, registration: Registration | undefined, checks: readonly CheckRecord[]): void {
     this.request.call.require(registration ? instanceNeed('register', registration.key) : toChangeNodes);
     this.defineChecks(node, checks);
@@ -68,7 +77,10 @@ export class ServiceRights {
     this.request.call.require(this.toReadNode(node));
   }
 
-  /** The address that the caller's node is to have. One that the catalogue has given it stays, unless the caller may change nodes. */
+  /**
+   * Returns the address to store for the caller's node. An address set through the catalog is kept, unless the caller
+   * may change nodes.
+   */
   ownAddress(): string {
     const { call, machine } = this.request;
     const known = nodeIn(this.txn, machine.node);
@@ -84,9 +96,9 @@ export class ServiceRights {
     );
   }
 
-  /** Nothing if the id is free. */
+  /** Returns the permissions needed to change a check. An unused ID needs none. */
   private toChangeCheck(node: string, id: string, owner = this.ownerOf(node, id)): readonly Need[] {
-    // Sessions rest on it unless they say otherwise: who lets it fail ends everybody's.
+    // Sessions depend on `serfHealth` by default, so failing it would invalidate other users' sessions.
     if (id === 'serfHealth') return [need.admin];
     if (owner === '' || id === nodeMaintenance) return [toChangeNodes];
     return owner === undefined ? [] : [instanceNeed('register', owner)];
@@ -96,11 +108,11 @@ export class ServiceRights {
     const { aliasNode, aliasService } = definition;
     if (aliasService === undefined) return aliasNode === undefined ? [] : [this.toReadNode(aliasNode)];
     const target = registrationOf(this.txn, aliasNode ?? own, aliasService);
-    // Any service may yet take the id.
+    // If the target does not exist yet, any service could register with its ID later.
     return [target ? instanceNeed('read', target.key) : need.services('read')];
   }
 
-  /** A node is seen with any of its services. */
+  /** Returns the permission to read a node. Read access to any of its services is enough. */
   private toReadNode(node: string): Need {
     const { rights } = this.request.call;
     const whole = wholeCatalog(this.request, 'read');
@@ -109,14 +121,17 @@ export class ServiceRights {
     return ofServices.find((each) => rights.allows(each)) ?? whole;
   }
 
-  /** The instance that has a check; '': the node. It goes by the record that would be overwritten, as ids that differ may have one key. */
+  /**
+   * Returns the key of the instance that owns a check, or '' for the node. It uses the index record that would be
+   * overwritten, because different IDs can map to the same key.
+   */
   private ownerOf(node: string, id: string): Key | '' | undefined {
     const pointer = this.txn.get(checkKey(node, id));
     const key = pointer && indexTarget(pointer);
     return key && !this.txn.get(key) ? undefined : key;
   }
 
-  /** Like ownerOf, but also finds an invalid check that has no index record, as findPlaceOn does. */
+  /** Like ownerOf, but also finds an invalid check that has no index record, as findAnyCheck does. */
   private findOwner(node: string, id: string): Key | '' | undefined {
     return this.ownerOf(node, id) ?? ownerOfInvalidCheck(this.txn.machine, node, id);
   }

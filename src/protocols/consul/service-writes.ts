@@ -32,7 +32,7 @@ export interface RegisterOptions {
   readonly namespace: string;
   /** The address of the service's node. */
   readonly address: string;
-  /** Otherwise the checks that the service has and that are not named again stay. */
+  /** If false, existing checks that the registration does not mention are kept. */
   readonly replacesChecks: boolean;
   readonly now: number;
   readonly maxBytes: number;
@@ -76,7 +76,10 @@ export function registerService(
   return key;
 }
 
-/** Drops the checks that cannot be run, and those that release 0.2.0 left behind when another service took their ID. */
+/**
+ * Returns the existing checks that survive a re-registration. Invalid checks are dropped, as are checks that version
+ * 0.2.0 left behind when another service took their ID.
+ */
 function checksToKeep(txn: RecordTxn, { key, json }: Registration, named: readonly CheckRecord[]): CheckRecord[] {
   const ids = new Set(named.map(({ id }) => id));
   return (json.agent.checks ?? []).filter(
@@ -95,7 +98,7 @@ export function deregisterService(txn: RecordTxn, registration: Registration): v
   else deleteStrayIndexes(txn, registration, []);
 }
 
-/** Deletes the index records of a service, whatever IDs they are under, except those of the checks that it keeps. */
+/** Deletes a service's index records under any ID, except those of the checks in `kept`. */
 function deleteStrayIndexes(txn: RecordTxn, { key, json }: Registration, kept: readonly CheckRecord[]): void {
   const needed = new Set(kept.map(({ id }) => checkKey(json.agent.node, id)));
   for (const index of indexKeysOf(txn.machine, key))
@@ -103,8 +106,8 @@ function deleteStrayIndexes(txn: RecordTxn, { key, json }: Registration, kept: r
 }
 
 /**
- * The keys of a node's instances. Only the index is compared when the txn is applied, so check results that arrive
- * meanwhile do not make it fail.
+ * Returns the keys of a node's instances. The txn compares only the index, so concurrent check results do not make it
+ * fail.
  */
 export function instancesOn(txn: RecordTxn, node: string): readonly Key[] {
   return txn.list(servicesOf(node)).flatMap((index) => {
@@ -114,7 +117,7 @@ export function instancesOn(txn: RecordTxn, node: string): readonly Key[] {
   });
 }
 
-/** Gives a node's new address to its services that have none of their own. */
+/** Propagates a node's new address to its services that have no address of their own. */
 export function inheritAddress(txn: RecordTxn, { name, address }: NodeRecord, now: number): void {
   for (const key of instancesOn(txn, name)) {
     const json = registrationAt(txn, key)?.json;
@@ -128,7 +131,7 @@ export function deregisterNode(txn: RecordTxn, node: string): void {
   for (const { key } of txn.list(servicesOf(node))) txn.delete(key);
   for (const { key } of txn.list(checksOf(node))) {
     txn.delete(key);
-    // Not read through the txn, because check results write the TTL record.
+    // Read outside the txn, because check results write the TTL record and would cause conflicts.
     txn.release(txn.machine.leaseOf(ttlKeyOf(key)) ?? NO_LEASE);
     txn.delete(ttlKeyOf(key));
   }

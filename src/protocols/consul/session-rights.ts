@@ -1,16 +1,19 @@
-/** Whose a session is. Its id is no secret: whoever reads a locked key sees it. */
+/** Session ownership. A session ID is not a secret, because anyone who reads a locked key sees it. */
 import type { Key, Principal } from '../../base/ids.js';
 import { lockRoot } from '../../core/model/consul-keys.js';
 import { type Need, need } from '../../core/model/grant.js';
 import type { HttpCall } from '../../server/http/http-call.js';
 import { heldBy, type SessionRecord } from './sessions.js';
 
-/** Undefined: the caller has no name. */
+/** Returns the calling user, or undefined for an anonymous caller. */
 export function userOf({ machine, caller }: HttpCall): Principal | undefined {
   return machine.auth.holderOf(caller.principal)?.user.id;
 }
 
-/** To renew it or to lock with it. One that was made without a name is theirs who may write all that it holds. */
+/**
+ * Authorizes renewing a session or locking with it. A session created anonymously can be used by anyone who may write
+ * all the keys that it holds.
+ */
 export function requireUse(call: HttpCall, session: SessionRecord): void {
   call.require(need.session);
   const { rights } = call;
@@ -20,7 +23,7 @@ export function requireUse(call: HttpCall, session: SessionRecord): void {
     call.require(need.leasedKeys);
 }
 
-/** Its keys are released or deleted with it. */
+/** Authorizes destroying a session, which releases or deletes its keys. */
 export function requireEnd(call: HttpCall, session: SessionRecord): void {
   requireUse(call, session);
   call.require(...toWriteHeld(call, session));

@@ -91,7 +91,9 @@ function onCreate(request: ConsulRequest): void {
   );
 }
 
-/** What a session rests on must be there, and well. The node of the caller needs no record. */
+/**
+ * Verifies that a session's node and checks exist and that no check is critical. The caller's own node needs no record.
+ */
 function mustHold(
   request: ConsulRequest,
   txn: RecordTxn,
@@ -109,7 +111,7 @@ function mustHold(
   }
 }
 
-/** 0: it has none. */
+/** Parses a session TTL into milliseconds. Returns 0 if the session has no TTL. */
 function ttlOf(ttl: string): number {
   const ms = parseGoDuration(ttl || '0');
   if (ms === undefined) throw decodeError(`TTL: time: invalid duration ${JSON.stringify(ttl)}`);
@@ -118,7 +120,7 @@ function ttlOf(ttl: string): number {
   throw refusal(500, `Invalid Session TTL '${Math.round(ms * 1e6)}', must be between [10s=24h0m0s]`);
 }
 
-/** A number is nanoseconds, or seconds if it is small. */
+/** Parses a lock delay. As in Consul, a number means nanoseconds, or seconds if it is below 1,000. */
 function delayOf(value: string | number | undefined): number {
   if (value === undefined) return defaultDelayMs;
   const ms = typeof value === 'string' ? parseGoDuration(value) : value < 1_000 ? value * 1_000 : value / 1e6;

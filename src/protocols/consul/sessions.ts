@@ -1,6 +1,7 @@
 /**
- * Sessions, by which clients hold keys. A session is a record on a lease of twice its TTL, and with it hangs every lock that it holds: when the lease ends, so do
- * they, on all members alike. Where there is a lock delay a second lease lives on for so long, and keeps others from the keys.
+ * Consul sessions, which clients use to lock keys. A session is a record attached to a lease of twice its TTL, and so
+ * are its locks. They all expire with the lease, identically on every member. If the session has a lock delay, a second
+ * lease outlives the first by that delay and keeps others from locking the keys.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -21,23 +22,23 @@ import { refusal } from './refusal.js';
 export interface SessionRecord {
   readonly id: string;
   readonly name: string;
-  /** The user who has made it; undefined: a caller without a name. */
+  /** The user who created the session, or undefined if it was created anonymously. */
   readonly user?: Principal | undefined;
   readonly node: string;
   readonly behavior: 'release' | 'delete';
-  /** As it was asked for; '' for one that only ends when it is told to. */
+  /** The TTL as the client specified it. It is '' for a session that never expires. */
   readonly ttl: string;
   readonly lockDelayMs: number;
   readonly nodeChecks: readonly string[] | null;
   readonly serviceChecks: readonly { readonly ID: string; readonly Namespace?: string }[] | null;
   readonly lease: LeaseId;
-  /** That of the lock delay; '': there is none. */
+  /** The lease that implements the lock delay, or '' if there is no delay. */
   readonly delayLease: LeaseId;
 }
 
-/** A century: some sessions have no end. */
+/** The lease TTL for sessions that never expire: 100 years. */
 export const foreverMs = 100 * 365 * 86_400_000;
-/** No lock delay lasts longer. */
+/** Longer lock delays are capped at this value. */
 const mostDelayMs = 60_000;
 /** The check that a session depends on by default. */
 export const nodeAlive = 'serfHealth';
@@ -87,7 +88,7 @@ export function newSessionId(): string {
   return randomUUID();
 }
 
-/** @throws QuorateError 500 for what is no id */
+/** @throws QuorateError 500 if the ID is not a UUID */
 export function checkSessionId(id: string): string {
   if (uuid.test(id)) return id.toLowerCase();
   throw refusal(
@@ -102,8 +103,8 @@ export function sessionIn(txn: RecordTxn, id: string): SessionRecord | undefined
 }
 
 /**
- * Stores a new session on leases of its own.
- * @param leaseMs how long it lives without a renewal
+ * Stores a new session and creates its leases.
+ * @param leaseMs how long the session lives without a renewal
  */
 export function createSession(
   txn: RecordTxn,
@@ -120,17 +121,17 @@ export function createSession(
   return record;
 }
 
-/** What hangs on a lease now, other than the session itself. */
+/** Returns the keys attached to a session's lease, other than the session record itself. */
 export function heldBy(machine: Machine, { lease }: SessionRecord): readonly Key[] {
   return (machine.lease(lease)?.keys ?? []).filter((key) => !key.startsWith(sessionRoot));
 }
 
 /** A session that holds more keys releases them in several steps. */
 const keysPerStep = 200;
-/** The session's own records. */
+/** The number of records that belong to the session itself. */
 const recordsPerSession = 4;
 
-/** Ends a session. Its keys are free, or gone, after the lock delay. */
+/** Ends a session and releases or deletes its keys. They can be locked again after the lock delay. */
 export function endSession(txn: RecordTxn, session: SessionRecord): void {
   const held = heldBy(txn.machine, session);
   let released = 0;
@@ -140,7 +141,7 @@ export function endSession(txn: RecordTxn, session: SessionRecord): void {
   }
   txn.cleanUp(recordsPerSession + 2 * (held.length - released), (step) => {
     if (!step.get(sessionKey(session.id))) return;
-    // The txn is planned again if the session takes another lock meanwhile.
+    // Reading this key makes the txn retry if the session concurrently acquires another lock.
     step.get(lastLockKey(session.id));
     step.delete(sessionKey(session.id));
     step.delete(claimKey(session.id));
@@ -162,7 +163,10 @@ function releaseKeys(txn: RecordTxn, session: SessionRecord, keys: readonly Key[
   }
 }
 
-/** Ends the sessions that depend on one of these checks of a node, which are critical or gone; `all`: the node is gone. */
+/**
+ * Ends the sessions that depend on any of these critical or removed checks of a node. Pass `all` if the node itself was
+ * removed.
+ */
 export function endSessionsOn(txn: RecordTxn, node: string, checks: readonly string[] | 'all'): void {
   if (checks.length === 0) return;
   const isAll = checks === 'all' || checks.includes(nodeAlive);
@@ -177,12 +181,15 @@ function checkIdsOf({ nodeChecks, serviceChecks }: SessionRecord): readonly stri
   return [...(nodeChecks ?? []), ...(serviceChecks ?? []).map(({ ID }) => ID)];
 }
 
-/** Most sessions name only the default check, which is hardly ever written. They are left out of the index. */
+/**
+ * Whether a session belongs in the index of dependent sessions. Most sessions use only the default check, which is
+ * rarely written, so they are not indexed.
+ */
 function dependsOnChecks(session: SessionRecord): boolean {
   return checkIdsOf(session).some((id) => id !== nodeAlive);
 }
 
-/** The txn is planned again if another dependent session is created on the node meanwhile. */
+/** Returns the sessions that depend on a node's checks. The txn retries if another one is created concurrently. */
 function dependentSessions(txn: RecordTxn, node: string): readonly SessionRecord[] {
   const { machine } = txn;
   const range = dependentsOn(node);
@@ -197,7 +204,10 @@ function dependentSessions(txn: RecordTxn, node: string): readonly SessionRecord
 
 const unindexed = new WeakMap<Machine, readonly SessionRecord[]>();
 
-/** Dependent sessions that release 0.2.0 has created. Once no member runs it there are no new ones, so one scan is enough. */
+/**
+ * Returns the dependent sessions that version 0.2.0 created without an index record. No new ones appear once all
+ * members are upgraded, so one scan is enough.
+ */
 function unindexedSessions(machine: Machine): readonly SessionRecord[] {
   const found =
     unindexed.get(machine) ??

@@ -10,29 +10,32 @@ import { SharedWatches } from './shared-watches.js';
 export interface Asker {
   readonly call: Pick<HttpCall, 'over' | 'wait' | 'fail'>;
   readonly question: string;
-  /** By which it looks. Any change of rights gives each caller new ones. */
+  /** The permissions that the query runs with. Any permission change gives every caller a new object. */
   readonly rights: Rights;
   readonly look: Look;
   onAnswer(answer: EncodedAnswer, revision: Revision): void;
-  /** Nothing came of the look that it has waited for: it has to ask again. It must not throw. */
+  /** Called when the shared query was abandoned, so this request must run its own. Must not throw. */
   wake(): void;
 }
 
-/** One asker looks, maybe for many turns, and the others wait for what it finds. */
+/** A query in flight. One request runs it, possibly over many event loop turns, and the others wait for its result. */
 interface Search {
   readonly looker: Asker;
   readonly others: Set<Asker>;
   isDone: boolean;
 }
 
-/** By question. */
+/** Cached responses and in-flight queries, by query key. */
 type Answers = Map<string, EncodedAnswer | Search>;
 
-/** Any query string is a new question, so the cache is emptied when it reaches this size. */
+/** Every distinct query string adds an entry, so the cache is cleared when it reaches this size. */
 export const maxCachedBytes = 16 * 1024 * 1024;
 const entryOverheadBytes = 1024;
 
-/** Many wait for the same, and are woken by the same change: the answer to a question is made once for a revision and the same rights. */
+/**
+ * Deduplicates blocking queries. One change often wakes many identical queries, so each response is computed once per
+ * revision and set of permissions.
+ */
 export class SharedAnswers {
   readonly watches = new SharedWatches();
   private revision = 0 as Revision;
@@ -40,7 +43,10 @@ export class SharedAnswers {
   private cachedBytes = 0;
   private hasLeader: boolean | undefined;
 
-  /** Asked once for all that are answered in one go: the status is a report on the whole cluster. */
+  /**
+   * Whether the cluster has a leader. The result is cached for one batch of responses, because building the status is
+   * expensive.
+   */
   knowsLeader(member: Member): boolean {
     if (this.hasLeader === undefined) {
       this.hasLeader = member.status().leader !== undefined;
@@ -87,7 +93,10 @@ export class SharedAnswers {
     this.attend(search, answers);
   }
 
-  /** The newest answer always stays, however large: its other askers are about to wake. */
+  /**
+   * Accounts for a cached response. The newest one is always kept, however large, because more requests for it are
+   * about to wake.
+   */
   private account(rights: Rights, question: string, answer: EncodedAnswer): void {
     const bytes = question.length + answer.found.body.length + entryOverheadBytes;
     this.cachedBytes += bytes;
@@ -96,7 +105,10 @@ export class SharedAnswers {
     this.cachedBytes = bytes;
   }
 
-  /** A look ends without a word when its call fails or its caller leaves. While it lasts the loop is busy anyway, so to ask in each turn costs nothing. */
+  /**
+   * Detects an abandoned query, which never calls back if its request fails or its client disconnects. Polling on every
+   * event loop turn is free, because the query keeps the loop busy anyway.
+   */
   private attend(search: Search, answers: Answers): void {
     const { looker, others, isDone } = search;
     if (isDone) return;
@@ -109,7 +121,7 @@ export class SharedAnswers {
   }
 }
 
-/** What goes wrong for one is its own answer, and not that of who has looked. */
+/** Delivers a response to one waiter. An exception fails that waiter's request, not the request that ran the query. */
 function tell(asker: Asker, answer: EncodedAnswer, revision: Revision): void {
   try {
     asker.onAnswer(answer, revision);

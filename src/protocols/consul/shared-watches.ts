@@ -5,9 +5,9 @@ import type { HttpCall } from '../../server/http/http-call.js';
 export interface Sleeper {
   readonly call: Pick<HttpCall, 'watch'>;
   readonly question: string;
-  /** The same for all with its question. */
+  /** The ranges to watch, which are identical for all waiters with the same query key. */
   readonly ranges: readonly KeyRange[];
-  /** Something may have changed. It must not throw. */
+  /** Called when the result may have changed. Must not throw. */
   wake(): void;
 }
 
@@ -18,18 +18,21 @@ interface Watch {
 }
 
 /**
- * Who has an answer asks again at once, and to read that costs more than to answer: so many are woken before anything is read. Not all, for the sake of
- * heartbeats.
+ * Maximum blocking queries woken per event loop turn. Each client re-polls immediately, and reading its request costs
+ * more than responding, so many are woken before any is read. The cap keeps heartbeats from being delayed.
  */
 export const wokenInTurn = 1024;
 
-/** One watch for all that wait with the same question, whatever their rights: it only wakes them, and each looks by its own. */
+/**
+ * Shares one watch among all blocking queries with the same key, regardless of their permissions. The watch only wakes
+ * them, and each then reads with its own permissions.
+ */
 export class SharedWatches {
   private readonly watches = new Map<string, Watch>();
   private due = new Set<Sleeper>();
   private isWaking = false;
 
-  /** Wakes it once, at the latest for the first change after a revision. */
+  /** Wakes the waiter once, no later than the first change after the given revision. */
   add(sleeper: Sleeper, after: Revision): void {
     const { call, question, ranges } = sleeper;
     const known = this.watches.get(question);
@@ -37,7 +40,8 @@ export class SharedWatches {
       known.sleepers.add(sleeper);
       return;
     }
-    // A look that took some turns may be older than the watch, which then begins anew from there.
+    // A query that took several event loop turns may predate the existing watch, so restart the watch from its
+    // revision.
     const onChange = (): boolean => {
       this.onChange(question);
       return true;
@@ -58,11 +62,11 @@ export class SharedWatches {
     this.watches.delete(question);
   }
 
-  /** Wakes all that wait with the question. */
+  /** Wakes all waiters with this query key. */
   onChange(question: string): void {
     for (const sleeper of this.watches.get(question)?.sleepers ?? []) this.due.add(sleeper);
     this.end(question);
-    // Not in the midst of what is being handed out.
+    // Defer, so that waiters do not run in the middle of watch event dispatch.
     if (!this.isWaking) setImmediate(this.wakeSome);
     this.isWaking = true;
   }
@@ -76,7 +80,7 @@ export class SharedWatches {
     }
     this.isWaking = this.due.size > 0;
     if (this.isWaking) setImmediate(this.wakeSome);
-    // A Set that has grown old keeps alive the calls that were in it: see StreamTable.
+    // Replace the Set, because one in the old generation keeps its removed entries alive (see StreamTable).
     else this.due = new Set();
   };
 }

@@ -76,7 +76,7 @@ export class CatalogOperations {
       return this.nodeResult(version);
     }
     if (name === '') throw new Failure('Must provide node');
-    if (id !== '' && !isNodeId(id)) throw new Failure(`Bad node ID: ${id} is no UUID`);
+    if (id !== '' && !isNodeId(id)) throw new Failure(`Bad node ID: ${id} is not a UUID`);
     this.request.call.require(toChangeNodes);
     const key = nodeKey(name);
     this.checkVerb('Node', verb, `node ${quoted(name)}`, index, key, this.txn.get(key));
@@ -146,7 +146,10 @@ export class CatalogOperations {
     return this.checkResult(placeOn(this.txn, node, id));
   }
 
-  /** A check that stays with its owner keeps its definition, so that programs such as consul-esm can report results. */
+  /**
+   * Sets a check. If its owner is unchanged it keeps its definition, so that tools such as consul-esm can report
+   * results.
+   */
   private setCheck(node: string, given: TxnCheck, place: Place | undefined): void {
     const ownerId = place && ('registration' in place ? place.registration.json.agent.id : '');
     const { ServiceID: serviceId = ownerId ?? '', Name: name, Notes: notes, Status, Output: output = '' } = given;
@@ -166,8 +169,8 @@ export class CatalogOperations {
   }
 
   /**
-   * Fails for an unknown verb or a stale index. Checks share the record of their owner, so the index is compared with
-   * the one from before the txn.
+   * Fails for an unknown verb or a stale CAS index. Checks share their owner's record, so the index is compared with
+   * its value from before the txn.
    * @param name identifies the node, service or check in `written`
    */
   private checkVerb(

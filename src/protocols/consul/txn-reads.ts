@@ -1,4 +1,4 @@
-/** KV reads in a transaction are filtered, not forbidden: those that the caller may not make have no result. */
+/** KV reads in a transaction are filtered rather than denied: a read without permission yields no result. */
 
 import { type Need, need } from '../../core/model/grant.js';
 import { ReadFilter } from '../../core/model/read-filter.js';
@@ -12,7 +12,10 @@ interface KvOperation {
   readonly Key?: string;
 }
 
-/** Returns the permission that the caller lacks for a read. Returns undefined if it has it, and for other operations. */
+/**
+ * Returns the permission that the caller is missing for a KV read. Returns undefined if the read is allowed or the
+ * operation is not a read.
+ */
 export function lackedToRead(
   { call }: ConsulRequest,
   { Verb: verb, Key: name = '' }: KvOperation = {},

@@ -1,4 +1,4 @@
-/** Several operations at once, all or none (https://developer.hashicorp.com/consul/api-docs/txn). */
+/** Consul's atomic transactions (https://developer.hashicorp.com/consul/api-docs/txn). */
 
 import * as z from 'zod';
 import { type Need, need } from '../../core/model/grant.js';
@@ -22,7 +22,7 @@ export const txnEndpoints: Endpoints = { txn: { PUT: onTxn } };
 
 const mostOperations = 128;
 
-/** Without it, 128 reads of one large tree would multiply the data in the response. */
+/** Caps the response size, because 128 reads of one large tree would multiply its data. */
 const maxResultBytes = 64 * 1024 * 1024;
 /** The overhead of one result, beyond its key and value. */
 const resultOverheadBytes = 100;
@@ -105,7 +105,7 @@ class Run {
     if (node) return this.catalog.onNode(node);
     if (service) return this.catalog.onService(service);
     if (check) return this.catalog.onCheck(check);
-    throw refusal(400, 'Each operation of a txn needs one of the fields KV, Node, Service and Check');
+    throw refusal(400, 'Each txn operation must have one of the fields KV, Node, Service or Check');
   }
 
   private onKey({
@@ -244,7 +244,7 @@ function resultIfReadable(item: Item): Result {
 }
 
 function resultOf(item: Item, hasValue: boolean): Result {
-  // What this txn has written has no index yet.
+  // An entry written by this txn has no index yet, and gets the txn's revision.
   return (revision) => {
     const [createIndex, modifyIndex] = [item.createIndex || revision, item.modifyIndex || revision];
     return `{"KV":${itemJson({ ...item, createIndex, modifyIndex }, hasValue)}}`;

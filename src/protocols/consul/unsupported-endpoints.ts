@@ -3,7 +3,7 @@
 const noMesh = 'Quorate has no service mesh';
 const oneDatacenter = 'a Quorate cluster is one datacenter with one partition';
 
-/** By path after /v1/. An entry also covers the paths below it, and the first match counts. */
+/** Advice by path after /v1/. An entry also covers its subpaths, and the first match wins. */
 const advice: readonly (readonly [path: string, advice: string])[] = [
   ['snapshot', 'use "quorate snapshot save" and "quorate snapshot restore"'],
   ['operator/raft/peer', 'use "quorate cluster remove"'],
@@ -22,7 +22,7 @@ const advice: readonly (readonly [path: string, advice: string])[] = [
   ['agent/host', 'use "quorate doctor"'],
   ['agent/version', 'use "quorate status"'],
   ['agent/metrics', 'scrape /metrics, or use "quorate status"'],
-  ['agent/monitor', 'read the log of the member, or use "quorate audit"'],
+  ['agent/monitor', 'read the member\'s log, or use "quorate audit"'],
   ['internal/ui', 'use "quorate ui"'],
   ['agent/connect', noMesh],
   ['catalog/connect', noMesh],
@@ -34,8 +34,8 @@ const advice: readonly (readonly [path: string, advice: string])[] = [
   ['config', `${noMesh}; for application settings use "quorate config"`],
   ['query', 'Quorate has no prepared queries; use /v1/health/service or "quorate service"'],
   ['coordinate', 'Quorate has no network coordinates'],
-  ['namespace', 'namespaces need no setup; name one with ?ns='],
-  ['namespaces', 'namespaces need no setup; name one with ?ns='],
+  ['namespace', 'namespaces need no setup; specify one with ?ns='],
+  ['namespaces', 'namespaces need no setup; specify one with ?ns='],
   ['peering', oneDatacenter],
   ['peerings', oneDatacenter],
   ['partition', oneDatacenter],

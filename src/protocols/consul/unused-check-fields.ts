@@ -4,7 +4,10 @@ const tls = ['TLSServerName', 'TLSSkipVerify'] as const;
 const thresholds = ['SuccessBeforePassing', 'FailuresBeforeWarning', 'FailuresBeforeCritical'] as const;
 const probe = ['Interval', 'Timeout', ...thresholds] as const;
 
-/** The fields that select a kind of check, and the options of that kind. The first kind that is selected is run. */
+/**
+ * The fields that select each check type, and the options of that type. If several types are selected, the first one is
+ * run.
+ */
 const kinds = [
   { targets: ['TTL'], options: [] },
   { targets: ['HTTP'], options: ['Method', 'Header', 'Body', 'DisableRedirects', ...tls, ...probe] },
@@ -17,7 +20,7 @@ const kinds = [
 
 const specificFields = new Set(kinds.flatMap(({ targets, options }) => [...targets, ...options]));
 
-/** The fields that a check definition sets although its kind of check does not use them. */
+/** Returns the fields that a check definition sets but its check type does not use. */
 export function unusedCheckFields(definition: unknown): readonly string[] {
   const { data: body = {} } = checkBody.safeParse(definition);
   const given = [...specificFields].filter((name) => {

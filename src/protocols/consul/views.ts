@@ -1,4 +1,4 @@
-/** What clients see of instances, whoever has registered them: a service of a node, with checks. */
+/** Presents registry instances as Consul services, nodes and checks, whichever protocol registered them. */
 import type { Key } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
 import type { Machine } from '../../core/machine/machine.js';
@@ -19,11 +19,11 @@ import { intervalOf, timeoutOf, typeOf } from './definitions.js';
 import { idOfNode, nodeOfAddress } from './names.js';
 import type { Json } from './request.js';
 
-/** One service of one node. */
+/** One service instance on one node. */
 export interface ServiceView {
   readonly key: Key;
   readonly agent: AgentRecord;
-  /** That of its node, where nobody has said another. */
+  /** The node's address, used if the node has no record of its own. */
   readonly nodeAddress: string;
   readonly port: number;
   readonly meta: Readonly<Record<string, string>>;
@@ -34,7 +34,7 @@ export interface ServiceView {
 
 export interface CheckView extends CheckRecord {
   readonly node: string;
-  /** Undefined: it is one of the node, and counts for all its services. */
+  /** The service that owns the check. Undefined for a node check, which applies to all services on the node. */
   readonly service: Pick<AgentRecord, 'id' | 'name' | 'tags'> | undefined;
   readonly createIndex: number;
   readonly modifyIndex: number;
@@ -47,7 +47,7 @@ export interface NodeView extends NodeRecord {
   readonly modifyIndex: number;
 }
 
-/** Instances are read far more often than they change. */
+/** Caches views, because instances are read far more often than they change. */
 const views = new WeakMap<KeyVersion, ServiceView>();
 
 export function serviceOf(version: KeyVersion): ServiceView {
@@ -84,7 +84,10 @@ function made(version: KeyVersion): ServiceView {
   };
 }
 
-/** Of one that was registered in another way: some programs never see a service without a check. */
+/**
+ * Synthesizes a check for an instance registered through another protocol, because some Consul clients ignore services
+ * without a check.
+ */
 function ownCheck(instance: Instance): CheckRecord {
   const { id, service, status, health, healthReason, healthChangedAtMs } = instance;
   const isWell = isUsable({ status: instance.mark ? 1 : status, health });
@@ -97,7 +100,7 @@ function ownCheck(instance: Instance): CheckRecord {
   };
 }
 
-/** Shows a service whose stored record cannot be used as critical. */
+/** Returns a critical check for a service whose stored record is unusable. */
 function problemChecks({ id, problem }: AgentRecord): readonly CheckRecord[] {
   if (problem === undefined) return [];
   const output = problemOutput(problem);
@@ -107,14 +110,14 @@ function problemChecks({ id, problem }: AgentRecord): readonly CheckRecord[] {
 export const serviceMaintenance = '_service_maintenance';
 export const nodeMaintenance = '_node_maintenance';
 
-/** What an operator has set of an instance, by whatever way. */
+/** Presents a status override as a maintenance check, whichever protocol set it. */
 function maintenanceOf({ mark }: Instance, id: string): CheckRecord | undefined {
   if (!mark) return undefined;
   return {
     id: `${serviceMaintenance}:${id}`,
     name: 'Service Maintenance Mode',
     status: 'critical',
-    notes: mark.reason || `${mark.operatorName} has set it ${statusName(mark.status)}`,
+    notes: mark.reason || `${mark.operatorName} set the status to ${statusName(mark.status)}`,
     changedAtMs: mark.setAtMs,
   };
 }
@@ -143,14 +146,14 @@ export function nodeOfRecord(record: NodeRecord, createIndex: number, modifyInde
   };
 }
 
-/** The node of a service; one that nobody has registered is known by its address. */
+/** Returns a service's node. An unregistered node is synthesized from the service's address. */
 export function nodeOf(machine: Machine, { agent, nodeAddress, createIndex }: ServiceView): NodeView {
   const version = current(machine, nodeKey(agent.node));
   if (version) return nodeOfVersion(version);
   return nodeOfRecord({ name: agent.node, address: nodeAddress }, createIndex, createIndex);
 }
 
-/** Consul's order: by node, then by id. */
+/** Sorts in Consul's order: by node, then by service ID. */
 export function byNodeAndId({ agent: a }: ServiceView, { agent: b }: ServiceView): number {
   if (a.node !== b.node) return a.node < b.node ? -1 : 1;
   return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
@@ -164,7 +167,7 @@ function byId({ id: a }: CheckView, { id: b }: CheckView): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** All checks that count for a service. */
+/** Returns all checks that affect a service: the node's and its own. */
 export function checksFor(node: NodeView, service: ServiceView): readonly CheckView[] {
   return [...node.checks, ...service.checks];
 }
@@ -173,7 +176,7 @@ export function isPassing(checks: readonly CheckView[]): boolean {
   return checks.every(({ status }) => status === 'passing');
 }
 
-// ---- as clients get them ----
+// Consul's JSON response formats.
 
 function taggedJson({ agent, nodeAddress, port }: ServiceView): Json {
   const named = Object.entries(agent.taggedAddresses ?? {});
@@ -207,7 +210,7 @@ export function agentServiceJson(view: ServiceView, datacenter: string): { reado
   };
 }
 
-/** Of a node without an agent there are those that somebody has said. */
+/** Returns a node's tagged addresses. An external node has only those that were registered explicitly. */
 function taggedAddressesOf({ address, taggedAddresses, external }: NodeView): Readonly<Record<string, string>> {
   return taggedAddresses ?? (external ? {} : { lan: address, lan_ipv4: address, wan: address, wan_ipv4: address });
 }
@@ -257,7 +260,7 @@ export function catalogServiceJson(
   };
 }
 
-/** As the health endpoints and `catalog/node` have it. */
+/** Formats a service for the health endpoints and `catalog/node`. */
 export function serviceJson(view: ServiceView): { readonly [name: string]: Json } {
   const { agent, port, meta, createIndex, modifyIndex } = view;
   return {

@@ -95,7 +95,7 @@ it('a check that cannot be run is critical', async () => {
     [{ GRPC: address, GRPCUseTLS: true }, 'gRPC check'],
     [{ UDP: address }, 'connection refused'],
     [{ H2PING: address }, 'HTTP2 ping of'],
-    [{ AliasService: 'none/%', Interval: null }, 'no service'],
+    [{ AliasService: 'none/%', Interval: null }, 'service none/% does not exist'],
   ];
   for (const [check, output] of cases) expect(await resultOf(check)).toMatchObject(critical(output));
 });
