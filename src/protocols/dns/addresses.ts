@@ -1,21 +1,21 @@
-/** IP addresses as the digits of their bytes, which are how names and records hold them. */
+/** Converts IP addresses to and from the hex form used in DNS names and records. */
 
-/** The bytes of an address in hex: 8 digits or 32. */
+/** Returns an address's bytes in hex: 8 digits for IPv4, 32 for IPv6. */
 export function hexOf({ kind, text }: { readonly kind: 'ipv4' | 'ipv6'; readonly text: string }): string {
   if (kind === 'ipv6') return groups(text).join('');
   const bytes = text.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0);
   return bytes.toString(16).padStart(8, '0');
 }
 
-/** The address with these bytes. */
+/** Converts hex bytes back to an IP address. */
 export function addressOf(hex: string): string {
   if (hex.length === 8) return [...Buffer.from(hex, 'hex')].join('.');
   return shortest(hex.match(/.{4}/g)?.join(':') ?? '');
 }
 
-/** The eight groups of an IPv6 address, four digits each. */
+/** Expands an IPv6 address into eight groups of four hex digits. */
 function groups(text: string): string[] {
-  // It may end like an IPv4 address; a URL never does.
+  // Normalize through URL first, which converts a trailing dotted IPv4 part to hex.
   const [before = [], after = []] = shortest(text)
     .split('::')
     .map((half) => half.split(':').filter(Boolean));

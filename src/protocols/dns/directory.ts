@@ -1,37 +1,43 @@
-/** Services by their DNS names. */
+/** An index of services by DNS name. */
 
 import type { Key } from '../../base/ids.js';
 import type { ReadFilter } from '../../core/model/read-filter.js';
 import { Rights } from '../../core/model/rights.js';
 import { type Endpoint, Endpoints } from './endpoints.js';
 
-/** What a name of the zone says of a service. */
+/** The part of a DNS name that identifies a service. */
 export interface ServiceName {
-  /** From the service to the namespace, in lower case, since DNS does not tell the cases apart. One alone: a service of the default namespace. */
+  /**
+   * The labels of the service and then the namespace, lowercased because DNS is case-insensitive. A single label means
+   * a service in the default namespace.
+   */
   readonly labels: readonly string[];
-  /** Which of the services that the labels fit, where the name tells it. */
+  /** Disambiguates between services with the same labels, if the name specifies which one. */
   readonly split?: Split;
 }
 
-/** Where a service's name ends and its namespace begins, and what is in capitals. */
+/** Specifies where the service name ends and the namespace starts, and which letters are uppercase. */
 export interface Split {
-  /** How many labels the namespace has. */
+  /** The number of labels in the namespace. */
   readonly namespaceLabels: number;
-  /** Places of the capital letters in "service.namespace", the first being 1, with hyphens between them; "0": there are none. Undefined: not told. */
+  /**
+   * The 1-based positions of the uppercase letters in "service.namespace", joined with hyphens. "0" means none, and
+   * undefined means unspecified.
+   */
   readonly capitals: string | undefined;
 }
 
 export class Directory {
-  /** Where one name fits several, the one that answers to it. */
+  /** Services by DNS name. If several share a name, this holds the highest-ranked one. */
   private readonly services = new Map<string, Endpoints>();
-  /** The others of these, by rank. */
+  /** The remaining services that share a DNS name, in rank order. */
   private readonly others = new Map<string, readonly Endpoints[]>();
-  /** How many services have names that end so, the whole name not counted. */
+  /** The number of services under each proper suffix of a DNS name. */
   private readonly endings = new Map<string, number>();
-  /** Only services that these may read are counted there. */
+  /** `suffixes` counts only the services that these permissions allow reading. */
   private countedFor = Rights.all;
 
-  /** @param defaultNamespace of names that have one label only */
+  /** @param defaultNamespace the namespace for single-label names */
   constructor(private readonly defaultNamespace: string) {}
 
   set(namespace: string, service: string, key: Key, endpoint: Endpoint): void {
@@ -57,14 +63,17 @@ export class Directory {
     this.count(name, endpoints, -1);
   }
 
-  /** A service that has instances. One that is hidden does not stand in the way of another that the name fits. */
+  /**
+   * Finds a service that has instances. A service hidden from the caller does not shadow another one with the same DNS
+   * name.
+   */
   find({ labels, split }: ServiceName, filter: ReadFilter): Endpoints | undefined {
     const [only = ''] = labels;
     if (!split && labels.length === 1) return this.inDefault(only, filter);
     return this.all(labels.join('.')).find((each) => (!split || fits(each, split)) && filter.shows(each.need));
   }
 
-  /** Whether there is a service whose name ends with these labels and has more before them. */
+  /** Whether any readable service has a DNS name strictly below this one. */
   hasBelow({ labels }: ServiceName, rights: Rights): boolean {
     if (rights !== this.countedFor) {
       this.countedFor = rights;
@@ -120,8 +129,9 @@ function labelsOf(name: string): number {
 }
 
 /**
- * Who answers to a name that fits several: the service whose namespace has the fewest labels, as dots are the service's wherever that can be; of those that
- * differ in capitals only, the one with the small letter where they first differ. It depends on names alone, so all members tell the same.
+ * Ranks services that share a DNS name. The namespace with the fewest labels wins, so dots belong to the service name
+ * where possible. Among names that differ only in case, the one with a lowercase letter at the first difference wins.
+ * The order depends only on the names, so all members agree.
  */
 function byRank(a: Endpoints, b: Endpoints): number {
   const labels = labelsOf(a.namespace) - labelsOf(b.namespace);

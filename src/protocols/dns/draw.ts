@@ -1,6 +1,9 @@
 import type { Random } from '../../base/random.js';
 
-/** So many of the items, or all, in an order of chance: whoever takes the first one always does not always take the same. */
+/**
+ * Returns up to `count` items in random order, so that clients that always use the first record are spread across
+ * instances.
+ */
 export function draw<T>(items: readonly T[], most: number, random: Random): T[] {
   const left = [...items];
   const drawn: T[] = [];

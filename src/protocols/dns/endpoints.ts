@@ -1,4 +1,4 @@
-/** The instances of one service as DNS tells of them. */
+/** The instances of one service, in the form that DNS responses need. */
 
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
@@ -9,16 +9,16 @@ import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { isHostName } from './host-name.js';
 import { srvWeight } from './srv.js';
 
-/** Where an instance can be reached. */
+/** An instance's IP address or host name. */
 export interface Host {
   readonly kind: 'ipv4' | 'ipv6' | 'name';
   readonly text: string;
 }
 
 export interface Endpoint {
-  /** Undefined: DNS has no words for its address. */
+  /** Undefined if DNS cannot represent the instance's address. */
   readonly host: Host | undefined;
-  /** 0: it has none. */
+  /** The main port, or 0 if the instance has none. */
   readonly port: number;
   readonly ports: Readonly<Record<string, number>>;
   readonly weight: number;
@@ -34,13 +34,13 @@ export function endpointOf(instance: Instance): Endpoint {
 export function hostOf(address: string): Host | undefined {
   const text = address.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
   if (isIP(text) === 4) return { kind: 'ipv4', text };
-  // An address with a zone, such as fe80::1%eth0, means something on one machine only.
+  // An IPv6 address with a zone ID, such as fe80::1%eth0, is meaningful only on one host.
   if (isIP(text) === 6) return text.includes('%') ? undefined : { kind: 'ipv6', text };
   const name = /^\p{ASCII}*$/u.test(text) ? text : domainToASCII(text);
   return isHostName(name) ? { kind: 'name', text: name } : undefined;
 }
 
-/** 0: it has none. */
+/** Selects a port of an endpoint. Returns 0 if the endpoint has no such port. */
 export type PortOf = (endpoint: Endpoint) => number;
 
 export function portNamed(name: string): PortOf {
@@ -51,7 +51,7 @@ function mainPort({ port }: Endpoint): number {
   return port;
 }
 
-/** Hosts of the usable instances, each once. */
+/** The deduplicated addresses and host names of a service's usable instances. */
 export interface Hosts {
   readonly ipv4: readonly string[];
   readonly ipv6: readonly string[];
@@ -59,7 +59,7 @@ export interface Hosts {
 }
 
 export class Endpoints {
-  /** To be told of it. */
+  /** The permission required to resolve this service. */
   readonly need: Need;
   private readonly all = new Map<Key, Endpoint>();
   private found: Hosts | undefined;
@@ -94,15 +94,15 @@ export class Endpoints {
     return [...this.all.values()].filter(({ usable }) => usable);
   }
 
-  /** Whether an instance, usable or not, has a port of this name (in lower case). */
+  /** Whether any instance, usable or not, has a port with this lowercase name. */
   hasPort(name: string): boolean {
     for (const { ports } of this.all.values()) if (Object.hasOwn(ports, name)) return true;
     return false;
   }
 
   /**
-   * Which port of each instance is the service's own: the main one, or else the only one that they have. Undefined: nothing tells which of several it is, or
-   * there is none.
+   * Selects the service's default port: the main port or, failing that, the only named port. Undefined if there is no
+   * port, or if there are several named ports and no main one.
    */
   get ownPort(): PortOf | undefined {
     const names = new Set<string>();

@@ -1,4 +1,4 @@
-/** Keeps a directory of all services as this member's applied state goes on. */
+/** Keeps the DNS index of all services in sync with this member's applied state. */
 import type { Key } from '../../base/ids.js';
 import { instanceFromVersion } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -9,7 +9,7 @@ import { ConsulDirectory } from './consul/directory.js';
 import { Directory } from './directory.js';
 import { endpointOf } from './endpoints.js';
 
-/** How long one question for a confirmation may take, and the pause before the next. */
+/** Timeout of one read barrier attempt, and the delay before the next. */
 const confirmMs = 5_000;
 const pauseMs = 500;
 
@@ -33,7 +33,10 @@ export class RegistryFollower implements InstanceSubscriber {
     this.consul = new ConsulDirectory(consulNamespace);
   }
 
-  /** Undefined until this member has been as far as the others once: a member that comes back after days would know ghosts only. */
+  /**
+   * Undefined until this member has caught up with the cluster once. Otherwise a member that returns after a long
+   * outage would serve stale instances.
+   */
   get directory(): Directory | undefined {
     return this.confirmed && this.complete ? this.all : undefined;
   }

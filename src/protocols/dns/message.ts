@@ -8,11 +8,11 @@ import { failed, type Knowledge, replyTo } from './reply.js';
 import { MessageWriter, mostMessageBytes } from './writer.js';
 import type { Reply } from './zone-reply.js';
 
-/** Without EDNS (RFC 1035 §4.2.1). */
+/** Maximum UDP message size without EDNS (RFC 1035 §4.2.1). */
 const plainUdpBytes = 512;
-/** What passes everywhere in one piece. */
+/** The largest UDP payload that avoids IP fragmentation on common networks. */
 const mostUdpBytes = 1_232;
-/** Of a record whose name is a pointer, with an IPv4 address. */
+/** Size of the smallest record: an A record with a compressed name. */
 const leastRecordBytes = 16;
 
 const responseFlag = 0x8000;
@@ -21,7 +21,7 @@ const truncatedFlag = 0x0200;
 
 export type Way = 'udp' | 'tcp';
 
-/** Undefined: nothing that could be answered. */
+/** Builds the response to a DNS message. Returns undefined if the message must be ignored. */
 export function answerTo(message: Buffer, way: Way, knowledge: Knowledge): Buffer | undefined {
   const query = readQuery(message);
   if (!query) return undefined;
@@ -30,13 +30,13 @@ export function answerTo(message: Buffer, way: Way, knowledge: Knowledge): Buffe
   return written(query, replyOf(query, knowledge, most), most);
 }
 
-/** SERVFAIL, for a query that could not be answered. Resolvers then try another member. */
+/** Builds a SERVFAIL response to a query that could not be handled. Resolvers then try another member. */
 export function failureAnswer(message: Buffer): Buffer | undefined {
   const query = readQuery(message);
   return query && written(query, failed(Rcode.SERVFAIL), plainUdpBytes);
 }
 
-/** The answer says that there is no such name. */
+/** Whether a response is NXDOMAIN. */
 export function isNameError(answer: Buffer): boolean {
   return (answer.readUInt16BE(2) & 0xf) === Rcode.NXDOMAIN;
 }
@@ -54,7 +54,7 @@ function written(query: Query, reply: Reply, most: number): Buffer {
   const edns = query.edns && { ...query.edns, version: 0, udpBytes: mostUdpBytes, rcode: rcode >> 4 };
   const writer = new MessageWriter({ id, question, edns }, most);
   const counts = [writer.write(answers), writer.write(authorities), writer.write(additionals)] as const;
-  // Nobody is told of what would only have saved further questions (RFC 2181 §9).
+  // Dropping additional records does not set the TC flag (RFC 2181 §9).
   const isCut = isPart || counts[0] < answers.length || counts[1] < authorities.length;
   const about = (authoritative ? authoritativeFlag : 0) | (isCut ? truncatedFlag : 0);
   return writer.finish(responseFlag | flags | about | (rcode & 0xf), counts);

@@ -1,18 +1,20 @@
-/** Which members the zone names as its name servers. */
+/** Selects the members that the zone lists in its NS records. */
 import type { Address } from '../../base/address.js';
 import type { MemberInfo } from '../../replica/types.js';
 import { type Host, hostOf } from './endpoints.js';
 
 /** A member that answers DNS queries. */
 export interface NameServer {
-  /** Of the member. */
+  /** The member's name. */
   readonly name: string;
   readonly address: Address;
 }
 
 /**
- * Hosts of this member and of the others that are members now, this one first. The port is not told: a delegation leads to port 53.
- * @param others as the settings tell of them; members that joined a running cluster are in nobody's but their own
+ * Returns the DNS hosts of the current members, starting with this one. Ports are omitted, because delegation always
+ * uses port 53.
+ * @param others the name servers from the settings. A member that joined a running cluster appears only in its own
+ * settings.
  */
 export function nameServerHosts(
   self: Address,
@@ -29,7 +31,10 @@ export function nameServerHosts(
   return [...hosts.values()];
 }
 
-/** Replaces `localhost`, which only a host's own resolver knows, with its address. */
+/**
+ * Converts a member's host for use in DNS. `localhost` is replaced with its address, because only a host's own resolver
+ * knows that name.
+ */
 export function hostOfMember(host: string): Host | undefined {
   return hostOf(host.toLowerCase() === 'localhost' ? '127.0.0.1' : host);
 }

@@ -1,4 +1,4 @@
-/** What the names of the zone `quorate` mean. */
+/** Parses names in the `quorate` DNS zone. */
 import { addressOf, hexOf } from './addresses.js';
 import type { ServiceName, Split } from './directory.js';
 import type { Host } from './endpoints.js';
@@ -6,25 +6,28 @@ import type { Host } from './endpoints.js';
 export const zone = 'quorate';
 
 export type Meaning =
-  /** Not in the zone. */
+  /** A name outside the zone. */
   | { readonly kind: 'foreign' }
   | { readonly kind: 'zone' }
-  /** A name that nothing is known of, but others end with it. */
+  /** An empty non-terminal: a name without records that has other names below it. */
   | { readonly kind: 'between' }
   | { readonly kind: 'nothing' }
   | { readonly kind: 'address'; readonly family: 4 | 6; readonly text: string }
   | { readonly kind: 'service'; readonly name: ServiceName }
-  /** `_tcp` before a service. */
+  /** A protocol label such as `_tcp` in front of a service name. */
   | { readonly kind: 'protocol'; readonly name: ServiceName }
   | { readonly kind: 'port'; readonly port: string; readonly name: ServiceName };
 
 const nothing: Meaning = { kind: 'nothing' };
 const between: Meaning = { kind: 'between' };
 const protocols = new Set(['_tcp', '_udp']);
-/** The branch of names that tell where a namespace begins: its number of labels, then the places of capital letters. */
+/**
+ * Matches the label that disambiguates a service name: the number of labels in the namespace, then the positions of
+ * uppercase letters.
+ */
 const splitBranch = /^([1-9]\d{0,2})(?:-(\d+(?:-\d+)*))?$/;
 
-/** @param name without the dot at its end, in whatever case */
+/** @param name the queried name, in any case and without the trailing dot */
 export function meaningOf(name: string): Meaning {
   const labels = name.toLowerCase().split('.');
   if (labels.pop() !== zone) return { kind: 'foreign' };
@@ -41,7 +44,7 @@ export function meaningOf(name: string): Meaning {
 function ofService(all: readonly string[], split?: Split): Meaning {
   if (all.length === 0) return between;
   const [first = '', second = ''] = all;
-  // Names of services begin with a letter or digit.
+  // Service names start with a letter or digit, so a leading underscore marks a port or protocol label.
   const before = !first.startsWith('_') ? 0 : protocols.has(second) ? 2 : 1;
   const labels = all.slice(before);
   const name = split ? { labels, split } : { labels };
@@ -51,7 +54,10 @@ function ofService(all: readonly string[], split?: Split): Meaning {
   return protocols.has(first) ? { kind: 'protocol', name } : nothing;
 }
 
-/** The name of an IP address, for records that must not hold an address itself. Undefined: it is a name already. */
+/**
+ * Returns the `addr` name of an IP address, for records that require a name. Returns undefined if the host is already a
+ * name.
+ */
 export function nameOfAddress({ kind, text }: Host): string | undefined {
   return kind === 'name' ? undefined : `${hexOf({ kind, text })}.addr.${zone}`;
 }

@@ -1,6 +1,6 @@
-/** Reads queries: the question as it came, and what the caller says of itself. */
+/** Decodes DNS queries: the question section and the client's EDNS options. */
 
-/** Numbers of the types and classes that are told apart (RFC 1035 §3.2, RFC 3596, RFC 2782, RFC 6891). */
+/** The record type and class codes that the server distinguishes (RFC 1035 §3.2, RFC 3596, RFC 2782, RFC 6891). */
 export const Type = {
   A: 1,
   NS: 2,
@@ -19,29 +19,32 @@ export const Class = { IN: 1, ANY: 255 } as const;
 
 export const headerBytes = 12;
 const responseFlag = 0x8000;
-/** What an answer gives back of a query's flags: opcode and the wish for recursion. */
+/** The query flags that a response echoes: the opcode and RD (recursion desired). */
 const givenBack = 0x7900;
-/** How many records a query may have: EDNS, perhaps a signature. */
+/** Maximum records accepted in a query. A normal query has only EDNS and perhaps a signature. */
 const mostRecords = 4;
 const mostNameBytes = 255;
 const mostLabelBytes = 63;
 const dnssecOk = 0x8000;
 
 export interface Question {
-  /** In the caller's own case. Bytes that no name of ours has are written as in a master file (RFC 1035 §5.1): `\032`. */
+  /**
+   * The name with its original case. Bytes that our names never contain are escaped as in a master file (RFC 1035
+   * §5.1), such as `\032`.
+   */
   readonly name: string;
   readonly type: number;
   readonly class: number;
-  /** All of it, for the answer. */
+  /** The raw question section, which the response echoes. */
   readonly bytes: Buffer;
 }
 
-/** RFC 6891. */
+/** The EDNS parameters of a query (RFC 6891). */
 export interface Edns {
   readonly version: number;
-  /** Longest message that the caller takes over UDP. */
+  /** The largest UDP message that the client accepts. */
   readonly udpBytes: number;
-  /** It wants DNSSEC's records; the answer gives this back (RFC 3225 §3). */
+  /** The DNSSEC OK bit, which the response echoes (RFC 3225 §3). */
   readonly dnssecOk: boolean;
 }
 
@@ -49,16 +52,16 @@ export interface Query {
   readonly id: number;
   readonly flags: number;
   readonly opcode: number;
-  /** Undefined: there is none that could be read. */
+  /** Undefined if the query has no parsable question. */
   readonly question: Question | undefined;
   readonly edns: Edns | undefined;
-  /** Whether it is made as it should be. */
+  /** Whether the query is well formed. */
   readonly isFormed: boolean;
 }
 
-/** Undefined: nothing that could be answered. */
+/** Decodes a query. Returns undefined if the message is too short or is itself a response. */
 export function readQuery(message: Buffer): Query | undefined {
-  // A response must never be answered: two servers could go on like that for ever.
+  // Never reply to a response, or two servers could loop forever.
   if (message.length < headerBytes || (message.readUInt16BE(2) & responseFlag) !== 0) return undefined;
   const flags = message.readUInt16BE(2) & givenBack;
   const questions = message.readUInt16BE(4);
@@ -67,7 +70,7 @@ export function readQuery(message: Buffer): Query | undefined {
   const header = { id: message.readUInt16BE(0), flags, opcode: flags >> 11 };
   const reader = new Reader(message);
   const question = questions === 1 ? reader.question() : undefined;
-  // Thousands of records are no question, and would hold the event loop.
+  // Reject queries with many records, because parsing thousands of them would block the event loop.
   const isShort = before + additionals <= mostRecords;
   const edns = question && isShort ? reader.edns(before, additionals) : 'malformed';
   return edns === 'malformed'
@@ -86,7 +89,7 @@ class Reader {
     let at = headerBytes;
     for (;;) {
       const length = message[at] ?? mostLabelBytes + 1;
-      // Neither is there anything before it that a pointer could lead to.
+      // This also rejects compression pointers, which have nothing to point to in the first name.
       if (length > mostLabelBytes) return undefined;
       at++;
       if (length === 0) break;
@@ -104,7 +107,7 @@ class Reader {
     };
   }
 
-  /** @param before records of other sections, which mean nothing in a query */
+  /** @param before the number of answer and authority records, which are skipped */
   edns(before: number, additionals: number): Edns | undefined | 'malformed' {
     let found: Edns | undefined;
     for (let i = 0; i < before + additionals; i++) {
@@ -117,7 +120,7 @@ class Reader {
       if (end > message.length) return 'malformed';
       this.at = end;
       if (i < before || message.readUInt16BE(at) !== Type.OPT) continue;
-      // One at most, and of the root (RFC 6891 §6.1).
+      // There may be only one OPT record, and its name must be the root (RFC 6891 §6.1).
       if (found || isNamed || !this.areOptions(dataAt, end)) return 'malformed';
       found = {
         udpBytes: message.readUInt16BE(at + 2),
@@ -128,7 +131,7 @@ class Reader {
     return found;
   }
 
-  /** Follows no pointer: nobody needs to know the name. */
+  /** Skips a name without following compression pointers. */
   private skipName(): boolean {
     for (;;) {
       const length = this.message[this.at];
@@ -151,7 +154,7 @@ class Reader {
 }
 
 function textOf(label: string): string {
-  // Mostly there is none.
+  // Fast path: most labels need no escaping.
   if (/^[!-\-/-[\]-~]*$/.test(label)) return label;
   return label.replace(/[^!-\-/-[\]-~]/g, (byte) => `\\${String(byte.charCodeAt(0)).padStart(3, '0')}`);
 }

@@ -1,4 +1,4 @@
-/** RFC 1035 §4.1.1; BADVERS: RFC 6891 §6.1.3. */
+/** DNS response codes (RFC 1035 §4.1.1; BADVERS is from RFC 6891 §6.1.3). */
 export const Rcode = {
   NOERROR: 0,
   FORMERR: 1,

@@ -10,18 +10,18 @@ import { isSrvPort } from './srv.js';
 import type { AddressRecord, Resource, SoaRecord, SrvRecord } from './writer.js';
 import { type Reply, type ReplyContext, ZoneReply } from './zone-reply.js';
 
-/** What the answers are made from. */
+/** The data that DNS responses are built from. */
 export interface Knowledge extends ReplyContext {
-  /** Undefined: this member does not know the services yet. */
+  /** Undefined until this member has loaded the services. */
   readonly directory: Directory | undefined;
-  /** The same by Consul's names; undefined: there is no such zone. */
+  /** The data for the `consul` zone, or undefined if that zone is disabled. */
   readonly consul?: ConsulKnowledge | undefined;
   readonly ttlSeconds: number;
-  /** Where members answer DNS queries, this one first. */
+  /** Returns the hosts of the members that serve DNS, starting with this one. */
   readonly nameServers: () => readonly Host[];
 }
 
-/** @param most records that could fit at all */
+/** @param maxRecords the most records that could fit in the response */
 export function replyTo({ name, type, class: kind }: Question, knowledge: Knowledge, most: number): Reply {
   const ofConsul = knowledge.consul && consulMeaning(name, knowledge.consul.datacenter);
   const meaning = meaningOf(name);
@@ -32,7 +32,7 @@ export function replyTo({ name, type, class: kind }: Question, knowledge: Knowle
   if (knowledge.consul && ofConsul) return replyOfConsul(name, type, ofConsul, knowledge.consul, knowledge, most);
   if (meaning.kind === 'foreign') return failed(Rcode.REFUSED);
   const reply = new Answering(name, type, knowledge, knowledge.directory, most).to(meaning);
-  // Nobody has authority over all classes (RFC 1035 §6.2).
+  // A response to class ANY is never authoritative (RFC 1035 §6.2).
   return kind === Class.ANY ? { ...reply, authoritative: false } : reply;
 }
 
@@ -46,7 +46,7 @@ class Answering {
   private readonly reply = new ZoneReply(() => this.soa());
 
   constructor(
-    /** In the caller's own case, which goes into the answer: some resolvers check that. */
+    /** The queried name with its original case, which the response must preserve because some resolvers verify it. */
     private readonly name: string,
     private readonly type: number,
     private readonly knowledge: Knowledge,
@@ -102,14 +102,15 @@ class Answering {
     return this.isAsked(Type.SRV) ? this.srv(endpoints, portOf) : this.empty();
   }
 
-  /** One kind of addresses, also for whoever asks for everything (RFC 8482). */
+  /** Answers with addresses of one family, even for an ANY query (RFC 8482). */
   private hosts({ hosts: { ipv4, ipv6, names } }: Endpoints): Reply {
     const isAny = this.type === Type.ANY;
     if (!isAny && this.type !== Type.A && this.type !== Type.AAAA) return this.empty();
     const type = this.type === Type.A || (isAny && ipv4.length > 0) ? 'A' : 'AAAA';
     if (ipv4.length > 0 || ipv6.length > 0)
       return this.answer(this.draw(type === 'A' ? ipv4 : ipv6).map((address) => this.record(type, address)));
-    // A name may have one alias only, and nothing beside it: nobody is to keep it, since the next question may be for SRV.
+    // A name can have only one CNAME and no other records. The TTL is 0, so that a cached CNAME cannot hide the SRV
+    // records.
     const [host] = draw(names, 1, this.knowledge.random);
     if (host === undefined) return this.empty();
     return this.answer([{ type: 'CNAME', name: this.name, ttl: 0, data: host }]);
@@ -120,7 +121,7 @@ class Answering {
     const reachable = endpoints
       .usable()
       .filter((endpoint) => endpoint.host && portOf(endpoint) > 0 && isSrvPort(portOf(endpoint)));
-    // Instances may share an address and a port, and records must differ (RFC 2181 §5).
+    // Deduplicate, because instances may share an address and port, and records must be distinct (RFC 2181 §5).
     const answers = new Map<string, SrvRecord>();
     const additionals = new Map<string, AddressRecord>();
     for (const endpoint of this.draw(reachable)) {
@@ -134,7 +135,7 @@ class Answering {
     return this.answer([...answers.values()], [...additionals.values()]);
   }
 
-  /** What a record calls a host, and the address that this leads to. */
+  /** Returns the target name for a host and, if the host is an IP address, the matching address record. */
   private target(host: Host): { readonly name: string; readonly address: AddressRecord | undefined } {
     const name = nameOfAddress(host);
     if (name === undefined) return { name: host.text, address: undefined };
@@ -179,9 +180,9 @@ class Answering {
   }
 }
 
-/** Undefined: there is no such port. */
+/** Returns the selector for the port in an SRV query, or undefined if there is no such port. */
 function portAsked(endpoints: Endpoints, port: string, service: string | undefined): PortOf | undefined {
   if (endpoints.hasPort(port)) return portNamed(port);
-  // Who knows nothing of ports by name asks for the service by its own (RFC 2782).
+  // Clients that are unaware of named ports use the service's name as the port label (RFC 2782).
   return port === service ? endpoints.ownPort : undefined;
 }

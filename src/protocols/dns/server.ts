@@ -1,6 +1,7 @@
 /**
- * Answers DNS queries about the services of the cluster, over UDP and TCP on one port. A question is no call of src/server: it is answered in the turn in which it
- * came, from what is kept for it, so there is nothing that could wait, be cancelled or be told to stop; and nobody says in DNS who they are: all get what the role `dns` may read.
+ * Serves DNS for the cluster's services, over UDP and TCP on one port. Queries bypass the request handling in
+ * src/server: each is answered synchronously from an in-memory index, so there is nothing to wait for or cancel. DNS
+ * has no authentication, so every client gets the permissions of the `dns` role.
  */
 
 import { createSocket, type Socket } from 'node:dgram';
@@ -39,21 +40,21 @@ export interface DnsServerOptions {
   /** Other members that answer DNS queries. */
   readonly nameServers: readonly NameServer[];
   readonly replica: Replica;
-  /** That of the member; by default one of its own. */
+  /** The member's instance mirror. By default the server creates its own. */
   readonly instances?: InstanceMirror;
-  /** Of services in names that have none. */
+  /** The default namespace for names that do not include one. */
   readonly namespace: string;
-  /** What the names of the zone `consul` say; its nodes are those of agents, and the members. */
+  /** Settings of the `consul` zone. Its nodes are the Consul nodes and the cluster's members. */
   readonly consul: { readonly datacenter: string; readonly namespace: string; readonly enabled?: boolean };
-  /** How long resolvers may keep an answer. */
+  /** How long resolvers may cache a response. */
   readonly ttlSeconds: number;
   readonly random: Random;
   readonly log: Log;
-  /** Of the whole process; by default as many as come. */
+  /** The process-wide connection limiter. Unlimited by default. */
   readonly connections?: Connections;
-  /** Where questions are counted. */
+  /** Counts DNS queries as anonymous requests. */
   readonly anonymous?: AnonymousCallers;
-  /** Hears of questions for what is hidden. */
+  /** Records queries for services that the `dns` role may not read. */
   readonly audit?: Pick<Audit, 'note'>;
 }
 
@@ -62,7 +63,7 @@ export class DnsServer {
   private readonly boundary: Boundary;
   private readonly tcp: Server;
   private udp: Socket | undefined;
-  /** Name servers while the members are these. */
+  /** Cached name server list, valid for one membership. */
   private hosts: { readonly membersHash: number; readonly list: readonly Host[] } | undefined;
   private readonly conversations = new Set<TcpConversation>();
 
@@ -88,12 +89,15 @@ export class DnsServer {
     this.tcp.maxConnections = limits.dnsConnections;
   }
 
-  /** The port that is bound. */
   get port(): number {
     return (this.tcp.address() as AddressInfo).port;
   }
 
-  /** Binds the address and answers, with SERVFAIL until this member is up to date, and while a majority holds something else. @throws FatalError PORT */
+  /**
+   * Binds the address and starts serving. Queries get SERVFAIL until this member has caught up, and while its data has
+   * diverged from the majority.
+   * @throws FatalError PORT
+   */
   async start(): Promise<void> {
     const { address } = this.options;
     try {
@@ -111,7 +115,7 @@ export class DnsServer {
     this.follower.start();
   }
 
-  /** Resolvers turn to another member. */
+  /** Stops serving. Resolvers fail over to another member. */
   stop(): void {
     this.follower.stop();
     this.close();
@@ -182,9 +186,9 @@ export class DnsServer {
     return this.hosts.list;
   }
 
-  /** Such as too many open files: the one query is lost, the port stays. */
+  /** Handles a socket error, such as too many open files. One query is lost, but the port stays open. */
   private onError(error: Error): void {
-    this.options.log.warn({ err: error }, 'the DNS port lost a query');
+    this.options.log.warn({ err: error }, 'dropped a DNS query because of a socket error');
   }
 }
 

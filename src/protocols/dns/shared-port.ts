@@ -2,10 +2,12 @@ import { FatalError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { DnsServer, type DnsServerOptions } from './server.js';
 
-/** How often a member looks whether the port is free. */
+/** Interval between attempts to bind the port. */
 const lookMs = 250;
 
-/** A DNS port that the members of one machine share: one answers there, and when it has ended another does so. */
+/**
+ * A DNS port shared by the members on one host. One member serves it, and another takes over when that member exits.
+ */
 export class SharedDnsPort {
   private server: DnsServer | undefined;
   private timer: NodeJS.Timeout | undefined;
@@ -17,7 +19,7 @@ export class SharedDnsPort {
     private readonly log: Log,
   ) {}
 
-  /** Answers now or as soon as it can. */
+  /** Starts serving, and keeps retrying while the port is unavailable. */
   start(): void {
     const server = new DnsServer(this.options);
     server.start().then(
@@ -31,7 +33,7 @@ export class SharedDnsPort {
         const { code } = (error instanceof FatalError ? error.cause : error) as NodeJS.ErrnoException;
         if (code === 'EADDRINUSE' || this.complained) return;
         this.complained = true;
-        this.log.warn({ err: error }, "the port for Consul's DNS names cannot be opened; trying on");
+        this.log.warn({ err: error }, 'failed to open the Consul DNS port; retrying');
       },
     );
   }

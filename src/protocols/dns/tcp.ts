@@ -2,18 +2,20 @@ import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
 
 const lengthBytes = 2;
-/** Longest that one connection may hold the event loop, milliseconds: many questions may come at once, and long answers go with them. */
+/**
+ * Maximum time that one connection may block the event loop. Clients can pipeline many queries with large responses.
+ */
 const sliceMs = 5;
 
-/** One connection: messages with their length before them, as many as the caller likes (RFC 7766). */
+/** One DNS-over-TCP connection, which carries any number of length-prefixed messages (RFC 7766). */
 export class TcpConversation {
   private unread: Buffer = Buffer.alloc(0);
-  /** Goes on in a later turn of the event loop. */
+  /** Set while processing is deferred to a later event loop turn. */
   private yielding = false;
 
   /**
-   * @param answer undefined: the caller is no resolver, and the connection ends
-   * @param now milliseconds of a clock that never goes back
+   * @param respond handles one query. Returning undefined closes the connection, because the peer is not a DNS client.
+   * @param now returns monotonic time in milliseconds
    */
   constructor(
     private readonly socket: Socket,
@@ -21,7 +23,7 @@ export class TcpConversation {
     private readonly now = () => performance.now(),
   ) {
     socket.setTimeout(limits.dnsIdleMs, () => this.close());
-    // A connection that breaks also closes; unheard, the event would end the process.
+    // A broken connection also emits 'close'. An unhandled 'error' event would crash the process.
     socket.on('error', () => {});
     socket.on('data', (bytes) => {
       this.unread = this.unread.length === 0 ? bytes : Buffer.concat([this.unread, bytes]);
@@ -34,7 +36,7 @@ export class TcpConversation {
     this.socket.destroy();
   }
 
-  /** Answers what has come whole, for as long as the caller reads the answers. */
+  /** Responds to every complete query in the buffer, stopping when the socket signals backpressure. */
   private work(): void {
     const until = this.now() + sliceMs;
     while (this.unread.length >= lengthBytes && !this.socket.writableNeedDrain && !this.socket.destroyed) {
@@ -69,7 +71,7 @@ export class TcpConversation {
   private write(answer: Buffer): void {
     const length = Buffer.alloc(lengthBytes);
     length.writeUInt16BE(answer.length);
-    // In one piece: some resolvers want length and message to come together (RFC 7766 §8).
+    // Use a single write, because some resolvers expect the length and the message together (RFC 7766 §8).
     if (!this.socket.write(Buffer.concat([length, answer]))) this.socket.pause();
   }
 }

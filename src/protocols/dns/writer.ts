@@ -1,4 +1,4 @@
-/** Writes answers: records one after the other, for as long as there is room. */
+/** Encodes DNS responses, writing as many records as fit. */
 import { assert } from '../../base/assert.js';
 import { hexOf } from './addresses.js';
 import { isHostName } from './host-name.js';
@@ -6,7 +6,7 @@ import { Class, type Edns, headerBytes, type Question, Type } from './query.js';
 
 interface Owned {
   readonly name: string;
-  /** Seconds for which resolvers may keep it. */
+  /** How long resolvers may cache the record, in seconds. */
   readonly ttl: number;
 }
 export type AddressRecord = Owned & { readonly type: 'A' | 'AAAA'; readonly data: string };
@@ -27,28 +27,31 @@ export type SoaRecord = Owned & {
     readonly mname: string;
     readonly rname: string;
     readonly serial: number;
-    /** Refresh, retry, expire, minimum. */
+    /** The SOA timers: refresh, retry, expire and minimum. */
     readonly seconds: readonly [number, number, number, number];
   };
 };
 export type Resource = AddressRecord | HostRecord | TextRecord | SrvRecord | SoaRecord;
 
-/** The longest message (RFC 1035 §4.2.2), and the longest record after it, which turns out not to fit. */
+/**
+ * The maximum DNS message size (RFC 1035 §4.2.2). The buffer has room for one more record, which is discarded if it
+ * overflows.
+ */
 export const mostMessageBytes = 65_535;
 const mostRecordBytes = 1_024;
 const mostTextBytes = 765;
-/** Of EDNS in an answer, which has no options. */
+/** Size of the OPT record in a response, which carries no options. */
 const ednsBytes = 11;
-/** How far into a message a pointer can lead. */
+/** The highest offset that a compression pointer can address. */
 const mostPointer = 0x3fff;
 
-/** All answers are made here, one at a time, and copied when their length is known. */
+/** A scratch buffer shared by all responses. Each is encoded here and copied out once its length is known. */
 const bytes = Buffer.allocUnsafe(mostMessageBytes + mostRecordBytes);
 
 export interface Head {
   readonly id: number;
   readonly question: Question | undefined;
-  /** What the answer says of EDNS, with the upper bits of its rcode. */
+  /** The response's EDNS parameters, including the upper bits of its rcode. */
   readonly edns: (Edns & { readonly rcode: number }) | undefined;
 }
 
@@ -56,10 +59,10 @@ export class MessageWriter {
   private at = headerBytes;
   private readonly end: number;
   private isFull = false;
-  /** Where names are that later ones may point to. */
+  /** Offsets of names already written, for name compression. */
   private readonly names = new Map<string, number>();
 
-  /** @param most bytes of the message */
+  /** @param maxBytes the maximum size of the message */
   constructor(
     private readonly head: Head,
     most: number,
@@ -71,7 +74,7 @@ export class MessageWriter {
     this.at += question.bytes.copy(bytes, this.at);
   }
 
-  /** Writes as many of the records as there is room for, and gives their number. After one that had none there is room for nothing. */
+  /** Writes as many records as fit and returns their count. Once one record has not fit, no more are written. */
   write(records: readonly Resource[]): number {
     let written = 0;
     for (const record of records) {
@@ -85,7 +88,7 @@ export class MessageWriter {
     return written;
   }
 
-  /** @param counts records of the three sections, EDNS not counted */
+  /** @param counts the number of answer, authority and additional records, excluding EDNS */
   finish(flags: number, counts: readonly [number, number, number]): Buffer {
     const { id, question, edns } = this.head;
     const [answers, authorities, additionals] = counts;
@@ -140,7 +143,7 @@ export class MessageWriter {
         this.uint16(record.data.priority ?? 0);
         this.uint16(record.data.weight);
         this.uint16(record.data.port);
-        // Must be whole (RFC 2782).
+        // An SRV target must not be compressed (RFC 2782).
         this.labels(record.data.target);
         return;
       case 'SOA':
@@ -151,9 +154,9 @@ export class MessageWriter {
     }
   }
 
-  /** A name, or its beginning and where the rest of it is already (RFC 1035 §4.1.4). */
+  /** Writes a name, replacing any suffix that was already written with a compression pointer (RFC 1035 §4.1.4). */
   private name(name: string): void {
-    // The question may hold any bytes, and is only ever pointed to.
+    // The question's name may contain any bytes, but it is only ever referenced by a pointer.
     if (!this.names.has(name)) assertHostName(name);
     let rest = name;
     while (rest !== '') {
@@ -168,7 +171,7 @@ export class MessageWriter {
     bytes[this.at++] = 0;
   }
 
-  /** In pieces of 255 bytes (RFC 1035 §3.3.14), and no more than a record may have here. */
+  /** Writes TXT data in strings of up to 255 bytes (RFC 1035 §3.3.14), truncated to `maxTextBytes`. */
   private text(text: string): void {
     const all = Buffer.from(text).subarray(0, mostTextBytes);
     for (let from = 0; from === 0 || from < all.length; from += 255) {
@@ -184,7 +187,7 @@ export class MessageWriter {
     bytes[this.at++] = 0;
   }
 
-  /** Writes the first label and gives what follows it. */
+  /** Writes the first label of a name and returns the remainder. */
   private label(name: string): string {
     const dot = name.indexOf('.');
     const length = dot < 0 ? name.length : dot;

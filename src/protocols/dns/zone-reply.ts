@@ -5,38 +5,38 @@ import type { Resource, SoaRecord } from './writer.js';
 
 export interface Reply {
   readonly rcode: Rcode;
-  /** About the zone, be it that there is nothing. */
+  /** Whether the reply is authoritative for the zone. Negative replies can be too. */
   readonly authoritative: boolean;
   readonly answers: readonly Resource[];
-  /** Of the zone, where there is no answer: how long that may be remembered (RFC 2308). */
+  /** The zone's SOA record in a negative reply, which sets the negative caching TTL (RFC 2308). */
   readonly authorities: readonly SoaRecord[];
-  /** Addresses of what the answers name. */
+  /** Address records for the names in the answer section. */
   readonly additionals: readonly Resource[];
-  /** There are more answers than could fit at all. */
+  /** Set if there are more answer records than could fit in any response. */
   readonly isPart?: boolean;
 }
 
 /** The inputs that every zone needs to build a reply. */
 export interface ReplyContext {
-  /** Names that it hides are answered as if they did not exist. */
+  /** The caller's read permissions. Hidden names are treated as nonexistent. */
   readonly filter: ReadFilter;
   /** The SOA serial number, which changes with the data. */
   readonly serial: number;
   readonly random: Random;
 }
 
-/** The ways of answering for a zone. */
+/** Builds positive and negative replies for a zone. */
 export class ZoneReply {
-  /** @param soa how long it may be remembered that there is nothing (RFC 2308) */
+  /** @param soa returns the zone's SOA record, for negative caching (RFC 2308) */
   constructor(private readonly soa: () => SoaRecord) {}
 
-  /** What there is; if that is nothing, there is nothing of this type. */
+  /** Builds a reply with these records, or a NODATA reply if there are none. */
   answer(answers: Reply['answers'], additionals: Reply['additionals'] = [], isPart = false): Reply {
     if (answers.length === 0) return this.empty();
     return { rcode: Rcode.NOERROR, authoritative: true, answers, authorities: [], additionals, isPart };
   }
 
-  /** There is such a name, and nothing of this type. */
+  /** Builds a NODATA reply: the name exists but has no records of this type. */
   empty(): Reply {
     return { rcode: Rcode.NOERROR, authoritative: true, answers: [], authorities: [this.soa()], additionals: [] };
   }

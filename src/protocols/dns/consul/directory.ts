@@ -1,4 +1,4 @@
-/** Services as Consul names them, with their tags, and what has which address. */
+/** An index of services for Consul DNS, by service name, tag and address. */
 
 import type { Key } from '../../../base/ids.js';
 import { agentOfVersion } from '../../../core/model/agent-record.js';
@@ -11,12 +11,12 @@ import { TagSet } from './tag-set.js';
 
 export interface ConsulEndpoint {
   readonly service: string;
-  /** To be told of it. */
+  /** The permission required to see this endpoint. */
   readonly need: Need;
   readonly tags: TagSet;
-  /** Undefined: it is known by its address alone. */
+  /** The node's name, or undefined if the instance was not registered through the Consul API. */
   readonly node: string | undefined;
-  /** It has an address of its own, and not that of its node. */
+  /** Whether the service has its own address instead of its node's. */
   readonly hasOwnAddress: boolean;
   readonly host: Host | undefined;
   readonly port: number;
@@ -27,13 +27,13 @@ export class ConsulDirectory {
   private readonly services = new Map<string, Map<Key, ConsulEndpoint>>();
   private readonly names = new Map<Key, string>();
   private readonly byAddress = new Map<string, Set<Key>>();
-  /** Of each node, what it takes to read its instances, usable or not. */
+  /** For each node, the permissions required to read its instances, including unhealthy ones. */
   private readonly byNode = new Map<string, Map<Key, Need>>();
   private readonly nodes = new Map<Key, string>();
   /** Names of the nodes in `byNode`, by their lower-case form. */
   private readonly spellings = new Map<string, Set<string>>();
 
-  /** @param namespace whose services these are */
+  /** @param namespace the namespace whose services are indexed */
   constructor(private readonly namespace: string) {}
 
   set(version: KeyVersion): void {
@@ -48,7 +48,7 @@ export class ConsulDirectory {
       this.spellings.set(lowerCase, (this.spellings.get(lowerCase) ?? new Set()).add(agent.node));
       this.byNode.set(agent.node, (this.byNode.get(agent.node) ?? new Map<Key, Need>()).set(version.key, toRead));
     }
-    // Warning ones are answers.
+    // Instances in the warning state count as usable and are returned.
     if (!isUsable(instance)) return;
     const name = agent?.name ?? instance.service;
     const isWarning = agent?.checks?.some(({ status }) => status === 'warning') ?? false;
@@ -85,7 +85,7 @@ export class ConsulDirectory {
     if (keys?.size === 0) this.byAddress.delete(address);
   }
 
-  /** Instances that may be called. */
+  /** Returns the usable instances of a service that the caller may read, optionally filtered by tag. */
   find(service: string, tag: string | undefined, filter: ReadFilter): readonly ConsulEndpoint[] {
     const all = [...(this.services.get(service)?.values() ?? [])].filter((each) => filter.shows(each.need));
     return tag === undefined ? all : all.filter(({ tags }) => tags.has(tag));
@@ -101,12 +101,15 @@ export class ConsulDirectory {
     return [...found];
   }
 
-  /** The registered name of a node that has instances. DNS ignores case, while nodes are stored by their exact name. */
+  /**
+   * Returns the registered spelling of a node that has instances. DNS is case-insensitive, but nodes are stored by
+   * their exact name.
+   */
   nodeNamed(lowerCase: string): string | undefined {
     return this.spellings.get(lowerCase)?.values().next().value;
   }
 
-  /** A node is seen with any of its services, and with the whole namespace. */
+  /** Whether the caller may see a node. This requires read access to any of its services or to the entire namespace. */
   showsNode(node: string, filter: ReadFilter): boolean {
     for (const each of this.byNode.get(node)?.values() ?? []) if (filter.rights.allows(each)) return true;
     return filter.shows(need.services('read', this.namespace));

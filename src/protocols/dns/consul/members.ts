@@ -10,7 +10,9 @@ import { TagSet } from './tag-set.js';
 
 const noTags = new TagSet([]);
 
-/** Leaves out members that have never started, and those to which this member has lost its connection. */
+/**
+ * Returns the members as endpoints, omitting those that have never started or that this member is disconnected from.
+ */
 export function memberEndpoints(
   { members, inquiries }: Pick<Replica, 'members' | 'inquiries'>,
   namespace: string,

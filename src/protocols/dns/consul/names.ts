@@ -1,4 +1,4 @@
-/** What names mean to programs that know Consul's DNS (https://developer.hashicorp.com/consul/docs/services/discovery/dns-static-lookups). */
+/** Parses Consul DNS names (https://developer.hashicorp.com/consul/docs/services/discovery/dns-static-lookups). */
 import { addressOf } from '../addresses.js';
 
 export const consulZone = 'consul';
@@ -8,13 +8,16 @@ export type ConsulMeaning =
   | { readonly kind: 'service'; readonly service: string; readonly tag: string | undefined }
   | { readonly kind: 'node'; readonly node: string }
   | { readonly kind: 'address'; readonly family: 4 | 6; readonly text: string }
-  /** Who has this address. */
+  /** A reverse (PTR) lookup of an address. */
   | { readonly kind: 'reverse'; readonly address: string };
 
 const nothing: ConsulMeaning = { kind: 'nothing' };
 const branches = ['service', 'node', 'addr'];
 
-/** @param name without the dot at its end. Undefined: it is none of Consul's */
+/**
+ * Returns undefined if the name is neither in the Consul zone nor a reverse lookup.
+ * @param name the queried name, without the trailing dot
+ */
 export function consulMeaning(name: string, datacenter: string): ConsulMeaning | undefined {
   const labels = name.toLowerCase().split('.');
   const reverse = addressIn(labels);
@@ -36,14 +39,14 @@ export function consulMeaning(name: string, datacenter: string): ConsulMeaning |
 
 function serviceIn(labels: readonly string[]): ConsulMeaning {
   const [first = '', second = ''] = labels;
-  // Any word but tcp is a tag, udp too.
+  // In the RFC 2782 form, any protocol label other than `_tcp` is a tag, including `_udp`.
   if (labels.length === 2 && first.startsWith('_') && second.startsWith('_'))
     return { kind: 'service', service: first.slice(1), tag: second === '_tcp' ? undefined : second.slice(1) };
   const tag = labels.slice(0, -1).join('.');
   return { kind: 'service', service: labels.at(-1) ?? '', tag: tag === '' ? undefined : tag };
 }
 
-/** Of names such as 5.0.0.10.in-addr.arpa. */
+/** Extracts the address from a reverse lookup name such as 5.0.0.10.in-addr.arpa. */
 function addressIn(labels: readonly string[]): string | undefined {
   const [family, arpa] = labels.slice(-2);
   const parts = labels.slice(0, -2).reverse();

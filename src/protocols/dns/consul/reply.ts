@@ -13,13 +13,13 @@ import { type ConsulMeaning, consulMeaning, consulZone } from './names.js';
 export interface ConsulKnowledge {
   readonly directory: ConsulDirectory;
   readonly datacenter: string;
-  /** Undefined: there is no such node, or it is hidden. */
+  /** Returns undefined if the node does not exist or the caller may not see it. */
   readonly nodeOf: (name: string) => Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined;
-  /** The instances of the service `consul`. Empty if it is hidden. */
+  /** Returns the instances of the `consul` service, or none if the caller may not see it. */
   readonly members: () => readonly ConsulEndpoint[];
 }
 
-/** Nobody is to keep an answer, as from Consul. */
+/** A TTL of 0 disables caching, as in Consul. */
 const ttl = 0;
 const priority = 1;
 /** The longest chain of CNAME records that is followed, as in Consul. */
@@ -27,7 +27,7 @@ const maxAliases = 3;
 /** Bounds the work for one SRV query. Resolvers look up the remaining targets themselves. */
 const maxResolvedTargets = 16;
 
-/** @param most records that could fit at all */
+/** @param maxRecords the most records that could fit in the response */
 export function replyOfConsul(
   name: string,
   type: number,
@@ -48,7 +48,7 @@ class Answering {
     private readonly consul: ConsulKnowledge,
     private readonly knowledge: ReplyContext,
     private readonly most: number,
-    /** The lower-case names whose CNAME records led to this name. */
+    /** The lowercase names whose CNAME records led to this name. */
     private readonly aliases: readonly string[] = [],
   ) {}
 
@@ -105,14 +105,14 @@ class Answering {
   }
 
   private ofService(endpoints: readonly ConsulEndpoint[]): Reply {
-    // No healthy one is as good as none.
+    // A service without healthy instances is treated as nonexistent (NXDOMAIN).
     if (endpoints.length === 0) return this.reply.nothing();
     if (this.type === Type.SRV) return this.srv(endpoints);
     const hosts = new Map(endpoints.flatMap(({ host }) => (host ? [[host.text, host] as const] : [])));
     return this.ofHosts([...hosts.values()]);
   }
 
-  /** Addresses of the kind that is asked for; who asks for neither kind gets what there is. */
+  /** Answers with addresses of the requested family, or of both families if the query is neither A nor AAAA. */
   private ofHosts(hosts: readonly Host[], beside: readonly Resource[] = []): Reply {
     const kinds = this.type === Type.A ? ['ipv4'] : this.type === Type.AAAA ? ['ipv6'] : ['ipv4', 'ipv6'];
     const addresses = hosts.filter(({ kind }) => kinds.includes(kind));
@@ -168,7 +168,7 @@ class Answering {
   private targetOf({ hasOwnAddress, node }: ConsulEndpoint, host: Host): string {
     const { datacenter } = this.consul;
     const nodeName = `${node}.node.${datacenter}.${consulZone}`;
-    // A node may have any name. If DNS cannot represent it, the instance is still reachable by its address.
+    // Nodes can have names that DNS cannot represent. Such an instance is targeted by its address instead.
     if (!hasOwnAddress && node !== undefined && isHostName(nodeName)) return nodeName;
     return host.kind === 'name' ? host.text : `${hexOf({ ...host, kind: host.kind })}.addr.${datacenter}.${consulZone}`;
   }

@@ -1,9 +1,9 @@
-/** Below this length a string is the smaller form. */
+/** Up to this length, a string takes less memory than a Buffer. */
 const maxHeapLength = 512;
 
 /**
- * The tags of an instance, lowercased and packed into one text. A long text is kept outside V8's heap: version 0.2.0 stored any amount of tags, and a member
- * must start with such data.
+ * An instance's tags, lowercased and packed into one string. Long values are kept outside the V8 heap, because version
+ * 0.2.0 stored unlimited tags and a member must still start with such data.
  */
 export class TagSet {
   private readonly packed: string | Buffer;
