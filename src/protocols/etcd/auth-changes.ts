@@ -1,4 +1,4 @@
-/** `etcdserverpb.Auth`: changes of users and roles, checked in etcd's order. */
+/** The `etcdserverpb.Auth` methods that change users and roles. Requests are validated in the same order as in etcd. */
 
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -45,10 +45,13 @@ export function serveAuthChanges(table: Handlers): void {
   table.unary(authService.roleRevokePermission, changing(revokePermission));
 }
 
-/** With a password that is still to be hashed. Undefined: it is so already. */
+/** An auth change, with its password not yet hashed. Undefined if the request would change nothing. */
 type Plan = (AuthChange & { readonly password?: string | undefined }) | undefined;
 
-/** The machine has the last word. The plan looks first, so that what changes nothing needs neither a hash nor the level of users. */
+/**
+ * Builds a handler for an auth change. The state machine makes the final decision, but `plan` runs first so that a
+ * no-op needs neither a password hash nor the `users` feature level.
+ */
 function changing<Req>(
   plan: (auth: AuthTable, request: Req) => Plan,
 ): (request: Req, call: UnaryCall<AuthEnableResponseIn>) => void {
@@ -69,7 +72,10 @@ function changing<Req>(
   };
 }
 
-/** After a barrier. A member that knows of no user or role even after trying to catch up says so without a quorum. */
+/**
+ * Reads auth state after a read barrier. If this member knows of no user or role even after trying to catch up, it
+ * responds without a quorum.
+ */
 export function readUsers<Res extends object>(call: UnaryCall<Res>, read: (machine: Machine) => void): void {
   const goOn = (): void => call.readAt(call.machine.auth.isUnused ? asItIs : undefined, read);
   if (call.machine.auth.isUnused) call.after(call.authenticator.catchUp(), goOn);
@@ -106,7 +112,9 @@ function changePassword(auth: AuthTable, request: AuthUserChangePasswordRequest)
   return { action: 'setPassword', user: userNamed(auth, request.name).name, password: passwordOf(request) };
 }
 
-/** An empty one is none. Beside a password a hash does not count (etcd). */
+/**
+ * Returns the request's password, or undefined if it is empty. As in etcd, a hash is ignored when a password is given.
+ */
 function passwordOf({ password, hashedPassword }: AuthUserChangePasswordRequest): string | undefined {
   if (password === '' && hashedPassword !== '')
     throw new QuorateError('INVALID_FIELD', 'hashedPassword is not supported: send the password');
@@ -138,11 +146,12 @@ function grantPermission(auth: AuthTable, { name, perm }: AuthRoleGrantPermissio
   const grant = grantOf(perm);
   if (!grant) throw etcdError('InvalidAuthMgmt');
   const role = roleNamed(auth, name).name;
-  // To a script that was written for etcd it is a name like any other.
+  // A script written for etcd does not know that this role name is special.
   if (role === ANONYMOUS_ROLE)
     throw new QuorateError(
       'INVALID_FIELD',
-      `role ${role} is that of callers without a name: choose another name, or use "quorate grant" to open keys to everybody`,
+      `role ${role} applies to anonymous callers: choose another name, ` +
+        'or use "quorate grant" to give everyone access to keys',
     );
   if (isLonger(grant, limits.grantLength))
     throw new QuorateError('INVALID_FIELD', `a permission must have at most ${limits.grantLength} characters`);
@@ -156,7 +165,7 @@ function revokePermission(auth: AuthTable, { role, key, range_end }: AuthRoleRev
   return { action: 'revokeGrants', role: name, grants: [grant], anyVerb: true };
 }
 
-/** As text; a huge one is not written out first. */
+/** Whether a grant's text form exceeds a length. A huge grant is rejected without being formatted. */
 function isLonger(grant: NamedGrant, most: number): boolean {
   return Math.max(grant.key.length, grant.end?.length ?? 0) > most || grantText(grant).length > most;
 }

@@ -1,4 +1,6 @@
-/** `etcdserverpb.Auth`: logging in and reading. Users and roles are the same as over every other protocol. */
+/**
+ * The `etcdserverpb.Auth` methods for authenticating and reading. Users and roles are shared with all other protocols.
+ */
 import { ANONYMOUS } from '../../base/ids.js';
 import type { AuthTable } from '../../core/machine/auth/table.js';
 import { permissionsOf, rootPermission } from '../../core/model/etcd-permission.js';
@@ -14,7 +16,7 @@ import { etcdHeader } from './header.js';
 export function serveAuth(table: Handlers): void {
   table.unary(authService.authenticate, onAuthenticate);
   table.unary(authService.authStatus, (_request, call) => {
-    // For everybody, but a token that is shown must be good (etcd).
+    // As in etcd, anyone may call this, but a token must be valid if one is sent.
     call.require(...(call.caller.principal === ANONYMOUS ? [] : [need.status]));
     read(call, ({ enabled, revision }) => ({ enabled, authRevision: revision }));
   });
@@ -47,10 +49,10 @@ export function serveAuth(table: Handlers): void {
   serveAuthChanges(table);
 }
 
-/** Clients that hear that authentication is off go on without a token. */
+/** Issues a token. Clients that get "authentication is not enabled" continue without one. */
 function onAuthenticate({ name, password }: AuthenticateRequest, call: UnaryCall<AuthenticateResponseIn>): void {
   call.require();
-  // Or a password that was just changed at another member would get a token that is good for nothing.
+  // Catch up first. Otherwise a password that was just changed on another member could yield an invalid token.
   call.after(call.authenticator.catchUp(), () => {
     if (!call.machine.auth.enabled) throw etcdError('AuthNotEnabled');
     call.after(call.caller.login(name, password), ({ token }) =>
@@ -63,7 +65,7 @@ function read<Res extends object>(call: UnaryCall<Res>, answer: (auth: AuthTable
   readUsers(call, ({ auth, revision }) => call.reply({ header: etcdHeader(call.replica, revision), ...answer(auth) }));
 }
 
-/** Users may read about themselves and their roles, administrators about all. */
+/** Serves a read that users may make about themselves and their own roles, and administrators about anyone. */
 function readOwn<Res extends object>(
   call: UnaryCall<Res>,
   isOwn: (user: User) => boolean,

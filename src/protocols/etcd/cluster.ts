@@ -1,4 +1,4 @@
-/** `etcdserverpb.Cluster`. */
+/** Implements the `etcdserverpb.Cluster` service. */
 import { formatAddress, isUnspecified, parseAddress } from '../../base/address.js';
 import { Code, QuorateError } from '../../base/errors.js';
 import { type MemberId, type Revision, revision } from '../../base/ids.js';
@@ -51,7 +51,10 @@ function onMemberList({ linearizable }: MemberListRequest, call: UnaryCall<Membe
   else call.reply(membersAnswer(call));
 }
 
-/** The member has no name and no client address until it is started; see docs/compatibility/etcd.md for when it becomes a voter. */
+/**
+ * Adds a member, which has no name or client address until it starts. docs/compatibility/etcd.md explains when it
+ * becomes a voter.
+ */
 function onMemberAdd({ peerURLs, isLearner }: MemberAddRequest, call: UnaryCall<MemberAddResponseIn>): void {
   const { replica } = call;
   const peerAddress = addressOf(peerURLs);
@@ -63,7 +66,7 @@ function onMemberAdd({ peerURLs, isLearner }: MemberAddRequest, call: UnaryCall<
     promote: !isLearner,
     replaces: undefined,
   } as const;
-  // To add what is there already is no error for a replica: so this member looks first, when it knows of all that was added before.
+  // The replica treats adding an existing member as a no-op, but etcd rejects it. So check here, after a read barrier.
   call.readAt(undefined, () => {
     refuseTaken(replica, peerAddress, undefined);
     call.settle(
@@ -119,7 +122,7 @@ function memberOf(replica: Member, id: string): MemberInfo {
   return member;
 }
 
-/** Without a revision, as at etcd; the members by id. */
+/** Builds a member list response, sorted by ID. As in etcd, its header has no revision. */
 function membersAnswer({ replica, isEncrypted }: Asked): MembersAnswer {
   const { revision: _none, ...header } = etcdHeader(replica, NO_REVISION);
   return { header, members: [...replica.members].sort(byId).map((member) => memberView(member, isEncrypted)) };
@@ -129,7 +132,7 @@ function byId(one: { readonly id: MemberId }, other: { readonly id: MemberId }):
   return one.id - other.id;
 }
 
-/** Clients go on to the other members by these URLs, so they say how the caller has come. */
+/** Formats a member. Clients use its URLs to reach other members, so the scheme matches the caller's own connection. */
 function memberView({ id, name, clientAddress, peerAddress, learner }: MemberInfo, isEncrypted: boolean): MemberIn {
   const scheme = isEncrypted ? 'https' : 'http';
   return {
@@ -142,8 +145,9 @@ function memberView({ id, name, clientAddress, peerAddress, learner }: MemberInf
 }
 
 /**
- * host:port of the one place that the URLs name.
- * @throws what etcd says of URLs that it does not take, and if they name several places: a member has one peer port here
+ * Returns the single host:port that the peer URLs specify.
+ * @throws QuorateError if a URL is invalid, or if the URLs specify several addresses, because a Quorate member has one
+ * peer address
  */
 function addressOf(urls: readonly string[]): string {
   const addresses = new Set(urls.map(addressIn));
@@ -152,7 +156,8 @@ function addressOf(urls: readonly string[]): string {
   if (addresses.size > 1)
     throw otherEtcdError(
       Code.INVALID_ARGUMENT,
-      `etcdserver: the peer URLs name ${addresses.size} addresses, and a member has one: give the one at which the other members reach it`,
+      `etcdserver: the peer URLs specify ${addresses.size} addresses, but a member has only one: ` +
+        'use the address at which the other members reach it',
     );
   return address;
 }

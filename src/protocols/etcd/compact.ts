@@ -1,4 +1,4 @@
-/** etcd's Compact. */
+/** Implements etcd's Compact RPC. */
 import { QuorateError } from '../../base/errors.js';
 import { need } from '../../core/model/grant.js';
 import { asItIs } from '../../server/call/call.js';
@@ -8,10 +8,13 @@ import { etcdError } from './errors.js';
 import { etcdHeader } from './header.js';
 import { numberOf, revisionOfInt64 } from './int64.js';
 
-/** How often a caller that waits for the work looks at it. */
+/** How often a physical compaction request polls for completion. */
 const pollMs = 10;
 
-/** Answers when the revision is compacted, for a physical one when this member has nothing more to forget. */
+/**
+ * Responds once the revision is compacted. With `physical`, it also waits until this member has removed the old
+ * versions.
+ */
 export function onCompact(request: CompactionRequest, call: UnaryCall<CompactionResponseIn>): void {
   call.require(need.admin);
   if (numberOf(request.revision) <= 0) {
@@ -26,7 +29,10 @@ export function onCompact(request: CompactionRequest, call: UnaryCall<Compaction
   });
 }
 
-/** Revision 0 counts as not compacted yet until some other is (for etcd, until 0 itself is). To the machine it means another thing. */
+/**
+ * Handles a compaction to revision 0 or below, because the state machine gives 0 a different meaning. Revision 0
+ * succeeds until any revision has been compacted (in etcd, until 0 itself has).
+ */
 function compactNothing(request: CompactionRequest, call: UnaryCall<CompactionResponseIn>): void {
   call.readAt(undefined, (machine) => {
     if (numberOf(request.revision) < 0 || machine.compactedRevision > 0) throw etcdError('Compacted');
@@ -44,5 +50,5 @@ function whenForgotten(call: UnaryCall<CompactionResponseIn>, answer: () => void
 }
 
 function unfinished(): QuorateError {
-  return new QuorateError('NO_QUORUM', 'the compaction was not finished before the deadline');
+  return new QuorateError('NO_QUORUM', 'the compaction did not finish before the deadline');
 }

@@ -3,11 +3,15 @@ import type { Dialect } from '../../server/call/dialect.js';
 import { leaseService } from '../../wire/proto/gen/etcd.js';
 import { etcdError, etcdStatusOf } from './errors.js';
 
-/** etcd passes these on to its leader, outside the log: when it has waited for one in vain, it says so. */
+/**
+ * etcd forwards these RPCs to its leader instead of through the log, and reports "no leader" if it times out waiting
+ * for one.
+ */
 const askedOfTheLeader = [leaseService.leaseTimeToLive.path, leaseService.leaseKeepAlive.path];
 
 /**
- * etcd puts no bound on answers (its clients take what comes), and by default lets a request wait five seconds and two election timeouts of one second.
+ * etcd-specific request handling. etcd does not limit response size, and its default request timeout is five seconds
+ * plus two one-second election timeouts.
  */
 export const etcdDialect: Dialect = {
   statusOf: etcdStatusOf,

@@ -12,16 +12,16 @@ import { LeaderResponse } from '../../wire/proto/gen/etcd.js';
 import { keyValueOf } from './key-value.js';
 import { clientError, firstOf, Steps } from './lock-steps.js';
 
-/** Tells who leads an election and what it proclaims, as long as the stream is open. */
+/** Implements Election.Observe: streams the current leader and its proclaimed value until the stream closes. */
 export class Observer implements Running {
   private readonly steps: Steps;
   private full = false;
   private ended = false;
   private watcher: Watcher | undefined;
-  /** Ends the wait for room, or for the end of a leader. */
+  /** Resolves the current wait, either for the stream to drain or for the leader's key to be deleted. */
   private goOn: () => void = () => {};
 
-  /** @param needed runs as long as the stream */
+  /** @param leaderWatch the require-leader monitor, which is canceled with the stream */
   constructor(
     private readonly call: StreamingCall,
     private readonly prefix: Key,
@@ -51,7 +51,7 @@ export class Observer implements Running {
 
   private async observe(): Promise<void> {
     while (!this.ended) {
-      // However long the caller watches, each look has the same time.
+      // Each read barrier gets a fresh timeout, however long the stream has been open.
       await this.steps.upToDate(performance.now() + limits.etcdWaitMs);
       const { revision } = this.call;
       const [first] = this.steps.find(firstOf(this.prefix, 'ascend'));
@@ -60,7 +60,7 @@ export class Observer implements Running {
     }
   }
 
-  /** Nobody leads: the first that puts a key is told, and followed. */
+  /** With no current leader, waits for the first candidate to put a key and then follows it. */
   private async firstPut(after: Revision): Promise<void> {
     let put: KeyVersion | undefined;
     await this.steps.until(prefixRange(this.prefix), after, (version) => {
@@ -70,7 +70,7 @@ export class Observer implements Running {
     if (put) await this.follow(put, put.modRevision);
   }
 
-  /** Tells what the leader proclaims until its key is gone. */
+  /** Streams a leader's proclaimed values until its key is deleted. */
   private async follow(leader: KeyVersion, revision: Revision): Promise<void> {
     this.tell(leader, revision);
     if (this.full) await this.wait();
@@ -92,7 +92,7 @@ export class Observer implements Running {
     for (const { current } of changes) {
       if (!current.deleted) this.tell(current, revision);
       else {
-        // Whoever is oldest now is told next, even if this key comes back.
+        // The oldest remaining key is reported next, even if this key is recreated.
         this.watcher?.cancel();
         this.goOn();
         return true;
@@ -102,7 +102,8 @@ export class Observer implements Running {
   }
 
   private tell(leader: KeyVersion, revision: Revision): void {
-    // Under the name "" lie the reserved keys, too, and who was an administrator may be following one.
+    // Recheck permission: the election name "" covers reserved keys too, and a former administrator may be observing
+    // one.
     const denial = this.call.caller.denialOf([need.keys('read', leader.key)]);
     if (denial) this.call.fail(clientError(denial));
     const message = LeaderResponse.encode({ header: this.steps.headerAt(revision), kv: keyValueOf(leader) });

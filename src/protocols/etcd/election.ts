@@ -37,7 +37,10 @@ import {
 } from './lock-steps.js';
 import { LeaderMonitor } from './watch-leader.js';
 
-/** `v3electionpb.Election`: whoever has the oldest key under a name leads, and the key's value is what it proclaims. */
+/**
+ * Implements the `v3electionpb.Election` service. The owner of the oldest key under a name is the leader, and the key's
+ * value is its proclamation.
+ */
 export function serveElection(table: Handlers, replica: Member): void {
   const leaders = new LeaderMonitor(replica);
   table.unary(electionService.campaign, inSteps(needsToClaim, campaign));
@@ -74,7 +77,7 @@ async function campaign(steps: Steps, request: CampaignRequest): Promise<Campaig
     await steps.release(claim);
     throw thrown;
   }
-  // etcd calls the caller a leader even if its own key is gone by now.
+  // Unlike etcd, do not report success if the caller's own key has been deleted in the meantime.
   const [mine] = steps.find({ ...rangeOf(key), keysOnly: true });
   if (mine?.createRevision !== claim.createRevision) throw notLeader();
   const leaderKey = { name, key: keyBytes(key), rev: claim.createRevision, lease: int64 };

@@ -1,15 +1,15 @@
-/** Errors of etcd's API: etcd's codes and etcd's texts, to the letter, because its clients match on them. */
+/** etcd API errors. Codes and messages match etcd's exactly, because its clients match on them. */
 import { QuorateError, type Reason, reasons } from '../../base/errors.js';
 import type { CallStatus } from '../../net/grpc/status.js';
 import type { Failure } from '../../server/call/status.js';
 
-/** Only etcd's API answers with it. */
+/** A gRPC code that only the etcd API returns. */
 const DATA_LOSS = 15;
 
 interface EtcdStatus {
   readonly code: number;
   readonly text: string;
-  /** What the same refusal is called by the rest of the product. */
+  /** The equivalent Quorate error reason. */
   readonly reason: Reason;
 }
 
@@ -17,7 +17,7 @@ function status(code: number, reason: Reason, text: string): EtcdStatus {
   return { code, reason, text: `etcdserver: ${text}` };
 }
 
-/** By the names that etcd gives them in its API documents. */
+/** etcd's errors, keyed by the names in its API documentation. */
 const etcdErrors = {
   EmptyKey: status(3, 'INVALID_KEY', 'key is not provided'),
   KeyNotFound: status(3, 'KEY_NOT_FOUND', 'key not found'),
@@ -76,7 +76,7 @@ const etcdErrors = {
 
 export type EtcdErrorName = keyof typeof etcdErrors;
 
-/** What each reason is called here. Reasons that are not listed keep their own code and text. */
+/** Maps Quorate reasons to etcd errors. Unlisted reasons keep their own code and message. */
 const namesOfReasons: Partial<Record<Reason, EtcdErrorName>> = {
   KEY_NOT_FOUND: 'KeyNotFound',
   TOO_MANY_CHANGES: 'TooManyOps',
@@ -111,7 +111,7 @@ const namesOfReasons: Partial<Record<Reason, EtcdErrorName>> = {
   INVALID_TOKEN: 'InvalidAuthToken',
 };
 
-/** A refusal with a status of etcd's own. */
+/** An error with an etcd-specific gRPC code and message. */
 class EtcdError extends QuorateError {
   constructor(
     readonly status: number,
@@ -123,23 +123,26 @@ class EtcdError extends QuorateError {
   }
 }
 
-/** The refusal that etcd calls by this name. */
+/** Creates the etcd error with this name. */
 export function etcdError(name: EtcdErrorName): QuorateError {
   const { code, reason, text } = etcdErrors[name];
   return new EtcdError(code, reason, text);
 }
 
-/** A refusal that has no name in etcd's API: the text is sent as it is, prefix and all. */
+/** Creates an error that has no name in etcd's API. The message is sent verbatim, without adding a prefix. */
 export function otherEtcdError(code: number, text: string): QuorateError {
   return new EtcdError(code, 'UNKNOWN', text);
 }
 
-/** The same refusal, with its text, under another code. */
+/** Returns the same error and message with a different gRPC code. */
 export function withCode(code: number, failure: Failure): QuorateError {
   return new EtcdError(code, failure.reason, etcdTextOf(failure).text, failure.metadata);
 }
 
-/** The code and text under which a failure is answered; also for failures that travel in a message, such as a watch's cancel reason. */
+/**
+ * Returns etcd's code and message for a failure. Also used for failures embedded in a response, such as a watch's
+ * cancel reason.
+ */
 export function etcdTextOf(failure: Failure): { readonly code: number; readonly text: string } {
   if (failure instanceof EtcdError) return { code: failure.status, text: failure.text };
   // The message of a configurable limit names its setting, which etcd's text would hide.
@@ -148,7 +151,7 @@ export function etcdTextOf(failure: Failure): { readonly code: number; readonly 
   return { code: reasons[failure.reason], text: `etcdserver: ${failure.message}` };
 }
 
-/** etcd sends code and text and no details. */
+/** Converts a failure to a gRPC status. Like etcd, it sends only a code and a message, without error details. */
 export function etcdStatusOf(failure: Failure): CallStatus {
   const { code, text } = etcdTextOf(failure);
   return { code, details: text };

@@ -1,4 +1,4 @@
-/** etcd's API (docs/compatibility/etcd.md), over gRPC and as its JSON gateway. */
+/** Serves the etcd API (docs/compatibility/etcd.md) over gRPC and through the JSON gateway. */
 import type { GrpcServer } from '../../net/grpc/server.js';
 import type { Calls } from '../../server/call/calls.js';
 import { type Handlers, HandlerTable } from '../../server/grpc/handlers.js';
@@ -16,7 +16,7 @@ import { serveMaintenance } from './maintenance.js';
 import { serveWatch, type WatchTiming } from './watch.js';
 
 export interface EtcdSettings extends Partial<WatchTiming> {
-  /** Of web pages that may call the gateway. */
+  /** The CORS origins that may call the gateway. */
   readonly origins?: readonly string[];
   readonly timesCalls?: boolean;
 }

@@ -1,4 +1,4 @@
-/** `HashKV`: a checksum over the content of the key space at a revision. */
+/** Computes the checksum for `HashKV` over the key space at a revision. */
 import { type Key, keyBytes, type Revision, revision as revisionOf } from '../../base/ids.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { RangeQuery } from '../../core/machine/types.js';
@@ -10,8 +10,9 @@ const pageBytes = 256 * 1024;
 const ZERO = revisionOf(0);
 
 /**
- * CRC-32C over all keys that live at a revision, in their order, with value, lease, and revisions. Equal on all members, and before and after a compaction
- * that leaves the revision readable: what was overwritten does not count (at etcd it does).
+ * A CRC-32C over all keys that exist at a revision, in key order, including their values, leases and revisions. Unlike
+ * in etcd, overwritten versions do not count. The hash is therefore equal on all members, and unaffected by any
+ * compaction that leaves the revision readable.
  */
 export class KeySpaceHash {
   private crc = 0;
@@ -19,7 +20,10 @@ export class KeySpaceHash {
 
   constructor(private readonly at: Revision) {}
 
-  /** Hashes some more keys; true at the end. @throws QuorateError REVISION_COMPACTED when a compaction has passed the revision meanwhile */
+  /**
+   * Hashes the next page of keys. Returns true when done.
+   * @throws QuorateError REVISION_COMPACTED if the revision has been compacted in the meantime
+   */
   step(machine: Machine): boolean {
     const page = machine.range(allFrom(this.next, this.at), pageBytes, false);
     for (const version of page.items) this.add(version);

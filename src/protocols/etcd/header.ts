@@ -2,7 +2,7 @@ import type { Revision } from '../../base/ids.js';
 import type { Member } from '../../server/call/access.js';
 import type { ResponseHeaderIn } from '../../wire/proto/gen/etcd.js';
 
-/** Who answered, and the revision of the key space when it did. */
+/** Builds etcd's response header, which identifies the responding member and the current revision. */
 export function etcdHeader(replica: Member, revision: Revision): ResponseHeaderIn {
   return {
     cluster_id: replica.clusterId,

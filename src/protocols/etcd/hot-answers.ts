@@ -1,6 +1,6 @@
 /**
- * The answers to puts and ranges, written by hand: these calls are the most frequent, and the objects that protobufjs wants, with every 64-bit number taken
- * apart, cost as much as the work itself. The bytes are those of PutResponse and RangeResponse.
+ * Hand-written encoders for PutResponse and RangeResponse. These are the most frequent RPCs, and building the objects
+ * that protobufjs needs, with every 64-bit number split in two, costs as much as handling the request.
  */
 
 import { type LeaseId, NO_LEASE, type Revision } from '../../base/ids.js';
@@ -13,13 +13,13 @@ import { checkAnswerSize } from '../../server/call/answer-size.js';
 import { fieldSize, sectionSize, varintLength } from '../../wire/proto/varint.js';
 import { VARINT, WireWriter } from '../../wire/proto/wire-writer.js';
 
-/** Fields of the answers and of what is in them. */
+/** Protobuf field numbers of the responses and their nested messages. */
 export const HEADER = 1;
 export const ofHeader = { clusterId: 1, memberId: 2, revision: 3, term: 4 } as const;
 export const ofRange = { kvs: 2, more: 3, count: 4 } as const;
 const ofItem = { key: 1, createRevision: 2, modRevision: 3, version: 4, value: 5, lease: 6 } as const;
 
-/** Answers a put that asked for no previous version. */
+/** Encodes the response to a put without a previous key-value. */
 export function putAnswer(replica: Member, revision: Revision): Buffer {
   const header = headerOf(replica, revision);
   const writer = new WireWriter(sectionSize(header.length));
@@ -27,7 +27,7 @@ export function putAnswer(replica: Member, revision: Revision): Buffer {
   return writer.written;
 }
 
-/** Answers a range of one key. */
+/** Encodes the response to a single-key range request. */
 export function getAnswer({ items, more, count }: RangeResult, replica: Member, revision: Revision): Buffer {
   const header = headerOf(replica, revision);
   const item = items[0];
@@ -43,14 +43,14 @@ export function getAnswer({ items, more, count }: RangeResult, replica: Member, 
   return writer.written;
 }
 
-/** A step measures so many items, or writes about so many bytes. */
+/** The work per step: items measured, or approximate bytes written. */
 const stepItems = 10_000;
 const stepBytes = 128 * 1024;
 
-/** Answers a range, in steps: there may be a million keys, or hundreds of megabytes. */
+/** Encodes a range response incrementally, because it may hold a million keys or hundreds of megabytes. */
 export class RangeAnswer {
   private readonly header: Header;
-  /** Of the items that were measured. */
+  /** The encoded lengths of the items measured so far. */
   private readonly lengths: number[] = [];
   private total: number;
   private written = 0;
@@ -66,7 +66,7 @@ export class RangeAnswer {
   }
 
   /**
-   * Takes a step; gives the answer with the last one.
+   * Performs one encoding step. Returns the response after the last step, and undefined before.
    * @throws QuorateError ANSWER_TOO_LARGE
    */
   next(): Buffer | undefined {
@@ -104,7 +104,7 @@ export class RangeAnswer {
   }
 }
 
-/** A RangeResponse that has nothing but these. */
+/** Encodes a RangeResponse that contains only these items. */
 export function itemsAnswer(items: readonly KeyVersion[]): Buffer {
   const lengths = items.map(keyValueLength);
   const writer = new WireWriter(lengths.reduce((sum, length) => sum + sectionSize(length), 0));
@@ -115,16 +115,16 @@ export function itemsAnswer(items: readonly KeyVersion[]): Buffer {
   return writer.written;
 }
 
-/** The four numbers of a header; each is left out when it is 0, as everywhere on the wire. */
+/** A response header prepared for encoding. Zero fields are omitted, as usual in proto3. */
 interface Header {
-  /** Those of cluster and member, encoded. */
+  /** The encoded cluster ID and member ID. */
   readonly ids: Buffer;
   readonly revision: number;
   readonly term: number;
   readonly length: number;
 }
 
-/** They are the longest numbers of an answer, and the same in all. */
+/** Caches the encoded cluster and member IDs, which are a response's longest varints and never change. */
 let known: { readonly clusterId: number; readonly memberId: number; readonly ids: Buffer } | undefined;
 
 function idsOf(clusterId: number, memberId: number): Buffer {
@@ -163,7 +163,10 @@ export function writeItem(writer: WireWriter, item: KeyVersion): void {
   writeLease(writer, item.lease);
 }
 
-/** The last hex digits of a lease id are 28 bits, four bytes of its varint; what is before them is a safe number, as all 64 bits are not. */
+/**
+ * A 64-bit lease ID may not fit in a JavaScript number, so it is encoded in two parts. Its last 7 hex digits are 28
+ * bits, or exactly four varint bytes, and the rest is a safe integer.
+ */
 const lowDigits = 7;
 
 function leaseSize(lease: LeaseId): number {

@@ -4,7 +4,10 @@ import type { KeyVersion } from '../../core/model/key-version.js';
 import type { KeyValueIn } from '../../wire/proto/gen/etcd.js';
 import { int64OfLease } from './int64.js';
 
-/** A version as etcd shows it. Empty values and absent leases are left out, as are all zeros on the wire; so is all but key and revision of a deletion. */
+/**
+ * Converts a key version to etcd's KeyValue. An empty value and an absent lease are omitted. A deletion has only its
+ * key and mod revision.
+ */
 export function keyValueOf(version: KeyVersion): KeyValueIn {
   const key = keyBytes(version.key);
   if (version.deleted) return { key, mod_revision: version.modRevision };

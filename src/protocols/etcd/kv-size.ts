@@ -1,15 +1,15 @@
-/** etcd's bound on what a write may replicate. */
+/** Enforces etcd's size limit on write requests. */
 import { limits } from '../../base/limits.js';
 import { DeleteRangeRequest, PutRequest, type RequestOp, TxnRequest } from '../../wire/proto/gen/etcd.js';
 import type { Message } from '../../wire/proto/schema.js';
 import { etcdError } from './errors.js';
 
-/** What etcd adds to a request before it measures it. */
+/** The overhead that etcd adds to a request before it checks the size. */
 const wrapperBytes = 17;
-/** No field beside keys and values, nor the frame of an operation, needs more. */
+/** An upper bound on an operation's framing and on all its fields other than keys and values. */
 const otherBytes = 128;
 
-/** @throws QuorateError RequestTooLarge; so do the others */
+/** Like the other checks in this file, throws QuorateError RequestTooLarge. */
 export function checkPutSize(request: PutRequest): void {
   if (putBytes(request) > limits.commandBytes) checkExactly(PutRequest, request);
 }
@@ -22,7 +22,8 @@ export function checkTxnSize(request: TxnRequest): void {
   if (txnBytes(request) > limits.commandBytes) checkExactly(TxnRequest, request);
 }
 
-// At least the bytes of a request: to encode it once more is for the few that are near the bound.
+// These functions return a cheap upper bound on a request's size. Only the few requests near the limit are re-encoded
+// to get the exact size.
 
 function putBytes({ key, value }: PutRequest): number {
   return key.length + value.length + otherBytes;

@@ -1,4 +1,4 @@
-/** `etcdserverpb.KV`. */
+/** Implements the `etcdserverpb.KV` service. */
 
 import { revision as revisionOf } from '../../base/ids.js';
 import { confined, confinedTxn } from '../../core/machine/auth/key-rights.js';
@@ -33,7 +33,9 @@ import { isSerializable, txnCommandOf } from './txn.js';
 import { txnAnswer } from './txn-answer.js';
 
 const newest = revisionOf(0);
-/** Nested txns can have more ranges than a function can have arguments. */
+/**
+ * Permissions are checked in batches, because nested txns can have more ranges than a function call can have arguments.
+ */
 const needsAtOnce = 10_000;
 
 export function serveKv(table: Handlers): void {
@@ -49,7 +51,8 @@ function onRange(request: RangeRequest, call: UnaryCall<RangeResponseIn>): void 
   const asked = rangeQueryOf(request);
   const query = asked.revision < 0 ? { ...asked, revision: newest } : asked;
   call.require(need.keys('read', query.key, query.end));
-  // A revision that another member has told of is on its way here: etcd's clients read several keys so, from whichever member.
+  // Even a serializable read waits if it asks for a revision that this member has not applied yet. etcd clients read
+  // several keys at one revision, from any member.
   const isHere = query.revision <= call.revision;
   call.readAt(request.serializable && isHere ? asItIs : undefined, (machine) => {
     const allowed = confined(call.rights, query);
@@ -103,7 +106,10 @@ function onTxn(request: TxnRequest, call: UnaryCall<TxnResponseIn>): void {
   });
 }
 
-/** Comparing the stored value of an instance would reveal the secrets of its checks byte by byte. */
+/**
+ * Authorizes value comparisons on instances, which could otherwise reveal the secrets in their health checks byte by
+ * byte.
+ */
 function requireValueCompares(call: UnaryCall<TxnResponseIn>, { compares, success, failure }: TxnCommand): void {
   for (const { key, end, target } of compares)
     if (target.kind === 'value' && key.startsWith(REGISTRY_ROOT))
@@ -118,7 +124,7 @@ function requireReads(call: UnaryCall<TxnResponseIn>, txn: TxnCommand): void {
   for (let at = 0; at < needs.length; at += needsAtOnce) call.require(...needs.slice(at, at + needsAtOnce));
 }
 
-/** Of both branches (etcd). */
+/** Collects the read permissions that a txn needs. As in etcd, both branches count. */
 function readsOf({ compares, success, failure }: TxnCommand, needs: Need[] = []): Need[] {
   for (const { key, end } of compares) needs.push(need.keys('read', key, end));
   for (const operation of [...success, ...failure]) {

@@ -3,7 +3,10 @@ import type { Handlers } from '../../server/grpc/handlers.js';
 import type { Method } from '../../wire/proto/schema.js';
 import { checkLeader } from './watch-leader.js';
 
-/** Refuses unary calls that ask for a member with a leader when there is none. Streams see to that themselves, for as long as they last. */
+/**
+ * Rejects unary calls that require a leader when there is none. Streams enforce this themselves for their entire
+ * lifetime.
+ */
 export class LeaderRequired implements Handlers {
   readonly serverStream: Handlers['serverStream'];
   readonly bidi: Handlers['bidi'];

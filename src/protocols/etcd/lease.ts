@@ -1,4 +1,4 @@
-/** `etcdserverpb.Lease`. */
+/** Implements the `etcdserverpb.Lease` service. */
 
 import { type Key, keyBytes, type LeaseId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -28,9 +28,12 @@ import { etcdHeader } from './header.js';
 import { int64OfLease, leaseIdOf, numberOf } from './int64.js';
 import { LeaderMonitor } from './watch-leader.js';
 
-/** Seconds: one and a half of etcd's election timeouts, rounded up. A shorter TTL is made so long without a word. */
+/**
+ * Minimum lease TTL in seconds: 1.5 times etcd's election timeout, rounded up. A shorter TTL is silently raised to
+ * this.
+ */
 const leastTtl = 2;
-/** Seconds. */
+/** Maximum lease TTL in seconds. */
 const mostTtl = 9_000_000_000;
 
 export function serveLease(table: Handlers, replica: Replica): void {
@@ -56,12 +59,15 @@ export function serveLease(table: Handlers, replica: Replica): void {
   table.unary(leaseService.leaseLeases, onLeases);
 }
 
-/** A lease that the native API granted need not have whole seconds. */
+/** Rounds a TTL up to whole seconds, because leases from the native API have millisecond TTLs. */
 function wholeTtl(ttlMs: number): number {
   return Math.ceil(ttlMs / 1_000);
 }
 
-/** Whole seconds that are sure to be left: since the cluster clock's last tick a little time has passed. */
+/**
+ * Returns the whole seconds that are certain to remain, given that some time has passed since the cluster clock's last
+ * tick.
+ */
 function remainingTtl(remainingMs: number): number {
   return Math.max(0, Math.floor((remainingMs - 1) / 1_000));
 }
@@ -86,7 +92,7 @@ function onRevoke(request: LeaseRevokeRequest, call: UnaryCall<LeaseRevokeRespon
       call.reply({ header: etcdHeader(call.replica, revision) });
     });
   if (memberChecksLeaseOwners(call.machine)) {
-    // A member that lags would not know that the lease is a session.
+    // Wait for a read barrier, because a lagging member might not know that the lease belongs to a session.
     call.require(need.lease);
     call.readAt(undefined, revoke);
   } else revoke();
@@ -112,7 +118,10 @@ function onTimeToLive(request: LeaseTimeToLiveRequest, call: UnaryCall<LeaseTime
   });
 }
 
-/** In the order in which they expire, as etcd lists them. Private leases, and those of services that the caller may not read, are left out. */
+/**
+ * Lists leases in order of expiry, as etcd does. Private leases, and leases of services that the caller may not read,
+ * are omitted.
+ */
 function onLeases(_request: LeaseLeasesRequest, call: UnaryCall<LeaseLeasesResponseIn>): void {
   call.require(need.lease);
   call.readAt(undefined, (machine) => {
@@ -139,7 +148,10 @@ function isPrivate(call: Access, id: LeaseId, keys: readonly Key[]): boolean {
   return keys.length === 0 && !call.rights.isAdmin && call.machine.isForeignLease(id, call.caller.principal);
 }
 
-/** Without the reserved keys that the caller may not read. @throws QuorateError when it may not read one of the others (etcd) */
+/**
+ * Filters out the reserved keys that the caller may not read.
+ * @throws QuorateError if the caller may not read an ordinary key, as in etcd
+ */
 function visible(call: Access, keys: readonly Key[]): readonly Key[] {
   const { rights } = call;
   return keys.filter((key) => {

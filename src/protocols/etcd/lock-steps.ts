@@ -19,23 +19,23 @@ import { etcdError, withCode } from './errors.js';
 import { etcdHeader } from './header.js';
 import { leaseIdOf } from './int64.js';
 
-/** Of a lease that a caller leaves to the member to grant (etcd). */
+/** As in etcd, the TTL of the lease that the member creates when a request specifies none. */
 const sessionTtlMs = 60_000;
 
-/** What a txn answered, and the store's revision after it. */
+/** A command's result and the store's revision after it. */
 export interface Done<R extends Result> {
   readonly result: R;
   readonly revision: Revision;
 }
 
-/** A caller's own key among those of a lock or an election. */
+/** A caller's key in the queue of a lock or election. */
 export interface Claim {
   readonly key: Key;
-  /** The claims before it are those with a smaller one. */
+  /** Determines the queue order: claims with a lower create revision come first. */
   readonly createRevision: Revision;
 }
 
-/** A handler that takes steps and answers with what they lead to. They end when the caller is gone. */
+/** Builds a unary handler from a multi-step async function. The steps are canceled when the caller disconnects. */
 export function inSteps<Req, Res extends object>(
   needsOf: (request: Req) => readonly Need[],
   act: (steps: Steps, request: Req) => Promise<Res>,
@@ -46,7 +46,8 @@ export function inSteps<Req, Res extends object>(
       call.beginLongWait();
       call.waitsForOthers = true;
     });
-    // After the handler, where this member would refuse a command by rights that may be old: the machine decides.
+    // Start after the handler returns. Inside it, this member would reject commands based on possibly stale
+    // permissions, but the state machine should decide.
     const answer = Promise.resolve()
       .then(() => act(steps, request))
       .catch((thrown: unknown) => {
@@ -58,8 +59,8 @@ export function inSteps<Req, Res extends object>(
 }
 
 /**
- * etcd's lock and election services are clients of its other services, so what these refuse arrives with its text but as "unknown". Anything else that
- * is thrown stays as it is.
+ * etcd's lock and election services are clients of its other services, so their errors keep the message but get the
+ * code UNKNOWN. Exceptions other than QuorateError pass through unchanged.
  */
 export function clientError(thrown: unknown): unknown {
   return thrown instanceof QuorateError ? withCode(Code.UNKNOWN, thrown) : thrown;
@@ -79,7 +80,10 @@ export function needsToSee({ name }: { readonly name: Uint8Array }): Need[] {
   return [need.keys('read', prefix, prefixEnd(prefix))];
 }
 
-/** Without a lease the caller's key may be any under the name. */
+/**
+ * Returns the permissions needed to lock or campaign. Without a lease, the caller's key could be any key under the
+ * name.
+ */
 export function needsToClaim(request: { readonly name: Uint8Array; readonly lease: string }): Need[] {
   const prefix = claimPrefix(request.name);
   const write =
@@ -89,7 +93,9 @@ export function needsToClaim(request: { readonly name: Uint8Array; readonly leas
   return [write, ...needsToSee(request)];
 }
 
-/** The key of a lease under a name: its id as Go prints it in hex, with a sign if it is negative. */
+/**
+ * Returns a lease's key under a lock or election name. The ID is in hex as Go prints it, with a sign if it is negative.
+ */
 export function claimKey(prefix: Key, lease: string): Key {
   return `${prefix}${BigInt(lease).toString(16)}` as Key;
 }
@@ -102,7 +108,9 @@ export function putOf(key: Key, value: Uint8Array, lease: LeaseId): PutCommand {
   return { kind: 'put', key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
 }
 
-/** The oldest or newest key of a prefix, of those created at most at a revision (0: whenever). */
+/**
+ * Builds a query for the oldest or newest key under a prefix, among keys created at or before a revision (0 means any).
+ */
 export function firstOf(prefix: Key, order: 'ascend' | 'descend', maxCreateRevision = revisionOf(0)): RangeQuery {
   return { ...rangeOf(prefix, prefixEnd(prefix)), limit: 1, sortOrder: order, sortTarget: 'create', maxCreateRevision };
 }
@@ -126,30 +134,30 @@ export function rangeOf(key: Key, end?: Key): RangeQuery {
   };
 }
 
-/** The first key that a range of a txn found. */
+/** Returns the first key found by the range operation at this position in a txn. */
 export function foundIn({ responses }: TxnResult, position: number): KeyVersion | undefined {
   const response = responses[position];
   return response?.kind === 'range' ? response.items[0] : undefined;
 }
 
 /**
- * The steps of one call that locks, campaigns or observes, one after the other. cancel() ends a step that only waits; a command that is on its way is
- * seen to its end, so that what it wrote can be taken back.
+ * Runs the sequential steps of a lock, campaign or observe call. cancel() interrupts a step that is only waiting. A
+ * command in flight runs to completion, so that its write can be undone.
  */
 export class Steps implements Waiting {
   private waiting: { readonly running: Waiting; readonly reject: (error: QuorateError) => void } | undefined;
   private over = false;
 
   /**
-   * @param call whose steps they are
-   * @param onLongWait from now on the call waits for other callers
+   * @param call the call that the steps belong to
+   * @param onLongWait called when the call starts waiting for other clients
    */
   constructor(
     private readonly call: Access,
     private readonly onLongWait?: () => void,
   ) {}
 
-  /** Of what the member holds now. */
+  /** A response header at this member's current revision. */
   get header(): ResponseHeaderIn {
     return this.headerAt(this.call.revision);
   }
@@ -158,7 +166,10 @@ export class Steps implements Waiting {
     return etcdHeader(this.call.replica, revision);
   }
 
-  /** What a range finds in what the member holds now. @throws QuorateError when the caller has lost what it needs */
+  /**
+   * Runs a range query against this member's current state.
+   * @throws QuorateError if the caller no longer has the required permissions
+   */
   find(query: RangeQuery): readonly KeyVersion[] {
     const { call } = this;
     const denial = call.caller.denialOf(call.caller.needs);
@@ -178,7 +189,7 @@ export class Steps implements Waiting {
     return this.over;
   }
 
-  /** @throws QuorateError what the machine or the cluster refused */
+  /** @throws QuorateError if the state machine or the cluster rejects the command */
   submit<Kind extends Command['kind']>(
     command: Command & { readonly kind: Kind },
     deadlineMs = this.call.waitUntil,
@@ -196,7 +207,10 @@ export class Steps implements Waiting {
     });
   }
 
-  /** Then, if the key was created at this revision (0: is not there), else otherwise. */
+  /**
+   * Runs `success` if the key was created at the claim's revision (0 means that it does not exist), and `failure`
+   * otherwise.
+   */
   txn(
     { key, createRevision }: Claim,
     success: readonly Operation[],
@@ -212,7 +226,7 @@ export class Steps implements Waiting {
     return this.submit({ kind: 'txn', compares: [compare], success, failure }, deadlineMs);
   }
 
-  /** The lease of a request; one that is granted now when it has none. */
+  /** Returns the request's lease, or creates one if the request has none. */
   async lease(int64: string): Promise<LeaseId> {
     if (int64 !== '0') return leaseIdOf(int64);
     const granted = await this.submit({ kind: 'leaseGrant', id: NO_LEASE, ttlMs: sessionTtlMs });
@@ -229,7 +243,10 @@ export class Steps implements Waiting {
     );
   }
 
-  /** Waits until `seen` answers true to a version written to the range after the revision, or a compaction makes it worth another look. */
+  /**
+   * Waits until `seen` returns true for a version written to the range after the revision. Also returns after a
+   * compaction, so the caller must recheck.
+   */
   until(range: KeyRange, after: Revision, seen: (version: KeyVersion) => boolean): Promise<void> {
     this.onLongWait?.();
     const isHidden = ({ key }: KeyVersion): boolean => isReserved(key) && this.call.rights.hidesReserved(range);
@@ -249,7 +266,7 @@ export class Steps implements Waiting {
     });
   }
 
-  /** Waits until no claim of the prefix is older. */
+  /** Waits until there is no older claim under the prefix. */
   async turnOf(prefix: Key, claim: Claim): Promise<void> {
     const older = firstOf(prefix, 'descend', revisionOf(claim.createRevision - 1));
     for (;;) {
@@ -261,11 +278,11 @@ export class Steps implements Waiting {
     }
   }
 
-  /** Takes a claim back, whatever became of the caller. If that fails, the claim ends with its lease. */
+  /** Deletes a claim, even if the caller has disconnected. If that fails, the claim expires with its lease. */
   async release(claim: Claim): Promise<void> {
     const remove: Operation = { kind: 'deleteRange', key: claim.key, end: undefined, prevKv: false };
     try {
-      // The caller may be gone, and its time over.
+      // Use a fresh deadline, because the caller's may have passed.
       await this.txn(claim, [remove], [], performance.now() + limits.etcdWaitMs);
     } catch (thrown) {
       if (!(thrown instanceof QuorateError)) throw thrown;
@@ -293,7 +310,7 @@ export class Steps implements Waiting {
   }
 }
 
-/** @throws QuorateError what etcd says to a key that is empty, or to more than fits in a request */
+/** @throws QuorateError with etcd's error for an empty key or an oversized request */
 export function checkSize(key: Key, value: Uint8Array): void {
   if (key.length === 0) throw etcdError('EmptyKey');
   if (key.length + value.length > limits.commandBytes) throw etcdError('RequestTooLarge');
@@ -304,5 +321,5 @@ function errorOf({ reason, message, metadata }: Failure): QuorateError {
 }
 
 function cancelled(): QuorateError {
-  return new QuorateError('CANCELLED', 'the caller is gone');
+  return new QuorateError('CANCELLED', 'the caller has disconnected');
 }

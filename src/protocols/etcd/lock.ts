@@ -27,7 +27,10 @@ import {
 
 const noValue = Buffer.alloc(0);
 
-/** `v3lockpb.Lock`: whoever has the oldest key under a name holds the lock, until the key is deleted or its lease ends. */
+/**
+ * Implements the `v3lockpb.Lock` service. The owner of the oldest key under a name holds the lock until the key is
+ * deleted or its lease expires.
+ */
 export function serveLock(table: Handlers): void {
   table.unary(lockService.lock, inSteps(needsToClaim, lock));
   table.unary(

@@ -1,4 +1,7 @@
-/** Snapshots as etcd's clients save them: storage/snapshot-layout.ts has the layout, which passes their check. */
+/**
+ * Backups through etcd's Snapshot RPC. storage/snapshot-layout.ts defines the file layout, which passes the integrity
+ * check of etcd's clients.
+ */
 
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
@@ -8,7 +11,7 @@ import type { Image } from '../../storage/store.js';
 import { SnapshotResponse } from '../../wire/proto/gen/etcd.js';
 import { etcdClusterVersion as version } from './version.js';
 
-/** Streams the member's image, chunk by chunk as the caller reads them. */
+/** Streams a snapshot of this member's state, one chunk at a time as the client reads. */
 export function streamEtcdSnapshot(call: StreamingCall): Running {
   return new EtcdSnapshotSender(call).start();
 }
@@ -23,7 +26,8 @@ class EtcdSnapshotSender extends ImageSender {
 
   protected chunkMessage(chunk: Uint8Array): Buffer {
     this.sent += chunk.byteLength;
-    // How long an image is shows at its end; what is on disk is near. Only the last message may say that nothing remains: some clients stop there.
+    // The snapshot's size is unknown until the end, so estimate it from the size on disk. Only the last message may
+    // report 0 remaining bytes, because some clients stop there.
     const remaining = Math.max(0, this.diskBytes - this.sent) + HASH_BYTES;
     return SnapshotResponse.encode({ remaining_bytes: remaining, blob: chunk, version });
   }

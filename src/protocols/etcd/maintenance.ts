@@ -1,4 +1,4 @@
-/** `etcdserverpb.Maintenance`. */
+/** Implements the `etcdserverpb.Maintenance` service. */
 import { Code, QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { need } from '../../core/model/grant.js';
@@ -33,7 +33,7 @@ import { etcdClusterVersion, etcdVersion } from './version.js';
 export function serveMaintenance(table: Handlers): void {
   table.unary(maintenanceService.alarm, onAlarm);
   table.unary(maintenanceService.status, onStatus);
-  // Space of what was deleted is given back all the time. etcd answers without a header.
+  // Defragment is a no-op, because disk space is reclaimed continuously. As in etcd, the response has no header.
   table.unary(maintenanceService.defragment, (_request, call) => {
     call.require(need.members);
     call.reply({});
@@ -47,7 +47,7 @@ export function serveMaintenance(table: Handlers): void {
 
 const alarmNames: Partial<Record<AlarmKind, keyof typeof AlarmType>> = { corrupt: 'CORRUPT', nospace: 'NOSPACE' };
 
-/** Those that etcd has, too, under its names. */
+/** Returns the active alarms that have an etcd equivalent, under etcd's names. */
 function alarmsOf({ alarms }: Member) {
   return alarms.flatMap(({ kind, member }) => {
     const name = alarmNames[kind];
@@ -55,11 +55,14 @@ function alarmsOf({ alarms }: Member) {
   });
 }
 
-/** An alarm ends when its cause does, so none is taken back by hand: the answer names those that were. */
+/**
+ * An alarm clears itself when its cause ends. Deactivation is therefore a no-op, and its response lists no deactivated
+ * alarms.
+ */
 function onAlarm({ action, alarm: wanted }: AlarmRequest, call: UnaryCall<AlarmResponseIn>): void {
   call.require(action === AlarmAction.GET ? need.status : need.members);
   if (action === AlarmAction.ACTIVATE)
-    throw otherEtcdError(Code.UNIMPLEMENTED, 'etcdserver: alarms cannot be raised by hand');
+    throw otherEtcdError(Code.UNIMPLEMENTED, 'etcdserver: alarms cannot be activated manually');
   const listed = action === AlarmAction.GET ? alarmsOf(call.replica) : [];
   const alarms = listed.map(({ name, member }) => ({ memberID: member, alarm: AlarmType[name] }));
   call.reply({
@@ -87,7 +90,7 @@ async function statusOf(replica: Member, revision: () => Revision): Promise<Stat
     raftAppliedIndex: appliedIndex,
     errors: [
       ...(leader === undefined ? ['etcdserver: no leader'] : []),
-      // As etcd's protobuf library prints an alarm, with the space at its end.
+      // Matches how etcd's protobuf library prints an alarm, including the trailing space.
       ...alarmsOf(replica).map(({ name, member }) => `memberID:${member} alarm:${name} `),
     ],
     isLearner: replica.members.find(({ id }) => id === replica.memberId)?.learner ?? false,
@@ -97,10 +100,16 @@ async function statusOf(replica: Member, revision: () => Revision): Promise<Stat
   };
 }
 
-/** A CRC is linear: those of two revisions give a short value away. So it is for who may have all values anyway. */
+/**
+ * Hashing requires the permission to take a snapshot. A CRC is linear, so the hashes of two revisions can reveal a
+ * short value.
+ */
 const hashNeed = need.snapshot;
 
-/** etcd hashes its whole file here, which no two members need to have equal; the content says more. */
+/**
+ * Hashes the key space. etcd hashes its entire database file here, which can differ between healthy members and is
+ * therefore less useful.
+ */
 function onHash(_request: HashRequest, call: UnaryCall<HashResponseIn>): void {
   call.require(hashNeed);
   hashed(call, call.revision, (hash) => ({ header: etcdHeader(call.replica, call.revision), hash }));
@@ -116,7 +125,7 @@ function onHashKv({ revision }: HashKVRequest, call: UnaryCall<HashKVResponseIn>
     hashed(call, at, (hash) => ({
       header: etcdHeader(call.replica, call.revision),
       hash,
-      // Nothing was ever compacted: etcd says -1, not 0.
+      // etcd reports -1 rather than 0 if nothing has been compacted.
       compact_revision: compactedRevision === 0 ? -1 : compactedRevision,
       hash_revision: at,
     }));
@@ -132,14 +141,14 @@ function hashed<Res extends object>(call: UnaryCall<Res>, at: Revision, answer: 
   });
 }
 
-/** A follower only refuses, which takes no quorum. */
+/** A follower rejects the request immediately, which needs no quorum. */
 function onMoveLeader(request: MoveLeaderRequest, call: UnaryCall<MoveLeaderResponseIn>): void {
   call.require(need.members);
   if (call.replica.status().leader !== call.replica.memberId) throw etcdError('NotLeader');
   call.ifAllowed(need.members, () => moveLeader(request, call));
 }
 
-/** etcd answers without a header. */
+/** Transfers leadership. As in etcd, the response has no header. */
 function moveLeader({ targetID }: MoveLeaderRequest, call: UnaryCall<MoveLeaderResponseIn>): void {
   const { replica } = call;
   const target = replica.members.find(({ id }) => String(id) === targetID);
@@ -164,5 +173,5 @@ function tookTooLong(): Error {
 
 function onDowngrade(_request: object, call: UnaryCall<DowngradeResponseIn>): void {
   call.require(need.members);
-  throw otherEtcdError(Code.UNIMPLEMENTED, 'etcdserver: there is no older version to go back to');
+  throw otherEtcdError(Code.UNIMPLEMENTED, 'etcdserver: downgrade is not supported');
 }

@@ -1,4 +1,4 @@
-/** The traffic with each other member, under etcd's names and labels. */
+/** Metrics for the traffic with each peer, under etcd's names and labels. */
 import type { Histogram } from '../../base/histogram.js';
 import type { MemberId } from '../../base/ids.js';
 import type { MetricsPage } from '../../server/http/metrics-page.js';
@@ -12,13 +12,21 @@ export type TrafficByPeer = ReadonlyMap<MemberId, Traffic>;
 export function addPeerMetrics(page: MetricsPage, peers: TrafficByPeer): void {
   const by = <Field extends keyof Traffic>(label: 'To' | 'From', field: Field) =>
     [...peers].map(([id, traffic]) => [{ [label]: id.toString(16) }, traffic[field]] as const);
-  page.counter('etcd_network_peer_sent_bytes_total', 'Bytes sent to a member.', by('To', 'sentBytes'));
-  page.counter('etcd_network_peer_received_bytes_total', 'Bytes from a member.', by('From', 'receivedBytes'));
-  page.counter('etcd_network_peer_sent_failures_total', 'Messages that could not be sent.', by('To', 'sendFailures'));
+  page.counter('etcd_network_peer_sent_bytes_total', 'Bytes sent to a peer.', by('To', 'sentBytes'));
+  page.counter('etcd_network_peer_received_bytes_total', 'Bytes received from a peer.', by('From', 'receivedBytes'));
+  page.counter(
+    'etcd_network_peer_sent_failures_total',
+    'Messages that could not be sent to a peer.',
+    by('To', 'sendFailures'),
+  );
   page.counter(
     'etcd_network_peer_received_failures_total',
-    'Messages that came broken.',
+    'Malformed messages received from a peer.',
     by('From', 'receiveFailures'),
   );
-  page.histogram('etcd_network_peer_round_trip_time_seconds', 'Pings to a member.', by('To', 'roundTrips'));
+  page.histogram(
+    'etcd_network_peer_round_trip_time_seconds',
+    'Round-trip time of pings to a peer.',
+    by('To', 'roundTrips'),
+  );
 }

@@ -1,4 +1,4 @@
-/** etcd's Put and DeleteRange: what they ask for, and their answers. */
+/** Converts etcd's Put and DeleteRange requests to commands, and their results to responses. */
 
 import type { DeleteRangeCommand, DeleteRangeResult, PutCommand, PutResult } from '../../core/machine/types.js';
 import type {

@@ -1,4 +1,4 @@
-/** Long ranges in pieces, so that other work goes on between them. */
+/** Reads large ranges page by page, so that other work can run in between. */
 import { present } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Key, Revision } from '../../base/ids.js';
@@ -11,12 +11,15 @@ import { checkAnswerSize } from '../../server/call/answer-size.js';
 import type { Step } from '../../server/call/long-work.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 
-/** How often a read of the current revision begins again because that was compacted meanwhile. Then it is done in one piece. */
+/**
+ * How many times a read of the current revision restarts because that revision was compacted. After that it reads
+ * everything in one step.
+ */
 const attempts = 3;
 
 /**
- * Reads what the machine would answer, and the store's revision when the read began. `answer` gives the steps that answer the call with it; the last one
- * returns true.
+ * Reads a range incrementally and passes the result, with the store's revision at the start of the read, to `respond`.
+ * That callback returns a step function, which is called until it returns true.
  */
 export function readRange(
   call: Pick<UnaryCall<object>, 'inTurns' | 'reserveAnswer'>,
@@ -51,24 +54,24 @@ export function readRange(
   });
 }
 
-/** A read of one revision, page by page. */
+/** A paginated read of one revision. */
 interface Pages {
-  /** The store's revision when the read began. */
+  /** The store's revision when the read started. */
   readonly current: Revision;
-  /** Keys and values that are sure to be in the answer. */
+  /** Bytes of keys and values that are certain to be in the response. */
   readonly bytes: number;
-  /** After the last page. */
+  /** The result, valid after the last page. */
   readonly result: RangeResult;
   /**
-   * Reads the next page; true: it was the last.
+   * Reads the next page. Returns true if it was the last one.
    * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
    */
   next(machine: Machine): boolean;
 }
 
-/** In key order, and unfiltered. */
+/** Reads a range in key order, without filters. */
 export class PlainPages implements Pages {
-  /** What was found and is wanted. Who arranges them may leave some out between pages. */
+  /** The items found so far. SortedPages may discard some between pages. */
   items: KeyVersion[] = [];
   bytes = 0;
   private count = 0;
@@ -87,7 +90,7 @@ export class PlainPages implements Pages {
     return { kind: 'range', items, count, more: !query.countOnly && count > this.taken + items.length };
   }
 
-  /** Hands over what was found so far, which the result then leaves out. */
+  /** Removes and returns the items found so far. They are not included in `result`. */
   take(): KeyVersion[] {
     this.taken += this.items.length;
     return this.items.splice(0);
@@ -116,7 +119,7 @@ export class PlainPages implements Pages {
     return false;
   }
 
-  /** How many items are still to come; what is behind them is only counted. */
+  /** The number of items still to be returned. Keys beyond that are only counted. */
   get wanted(): number {
     const { countOnly, limit } = this.query;
     if (countOnly) return 0;
@@ -124,7 +127,10 @@ export class PlainPages implements Pages {
   }
 }
 
-/** Filtered or sorted: first everything is looked at, mostly without values, then the values of what is left are read. */
+/**
+ * Reads a filtered or sorted range in two passes. The first scans all keys, usually without values, and the second
+ * reads the values of the remaining items.
+ */
 class ArrangedPages implements Pages {
   bytes = 0;
   private readonly looking: PlainPages;
@@ -148,7 +154,8 @@ class ArrangedPages implements Pages {
     const { query, looking } = this;
     if (!this.arranged) {
       if (!looking.next(machine)) {
-        // The rest can go. Never less than half of them: so sorting takes little, whatever the limit.
+        // Discard the items beyond the limit. Waiting until at least half can go keeps the cost of sorting low for any
+        // limit.
         if (query.limit > 0 && looking.items.length > 2 * query.limit)
           looking.items = this.arrange({ ...query, keysOnly: false });
         return false;
@@ -158,7 +165,7 @@ class ArrangedPages implements Pages {
     }
     const { arranged, items } = this;
     const next = arranged[items.length];
-    // One at a time: each may have a megabyte.
+    // Read one value per step, because each may be a megabyte.
     if (next) {
       const item = this.whole(machine, next);
       items.push(item);
@@ -167,7 +174,7 @@ class ArrangedPages implements Pages {
     return items.length === arranged.length;
   }
 
-  /** What a query leaves of what was found so far. */
+  /** Applies a query's filters, sort order and limit to the items found so far. */
   private arrange(query: RangeQuery): KeyVersion[] {
     const { items, more } = arrange(this.looking.items, query);
     this.more ||= more;
@@ -177,6 +184,6 @@ class ArrangedPages implements Pages {
   private whole(machine: Machine, { key }: KeyVersion): KeyVersion {
     const revision = this.query.revision === 0 ? this.current : this.query.revision;
     const one = { ...beforeArranging(this.query), key, end: undefined, revision, limit: 0, keysOnly: false };
-    return present(machine.range(one).items[0], 'what was found at a revision is there until that is compacted');
+    return present(machine.range(one).items[0], 'a key found at a revision exists until that revision is compacted');
   }
 }

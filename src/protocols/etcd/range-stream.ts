@@ -1,4 +1,4 @@
-/** `KV.RangeStream`: a range of one revision, read page by page as fast as the caller takes it. */
+/** Implements `KV.RangeStream`, which streams a range at one revision, page by page, as fast as the client reads. */
 import { Code } from '../../base/errors.js';
 import { revision as revisionOf } from '../../base/ids.js';
 import { confined } from '../../core/machine/auth/key-rights.js';
@@ -18,7 +18,7 @@ import { rangeQueryOf } from './range.js';
 import { PlainPages } from './range-pages.js';
 import { checkLeader } from './watch-leader.js';
 
-/** The one field of RangeStreamResponse. */
+/** The only field of RangeStreamResponse. */
 const RANGE_RESPONSE = 1;
 
 export function streamRange(request: RangeRequest, call: StreamingCall): Running {
@@ -28,7 +28,10 @@ export function streamRange(request: RangeRequest, call: StreamingCall): Running
   return new RangeStream(call, query).start(request.serializable);
 }
 
-/** Kubernetes takes UNIMPLEMENTED to mean that the server has no such method: nothing else here may fail with it. */
+/**
+ * Rejects unsupported options. Kubernetes takes UNIMPLEMENTED to mean that the server lacks this method, so no other
+ * failure may use that code.
+ */
 function streamedQueryOf(request: RangeRequest): RangeQuery {
   const query = rangeQueryOf(request);
   if (query.sortTarget !== 'key' || query.sortOrder === 'descend')
@@ -59,7 +62,10 @@ class RangeStream implements Running {
     this.barrier?.cancel();
   }
 
-  /** To go on without the keys under /quorate/ would pass a part of the range for the whole. */
+  /**
+   * Fails the stream if the caller loses access to /quorate/. Continuing without those keys would present a partial
+   * range as complete.
+   */
   checkRights(): void {
     if (this.showsReserved && this.call.rights.hidesReserved(this.query)) throw etcdError('PermissionDenied');
   }
@@ -74,11 +80,12 @@ class RangeStream implements Running {
     goOn();
   }
 
-  /** @returns whether there is another page, and room for it */
+  /** Sends one page. Returns true if there is another page and the stream has room for it. */
   private sendPage(pages: PlainPages): boolean {
     const { call } = this;
     const isLast = pages.next(call.machine);
-    // The keys that fill the limit wait while the rest is counted: Kubernetes reads no further, and takes revision and count from their message.
+    // Hold back the keys that reach the limit until the rest has been counted. Kubernetes stops reading at that message
+    // and takes the revision and count from it.
     if (!isLast && pages.wanted === 0) return true;
     const items = itemsAnswer(pages.take());
     if (!isLast) return call.write(messageOf(items));

@@ -1,4 +1,4 @@
-/** etcd's Range: what it asks for. */
+/** Converts etcd's Range requests to queries. */
 import type { Key } from '../../base/ids.js';
 import { keyOf } from '../../base/ids.js';
 import type { RangeQuery } from '../../core/machine/types.js';
@@ -10,8 +10,9 @@ const sortOrders = ['none', 'ascend', 'descend'] as const;
 const sortTargets = ['key', 'version', 'create', 'mod', 'value'] as const;
 
 /**
- * The query of a request. Negative limits and revisions mean none, which is the machine's business.
- * @throws QuorateError EmptyKey, InvalidSortOption (etcd 3.5; 3.4 takes an unknown order for none and dies of an unknown target)
+ * Converts a request to a query. A negative limit or revision counts as unset, which the state machine handles.
+ * @throws QuorateError EmptyKey, or InvalidSortOption as in etcd 3.5 (3.4 ignores an unknown order and crashes on an
+ * unknown target)
  */
 export function rangeQueryOf(request: RangeRequest): RangeQuery {
   const key = keyOfRequest(request.key);
@@ -41,7 +42,7 @@ export function keyOfRequest(bytes: Buffer): Key {
   return keyOf(bytes);
 }
 
-/** Undefined for an empty range end: the one key. */
+/** Converts a range end. Returns undefined if it is empty, which means a single key. */
 export function endOfRequest(bytes: Buffer): Key | undefined {
   return bytes.length === 0 ? undefined : keyOf(bytes);
 }

@@ -1,4 +1,4 @@
-/** The answer to a txn, by hand as those of hot-answers.ts. The bytes are those of TxnResponse. */
+/** A hand-written encoder for TxnResponse, like those in fast-responses.ts. */
 import { unreachable } from '../../base/assert.js';
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -15,7 +15,7 @@ const ofResponse = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
 const ofPut = { previous: 2 } as const;
 const ofDelete = { deleted: 2, previous: 3 } as const;
 
-/** An operation's answer, measured. */
+/** One operation's response and its encoded length. */
 interface Response {
   readonly result: OperationResult;
   readonly revision: number;
@@ -41,8 +41,8 @@ export function txnAnswer(result: TxnResult, replica: Member, after: Revision): 
 }
 
 /**
- * The answers inside a txn have a header with the revision only: before the txn's first change the one that it found, then the one that it makes. That
- * of a nested txn is empty (etcd).
+ * Computes the length and header of each operation's response. As in etcd, the header holds only a revision: the old
+ * one before the txn's first change, and the new one from then on. A nested txn has an empty header.
  */
 function measure({ responses }: TxnResult, revisions: { now: number; readonly after: number }): Response[] {
   return responses.map((result) => {

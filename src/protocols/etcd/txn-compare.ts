@@ -1,4 +1,4 @@
-/** The conditions of etcd's Txn. */
+/** Converts the comparisons of etcd's Txn requests. */
 import type { Compare, CompareTarget } from '../../core/machine/types.js';
 import type { Compare as CompareRequest } from '../../wire/proto/gen/etcd.js';
 import { leaseIdOf, numberOf } from './int64.js';
@@ -8,8 +8,8 @@ const operators = ['equal', 'greater', 'less', 'notEqual'] as const;
 const noValue = Buffer.alloc(0);
 
 /**
- * A value of another kind than the target's counts as absent, so as zero. Etcd holds an operator that it does not know for true wherever there is
- * something to compare, and takes both sides of a target that it does not know for equal.
+ * Converts a comparison, with etcd's edge cases. A value of the wrong type for the target counts as zero. An unknown
+ * operator is true whenever there is something to compare, and both sides of an unknown target count as equal.
  * @throws QuorateError EmptyKey
  */
 export function compareOf(request: CompareRequest): Compare {
@@ -18,7 +18,8 @@ export function compareOf(request: CompareRequest): Compare {
   const operator = operators[request.result];
   const target = targetOf(request);
   if (operator !== undefined && target !== undefined) return { operator, key, end, target };
-  // Versions are never negative; only a missing key has version 0, and it has no value to compare.
+  // Express the edge cases as version comparisons. Versions are never negative, and only a missing key, which has no
+  // value to compare, has version 0.
   if (target?.kind === 'value') return { operator: 'greater', key, end, target: { kind: 'version', value: 0 } };
   const holds = operator === undefined || operator === 'equal';
   return { operator: holds ? 'greater' : 'less', key, end, target: { kind: 'version', value: -1 } };

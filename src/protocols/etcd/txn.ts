@@ -1,4 +1,4 @@
-/** etcd's Txn: what it asks for. */
+/** Converts etcd's Txn requests to commands. */
 import { limits } from '../../base/limits.js';
 import { validateTxn } from '../../core/machine/commands/txn-validation.js';
 import type { Operation, TxnCommand } from '../../core/machine/types.js';
@@ -9,8 +9,8 @@ import { rangeQueryOf } from './range.js';
 import { compareOf } from './txn-compare.js';
 
 /**
- * The command of a request.
- * @throws QuorateError what the operations are refused with, in the order of the request; then TooManyOps; DuplicateKey at last
+ * Converts and validates a request.
+ * @throws QuorateError for the first invalid operation, then TooManyOps, and finally DuplicateKey
  */
 export function txnCommandOf(request: TxnRequest): TxnCommand {
   const txn = checkedTxn(request, limits.changesPerPublish);
@@ -18,7 +18,10 @@ export function txnCommandOf(request: TxnRequest): TxnCommand {
   return txn;
 }
 
-/** @param most elements that each list may have; lists of a nested txn have less by the longest list around them */
+/**
+ * @param maxOps the maximum length of each list. A nested txn's limit is reduced by the longest list of the enclosing
+ * txn.
+ */
 function checkedTxn({ compare, success, failure }: TxnRequest, most: number): TxnCommand {
   const longest = Math.max(compare.length, success.length, failure.length);
   if (longest > most) throw etcdError('TooManyOps');
@@ -35,17 +38,20 @@ function operationOf(operation: RequestOp, most: number): Operation {
   if (operation.request_put) return putCommandOf(operation.request_put);
   if (operation.request_delete_range) return deleteCommandOf(operation.request_delete_range);
   if (operation.request_txn) return checkedTxn(operation.request_txn, most);
-  // So does etcd call an operation that is none.
+  // etcd returns this error for an empty operation.
   throw etcdError('KeyNotFound');
 }
 
-/** Whether a txn that changes nothing may be answered from the state of any member: when all of its ranges may, and it has some. */
+/**
+ * Whether a read-only txn may be served from local state. It must have at least one range, and all its ranges must be
+ * serializable.
+ */
 export function isSerializable(request: TxnRequest): boolean {
   const ranges = rangesOf(request);
   return ranges.length > 0 && ranges.every((serializable) => serializable);
 }
 
-/** Of each range on any level whether it is serializable. */
+/** Returns the `serializable` flag of every range, including those in nested txns. */
 function rangesOf({ success, failure }: TxnRequest): boolean[] {
   return [...success, ...failure].flatMap(({ request_range, request_txn }) => {
     if (request_range) return [request_range.serializable];

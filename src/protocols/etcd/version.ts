@@ -1,4 +1,7 @@
-/** The etcd whose API and behaviour this is: what clients see that choose by version. Always plain x.y.z: clients take it apart as numbers. */
+/**
+ * The etcd version that Quorate emulates and reports to clients. It must be a plain x.y.z, because clients parse it as
+ * numbers.
+ */
 export const etcdVersion = '3.7.4';
-/** The version that a cluster of such members agrees on, and that it gives for its storage. */
+/** The version reported as etcd's cluster version and storage version. */
 export const etcdClusterVersion = '3.7.0';

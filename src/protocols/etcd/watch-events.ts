@@ -1,4 +1,4 @@
-/** The events of a revision as the bytes of a WatchResponse, made once for all watches that get the same. */
+/** Encodes a revision's events as WatchResponse bytes, once for all watches that receive the same events. */
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Machine } from '../../core/machine/machine.js';
@@ -7,26 +7,29 @@ import { type EventIn, WatchResponse, type WatchResponseIn } from '../../wire/pr
 import { _mvccpb_Event_EventType as EventType } from '../../wire/proto/gen/mvccpb/Event.js';
 import { keyValueOf } from './key-value.js';
 
-/** Which events a watch gets, and whether with the versions before them. */
+/** The event types that a watch receives, and whether they include the previous key-value. */
 export interface EventForm {
   readonly puts: boolean;
   readonly deletes: boolean;
   readonly previous: boolean;
 }
 
-/** Events in operation order, as they stand in a WatchResponse. */
+/** Events in operation order, encoded as fields of a WatchResponse. */
 export interface EncodedEvents {
   readonly count: number;
   readonly bytes: Buffer;
-  /** The last message that was made of these events alone. */
+  /** Caches the last message that was built from only these events. */
   told?: { readonly watch: string; readonly revision: Revision; readonly term: number; readonly message: Buffer };
 }
 
 const noEvents: EncodedEvents = { count: 0, bytes: Buffer.alloc(0) };
-/** Changes between two looks at the clock. */
+/** The number of changes encoded between two deadline checks. */
 const stride = 64;
 
-/** Encodes the changes of one revision, at once or in turns: reading previous versions may go to the disk. */
+/**
+ * Encodes the changes of one revision, either at once or incrementally, because reading previous versions may hit the
+ * disk.
+ */
 export class EventEncoder {
   private readonly parts: Buffer[] = [];
   private position = 0;
@@ -38,7 +41,7 @@ export class EventEncoder {
     private readonly form: EventForm,
   ) {}
 
-  /** @returns undefined: the time came before the end; call it again */
+  /** Returns undefined if the deadline passed before encoding finished. Call it again to continue. */
   encode(machine: Machine, until: number): EncodedEvents | undefined {
     const { changes, parts } = this;
     while (this.position < changes.length) {
@@ -64,17 +67,20 @@ export class EventEncoder {
   private eventOf(machine: Machine, { current, previous }: Change): EventIn {
     const event: EventIn = { kv: keyValueOf(current) };
     if (current.deleted) event.type = EventType.DELETE;
-    // What was live before the compacted revision may be gone: the event goes without it (etcd).
+    // As in etcd, omit `prev_kv` if the previous version may have been compacted.
     if (this.form.previous && previous && this.revision > machine.compactedRevision)
       event.prev_kv = keyValueOf(machine.read(previous));
     return event;
   }
 }
 
-/** By the array of changes that the hub shares between watches of equal ranges, then by form. */
+/**
+ * Caches encoded events by the changes array, which the hub shares among watches of the same range, and then by event
+ * options.
+ */
 const encoded = new WeakMap<readonly Change[], (EncodedEvents | undefined)[]>();
 
-/** At once, and shared. For a revision of few changes. */
+/** Encodes a small revision synchronously and caches the result. */
 export function encodeEvents(
   machine: Machine,
   revision: Revision,
@@ -94,12 +100,15 @@ export function encodeEvents(
   return events;
 }
 
-/** A message with these events: fields may stand in any order, and those that repeat are put together. */
+/** Builds a WatchResponse by concatenation. Protobuf allows fields in any order and merges repeated fields. */
 export function messageOf(head: WatchResponseIn, events: readonly EncodedEvents[]): Buffer {
   return Buffer.concat([WatchResponse.encode(head), ...events.map(({ bytes }) => bytes)]);
 }
 
-/** The same for a watch at the present. Many watches of one key have the same number, each on its own stream: they share the bytes. */
+/**
+ * Like messageOf, for a synced watch. Watches of one key on different streams often have the same watch ID, so they can
+ * share the bytes.
+ */
 export function sharedMessage(
   watch: string,
   revision: Revision,
@@ -115,7 +124,10 @@ export function sharedMessage(
   return message;
 }
 
-/** The same for a watch with `fragment`: one message, or several below limits.watchFragmentBytes of which all but the last say that more follows. */
+/**
+ * Like messageOf, for a watch with `fragment`. A response of limits.watchFragmentBytes or more is split, and all parts
+ * but the last are flagged as fragments.
+ */
 export function fragmentsOf(head: WatchResponseIn, events: readonly EncodedEvents[]): Buffer[] {
   const whole = messageOf(head, events);
   if (whole.length < limits.watchFragmentBytes) return [whole];
@@ -138,11 +150,11 @@ export function fragmentsOf(head: WatchResponseIn, events: readonly EncodedEvent
   return messages;
 }
 
-/** Each event with its tag and length. */
+/** Yields each encoded event, including its tag and length. */
 function* eventsIn(bytes: Buffer): Iterable<Buffer> {
   let start = 0;
   while (start < bytes.length) {
-    // One byte of tag: the number of the field is below 16.
+    // The tag is one byte, because the field number is below 16.
     let position = start + 1;
     let length = 0;
     let scale = 1;

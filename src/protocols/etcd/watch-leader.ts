@@ -1,18 +1,21 @@
-/** Callers that ask for a member with a leader (`hasleader` in the metadata; the Go client's WithRequireLeader). */
+/** Support for clients that require a leader (`hasleader` metadata, set by the Go client's WithRequireLeader). */
 import type { QuorateError } from '../../base/errors.js';
 import type { Access, Member } from '../../server/call/access.js';
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
 import { etcdError } from './errors.js';
 
-/** etcd looks once in an election timeout (one second by default), and ends streams when three looks in a row found no leader. */
+/**
+ * etcd checks for a leader once per election timeout (one second by default), and ends streams after three failed
+ * checks in a row.
+ */
 const lookMs = 1_000;
 export const leaderGraceMs = 3 * lookMs;
 
 /**
- * Whether the caller asks for a leader. An election is no lack of one: etcd refuses new callers during each, and who comes from the leader that has just died
- * would be told to go away once more.
- * @throws QuorateError etcd's "no leader" when it does and there has been none for long
+ * Returns whether the caller requires a leader. Unlike in etcd, a brief election is not an error, because a client that
+ * fails over from the dead leader would be rejected again.
+ * @throws QuorateError etcd's "no leader" if the caller requires a leader and there has been none for the grace period
  */
 export function checkLeader(
   { replica, metadata }: Pick<Access, 'replica' | 'metadata'>,
@@ -25,7 +28,10 @@ export function checkLeader(
 
 type OnLost = (error: QuorateError) => void;
 
-/** Ends the streams that need a leader when this member has had none for long. Quiet while there are no such streams. */
+/**
+ * Ends the streams that require a leader once this member has had none for the grace period. No timer runs while there
+ * are no such streams.
+ */
 export class LeaderMonitor {
   private readonly streams = new Set<OnLost>();
   private timer: NodeJS.Timeout | undefined;
@@ -36,7 +42,7 @@ export class LeaderMonitor {
   ) {}
 
   /**
-   * For a stream that begins: it fails when the leader is lost for long, and not after cancel().
+   * Monitors a new stream and fails it if the leader stays lost. cancel() stops the monitoring.
    * @throws QuorateError etcd's "no leader"
    */
   watch(call: Pick<StreamingCall, 'replica' | 'metadata' | 'fail'>): Running {

@@ -6,10 +6,10 @@ import { _etcdserverpb_WatchCreateRequest_FilterType as FilterType } from '../..
 import { numberOf } from './int64.js';
 import type { EventForm } from './watch-events.js';
 
-/** What a watch is asked to do. */
+/** The parameters of a watch. */
 export interface WatchOrder {
   readonly range: KeyRange;
-  /** 0: from now on. May lie in the future. */
+  /** 0 starts from the current revision. A future revision is allowed. */
   readonly startRevision: number;
   readonly form: EventForm;
   readonly fragment: boolean;
@@ -17,13 +17,13 @@ export interface WatchOrder {
 }
 
 export function watchedKeysOf(request: WatchCreateRequest): KeyRange {
-  // The least key that there can be stands for none (etcd).
+  // As in etcd, an empty key means the smallest possible key.
   const key = keyOf(request.key.length === 0 ? Buffer.of(0) : request.key);
   const end = request.range_end.length === 0 ? undefined : keyOf(request.range_end);
   return { key, end };
 }
 
-/** Undefined: the range is empty, which etcd refuses for a watch. */
+/** Parses a create request. Returns undefined if the range is empty, which etcd rejects for a watch. */
 export function orderOf(request: WatchCreateRequest): WatchOrder | undefined {
   const { key, end } = watchedKeysOf(request);
   if (end !== undefined && end !== TO_THE_END && end <= key) return undefined;
@@ -40,7 +40,7 @@ export function orderOf(request: WatchCreateRequest): WatchOrder | undefined {
   };
 }
 
-/** The estimated heap of a watch. The hub's index keeps a second copy of its keys. */
+/** Estimates a watch's heap usage. The hub's index keeps a second copy of its keys. */
 export function memoryOf({ range: { key, end } }: WatchOrder): number {
   return 1_024 + 2 * (key.length + (end?.length ?? 0));
 }

@@ -1,4 +1,4 @@
-/** A stream of `etcdserverpb.Watch`: many watches, each with an id. */
+/** One `etcdserverpb.Watch` stream, which multiplexes many watches by ID. */
 import { Code, QuorateError } from '../../base/errors.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -18,7 +18,7 @@ import { type EncodedEvents, fragmentsOf, sharedMessage } from './watch-events.j
 import { memoryOf, orderOf, watchedKeysOf } from './watch-request.js';
 import { WatchedRange, type WatchHost } from './watched-range.js';
 
-/** Stands for no watch, or for all of the stream. */
+/** The watch ID that means no watch, or all watches on the stream. */
 const NO_WATCH = '-1';
 const duplicateId = 'mvcc: duplicate watch ID provided on the WatchStream';
 const emptyRange = 'mvcc: watcher range is empty';
@@ -29,33 +29,36 @@ const goCodeNames: Readonly<Record<number, string>> = {
   16: 'Unauthenticated',
 };
 
-/** As Go prints a status: clients compare the whole text. */
+/** Formats a denial as Go prints a gRPC status, because clients compare the entire string. */
 function cancelReasonOf(denial: QuorateError): string {
   const { code, text } = etcdTextOf(denial);
   return `rpc error: code = ${goCodeNames[code] ?? 'Unknown'} desc = ${text}`;
 }
 
 export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
-  /** By id. A watch that a compaction has ended keeps its id until it is cancelled (etcd). */
+  /** Watches by ID. As in etcd, a watch that was ended by a compaction keeps its ID until it is canceled. */
   private readonly watches = new Map<string, WatchedRange>();
   private nextId = 0;
-  /** Nothing may be written until the stream has drained. */
+  /** Backpressure: nothing may be written until the stream has drained. */
   full = false;
   private ended = false;
-  /** What has to be said and found no room: the rest of a revision in fragments. */
+  /** Messages waiting for the stream to drain, such as the remaining fragments of a revision. */
   private readonly queue: Buffer[] = [];
   private progressTimer: NodeJS.Timeout | undefined;
   private holdTimer: NodeJS.Timeout | undefined;
-  /** A progress request waits for watches that are catching up. */
+  /** Set while a progress request waits for watches that are catching up. */
   private progressWanted = false;
   private looking = false;
-  /** While the member catches up: answers go in the order of the requests, by which clients tell whose they are. */
+  /**
+   * Requests queued while this member catches up. Responses must stay in request order, because clients match them by
+   * position.
+   */
   private postponed: WatchRequest[] | undefined;
   private readonly openedWithUsers: boolean;
 
   /**
-   * @param progressMs how long a watch with progress_notify is silent before it hears of progress
-   * @param leader runs as long as the stream
+   * @param progressMs how long a watch with progress_notify is idle before it gets a progress notification
+   * @param leader the require-leader monitor, which is canceled with the stream
    */
   constructor(
     readonly call: StreamingCall,
@@ -66,7 +69,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     call.onDrain(() => this.guarded(() => this.onDrain()));
   }
 
-  // ---- from the caller ----
+  // Requests from the client.
 
   onMessage(request: WatchRequest): void {
     if (this.postponed) this.postponed.push(request);
@@ -74,7 +77,10 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     else this.handle(request);
   }
 
-  /** The grant may just have been made at another member. */
+  /**
+   * Defers a denied request until this member has caught up, because the permission may just have been granted on
+   * another member.
+   */
   private postpone(request: WatchRequest): void {
     const postponed = [request];
     this.postponed = postponed;
@@ -91,7 +97,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     else if (request.progress_request) this.onProgressRequest();
   }
 
-  /** The watches go on. */
+  /** Watches keep running after the client half-closes the stream. */
   onHalfClose(): void {}
 
   cancel(): void {
@@ -138,7 +144,9 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     if (order.progressNotify) this.progressTimer ??= setInterval(() => this.onInterval(), this.progressMs).unref();
   }
 
-  /** Ids count up and are not used again, but callers may take some of them first. */
+  /**
+   * Allocates the next watch ID. IDs increase and are never reused, and any that the client chose itself are skipped.
+   */
   private freeId(): string {
     while (this.watches.has(String(this.nextId))) this.nextId++;
     return String(this.nextId++);
@@ -149,7 +157,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     this.send({ watch_id: NO_WATCH, created: true, canceled: true, cancel_reason: reason }, revision);
   }
 
-  /** Of an id that is not there etcd says nothing. */
+  /** Cancels a watch. As in etcd, an unknown ID gets no response. */
   private onCancelRequest(id: string): void {
     const watch = this.watches.get(id);
     if (!watch) return;
@@ -164,7 +172,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     this.call.release(memoryOf(watch.order));
   }
 
-  // ---- rights ----
+  // Permissions.
 
   checkRights(): void {
     for (const watch of this.watches.values()) {
@@ -180,7 +188,10 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     return this.call.caller.denialOf([need.keys('read', key, end)]);
   }
 
-  /** A stream shows its token once. Where another token may help, it ends as "unavailable": etcd's Go client then logs in and resumes its watches. */
+  /**
+   * Cancels a watch that lost its permission. A stream authenticates only once, so if a new token could help, the
+   * stream fails with UNAVAILABLE. etcd's Go client then reauthenticates and resumes its watches.
+   */
   private takeAway(watch: WatchedRange, denial: QuorateError): void {
     const mayLogIn = denial.reason === 'LOGIN_REQUIRED' ? !this.openedWithUsers : denial.reason !== 'PERMISSION_DENIED';
     if (mayLogIn) throw withCode(Code.UNAVAILABLE, denial);
@@ -189,7 +200,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     this.send({ watch_id: watch.id, canceled: true, cancel_reason: cancelReasonOf(denial) }, this.call.revision);
   }
 
-  // ---- progress ----
+  // Progress notifications.
 
   private onProgressRequest(): void {
     this.progressWanted = true;
@@ -197,8 +208,8 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   }
 
   /**
-   * Answers a progress request once every watch of the stream has everything up to the revision that the answer names (etcd's #15220). While a watch
-   * begins in the future there is no such revision, and the request stays unanswered (etcd since its #20221).
+   * Responds to a progress request once every watch on the stream has been sent everything up to the reported revision
+   * (etcd #15220). If a watch starts at a future revision, the request gets no response (as in etcd since #20221).
    */
   private tellProgress(): void {
     if (!this.progressWanted || this.full || this.ended) return;
@@ -217,7 +228,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     this.send({ watch_id: NO_WATCH }, revision);
   }
 
-  /** Tells each watch that wants to know, and had nothing to tell since the last time, how far it is. */
+  /** Sends a progress notification to each watch with progress_notify that has been idle since the last interval. */
   private onInterval(): void {
     this.guarded(() => {
       for (const watch of this.watches.values()) {
@@ -229,7 +240,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     });
   }
 
-  // ---- from the watches ----
+  // Callbacks from the watches.
 
   sendEvents(watch: WatchedRange, revision: Revision, events: readonly EncodedEvents[]): void {
     const head = (): WatchResponseIn => this.answer({ watch_id: watch.id }, revision);
@@ -238,7 +249,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
   }
 
   sendCompacted(watch: WatchedRange, compactedRevision: Revision): void {
-    // The header has no revision here (etcd).
+    // As in etcd, this response's header has no revision.
     this.send({ watch_id: watch.id, canceled: true, compact_revision: compactedRevision }, revisionOf(0));
     this.arrived();
   }
@@ -252,7 +263,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     }, limits.watchHoldMs);
   }
 
-  /** Also called for the last of many watches at once: one look serves them all. */
+  /** Called when a watch has caught up. Many watches can do so at once, so the progress check is coalesced. */
   arrived(): void {
     if (!this.progressWanted || this.looking) return;
     this.looking = true;
@@ -271,7 +282,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     }
   }
 
-  // ---- writing ----
+  // Output.
 
   private onDrain(): void {
     this.full = false;
@@ -280,7 +291,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
       if (!message) break;
       this.write(message);
     }
-    // One that was resumed holds nothing again before all have had their turn.
+    // Resume the watches in order, and stop as soon as the stream is full again.
     for (const watch of this.watches.values()) {
       if (this.full) return;
       watch.resume();
@@ -294,7 +305,7 @@ export class EtcdWatchStream implements Conversation<WatchRequest>, WatchHost {
     this.write(WatchResponse.encode(this.answer(response, revision)));
   }
 
-  /** Zeros are left out, as everywhere in etcd's messages. */
+  /** Builds a response. Zero fields are omitted, as in all etcd messages. */
   private answer({ watch_id, ...rest }: WatchResponseIn, revision: Revision): WatchResponseIn {
     const answer: WatchResponseIn = { header: etcdHeader(this.call.replica, revision), ...rest };
     if (watch_id !== undefined && watch_id !== '0') answer.watch_id = watch_id;

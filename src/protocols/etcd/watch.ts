@@ -7,22 +7,22 @@ import { LeaderMonitor, leaderGraceMs } from './watch-leader.js';
 import { EtcdWatchStream } from './watch-stream.js';
 
 export interface WatchTiming {
-  /** How long a watch with progress_notify is silent before it hears of progress, milliseconds. */
+  /** How long a watch with progress_notify is idle before it gets a progress notification. */
   readonly progressMs: number;
-  /** How long a member may be without a leader before streams that need one end, milliseconds. */
+  /** How long a member may be without a leader before it ends the streams that require one. */
   readonly leaderGraceMs: number;
 }
 
-/** etcd's own. */
+/** etcd's defaults. */
 const defaultTiming: WatchTiming = { progressMs: limits.etcdProgressMs, leaderGraceMs };
 
-/** `etcdserverpb.Watch`. */
+/** Implements the `etcdserverpb.Watch` service. */
 export function serveWatch(table: Handlers, replica: Member, chosen: Partial<WatchTiming> = {}): void {
   const timing = { ...defaultTiming, ...chosen };
   const leaders = new LeaderMonitor(replica, timing.leaderGraceMs);
   table.bidi(watchService.watch, (call) => {
     call.caller.requireByParts();
-    // It would tell old changes as new ones; etcd's clients go on elsewhere.
+    // A lagging member would report old changes as new. etcd clients retry on another member.
     if (call.replica.isBehind) throw behind();
     return new EtcdWatchStream(call, timing.progressMs, leaders.watch(call));
   });

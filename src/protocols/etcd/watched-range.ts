@@ -8,41 +8,41 @@ import type { Access } from '../../server/call/access.js';
 import { type EncodedEvents, EventEncoder, encodeEvents } from './watch-events.js';
 import type { WatchOrder } from './watch-request.js';
 
-/** What a watch needs of its stream. */
+/** The interface that a watch uses to talk to its stream. */
 export interface WatchHost {
   readonly call: Access;
-  /** Nothing may be sent now. */
+  /** True while backpressure prevents sending. */
   readonly full: boolean;
   sendEvents(watch: WatchedRange, revision: Revision, events: readonly EncodedEvents[]): void;
   sendCompacted(watch: WatchedRange, compactedRevision: Revision): void;
-  /** The watch holds events: flush() is to be called before long. */
+  /** Called when the watch has buffered events. The stream must call flush() soon. */
   holds(): void;
-  /** The watch has arrived at the present. */
+  /** Called when the watch has caught up to the current revision. */
   arrived(): void;
-  /** Runs a step; what it throws ends the stream. */
+  /** Runs a step and fails the stream if it throws. */
   guarded(step: () => void): void;
 }
 
-/** Larger revisions are encoded in turns of the event loop. */
+/** A revision with more changes than this is encoded over several event loop turns. */
 const changesAtOnce = 500;
-/** Longest that one such turn may take. */
+/** Maximum time spent encoding per event loop turn. */
 const turnMs = 4;
 
 /**
- * One watch of a stream. While it catches up it gathers several revisions for a message, as etcd does; each revision is whole. At the present every
- * revision is a message of its own.
+ * One watch on a stream. While catching up, it batches several complete revisions per message, as etcd does. Once
+ * synced, it sends one message per revision.
  */
 export class WatchedRange implements WatchSink {
-  /** Something was sent since this was last set to false. */
+  /** Whether events were sent since this flag was last cleared. */
   spoke = false;
   private watcher: Watcher | undefined;
   private ended = false;
   private held: EncodedEvents[] = [];
   private heldBytes = 0;
   private heldUpTo = revisionOf(0);
-  /** A large revision is being encoded. */
+  /** True while a large revision is being encoded. */
   private encoding = false;
-  /** The first revision that is held, and the one that is being encoded. */
+  /** The first buffered revision, and the revision that is being encoded. */
   private heldFrom = revisionOf(0);
   private encodingAt = revisionOf(0);
   private startedAfter = revisionOf(0);
@@ -50,12 +50,12 @@ export class WatchedRange implements WatchSink {
 
   constructor(
     private readonly host: WatchHost,
-    /** An int64 in decimal. */
+    /** The watch ID, an int64 in decimal. */
     readonly id: string,
     readonly order: WatchOrder,
   ) {}
 
-  /** @param after deliver what is newer */
+  /** @param after only changes after this revision are delivered */
   start(after: Revision): void {
     const { call } = this.host;
     const { range } = this.order;
@@ -65,7 +65,10 @@ export class WatchedRange implements WatchSink {
     if (this.host.full) this.watcher.pause();
   }
 
-  /** If the caller now sees less of the range, or more, all that is not sent yet is read again. */
+  /**
+   * Restarts the watch after its last sent revision if a permission change has altered which part of the range is
+   * visible.
+   */
   followRights(): void {
     const { watcher } = this;
     if (!watcher || this.hidesReserved === this.host.call.rights.hidesReserved(this.order.range)) return;
@@ -79,24 +82,24 @@ export class WatchedRange implements WatchSink {
     this.start(revisionOf(sent));
   }
 
-  /** It is over: cancelled, or overtaken by a compaction. */
+  /** Whether the watch was canceled or ended by a compaction. */
   get over(): boolean {
     return this.ended;
   }
 
-  /** It begins at a revision that is not there yet, so there is nothing to say about its progress. */
+  /** Whether the watch starts at a future revision, in which case it has no progress to report. */
   get inFuture(): boolean {
     return this.order.startRevision > this.host.call.revision;
   }
 
-  /** Everything up to here was sent; undefined: it is catching up. */
+  /** The revision up to which all events have been sent, or undefined while the watch is catching up. */
   get sentRevision(): Revision | undefined {
     const { watcher } = this;
     if (!watcher?.live || this.encoding || this.held.length > 0) return undefined;
     return watcher.deliveredRevision;
   }
 
-  // ---- from the hub ----
+  // Callbacks from the watch hub.
 
   onChanges(revision: Revision, changes: readonly Change[]): boolean {
     if (this.ended) return true;
@@ -123,28 +126,29 @@ export class WatchedRange implements WatchSink {
     });
   }
 
-  // ---- from the stream ----
+  // Calls from the stream.
 
   pause(): void {
     this.watcher?.pause();
   }
 
-  /** The stream has room. */
+  /** Resumes delivery after the stream has drained. */
   resume(): void {
     if (this.ended || this.encoding) return;
     this.watcher?.resume();
     this.flush();
   }
 
-  /** Sends what is held, if there is room. */
+  /** Sends the buffered events unless the stream is full. */
   flush(): void {
     if (this.held.length === 0 || this.host.full) return;
     const { held } = this;
     this.held = [];
     this.heldBytes = 0;
     this.spoke = true;
-    const watcher = present(this.watcher, 'who holds events has been started');
-    // At the present the message says how far the watch has come, as in etcd; before that no more than it holds.
+    const watcher = present(this.watcher, 'a watch with buffered events has been started');
+    // As in etcd, a synced watch reports the revision that it has reached. A watch that is catching up reports the last
+    // revision in the message.
     const live = watcher.live && !this.encoding;
     this.host.sendEvents(this, live ? watcher.deliveredRevision : this.heldUpTo, held);
   }
@@ -155,7 +159,7 @@ export class WatchedRange implements WatchSink {
     this.watcher?.cancel();
   }
 
-  // ---- events ----
+  // Event delivery.
 
   private take(revision: Revision, events: EncodedEvents): void {
     if (events.count === 0) return;
@@ -169,7 +173,10 @@ export class WatchedRange implements WatchSink {
     else this.host.holds();
   }
 
-  /** While a batch is handed out the hub has not delivered all of it, but to this watch everything up to this revision. */
+  /**
+   * Sends the buffered events with this revision in the header. The hub may be partway through a batch, but this watch
+   * has everything up to that revision.
+   */
   private sendNow(revision: Revision): void {
     assert(!this.host.full, 'a full stream has no live watches');
     const { held } = this;

@@ -126,7 +126,7 @@ describe('a member', () => {
     [
       { peerURLs: ['http://127.0.0.1:7204', 'http://127.0.0.1:7205'] },
       Code.INVALID_ARGUMENT,
-      'etcdserver: the peer URLs name 2 addresses, and a member has one: give the one at which the other members reach it',
+      'etcdserver: the peer URLs specify 2 addresses, but a member has only one: use the address at which the other members reach it',
     ],
   ])('is not added by %j', async (request, code, text) => {
     expect(await api.client.failure(clusterService.memberAdd, request)).toMatchObject({

@@ -2,16 +2,16 @@ import type { Readable } from 'node:stream';
 import type { ServerCall } from '../../../net/grpc/call.js';
 import type { GatewayFailure } from './failures.js';
 
-/** What carries the JSON texts of one stream of the gateway: a request with its response, or a WebSocket. */
+/** The transport of one JSON gateway stream: either an HTTP request and response, or a WebSocket. */
 export interface Exchange {
   readonly transport: ServerCall;
-  /** What the caller sends. */
+  /** The bytes that the client sends. */
   readonly input: Readable;
-  /** For a method that takes one message. Where none comes, the exchange ends by itself. */
+  /** Reads the request of a method that takes a single message. If none arrives, the exchange ends itself. */
   readRequest(onText: (text: string) => void): void;
   send(text: string): void;
   readonly waitingBytes: number;
-  /** Sets what is called when nothing waits any more. */
+  /** Sets the callback for when the send buffer has drained. */
   onDrain(callback: () => void): void;
   end(failure?: GatewayFailure): void;
 }

@@ -1,4 +1,7 @@
-/** Failures as etcd's JSON gateway shows them. Bodies have the fields of etcd 3.7 and those of 3.5, which older clients read. */
+/**
+ * Error responses of etcd's JSON gateway. Bodies have the fields of both etcd 3.7 and etcd 3.5, which older clients
+ * read.
+ */
 
 import { type ServerResponse, STATUS_CODES } from 'node:http';
 import { requestBuffersFull } from '../../../base/limit-errors.js';
@@ -9,7 +12,7 @@ import { httpStatusOf } from '../../../server/http/http-status.js';
 import { sendJson } from '../../../server/http/responses.js';
 import { etcdStatusOf } from '../errors.js';
 
-/** A gRPC code and its text. */
+/** A gRPC status code and message. */
 export interface GatewayFailure {
   readonly code: number;
   readonly details: string;
@@ -19,12 +22,12 @@ function gatewayStatusOf(code: number): number {
   return code === FAILED_PRECONDITION ? 400 : httpStatusOf(code);
 }
 
-/** The whole answer. */
+/** Sends a failure as the entire HTTP response. */
 export function sendFailure(response: ServerResponse, { code, details }: GatewayFailure): void {
   sendJson(response, gatewayStatusOf(code), JSON.stringify({ error: details, message: details, code }));
 }
 
-/** The last message of a stream that has sent others. */
+/** Formats a failure as the final message of a stream that has already started. */
 export function failureMessage({ code, details }: GatewayFailure): string {
   const status = gatewayStatusOf(code);
   const error = { code, grpc_code: code, http_code: status, message: details, http_status: STATUS_CODES[status] };

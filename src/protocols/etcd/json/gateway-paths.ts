@@ -1,6 +1,6 @@
-/** Where etcd's JSON gateway serves each method. */
+/** The HTTP paths at which etcd's JSON gateway serves each gRPC method. */
 
-/** The second is what gateways before 3.4 had; both mean the same. */
+/** The two prefixes are equivalent. etcd used `/v3beta/` before version 3.4. */
 export const gatewayPrefixes = ['/v3/', '/v3beta/'];
 
 const pathsOfMethods: Readonly<Record<string, readonly string[]>> = {
@@ -54,7 +54,10 @@ const pathsOfMethods: Readonly<Record<string, readonly string[]>> = {
   '/v3electionpb.Election/Resign': ['election/resign'],
 };
 
-/** All paths of a gRPC method, such as `/etcdserverpb.KV/Put`; none for one that the gateway does not have. */
+/**
+ * Returns all gateway paths of a gRPC method, such as `/etcdserverpb.KV/Put`. The list is empty if the gateway does not
+ * expose the method.
+ */
 export function gatewayPaths(method: string): readonly string[] {
   return (pathsOfMethods[method] ?? []).flatMap((path) => gatewayPrefixes.map((prefix) => prefix + path));
 }

@@ -10,7 +10,7 @@ import type { Message } from '../../../wire/proto/schema.js';
 import { sendFailure } from './failures.js';
 import { writeMessage } from './json-write.js';
 
-/** Who calls a gateway means some headers for the server behind it. */
+/** An HTTP transport that maps gateway request headers to gRPC metadata and a deadline. */
 export class GatewayTransport extends HttpTransport {
   override readonly metadata: Metadata;
   override readonly deadline: number;
@@ -22,7 +22,7 @@ export class GatewayTransport extends HttpTransport {
   }
 }
 
-/** One that gets one answer: the message as JSON. */
+/** A unary gateway call, whose response is a single JSON message. */
 export class SingleGatewayCall<Out extends object> extends GatewayTransport implements SingleCall {
   constructor(
     request: IncomingMessage,
@@ -44,7 +44,7 @@ export class SingleGatewayCall<Out extends object> extends GatewayTransport impl
   }
 }
 
-/** Headers that callers of a gateway mean for the server behind it begin with this; the token of a caller is a header of its own. */
+/** Headers with this prefix are passed on as gRPC metadata. The caller's token comes from the Authorization header. */
 const metadataPrefix = 'grpc-metadata-';
 
 export function metadataOf({ headersDistinct, headers }: IncomingMessage, key: string): string[] {
@@ -52,7 +52,7 @@ export function metadataOf({ headersDistinct, headers }: IncomingMessage, key: s
   return key === 'authorization' && headers.authorization !== undefined ? [...found, headers.authorization] : found;
 }
 
-/** `Grpc-Timeout: 500m` and the like (gRPC over HTTP/2); infinite without one. */
+/** Parses a header such as `Grpc-Timeout: 500m` into milliseconds. Returns Infinity if it is absent. */
 function timeoutOf({ headers }: IncomingMessage): number {
   const header = headers['grpc-timeout'];
   return parseTimeout(typeof header === 'string' ? header : '');

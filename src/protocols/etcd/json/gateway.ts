@@ -1,4 +1,4 @@
-/** etcd's JSON gateway: the handlers of etcd's API over HTTP/1.1, and its streams over WebSocket too. */
+/** etcd's JSON gateway. It serves the etcd API handlers over HTTP/1.1, and streaming methods over WebSocket as well. */
 import { INVALID_ARGUMENT, NOT_FOUND } from '../../../net/grpc/status.js';
 import type { Calls } from '../../../server/call/calls.js';
 import type { Dialect } from '../../../server/call/dialect.js';
@@ -20,7 +20,7 @@ import { JsonStream } from './json-stream.js';
 import { JsonError } from './json-value.js';
 
 export class JsonGateway implements Handlers {
-  /** @param origins of the web pages that may call it */
+  /** @param origins the CORS origins that may call the gateway */
   constructor(
     private readonly side: HttpSide,
     private readonly calls: Calls,
@@ -103,7 +103,7 @@ export class JsonGateway implements Handlers {
   }
 }
 
-/** The one message of a body. */
+/** Parses a request body that holds a single message. */
 function theMessage<Out extends object>(message: Message<never, Out>, text: string, { limits }: Calls): Out {
   try {
     return readMessage(message, text, limits.requestElements);

@@ -6,7 +6,10 @@ import type { Exchange } from './exchange.js';
 import { bodyFailure, failureMessage, type GatewayFailure, sendFailure } from './failures.js';
 import { GatewayTransport } from './gateway-transport.js';
 
-/** Each answer is one line and one chunk: clients are known that take a chunk for a message, and others that take a line for one. */
+/**
+ * A gateway stream over HTTP. Each response message is exactly one line and one chunk, because some clients split
+ * messages by chunk and others by line.
+ */
 export class HttpExchange implements Exchange {
   readonly transport: GatewayTransport;
   private readonly chargeOutput: () => void;
@@ -49,7 +52,7 @@ export class HttpExchange implements Exchange {
   }
 }
 
-/** Hands over the whole body, or answers why there is none. */
+/** Reads the entire request body and passes it on, or sends an error response if that fails. */
 export function withBody(
   request: IncomingMessage,
   response: ServerResponse,
@@ -58,7 +61,7 @@ export function withBody(
 ): void {
   readBody(request, budgets.requests, (problem, body) => {
     if (problem === undefined) return onText(body.toString());
-    // The rest of the body is still on its way.
+    // Close the connection, because the rest of the body has not been read.
     response.setHeader('connection', 'close');
     sendFailure(response, bodyFailure(problem, budgets));
   });

@@ -8,7 +8,7 @@ import { otherEtcdError } from '../errors.js';
 import { JsonTexts } from './json-texts.js';
 import { JsonError } from './json-value.js';
 
-/** Then other callers get their turn: one WebSocket frame can hold a million messages. */
+/** Time slice after which the stream yields to other clients. One WebSocket frame can hold a million messages. */
 const sliceMs = 4;
 
 interface Listener {
@@ -18,7 +18,7 @@ interface Listener {
   onHalfClose(): void;
 }
 
-/** The requests of a JSON stream, handed over one at a time and only while the call is not paused. */
+/** Delivers the requests of a JSON stream one at a time, while the call is not paused. */
 export class JsonInput implements Input {
   private readonly texts = new JsonTexts();
   private readonly reservation: Reservation;
@@ -36,7 +36,10 @@ export class JsonInput implements Input {
     this.reservation = budget.reserve(() => this.onNoRoom());
   }
 
-  /** An invalid message ends the stream if it is the first, and otherwise only the caller's half of it, as in etcd. */
+  /**
+   * Starts delivering requests. As in etcd, an invalid first message fails the stream, and a later one only half-closes
+   * it.
+   */
   listen(listener: Listener): void {
     this.listener = listener;
     this.body.on('data', (chunk: Buffer) => {
@@ -62,7 +65,7 @@ export class JsonInput implements Input {
     this.read();
   }
 
-  /** Discards what has come and what is still to come. */
+  /** Discards all buffered and future input. */
   close(): void {
     this.isClosed = true;
     this.texts.clear();

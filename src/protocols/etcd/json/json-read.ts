@@ -1,6 +1,6 @@
 /**
- * JSON requests to messages: the proto3 JSON mapping, read as etcd's gateway reads it. JSON.parse with protobufjs's `fromObject` would round 64-bit
- * numbers, and would coerce values of the wrong type that etcd rejects.
+ * Decodes JSON requests with the proto3 JSON mapping, as etcd's gateway does. JSON.parse with protobufjs's `fromObject`
+ * would round 64-bit numbers, and would coerce values of the wrong type that etcd rejects.
  */
 import { exceedsJsonElements } from '../../../base/json-elements.js';
 import { tooManyElements } from '../../../base/limit-errors.js';
@@ -9,8 +9,9 @@ import { type FieldShape, type IntegerType, type MessageShape, shapeOf } from '.
 import { JsonError, JsonNumber, type JsonObject, type JsonValue, parseJson } from './json-value.js';
 
 /**
- * The message that a JSON text stands for; an empty text and null stand for an empty one. Fields go by either of their names, those that are unknown
- * are passed over, like unknown names of enums; null is the same as absent; integers come as numbers or as strings, enums by name, in any case, or by number.
+ * Decodes a JSON message. Empty input and null yield an empty message. Fields may use their proto or camelCase names, a
+ * null field counts as absent, and unknown fields and enum names are ignored. Integers may be numbers or strings, and
+ * enums may be numbers or case-insensitive names.
  * @throws JsonError; QuorateError REQUEST_TOO_LARGE
  */
 export function readMessage<In extends object, Out extends object>(
@@ -73,9 +74,10 @@ const bounds: Readonly<Record<IntegerType, readonly [bigint, bigint]>> = {
   uint32: [0n, 2n ** 32n - 1n],
 };
 
-/** The decimal text of an integer, which the coders take for any integer field. */
+/** Reads an integer field. A 64-bit value is returned as a decimal string, which the protobuf codecs accept. */
 function readInteger(type: IntegerType, given: JsonValue): string | number {
-  // A string holds the number in text. A list or object in there has not been counted, so it is not parsed.
+  // A string contains the number as text. An array or object inside it has bypassed the element limit, so reject it
+  // without parsing.
   const bracket = typeof given === 'string' ? /^\s*([[{])/.exec(given)?.[1] : undefined;
   if (bracket) throw mismatch(bracket === '[' ? [] : new Map(), type);
   const number = typeof given === 'string' ? parseJson(given) : given;
@@ -89,7 +91,10 @@ function readInteger(type: IntegerType, given: JsonValue): string | number {
 
 const mostDigits = String(bounds.uint64[1]).length;
 
-/** Exact, also of `60.0` and `6e1`. Undefined: it has a fraction, or more digits than any integer type. */
+/**
+ * Converts a JSON number exactly, including forms such as `60.0` and `6e1`. Returns undefined if it has a fraction or
+ * too many digits for any integer type.
+ */
 function integerOf({ text }: JsonNumber): bigint | undefined {
   const [mantissa = '', exponent = '0'] = text.split(/e/i);
   const [whole = '', fraction = ''] = mantissa.split('.');
@@ -101,7 +106,7 @@ function integerOf({ text }: JsonNumber): bigint | undefined {
   return text.startsWith('-') ? -size : size;
 }
 
-/** Standard or URL-safe alphabet, with all its padding or none; line breaks do not count. */
+/** Decodes standard or URL-safe base64, either fully padded or unpadded. Line breaks are ignored. */
 function readBase64(given: string): Buffer {
   const text = given.replace(/[\r\n]+/g, '');
   const bad = text.search(/[^A-Za-z\d+/_-]/);

@@ -1,4 +1,4 @@
-/** What the proto3 JSON mapping has to know of a message type, worked out once from the schema. */
+/** Describes message types for the proto3 JSON mapping. Each description is derived once from the schema. */
 import protobuf from 'protobufjs';
 import { AssertionFailure } from '../../../base/assert.js';
 import { etcdSchema } from '../../../wire/proto/etcd-schema.js';
@@ -16,24 +16,24 @@ export type FieldKind =
 export type IntegerType = 'int64' | 'uint64' | 'int32' | 'uint32';
 
 export interface FieldShape {
-  /** As on the wire, and in answers. */
+  /** The proto field name, which responses use. */
   readonly name: string;
-  /** The other name that requests may use. */
+  /** The camelCase name, which requests may also use. */
   readonly camelName: string;
   readonly repeated: boolean;
-  /** Names of the fields of which at most one is set, this one among them; empty for most. */
+  /** The names of all fields in this field's oneof, including its own. Empty if it is not in a oneof. */
   readonly oneof: readonly string[];
   readonly value: FieldKind;
 }
 
 export interface MessageShape {
-  /** In the order of the .proto file. */
+  /** The fields in declaration order. */
   readonly fields: readonly FieldShape[];
 }
 
 const shapes = new Map<protobuf.Type, MessageShape>();
 
-/** @param name with its package, such as `etcdserverpb.PutRequest` */
+/** @param name the fully qualified name, such as `etcdserverpb.PutRequest` */
 export function shapeOf(name: string): MessageShape {
   return shapeOfType(etcdSchema.type(name));
 }
@@ -43,7 +43,7 @@ function shapeOfType(type: protobuf.Type): MessageShape {
   if (known) return known;
   const fields: FieldShape[] = [];
   const shape = { fields };
-  // Known before its fields are: a txn may hold txns.
+  // Cache the shape before resolving its fields, because message types can be recursive (a txn can contain txns).
   shapes.set(type, shape);
   for (const field of type.fieldsArray) fields.push(fieldShape(field));
   return shape;
@@ -82,6 +82,6 @@ function kindOf(field: protobuf.Field): FieldKind {
     case 'bool':
       return { kind: type };
     default:
-      throw new AssertionFailure(`the JSON mapping has no type ${type}, which ${field.fullName} needs`);
+      throw new AssertionFailure(`the JSON mapping does not support type ${type} of ${field.fullName}`);
   }
 }

@@ -8,7 +8,7 @@ import type { Message } from '../../../wire/proto/schema.js';
 import type { Exchange } from './exchange.js';
 import { writeMessage } from './json-write.js';
 
-/** The answering half of a stream, as JSON texts. */
+/** The response side of a gateway stream, encoded as JSON messages. */
 export class JsonStream implements ClosableStream {
   private readonly counted: CountedCall;
   private full = false;

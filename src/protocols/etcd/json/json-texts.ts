@@ -2,7 +2,7 @@ import { ByteQueue } from '../../../base/byte-queue.js';
 import { limits } from '../../../base/limits.js';
 import { JsonError } from './json-value.js';
 
-/** Cuts a stream of bytes into the objects that follow one another in it, each as the text of one JSON value. */
+/** Splits a byte stream of concatenated JSON objects into the text of each one. */
 export class JsonTexts {
   private readonly pending = new ByteQueue();
   private scanned = 0;
@@ -10,7 +10,7 @@ export class JsonTexts {
   private inString = false;
   private escaped = false;
 
-  /** Received, and not taken yet. */
+  /** The number of bytes received but not yet consumed. */
   get bytes(): number {
     return this.pending.length;
   }
@@ -20,8 +20,9 @@ export class JsonTexts {
   }
 
   /**
-   * The next value, if it is complete. What does not begin as an object comes as it is, for the parser to refuse.
-   * @throws JsonError for one that is too large
+   * Returns the next value if it is complete. Input that is not an object is returned unchanged, for the parser to
+   * reject.
+   * @throws JsonError if the value is too large
    */
   next(): string | undefined {
     const { memory, start, length } = this.pending;
@@ -31,7 +32,7 @@ export class JsonTexts {
     return undefined;
   }
 
-  /** What is left over when the stream has ended; undefined if it is white space. */
+  /** Returns any input left at the end of the stream, or undefined if it is only whitespace. */
   rest(): string | undefined {
     return this.take(this.bytes).trim() || undefined;
   }

@@ -1,22 +1,25 @@
-/** JSON texts as values that lose nothing: a number keeps its digits, since 64-bit numbers may come bare. */
+/** A lossless JSON parser. Numbers keep all their digits, because clients may send 64-bit integers unquoted. */
 import { closingQuote } from '../../../base/json-elements.js';
 import { limits } from '../../../base/limits.js';
 
-/** A number as it was written. */
+/** A JSON number in its source form. */
 export class JsonNumber {
   constructor(readonly text: string) {}
 }
 export type JsonObject = ReadonlyMap<string, JsonValue>;
 export type JsonValue = null | boolean | string | JsonNumber | readonly JsonValue[] | JsonObject;
 
-/** The text is no JSON, or not what is wanted in its place. The texts are those of etcd's gateway where they were seen. */
+/**
+ * The input is invalid JSON or has the wrong type. Messages match those of etcd's gateway wherever they have been
+ * observed.
+ */
 export class JsonError extends Error {
   override readonly name = 'JsonError';
 }
 
 /**
- * The first value of a text (RFC 8259); what follows it is not looked at, as at etcd. Of equal names in an object the last one counts. Undefined for a
- * text of nothing but white space.
+ * Parses the first JSON value (RFC 8259) in a text and, like etcd, ignores anything after it. If an object has
+ * duplicate names, the last one wins. Returns undefined if the text is only whitespace.
  * @throws JsonError
  */
 export function parseJson(text: string): JsonValue | undefined {
@@ -82,7 +85,7 @@ class JsonReader {
     }
   }
 
-  /** Passes the bracket. */
+  /** Consumes an opening bracket and checks the nesting depth. */
   private enter(depth: number): void {
     if (depth > limits.jsonDepth) throw new JsonError('exceeded max depth');
     this.at++;
@@ -108,7 +111,7 @@ class JsonReader {
     return new JsonNumber(found);
   }
 
-  /** The next character that is not white space. */
+  /** Returns the next non-whitespace character without consuming it. */
   private peek(): string {
     if (this.atEnd()) throw new JsonError('unexpected EOF');
     return this.text[this.at] as string;

@@ -1,8 +1,11 @@
-/** Messages to JSON answers: the proto3 JSON mapping with the names of the wire format. */
+/** Encodes responses with the proto3 JSON mapping, using the proto field names. */
 import type { Message } from '../../../wire/proto/schema.js';
 import { type FieldKind, type MessageShape, shapeOf } from './json-shape.js';
 
-/** The JSON text of an encoded message. Fields that are zero are left out; 64-bit numbers are strings, bytes are base64, enums go by name. */
+/**
+ * Converts a protobuf-encoded message to JSON. Zero fields are omitted, 64-bit numbers become strings, bytes become
+ * base64, and enums use their names.
+ */
 export function writeMessage<Out extends object>(message: Message<never, Out>, bytes: Buffer): string {
   return JSON.stringify(writeFields(shapeOf(message.name), message.decode(bytes)));
 }
@@ -21,7 +24,9 @@ function writeFields(shape: MessageShape, message: object): object {
   return object;
 }
 
-/** Messages have presence: an empty one is shown. */
+/**
+ * Whether a field has its default value. Message fields have explicit presence, so an empty message is still emitted.
+ */
 function isZero({ kind }: FieldKind, given: unknown): boolean {
   switch (kind) {
     case 'message':
@@ -47,7 +52,7 @@ function writeValue(value: FieldKind, given: unknown): unknown {
     case 'enum':
       return value.names.get(given as number) ?? given;
     default:
-      // 64-bit numbers are decoded to strings, others to numbers.
+      // The decoder already returns 64-bit integers as strings and other integers as numbers.
       return given;
   }
 }

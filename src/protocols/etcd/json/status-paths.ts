@@ -1,4 +1,4 @@
-/** Version and health over HTTP/1.1, at the paths and in the words that etcd has for them. */
+/** etcd-compatible HTTP endpoints for version and health. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { limits } from '../../../base/limits.js';
 import type { Calls } from '../../../server/call/calls.js';
@@ -8,12 +8,12 @@ import { queryOf } from '../../../server/http/target.js';
 import { etcdTextOf } from '../errors.js';
 import { etcdClusterVersion, etcdVersion } from '../version.js';
 
-/** What is wrong; undefined: nothing. */
+/** A description of a failed check, or undefined if it passed. */
 type Problem = string | undefined;
-/** By name. A check that waits gives up when the response is closed. */
+/** Health checks by name. An asynchronous check is canceled when the response closes. */
 type Checks = Readonly<Record<string, (response: ServerResponse) => Problem | Promise<Problem>>>;
 
-/** @param isServing false: this member is on its way up or down, whatever it knows of the cluster */
+/** @param isServing returns false while this member is starting or stopping, regardless of the cluster's state */
 export function serveStatusPaths(side: HttpSide, calls: Calls, isServing: () => boolean): void {
   const versions = { etcdserver: etcdVersion, etcdcluster: etcdClusterVersion, storage: etcdClusterVersion };
   side.route('GET', '/version', (_request, response) => sendJson(response, 200, JSON.stringify(versions)));
@@ -21,7 +21,7 @@ export function serveStatusPaths(side: HttpSide, calls: Calls, isServing: () => 
   serveProbes(side, calls, isServing);
 }
 
-/** Whether the process lives, and whether it can serve. */
+/** Serves the liveness and readiness probes, `/livez` and `/readyz`. */
 export function serveProbes(side: HttpSide, calls: Calls, isServing: () => boolean): void {
   const { replica } = calls;
   const isLearner = () => replica.members.some(({ id, learner }) => id === replica.memberId && learner);
@@ -29,17 +29,19 @@ export function serveProbes(side: HttpSide, calls: Calls, isServing: () => boole
     data_corruption: () => corruptionOf(calls),
     serializable_read: () => (calls.stopping || replica.isBehind ? 'the member is recovering or stopping' : undefined),
     linearizable_read: (response) => {
-      if (replica.differsFromMajority) return 'the member differs from the majority';
+      if (replica.differsFromMajority) return "the member's data has diverged from the majority";
       return isServing() ? confirm(calls, response) : 'the member has no leader, or is starting or stopping';
     },
     non_learner: () => (isLearner() ? 'the member is a learner' : undefined),
   };
   serveChecks(side, '/livez', { serializable_read: () => undefined }, () => []);
-  // Unlike etcd's, a learner serves every call: it is ready.
+  // Unlike in etcd, a learner serves every request, so it counts as ready.
   serveChecks(side, '/readyz', ready, () => (isLearner() ? ['non_learner'] : []));
 }
 
-/** Each check at a path of its own, and at the root all that are neither waived nor named by `?exclude`. */
+/**
+ * Serves each check at its own path. The root path runs all checks that are neither waived nor listed in `?exclude`.
+ */
 function serveChecks(side: HttpSide, root: string, checks: Checks, waived: () => readonly string[]): void {
   const all = Object.entries(checks);
   side.route('GET', root, (request, response) => {
@@ -50,7 +52,7 @@ function serveChecks(side: HttpSide, root: string, checks: Checks, waived: () =>
     side.route('GET', `${root}/${name}`, (request, response) => runChecks(request, response, { [name]: check }));
 }
 
-/** Answers `ok`, or each check on a line of its own when one failed or `?verbose` asks for them. */
+/** Responds with `ok`, or with one line per check if any failed or `?verbose` is set. */
 async function runChecks(request: IncomingMessage, response: ServerResponse, checks: Checks): Promise<void> {
   const problems = await Promise.all(Object.values(checks).map((check) => check(response)));
   const lines = Object.keys(checks)
@@ -67,7 +69,7 @@ async function onHealth(calls: Calls, request: IncomingMessage, response: Server
 
 async function healthProblem(calls: Calls, query: URLSearchParams, response: ServerResponse): Promise<Problem> {
   if (calls.replica.differsFromMajority && !query.getAll('exclude').includes('CORRUPT')) return 'ALARM CORRUPT';
-  // Liveness probes ask so: to restart a member brings no quorum back.
+  // Liveness probes use this form, because restarting a member does not restore quorum.
   if (query.get('serializable') === 'true') return undefined;
   if (calls.replica.status().leader === undefined) return 'RAFT NO LEADER';
   const problem = await confirm(calls, response);
@@ -79,7 +81,7 @@ function corruptionOf({ replica: { differsFromMajority, alarms, memberId } }: Ca
   return alarms.find(({ kind, member }) => kind === 'corrupt' && member === memberId)?.message;
 }
 
-/** Asks the cluster whether this member is up to date, as a linearizable read does. */
+/** Confirms with a read barrier that this member can serve linearizable reads. */
 function confirm(calls: Calls, response: ServerResponse): Promise<Problem> {
   return new Promise((resolve) => {
     const deadline = performance.now() + limits.etcdWaitMs;

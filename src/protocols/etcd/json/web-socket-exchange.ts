@@ -1,4 +1,4 @@
-/** Streams of the gateway over WebSocket, each message a text. Loaded with the first one. */
+/** Gateway streams over WebSocket, with one text message per JSON message. This module is loaded on first use. */
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -15,21 +15,21 @@ import { bodyFailure, failureMessage, type GatewayFailure } from './failures.js'
 import { metadataOf } from './gateway-transport.js';
 
 const NORMAL_CLOSURE = 1000;
-/** Of a masked ping or pong (RFC 6455 §5.2). */
+/** Header size of a masked ping or pong frame (RFC 6455 §5.2). */
 const controlHeaderBytes = 6;
 
 const server = new WebSocketServer({
   noServer: true,
   clientTracking: false,
   autoPong: false,
-  // Each is an object on the heap. A message of the largest size fits into this many TCP segments.
+  // Each chunk or fragment is a heap object. A message of the maximum size fits into this many TCP segments.
   maxBufferedChunks: 8_192,
   maxFragments: 8_192,
   maxPayload: limits.httpBodyBytes,
   handleProtocols: (offered) => offered.has('Bearer') && 'Bearer',
 });
 
-/** Answers the handshake; a wrong one is refused, and there is no exchange. */
+/** Completes the WebSocket handshake. An invalid handshake is rejected and `onOpen` is not called. */
 export function acceptWebSocket(
   request: IncomingMessage,
   head: Buffer,
@@ -53,19 +53,22 @@ class WebSocketExchange implements Exchange {
   ) {
     this.chargeOutput = chargeStream(budgets.streams, request.socket);
     this.transport = transportOf(request, webSocket);
-    // After a wrong or too large frame ws closes, with a code that says why.
+    // After an invalid or oversized frame, ws closes the connection itself with an appropriate close code.
     this.input = createWebSocketStream(webSocket).on('error', () => {});
     answerPings(webSocket);
     this.chargeInput(request.socket);
   }
 
-  /** ws buffers a message until it is complete and does not report how much it has, so this counts what the socket has delivered since the last one. */
+  /**
+   * Charges partial messages to the request budget. ws does not report how much it has buffered, so this counts the
+   * socket's bytes since the last complete message.
+   */
   private chargeInput(socket: Socket): void {
     const { webSocket, budgets } = this;
     let bytes = 0;
     const drop = (): void => {
       this.send(failureMessage(bodyFailure('no room', budgets)));
-      // A closing handshake would keep the buffers until the stalled caller answers.
+      // Skip the closing handshake, which would keep the buffers until the stalled client responds.
       webSocket.terminate();
     };
     const reservation = budgets.requests.reserve(drop);
@@ -112,12 +115,15 @@ class WebSocketExchange implements Exchange {
   end(failure?: GatewayFailure): void {
     if (failure) this.send(failureMessage(failure));
     this.webSocket.close(NORMAL_CLOSURE);
-    // The caller's own closing frame comes behind all that it has sent.
+    // Keep reading, because the client's close frame arrives after everything else that it has sent.
     this.input.removeAllListeners('data').resume();
   }
 }
 
-/** One pong at a time, for the latest ping (RFC 6455 §5.5.3): they must not pile up for a caller that does not read. */
+/**
+ * Sends one pong at a time, for the latest ping (RFC 6455 §5.5.3), so that pongs do not pile up for a client that is
+ * not reading.
+ */
 function answerPings(webSocket: WebSocket): void {
   let latest: Buffer | undefined;
   const answer = (ping: Buffer): void =>
@@ -131,7 +137,10 @@ function answerPings(webSocket: WebSocket): void {
   });
 }
 
-/** A browser can set no headers, so it offers its token as a subprotocol: `new WebSocket(url, ['Bearer', token])`. */
+/**
+ * Browsers cannot set WebSocket headers, so they pass the token as a subprotocol: `new WebSocket(url, ['Bearer',
+ * token])`.
+ */
 function transportOf(request: IncomingMessage, webSocket: WebSocket): ServerCall {
   const { socket, headers } = request;
   const token = /^Bearer, *(.+)/.exec(headers['sec-websocket-protocol'] ?? '')?.[1];

@@ -83,7 +83,7 @@ export const etcdRows: readonly Row[] = [
   both(maintenanceService.hashKV, ['snapshot'], {}),
   both(maintenanceService.snapshot, ['snapshot'], {}),
   both(maintenanceService.moveLeader, members, { targetID: 2 }),
-  both(maintenanceService.downgrade, members, {}, { fails: /no older version/ }),
+  both(maintenanceService.downgrade, members, {}, { fails: /downgrade is not supported/ }),
 
   both(authService.authenticate, 'nothing', { name: 'ann', password: 'right' }),
   both(authService.authStatus, 'nothing', {}),
