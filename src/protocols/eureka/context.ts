@@ -7,10 +7,10 @@ import type { Lists } from './lists.js';
 import type { Pace } from './pace.js';
 import type { VipPolicy } from './vip-policy.js';
 
-/** What the handlers of a member and its links to peers share. */
+/** State shared by a member's Eureka handlers and its peer replication links. */
 export interface Context {
   readonly namespace: string;
-  /** Undefined: there are no peers. See ownSid. */
+  /** Undefined if no Eureka peers are configured. See ownSid. */
   readonly sid: string | undefined;
   readonly calls: Calls;
   readonly directory: Directory;

@@ -1,4 +1,4 @@
-/** The instances of the namespace, and what has changed of late. A member keeps it from the first time that it is needed. */
+/** An in-memory index of the Eureka namespace's instances and their recent changes. It is built on first use. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -12,33 +12,40 @@ import { type Entry, entryOf } from './entry.js';
 import type { ActionType } from './instance-info.js';
 import { unauthorizedVips, type VipPolicy } from './vip-policy.js';
 
-/** An instance with the last thing that happened to it. */
+/** An instance and its most recent action. */
 export interface Listing extends Entry {
   readonly actionType: ActionType;
-  /** By performance.now(). */
+  /** The time of the action, from performance.now(). */
   readonly atMs: number;
 }
 
-/** Thousands of removed instances stay in the delta, outside the quota. Clients need only their names, so metadata longer than this is dropped. */
+/**
+ * The delta can hold thousands of removed instances, which do not count against the quota. Clients need only their
+ * names, so metadata longer than this is dropped.
+ */
 const maxRemovedMetadataLength = 2_048;
 
-/** The metadata of a larger instance stays in its stored form, outside V8's heap. It is read only when the instance is encoded. */
+/**
+ * An instance larger than this keeps its metadata in stored form, outside the V8 heap. The metadata is parsed only when
+ * the instance is encoded.
+ */
 const maxParsedBytes = 2_048;
 
 export class Directory implements InstanceSubscriber {
   readonly task = 'eureka-registry';
-  /** Another one whenever a list or the delta may be another. */
+  /** Incremented whenever the full registry or the delta may have changed. */
   generation = 0;
   readonly listeners = new Set<(now: Listing, before: Listing | undefined) => void>();
   readonly prefix: Key;
   private readonly listings = new Map<Key, Listing>();
   /**
-   * Both with the oldest first. What is read at the start counts as changed: a client that comes from another member then lacks nothing after a delta. So a
-   * removal that it has missed, here or there, always shows in the hash.
+   * Recent changes and removals, oldest first. Instances loaded at startup count as changed, so a client that fails
+   * over from another member has them all after one delta. Any removal that the client missed then shows up as a hash
+   * code mismatch.
    */
   private readonly changed = new Map<Key, Listing>();
   private readonly removed = new RecentMap<Key, Listing>(limits.eurekaDeltaRemovals);
-  /** The instances, as stored, whose VIP addresses the policy may hide. */
+  /** The stored form of the instances whose VIP addresses the policy may hide. */
   private readonly unfiltered = new Map<Key, Entry>();
   private filteredAt = '';
   private unsubscribe: (() => void) | undefined;
@@ -59,7 +66,7 @@ export class Directory implements InstanceSubscriber {
     this.unsubscribe?.();
   }
 
-  /** It has all that this member has applied. */
+  /** Whether the index reflects everything that this member has applied. */
   get isCurrent(): boolean {
     return this.unsubscribe !== undefined && this.mirror.isCurrent(this);
   }
@@ -76,12 +83,12 @@ export class Directory implements InstanceSubscriber {
     return this.listings.get(key);
   }
 
-  /** As it was, if it has gone of late. */
+  /** Returns the last state of a recently removed instance. */
   removedAt(key: Key): Listing | undefined {
     return this.removed.get(key);
   }
 
-  /** Brings up to date what depends on more than the instances. Call it before reading the listings. */
+  /** Expires old changes and reapplies the VIP policy. Call this before reading the listings. */
   refresh(): void {
     this.forgetOldChanges();
     if (this.unfiltered.size > 0 && this.filteredAt !== this.filterVersion) this.filterAgain();
@@ -91,7 +98,10 @@ export class Directory implements InstanceSubscriber {
     return `${this.generation} ${this.vips.version}`;
   }
 
-  /** A VIP address that appears or disappears is a change, so that clients which poll for deltas follow. */
+  /**
+   * Reapplies the VIP policy. A VIP address that appears or disappears counts as a change, so that clients polling for
+   * deltas see it.
+   */
   private filterAgain(): void {
     for (const [key, entry] of this.unfiltered) {
       const before = this.listings.get(key);

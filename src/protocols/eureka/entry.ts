@@ -1,4 +1,4 @@
-/** An instance of the registry as Eureka's clients know it, whatever protocol it came by. */
+/** Presents a registry instance to Eureka clients, whichever protocol registered it. */
 import * as z from 'zod';
 import type { Key, LeaseId } from '../../base/ids.js';
 import { current } from '../../core/machine/kv/range-query.js';
@@ -15,18 +15,18 @@ import { fromNative, type Status } from './status.js';
 
 export type Details = Registration['details'];
 
-/** Who says something: a client of this cluster, or an Eureka server that replicates to it. */
+/** The origin of a change: a client of this cluster, or a Eureka server that replicates to it. */
 export type Source = 'client' | 'peer';
 
-/** The field `eureka` in the JSON of an instance that came by this protocol. */
+/** The `eureka` field in the stored JSON of an instance registered through the Eureka API. */
 export interface EurekaRecord {
   readonly details: Details;
-  /** By which way it was last heard of. */
+  /** The origin of the instance's most recent registration or heartbeat. */
   readonly source: Source;
 }
 
 export interface Name {
-  /** In capitals. */
+  /** The application name in uppercase. */
   readonly app: string;
   readonly id: string;
 }
@@ -36,9 +36,9 @@ export interface Entry {
   readonly lease: LeaseId;
   readonly instance: Instance;
   readonly details: Details;
-  /** Undefined: it came by another protocol. */
+  /** Undefined if the instance was registered through another protocol. */
   readonly source: Source | undefined;
-  /** What counts; that in the details is what the instance has said. */
+  /** The effective status. `details.status` is the status that the instance itself reported. */
   readonly status: Status;
   readonly override: Status | undefined;
 }
@@ -47,14 +47,17 @@ export function serviceOfApp(app: string): string {
   return takenName(app.toLowerCase());
 }
 
-/** Where a registration by this protocol goes. */
+/** Returns the key under which a Eureka registration is stored. */
 export function keyOfName(namespace: string, { app, id }: Name): Key {
   return instanceKey(namespace, serviceOfApp(app), takenName(id));
 }
 
 const storedRecord: z.ZodType<EurekaRecord> = z.object({ details: storedDetails, source: z.enum(['client', 'peer']) });
 
-/** Returns undefined if the instance came by another protocol. One with an invalid record is treated the same way. */
+/**
+ * Returns an instance's Eureka record, or undefined if the record is invalid or another protocol registered the
+ * instance.
+ */
 export function recordOf(version: KeyVersion): EurekaRecord | undefined {
   const stored = parseObject(version.value)?.eureka;
   return stored === undefined ? undefined : storedRecord.safeParse(stored).data;
@@ -78,7 +81,10 @@ export function findEntry(machine: Machine, namespace: string, name: Name): Entr
   return undefined;
 }
 
-/** That of a registration by this protocol, then those for which assumedDetails() makes this name. */
+/**
+ * Returns the keys that a Eureka name can refer to: a Eureka registration first, then an instance that assumedDetails()
+ * gives this name.
+ */
 function possibleKeys(namespace: string, { app, id }: Name): readonly Key[] {
   const service = serviceOfApp(app);
   const [first = '', second] = id.split(':');
@@ -90,7 +96,7 @@ function assumedDetails({ service, id, address, port, ports, status, registeredA
   const app = service.toUpperCase();
   return {
     app,
-    // `Web` and `web` are one application, in which no id may occur twice.
+    // Services `Web` and `web` map to one application, within which IDs must be unique.
     id: service === serviceOfApp(app) ? id : `${service}:${id}`,
     hostName: address,
     status: fromNative(status),

@@ -1,4 +1,4 @@
-/** Eureka's REST API under /eureka (docs/compatibility/eureka.md), on one namespace of the registry. */
+/** Serves Eureka's REST API under /eureka (docs/compatibility/eureka.md), backed by one namespace of the registry. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Complaints } from '../../base/complaints.js';
@@ -27,7 +27,7 @@ import { onCancel, onEndOverride, onHeartbeat, onMetadata, onOverride, onRegiste
 
 export interface EurekaSettings {
   readonly namespace: string;
-  /** Service URLs of Eureka servers, which may hold passwords. */
+  /** Service URLs of the Eureka servers to replicate with. They may contain passwords. */
   readonly peers: readonly string[];
 }
 
@@ -47,7 +47,7 @@ export const eurekaEndpoints: readonly Endpoint[] = [
   ['DELETE', '/eureka/apps/{app}/{id}/status', onEndOverride],
   ['PUT', '/eureka/apps/{app}/{id}/metadata', onMetadata],
   ['GET', '/eureka/apps', (request, context) => onList('all', request, context)],
-  // A path of its own for the delta would keep an application of that name from registering.
+  // The delta shares this route, because a dedicated one would prevent an application named "delta" from registering.
   [
     'GET',
     '/eureka/apps/{app}',
@@ -115,7 +115,10 @@ export class Eureka {
   }
 }
 
-/** Netflix's base is /eureka/v2/ and Spring's /eureka/; clients join paths with a slash more or less. */
+/**
+ * Normalizes a request path. Netflix uses the base /eureka/v2/ and Spring uses /eureka/, and clients add extra or
+ * trailing slashes.
+ */
 function plainPath(path: string): string {
   return path
     .replace(/\/{2,}/g, '/')

@@ -1,6 +1,6 @@
 /**
- * Responses in JSON and XML, assembled from parts so that an instance is encoded once for many lists. The parts are buffers: as strings, the list of a large
- * registry would take more of V8's heap than the instances themselves.
+ * Builds JSON and XML responses from parts, so that an instance is encoded once for many lists. The parts are buffers,
+ * because as strings a large registry's list would use more V8 heap than the instances themselves.
  */
 import type { InstanceInfo } from './instance-info.js';
 import { writeXml } from './xml.js';
@@ -10,7 +10,7 @@ export interface Format {
   instance(info: InstanceInfo): Buffer;
   application(name: string, instances: readonly Buffer[]): Buffer;
   applications(version: number, hash: string, applications: readonly Buffer[]): Buffer;
-  /** Makes a body of one of these. */
+  /** Wraps an encoded part into a complete response body. */
   document(root: 'instance' | 'application' | 'applications', part: Buffer): Buffer;
 }
 

@@ -1,4 +1,4 @@
-/** An instance as it is sent, in the shape of Eureka's JSON. */
+/** Builds Eureka's InstanceInfo, the JSON form of an instance. */
 import type { Details, Entry } from './entry.js';
 import { amazonClass } from './registration.js';
 
@@ -12,7 +12,10 @@ export interface InfoOptions {
   readonly renewedAtMs?: number | undefined;
 }
 
-/** Eureka keeps the field `sid` and has no use for it. By it this cluster tells copies of its own instances in the list of a peer. */
+/**
+ * Returns this cluster's value for `sid`, a field that Eureka stores but does not use. It lets the cluster recognize
+ * its own instances in a peer's registry.
+ */
 export function ownSid(clusterId: number): string {
   return `quorate-${clusterId}`;
 }
@@ -58,7 +61,10 @@ function dataCenterInfo({ name, metadata = {} }: Details['dataCenterInfo']) {
   return { '@class': 'com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo', name };
 }
 
-/** Spring's load balancer looks for the zone there. */
+/**
+ * Returns an instance's metadata with its zone and version added, because Spring's load balancer reads the zone from
+ * metadata.
+ */
 function metadataOf({ zone, version, metadata }: Entry['instance']): Readonly<Record<string, string>> {
   const { '@class': _, ...own } = metadata;
   const all = { ...(zone && { zone }), ...(version && { version }), ...own };

@@ -5,7 +5,7 @@ import type { HttpSide } from '../../server/http/http-side.js';
 import type { InstanceMirror } from '../../server/registry/mirror.js';
 import type { Eureka, EurekaSettings } from './eureka.js';
 
-/** Loads Eureka's API with its first request, or at the start if there are peers to replicate with. */
+/** Loads the Eureka API on its first request, or at startup if there are peers to replicate with. */
 export function lazyEureka(
   http: HttpSide,
   calls: Calls,

@@ -1,4 +1,7 @@
-/** Lists of instances as they are sent. Thousands of clients ask for the same few, so each is written and compressed once for every change. */
+/**
+ * Caches encoded instance lists. Thousands of clients request the same few lists, so each is encoded and compressed
+ * once per change.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { constants, gzip } from 'node:zlib';
@@ -18,7 +21,7 @@ import { hashOf } from './status.js';
 
 export interface Question {
   readonly kind: 'all' | 'delta' | 'app' | 'vipAddress' | 'secureVipAddress';
-  /** Of the application or address. */
+  /** The application name or VIP address. */
   readonly name: string;
   readonly format: Format;
   readonly acceptsGzip: boolean;
@@ -39,10 +42,10 @@ export class Lists {
   private readonly texts = { json: new WeakMap<Listing, Buffer>(), xml: new WeakMap<Listing, Buffer>() };
   private readonly rightsIds = new WeakMap<Rights, number>();
   private lastRightsId = 0;
-  /** zlib shares its threads with the syncs of the log. */
+  /** Lists are built one at a time, because zlib shares its thread pool with the Raft log's fsyncs. */
   private readonly oneAtATime = new Serial();
 
-  /** @param version of the delta now */
+  /** @param version returns the current version of the delta */
   constructor(
     private readonly directory: Directory,
     private readonly sid: string | undefined,
@@ -87,7 +90,7 @@ export class Lists {
     return application === undefined ? empty(404) : encoded(format.document('application', application), question);
   }
 
-  /** By application, in the same order on every member. */
+  /** Encodes instances grouped by application, in the same order on every member. */
   private async write(listings: Listing[], format: Format): Promise<Buffer[]> {
     const texts = format === json ? this.texts.json : this.texts.xml;
     const apps = new Map<string, Buffer[]>();
@@ -95,7 +98,7 @@ export class Lists {
     for (const listing of listings.sort((a, b) => (a.key < b.key ? -1 : 1))) {
       let text = texts.get(listing);
       if (text === undefined) {
-        // A slice of Node's buffer pool would keep its neighbors in memory.
+        // Copy the bytes, because a slice of Node's buffer pool would keep the entire slab in memory.
         text = asBuffer(
           owned(format.instance(instanceInfo(listing, { sid: this.sid, actionType: listing.actionType }))),
         );

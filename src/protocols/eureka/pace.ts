@@ -7,8 +7,9 @@ interface Gathering {
 }
 
 /**
- * Lets heartbeats and polls for deltas go on together. They then share a round through the cluster, which costs more than all else that they do, and nobody is in
- * a hurry who asks twice a minute. A lull ends the wait early, since those who are yet to come may stand behind these on the few connections of a proxy.
+ * Batches heartbeats and delta polls so that they share one round trip through the cluster, which is their main cost.
+ * Clients send these about twice a minute, so a short delay is harmless. A batch closes early when requests stop
+ * arriving, because later ones may be queued behind these on a proxy's few connections.
  */
 export class Pace {
   private gathering: Gathering | undefined;

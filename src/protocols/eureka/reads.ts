@@ -1,4 +1,4 @@
-/** Handlers of queries. All are linearizable, so a client that moves between members never goes back in time. */
+/** Eureka read handlers. All reads are linearizable, so a client that switches members never sees older data. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { QuorateError } from '../../base/errors.js';
 import { type Need, need, type VerbOf } from '../../core/model/grant.js';
@@ -21,7 +21,7 @@ export function onList(kind: Question['kind'], request: EurekaRequest, context: 
   call.require(kind === 'app' ? need.service('read', namespace, serviceOfApp(name)) : need.some(all));
   const answer = (): void =>
     withDirectory(request, context, () => {
-      // Those who see everything share their lists.
+      // Callers who may read every service share the same cached lists.
       const rights = call.rights.allows(all) ? Rights.all : call.rights;
       call.settle(lists.answer({ kind, name, rights, format: request.format, acceptsGzip: request.acceptsGzip }));
     });
@@ -52,7 +52,7 @@ export function onInstanceById(request: EurekaRequest, context: Context): void {
   });
 }
 
-/** The right on the service of the instance that the path names. */
+/** Returns the required permission on the service of the instance in the request path. */
 export function needFor(
   verb: VerbOf<'service'>,
   request: EurekaRequest,
@@ -74,7 +74,7 @@ export function instanceAnswer(
   return { status, headers: { 'content-type': format.contentType, vary: 'accept' }, body };
 }
 
-/** Runs the step once the VIP policy can judge this instance, for which it needs the directory. */
+/** Runs the step once the VIP policy can evaluate this instance, which requires the directory to be loaded. */
 export function withVipPolicy(
   request: EurekaRequest,
   context: Context,
@@ -85,15 +85,14 @@ export function withVipPolicy(
   else step();
 }
 
-/** Runs the step once the directory has all that was acknowledged before the call. */
+/** Runs the step once the directory reflects every write acknowledged before this request. */
 function withDirectory(request: EurekaRequest, { directory }: Context, step: () => void): void {
   const { call } = request;
   const end = call.waitUntil;
   const attempt = (): void => {
     if (directory.isCurrent) step();
     else if (performance.now() < end) call.after(pause(directoryPollMs), () => call.readAt(asItIs, attempt));
-    else
-      throw new QuorateError('MEMBER_STARTING', 'this member is still reading the registry; another one will answer');
+    else throw new QuorateError('MEMBER_STARTING', 'this member is still loading the registry; try another member');
   };
   directory.start();
   call.readAt(undefined, attempt);

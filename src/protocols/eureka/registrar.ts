@@ -1,8 +1,8 @@
 /**
- * Eureka's writes as commands of the registry, for clients and peers alike. Who uses it has passed a read barrier.
+ * Translates Eureka writes from clients and peers into registry commands. Callers must have passed a read barrier.
  *
- * The leader sends changes to peers, and has only the state to tell it where one came from. So an instance and an override name their source, and before either
- * is removed it is made to name who removes it.
+ * The leader replicates changes to peers, and can tell where a change came from only by looking at the state. Instances
+ * and overrides therefore record their source, and before either is removed, its source is updated to the remover.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Reason } from '../../base/errors.js';
@@ -27,12 +27,15 @@ import { type Place, type Stored, storedJson } from './stored.js';
 export type Submit = (command: SingleCommand, done: OutcomeCallback) => void;
 type Update = (details: Details) => Details;
 
-/** In whose name overrides are set. */
+/** The operator name recorded in status overrides, by source. */
 export const operators: Readonly<Record<Source, string>> = { client: 'eureka', peer: 'eureka-peer' };
-/** The reason of an override in the moment before a peer's call ends it. */
+/**
+ * The reason written to an override just before a peer's request removes it. It is stored and compared by members of
+ * other versions, so it must not change.
+ */
 export const endedByPeer = 'a peer ends the override';
 
-/** Somebody else has removed or replaced the instance since it was read. */
+/** Errors that mean the instance was concurrently removed or replaced. */
 const overtaken: readonly Reason[] = ['INSTANCE_NOT_FOUND', 'LEASE_NOT_FOUND', 'LEASE_MISMATCH'];
 
 export function asMember(replica: Replica): Submit {
@@ -40,7 +43,7 @@ export function asMember(replica: Replica): Submit {
     replica.submit(command, '', performance.now() + limits.eurekaWaitMs, done, undefined, MEMBER);
 }
 
-/** Whether a heartbeat will do; if not, the instance has to register. */
+/** Whether a heartbeat can renew the instance. If not, the instance must re-register. */
 export function isRenewable({ source, details }: Pick<Entry, 'source' | 'details'>, dirtyAtMs = 0): boolean {
   return source !== undefined && details.status !== 'UNKNOWN' && dirtyAtMs <= details.lastDirtyTimestamp;
 }
@@ -49,7 +52,9 @@ export function hasPeersOverride(entry: Entry): boolean {
   return entry.instance.mark?.operatorName === operators.peer;
 }
 
-/** Methods that resolve with false have found no such instance. */
+/**
+ * Applies Eureka writes to the registry. Methods that return a boolean resolve to false if the instance does not exist.
+ */
 export class Registrar {
   private readonly replica: Replica;
   private readonly namespace: string;
@@ -79,7 +84,8 @@ export class Registrar {
       ? placeOf(known)
       : { namespace: this.namespace, service: serviceOfApp(details.app), instance: takenName(details.id) };
     if (!known) await this.dropLeftOverride(place);
-    // A peer tells only the status that counts. Beneath an override UP is assumed, but not before that is in force here.
+    // A peer sends only the effective status. Assume UP underneath an override, but only once that override is in
+    // effect here.
     const isCovered = override === details.status;
     const status = isCovered && known?.override ? 'UP' : details.status;
     const { metadata } = source === 'peer' && known && isRepeat(registration, known) ? known.instance : registration;
@@ -88,8 +94,9 @@ export class Registrar {
   }
 
   /**
-   * @param update changes the details, if the instance is renewed
-   * @returns the entry if a peer has an older registration than this one
+   * Renews an instance's lease.
+   * @param update transforms the details if the instance is renewed
+   * @returns the local entry if the sender is a peer with an older registration
    */
   async heartbeat(name: Name, dirtyAtMs: number | undefined, update?: Update): Promise<boolean | Entry> {
     const entry = this.find(name);
@@ -113,27 +120,30 @@ export class Registrar {
     return status === 'UP' ? this.release(entry, status) : this.mark(placeOf(entry), status);
   }
 
-  /** @param status of the instance from now on, if it came by this protocol */
+  /** @param status the instance's new status, if it was registered through the Eureka API */
   async endOverride(name: Name, status: Status): Promise<boolean> {
     const entry = this.find(name);
     return entry?.override ? this.release(entry, status) : entry !== undefined;
   }
 
-  /** A peer has only a copy of what came by another protocol. */
+  /** A peer may not replace or remove an instance registered through another protocol, because it holds only a copy. */
   private isProtected(entry: Entry): boolean {
     return this.source === 'peer' && entry.source === undefined;
   }
 
   private async store(place: Place, stored: Stored, alive: Entry | undefined): Promise<void> {
     if (alive?.details.durationInSecs === stored.details.durationInSecs) {
-      // Through JSON, as what is stored has no undefined fields.
+      // Round-trip through JSON, because the stored form has no undefined fields.
       if (isDeepStrictEqual(storedOf(alive), JSON.parse(JSON.stringify(stored)))) return;
       if (await this.write(place, stored, alive.lease, Date.now())) return;
     }
     await this.write(place, stored, NO_LEASE, Date.now());
   }
 
-  /** Makes this source that of an instance. On the same lease, so that it brings back none that has gone meanwhile. */
+  /**
+   * Updates an instance's source and details. The write reuses the existing lease, so it cannot resurrect a
+   * concurrently removed instance.
+   */
   private async amend(name: Name, update: Update = (details) => details): Promise<void> {
     const entry = this.find(name);
     if (!entry?.source) return;
@@ -150,7 +160,7 @@ export class Registrar {
     return this.mark(placeOf(entry), 'UP');
   }
 
-  /** That which a peer's registration names counts, unless one was set here. */
+  /** Applies the override from a peer's registration, unless an override was set on this cluster. */
   private async followOverride(name: Name, override: Status | undefined, isCovered: boolean): Promise<void> {
     const entry = this.find(name);
     if (!entry) return;
@@ -159,7 +169,10 @@ export class Registrar {
     if (isCovered) await this.amend(name, (details) => ({ ...details, status: 'UP' }));
   }
 
-  /** Marks outlive their instance, and Eureka's overrides do not: deployments set one, stop the application, and expect it back UP. That needs no right. */
+  /**
+   * Removes a leftover Eureka override, which needs no permission. Status overrides outlive their instance in Quorate
+   * but not in Eureka, and deployments set one, stop the application, and expect it to come back UP.
+   */
   private async dropLeftOverride(place: Place): Promise<void> {
     const left = current(this.replica.machine, markKey(instanceKey(place.namespace, place.service, place.instance)));
     if (left && Object.values(operators).includes(parseMark(left.value)?.operatorName ?? ''))
@@ -182,7 +195,7 @@ export class Registrar {
     return result?.kind === 'leaseKeepAlive' && (result.ttlsMs[0] ?? 0) > 0;
   }
 
-  /** Undefined: see `overtaken`. */
+  /** Submits a command. Resolves to undefined if the instance was concurrently removed or replaced. */
   private apply(command: SingleCommand, submit = this.submit): Promise<Result | undefined> {
     return new Promise((resolve, reject) => {
       submit(command, (error, outcome) => {
@@ -195,12 +208,18 @@ export class Registrar {
   }
 }
 
-/** A peer has another override for an instance, or none, and its word counts. */
+/**
+ * Whether the local override differs from the peer's and should follow it. An override set on this cluster takes
+ * precedence.
+ */
 export function lacksOverride(entry: Entry, ofPeer: Status | undefined): boolean {
   return entry.override !== ofPeer && (!entry.override || hasPeersOverride(entry));
 }
 
-/** Eureka repeats a batch whose answer was late. That must not undo metadata that were added since, which change no timestamp. */
+/**
+ * Whether a registration is a retry. Eureka resends a batch after a timeout, which must not undo metadata added since
+ * then. Metadata updates do not change the timestamp.
+ */
 function isRepeat({ details, metadata }: Registration, known: Entry): boolean {
   if (details.lastDirtyTimestamp !== known.details.lastDirtyTimestamp) return false;
   return Object.entries(metadata).every(([key, value]) => known.instance.metadata[key] === value);

@@ -1,6 +1,6 @@
 /**
- * An instance as clients and peers send it. All other clients get it back in one list, and a value that Java cannot read would spoil that list for them: so numbers
- * are bounded, and names of classes are never kept.
+ * Parses the instances that clients and peers register. All other clients fetch them in one list, which a single value
+ * that Java cannot deserialize would break. Numbers are therefore bounded, and class names are never stored.
  */
 import * as z from 'zod';
 import { QuorateError } from '../../base/errors.js';
@@ -17,7 +17,9 @@ export const amazonClass = 'com.netflix.appinfo.AmazonInfo';
 const mostJavaInt = 2 ** 31 - 1;
 const maxMapEntries = 10_000;
 
-/** Clients write null for what they leave out, and XML an empty element. */
+/**
+ * Treats null and the empty string as absent. Clients send null for unset fields in JSON, and an empty element in XML.
+ */
 export function optional<Schema extends z.ZodType>(schema: Schema) {
   return z.preprocess((value) => (value === null || value === '' ? undefined : value), schema.optional()).optional();
 }
@@ -28,13 +30,15 @@ function toInteger(value: unknown): number {
 }
 
 function integer(max: number, convert: (value: unknown) => number) {
-  return z.preprocess(convert, z.int(`must be a whole number from 0 to ${max}`).min(0).max(max));
+  return z.preprocess(convert, z.int(`must be an integer from 0 to ${max}`).min(0).max(max));
 }
 
-/** Eureka reads text that is not a number as 0, and gives a negative number no meaning of its own. */
+/**
+ * Reads non-numeric text as 0, as Eureka does. Negative numbers have no special meaning in Eureka, and also become 0.
+ */
 const lenientInt = optional(integer(mostJavaInt, (value) => Math.max(0, toInteger(value) || 0)));
 
-/** Some clients send nanoseconds, which are past the safe integers. */
+/** Timestamps are clamped, because some clients send nanoseconds, which exceed the safe integer range. */
 export const timestamp = optional(
   integer(Number.MAX_SAFE_INTEGER, (value) => Math.min(Math.max(0, toInteger(value)), Number.MAX_SAFE_INTEGER)),
 );
@@ -57,7 +61,8 @@ const flag = optional(scalar.transform((value) => /^(true|1)$/i.test(value.trim(
 const texts = optionalObject(
   z
     .unknown()
-    // Counted first, as each wrong entry costs an issue. checkMetadata() applies the exact limit.
+    // Check the size first, because zod records an issue for each invalid entry. checkMetadata() applies the exact
+    // limit.
     .refine((map) => !isObject(map) || Object.keys(map).length <= maxMapEntries, 'has too many entries')
     .pipe(z.record(z.string(), scalar.nullable()))
     .transform((map) =>
@@ -69,7 +74,7 @@ const texts = optionalObject(
     ),
 );
 
-/** The number is checked by portOf(), which knows whether the port is enabled. */
+/** The port number is validated in portOf(), which knows whether the port is enabled. */
 const port = optionalObject(
   z.preprocess(
     (value) => (isObject(value) ? value : { $: value }),
@@ -79,7 +84,7 @@ const port = optionalObject(
 
 const dataCenterName = z.enum(['MyOwn', 'Amazon', 'Netflix']);
 
-/** In Eureka the class decides, whatever the name is. */
+/** As in Eureka, the Amazon `@class` takes precedence over the data center's name. */
 const dataCenter = z.preprocess(
   (value) => (isObject(value) && value['@class'] === amazonClass ? { ...value, name: 'Amazon' } : value),
   z.object({ name: label.pipe(dataCenterName.catch('MyOwn')), metadata: texts }),
@@ -103,7 +108,7 @@ const instance = z.object({
   sid: longText,
 });
 
-/** What is given back as it came. */
+/** Fields that are stored and returned to clients without being interpreted. */
 const verbatim = z.object({
   appGroupName: longText.transform((name) => name?.toUpperCase()).optional(),
   asgName: longText,
@@ -118,7 +123,7 @@ const verbatim = z.object({
 const storedPort = z.object({ number: z.int().min(0).max(65_535), enabled: z.boolean() });
 const storedInt = z.int().min(0).max(mostJavaInt);
 
-/** The `details` of a registration as they are stored. */
+/** The stored form of a registration's `details`. */
 export const storedDetails = z.object({
   app: z.string(),
   id: z.string(),
@@ -132,7 +137,7 @@ export const storedDetails = z.object({
   durationInSecs: storedInt,
   lastDirtyTimestamp: z.int().min(0),
   verbatim: z.partialRecord(verbatim.keyof(), z.string()),
-  /** The foreign VIP addresses that the last caller to register or renew the instance may register as services. */
+  /** The foreign VIP addresses that the caller who last registered or renewed the instance was authorized to use. */
   authorizedVips: z.array(z.string()).optional(),
 });
 
@@ -165,14 +170,17 @@ export function readRegistration(value: unknown) {
 
 const portNumber = integer(65_535, toInteger);
 
-/** Clients fill a disabled port with placeholders such as -1 or "None". @throws QuorateError INVALID_FIELD */
+/**
+ * Parses a port. A disabled port is not validated, because clients fill it with placeholders such as -1 or "None".
+ * @throws QuorateError INVALID_FIELD
+ */
 function portOf(sent: z.output<typeof port>, defaults: typeof defaultPort, field: string): typeof defaultPort {
   const enabled = sent?.['@enabled'] ?? sent?.enabled ?? defaults.enabled;
   if (sent?.$ === undefined) return { number: defaults.number, enabled };
   return { number: read(enabled ? portNumber : portNumber.catch(0), sent.$ ?? 0, `instance.${field}.$`), enabled };
 }
 
-/** @throws QuorateError INVALID_FIELD, which names the field */
+/** @throws QuorateError INVALID_FIELD, naming the invalid field */
 export function read<Schema extends z.ZodType>(schema: Schema, value: unknown, name: string): z.output<Schema> {
   const parsed = schema.safeParse(value, {
     error: ({ input }) => (input === undefined || input === null ? 'is missing' : 'has the wrong type'),

@@ -15,7 +15,10 @@ import { readXml } from './xml.js';
 
 export const replicationHeader = 'x-netflix-discovery-replication';
 
-/** A 404, too: Netflix's client reads any body of a heartbeat's answer as an instance, fails, and never registers again. */
+/**
+ * Builds a response without a body. A 404 must be empty too: Netflix's client parses any heartbeat response body as an
+ * instance, fails, and never re-registers.
+ */
 export function empty(status: number): HttpAnswer {
   return { status, headers: {} };
 }
@@ -44,7 +47,7 @@ export class EurekaRequest {
     return this.call.request.headers[replicationHeader] === 'true' ? 'peer' : 'client';
   }
 
-  /** py-eureka-client reads XML, and asks for nothing. */
+  /** The response format. XML is the default, because py-eureka-client expects it without asking for it. */
   get format(): Format {
     return this.call.request.headers.accept?.includes('json') ? json : xml;
   }
@@ -53,7 +56,10 @@ export class EurekaRequest {
     return takesGzip(this.call.request.headers['accept-encoding'] ?? '');
   }
 
-  /** What the body has under this name. @throws QuorateError INVALID_FIELD, VALUE_TOO_LARGE */
+  /**
+   * Parses the body and returns the value under its root element.
+   * @throws QuorateError INVALID_FIELD, VALUE_TOO_LARGE
+   */
   content(root: string): unknown {
     const { text, problem } = readPeopleText(this.inflated());
     if (problem !== undefined) throw new QuorateError('INVALID_FIELD', `the body ${problem}`);
@@ -81,7 +87,11 @@ export class EurekaRequest {
   }
 }
 
-/** Eureka stops reading at the end of the document, so clients get away with a C string's NUL or one brace too many. @throws SyntaxError */
+/**
+ * Parses JSON, tolerating one trailing NUL or extra brace. Some clients send these, because Eureka stops reading at the
+ * end of the document.
+ * @throws SyntaxError
+ */
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -96,7 +106,10 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** Never 404. What is no fault of the caller is 503, which sends clients to the next member and makes peers repeat a batch. */
+/**
+ * Converts a failure to a response, which is never a 404. Server-side failures are 503, which makes clients try the
+ * next member and peers retry the batch.
+ */
 function failureAnswer(failure: Failure): HttpAnswer {
   const answer = textFailure(failure);
   return failure.reason === 'VALUE_TOO_LARGE' || failure.reason === 'REQUEST_TOO_LARGE'
@@ -104,7 +117,10 @@ function failureAnswer(failure: Failure): HttpAnswer {
     : answer;
 }
 
-/** With a body, Java clients would log that they cannot read it, and not the status. They send nothing that gets 400. */
+/**
+ * Omits the body of heartbeat errors, because Java clients would log a parse error instead of the status. A 400 keeps
+ * its body, because those clients never cause one.
+ */
 function heartbeatFailure(failure: Failure): HttpAnswer {
   const answer = failureAnswer(failure);
   return answer.status === 400 ? answer : empty(answer.status);

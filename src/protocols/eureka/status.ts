@@ -1,4 +1,4 @@
-/** Eureka's statuses, and what they are to the registry. */
+/** Eureka's instance statuses, and their mapping to the registry's. */
 import { QuorateError } from '../../base/errors.js';
 import { defaultStatus, type StatusName, statusName } from '../../core/model/instance-status.js';
 import { shown } from '../../core/model/validate.js';
@@ -23,12 +23,17 @@ export function readStatus(text: string): Status {
   throw new QuorateError('INVALID_FIELD', `the status ${shown(text)} must be one of ${statuses.join(', ')}`);
 }
 
-/** UNKNOWN is Eureka's word for no override, and UP holds nothing back. */
+/**
+ * Returns the effective override, if any. In Eureka UNKNOWN means no override, and an override of UP restricts nothing.
+ */
 export function overrideOf(overriddenStatus: Status | undefined): Status | undefined {
   return overriddenStatus === 'UNKNOWN' || overriddenStatus === 'UP' ? undefined : overriddenStatus;
 }
 
-/** `apps__hashcode`, such as `DOWN_1_UP_7_`. A client whose own differs after a delta fetches everything. */
+/**
+ * Computes `apps__hashcode`, such as `DOWN_1_UP_7_`. A client whose own hash differs after applying a delta fetches the
+ * full registry.
+ */
 export function hashOf(instances: readonly { readonly status: Status }[]): string {
   const counts = new Map<Status, number>();
   for (const { status } of instances) counts.set(status, (counts.get(status) ?? 0) + 1);

@@ -1,4 +1,4 @@
-/** What the registry keeps of an instance that comes by this protocol. */
+/** The stored form of an instance registered through the Eureka API. */
 import { limits } from '../../base/limits.js';
 import { objectBytes, parseObject } from '../../core/machine/registry/json-object.js';
 import { instanceJson } from '../../core/model/instance.js';
@@ -12,7 +12,7 @@ import { toNative } from './status.js';
 type Metadata = Registration['metadata'];
 export type Stored = EurekaRecord & Pick<Registration, 'ipAddr' | 'metadata'>;
 
-/** An instance as commands name it. */
+/** Identifies an instance in registry commands. */
 export interface Place {
   readonly namespace: string;
   readonly service: string;
@@ -47,7 +47,10 @@ export function storedJson(
   return instanceJson(instance, registeredAtMs, { eureka: { details, source } });
 }
 
-/** The JSON of any instance with more metadata. @throws QuorateError INVALID_FIELD */
+/**
+ * Returns an instance's stored JSON with additional metadata, whichever protocol registered it.
+ * @throws QuorateError INVALID_FIELD
+ */
 export function withMetadata(version: KeyVersion, more: Metadata): Uint8Array {
   const entry = entryOf(version);
   const metadata = { ...entry.instance.metadata, ...more };
@@ -56,7 +59,10 @@ export function withMetadata(version: KeyVersion, more: Metadata): Uint8Array {
   return objectBytes(parseObject(version.value) ?? {}, { metadata }, own);
 }
 
-/** Spring applications say these in their metadata; selectors and DNS go by fields. */
+/**
+ * Extracts the zone and version. Spring applications put them in metadata, but selectors and DNS use the dedicated
+ * fields.
+ */
 function labelsIn({ zone, version }: Metadata): { zone: string | undefined; version: string | undefined } {
   const label = (text: string | undefined) =>
     text && text.length <= limits.labelLength && !/\p{Cc}/u.test(text) ? text : undefined;

@@ -1,22 +1,24 @@
 /**
- * Clients find instances by VIP address, so a VIP address is as good as a service's name. A *foreign* one differs from the instance's own application.
- * See "VIP addresses" in docs/compatibility/eureka.md.
+ * Eureka clients look up instances by VIP address, so a VIP address acts like a service name. A *foreign* VIP address
+ * is one that differs from the instance's own application name. See "VIP addresses" in docs/compatibility/eureka.md.
  */
 import type { Details } from './entry.js';
 
 const vipFields = ['vipAddress', 'secureVipAddress'] as const;
 
-/** Java clients compare in upper case, in which some other letters become ASCII: `ſ` is `S`. */
+/**
+ * Folds case via uppercase, as Java clients do when comparing. Some non-ASCII letters then become ASCII: `ſ` is `S`.
+ */
 export function foldCase(name: string): string {
   return name.toUpperCase().toLowerCase();
 }
 
-/** The name in `name` or `name:port`. */
+/** Extracts the name from a VIP address of the form `name` or `name:port`. */
 function nameOf(vip: string): string {
   return foldCase(vip.split(':', 1)[0]?.trim() ?? '');
 }
 
-/** The names in an instance's foreign VIP addresses, in lower case. */
+/** Returns the lowercase names in an instance's foreign VIP addresses. */
 export function foreignVips({ app, verbatim }: Details): readonly string[] {
   const vips = vipFields.flatMap((field) => verbatim[field]?.split(',') ?? []);
   const own = foldCase(app);

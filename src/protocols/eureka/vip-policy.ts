@@ -1,4 +1,4 @@
-/** Decides which VIP addresses name a service, and who may be listed under them. */
+/** Decides which VIP addresses refer to a service, and which instances may be listed under them. */
 import type { Key } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import type { Machine } from '../../core/machine/machine.js';
@@ -10,16 +10,16 @@ import { takenName } from '../../server/registry/taken-name.js';
 import type { Details, Entry } from './entry.js';
 import { foldCase, foreignVips, withoutVips } from './vip-addresses.js';
 
-/** The services that roles may register by name or by prefix. They count as services before they have instances. */
+/** The service names and prefixes that roles may register. They count as services even before they have instances. */
 interface GrantedNames {
   readonly authRevision: number;
-  /** By name in lower case. */
+  /** Service names, keyed by their lowercase form. */
   readonly services: ReadonlyMap<string, readonly string[]>;
   readonly prefixes: readonly string[];
 }
 
 export class VipPolicy {
-  /** Instances per service, by the service's name in lower case. */
+  /** Instance counts per service, grouped by the service's lowercase name. */
   private readonly instanceCounts = new Map<string, Map<string, number>>();
   private granted: GrantedNames | undefined;
 
@@ -28,14 +28,14 @@ export class VipPolicy {
     private readonly namespace: string,
   ) {}
 
-  /** Changes whenever the policy may change for a reason other than countInstance(). */
+  /** A version string that changes whenever the policy may have changed, except through countInstance(). */
   get version(): string {
     const { machine } = this.replica;
     if (!machine.auth.enabled) return '';
     return `${machine.auth.revision} ${machine.lastChange(prefixRange(`${SERVICE_ROOT}${this.namespace}/` as Key))}`;
   }
 
-  /** The directory reports each instance that comes or goes. */
+  /** Called by the directory whenever an instance is added or removed. */
   countInstance(service: string, change: 1 | -1): void {
     const name = foldCase(service);
     const counts = this.instanceCounts.get(name) ?? new Map<string, number>();
@@ -46,31 +46,31 @@ export class VipPolicy {
     else this.instanceCounts.delete(name);
   }
 
-  /** Whether the policy has anything to decide about this instance. */
+  /** Whether the policy applies to this instance: authentication is enabled and it has foreign VIP addresses. */
   appliesTo(details: Details): boolean {
     return this.replica.machine.auth.enabled && foreignVips(details).length > 0;
   }
 
-  /** The foreign VIP addresses that a caller may also register as services. */
+  /** Returns the instance's foreign VIP addresses that the caller may also register as services. */
   authorizedFor(rights: Rights, details: Details): readonly string[] {
     return foreignVips(details).filter((name) => this.mayRegister(rights, name));
   }
 
-  /** The permissions that a caller lacks to register with these VIP addresses. */
+  /** Returns the permissions that the caller is missing to register with these VIP addresses. */
   missingPermissions(rights: Rights, details: Details): readonly Need[] {
     return foreignVips(details)
       .filter((name) => this.isService(name) && !this.mayRegister(rights, name))
       .map((name) => need.service('register', this.namespace, this.spellingsOf(name)[0] ?? takenName(name)));
   }
 
-  /** The instance as clients may see it. Returns the same object if no VIP address is hidden. */
+  /** Removes unauthorized VIP addresses from an instance. Returns the same object if there are none. */
   filter<Listed extends Entry>(entry: Listed): Listed {
     if (!this.replica.machine.auth.enabled) return entry;
     const hidden = unauthorizedVips(entry).filter((name) => this.isService(name));
     return hidden.length > 0 ? { ...entry, details: withoutVips(entry.details, hidden) } : entry;
   }
 
-  /** `Web` and `web` are one application, so the permission for either is enough. */
+  /** Services `Web` and `web` map to one application, so the permission for either is enough. */
   private mayRegister(rights: Rights, name: string): boolean {
     const services = [takenName(name), ...this.spellingsOf(name)];
     return services.some((service) => rights.allows(need.service('register', this.namespace, service)));
@@ -79,11 +79,11 @@ export class VipPolicy {
   private isService(name: string): boolean {
     if (this.spellingsOf(name).length > 0) return true;
     if (this.replica.machine.leaseOf(settingsKey(this.namespace, takenName(name))) !== undefined) return true;
-    // The grant `shop*` does not reserve the host name shop.example.com.
+    // A grant on `shop*` does not reserve the host name shop.example.com.
     return !name.includes('.') && this.grantedNames.prefixes.some((prefix) => name.startsWith(prefix));
   }
 
-  /** The services of this name, in any case, that have instances or are named in a grant. */
+  /** Returns all case variants of a service name that have instances or appear in a grant. */
   private spellingsOf(name: string): readonly string[] {
     return [...new Set([name, foldCase(takenName(name))])].flatMap((each) => [
       ...(this.instanceCounts.get(each)?.keys() ?? []),
@@ -98,7 +98,10 @@ export class VipPolicy {
   }
 }
 
-/** The foreign VIP addresses that the instance's caller was not found to have the permission for. A peer has it for every service. */
+/**
+ * Returns the foreign VIP addresses that the instance's registrant was not authorized to use. Peers are authorized for
+ * every service.
+ */
 export function unauthorizedVips({ details, source }: Entry): readonly string[] {
   if (source !== 'client') return [];
   return foreignVips(details).filter((name) => !details.authorizedVips?.includes(name));

@@ -1,4 +1,4 @@
-/** Handlers of what changes one instance. */
+/** Eureka handlers that modify a single instance. */
 import { isDeepStrictEqual } from 'node:util';
 import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
@@ -27,7 +27,7 @@ export function onRegister(request: EurekaRequest, context: Context): void {
   if (app !== request.name.app)
     throw new QuorateError(
       'INVALID_FIELD',
-      `instance.app is ${shown(app)}, but the path says ${shown(request.name.app)}`,
+      `instance.app is ${shown(app)}, but the path specifies ${shown(request.name.app)}`,
     );
   withVipPolicy(request, context, registration.details, () => {
     call.require(...context.vips.missingPermissions(call.rights, registration.details));
@@ -36,7 +36,7 @@ export function onRegister(request: EurekaRequest, context: Context): void {
   });
 }
 
-/** Records which of the instance's foreign VIP addresses the caller has the permission for. */
+/** Records which of the instance's foreign VIP addresses the caller is authorized to use. */
 function authorized(request: EurekaRequest, { vips }: Context, details: Details): Details {
   return vips.appliesTo(details)
     ? withAuthorizedVips(details, vips.authorizedFor(request.call.rights, details))
@@ -48,7 +48,7 @@ export function onHeartbeat(request: EurekaRequest, context: Context): void {
   const { name } = request;
   call.require(need.service('register', context.namespace, serviceOfApp(name.app)));
   const dirtyAtMs = dirtyTimeOf(request);
-  // A 404 makes the client register, so only a member that is up to date may say it.
+  // A 404 makes the client re-register, so it may only be sent after a read barrier.
   const makeSure = (): void =>
     withVipPolicy(request, context, findEntry(call.machine, context.namespace, name)?.details, () =>
       write(request, context, async (registrar) => {
@@ -62,18 +62,22 @@ export function onHeartbeat(request: EurekaRequest, context: Context): void {
 
 function dirtyTimeOf({ call: { query } }: EurekaRequest): number | undefined {
   const text = query.get('lastDirtyTimestamp');
-  // The schema would cost a heartbeat as much as sending its answer.
+  // Fast path: schema validation would cost as much as sending the heartbeat's response.
   return /^\d{1,15}$/.test(text ?? '') ? Number(text) : read(timestamp, text, 'lastDirtyTimestamp');
 }
 
-/** The usual heartbeat, in one command with many others. False: there is more to it, or this member is behind. */
+/**
+ * The fast path for an ordinary heartbeat, which is batched with many others into one command. Returns false if the
+ * slow path is needed or this member is lagging.
+ */
 async function renew(request: EurekaRequest, context: Context, dirtyAtMs: number | undefined): Promise<boolean> {
   const { call } = request;
   const key = keyOfName(context.namespace, request.name);
   const wasListed = call.machine.leaseOf(key) !== undefined;
   await context.pace.next();
   const version = current(call.machine, key);
-  // A cancel has overtaken it. After a 404 the client that is just leaving would register again.
+  // The instance was canceled while the heartbeat waited. Report success, because a 404 would make the departing client
+  // re-register.
   if (wasListed && !version) return true;
   const record = version && recordOf(version);
   if (!version || record?.source !== 'client' || !isRenewable(record, dirtyAtMs)) return false;
@@ -105,14 +109,14 @@ export function onEndOverride(request: EurekaRequest, context: Context): void {
   write(request, context, (registrar) => registrar.endOverride(request.name, status).then(doneIf));
 }
 
-/** In a txn, so that of two callers at once neither loses its keys. */
+/** Updates metadata in a txn, so that concurrent updates do not lose each other's keys. */
 export function onMetadata(request: EurekaRequest, { namespace }: Context): void {
   const { call } = request;
   call.require(needFor('register', request, namespace));
   const plan = (txn: RecordTxn): boolean => {
     const entry = findEntry(txn.machine, namespace, request.name);
     const version = entry && txn.get(entry.key);
-    // One that only the guard still lists has to register first.
+    // An instance that is listed only because of self-preservation must re-register first.
     if (!version || (version.lease !== NO_LEASE && !txn.machine.isOfClient(version.lease))) return false;
     call.require(needFor('register', request, namespace, entry));
     txn.put(version.key, withMetadata(version, metadataIn(call.query)), version.lease);
@@ -121,14 +125,14 @@ export function onMetadata(request: EurekaRequest, { namespace }: Context): void
   call.readAt(undefined, () => transact(call, plan, (isFound) => call.reply(doneIf(isFound))));
 }
 
-/** As in Eureka, the first value of a repeated key counts. */
+/** Reads metadata from the query string. As in Eureka, the first value of a repeated key wins. */
 function metadataIn(query: URLSearchParams): Record<string, string> {
   const metadata = new Map<string, string>();
   for (const [key, value] of query) if (key !== '' && !metadata.has(key)) metadata.set(key, value);
   return Object.fromEntries(metadata);
 }
 
-/** Answers with what the step does, once this member is up to date. */
+/** Runs a write after a read barrier and responds with its result. */
 export function write(
   request: EurekaRequest,
   context: Context,

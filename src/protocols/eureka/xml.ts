@@ -1,4 +1,4 @@
-/** Eureka's XML is the tree of its JSON: `@x` is the attribute x, and `$` the text. */
+/** Eureka's XML mirrors its JSON tree: the key `@x` is attribute x, and `$` is the element's text. */
 import { parseXml, XmlElement, XmlText } from '@rgrove/parse-xml';
 
 type Tree = string | number | undefined | { readonly [name: string]: Tree };
@@ -10,7 +10,7 @@ export function writeXml(name: string, tree: Tree): string {
   let attributes = '';
   let content = '';
   for (const [key, inner] of Object.entries(tree)) {
-    // Keys of metadata are the users', whatever they look like.
+    // Metadata keys are user data, even if they look like `$` or `@x`.
     const isMarkup = name !== 'metadata' || key === '@class';
     if (isMarkup && key === '$') content += escapedText(String(inner));
     else if (isMarkup && key.startsWith('@')) attributes += ` ${key.slice(1)}="${escapedText(String(inner))}"`;
@@ -19,7 +19,10 @@ export function writeXml(name: string, tree: Tree): string {
   return `<${tag}${attributes}>${content}</${tag}>`;
 }
 
-/** The parser loads no DTD and expands no entities but those of XML itself. @throws Error */
+/**
+ * Parses XML into a tree. The parser loads no DTD and expands only XML's predefined entities.
+ * @throws Error
+ */
 export function readXml(text: string): Tree {
   const { root } = parseXml(text);
   return root ? { [root.name]: treeOf(root) } : undefined;
@@ -40,7 +43,7 @@ function metadataEntry({ name, children }: XmlElement): [string, string] {
   return [plainName(name), texts.join('').trim()];
 }
 
-/** As XStream, which Eureka writes with. */
+/** Escapes an element name like XStream, which Eureka uses to write XML. */
 function escapedName(name: string): string {
   return name.replace(/^[^A-Za-z]|[^A-Za-z0-9.-]/g, (character) =>
     character === '_' ? '__' : `_.${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
@@ -53,7 +56,7 @@ function plainName(name: string): string {
   );
 }
 
-/** XML 1.0 has no way to write these. */
+/** Characters that XML 1.0 cannot represent. */
 const unwritable = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu;
 const entities: Readonly<Record<string, string>> = {
   '&': '&amp;',

@@ -95,7 +95,7 @@ it.each<[string, Reply]>([
 ])('gives up on a peer that stalls %s, and closes the connection', async (_what, reply) => {
   limit('eurekaPeerWaitMs', 100);
   const { peer, connections } = await clientOf((_request, response) => reply(response));
-  await expect(peer.instances()).rejects.toThrow('does not answer in time');
+  await expect(peer.instances()).rejects.toThrow('the request to the peer timed out');
   await until('the connection is closed', () => connections.closed === connections.opened);
 });
 

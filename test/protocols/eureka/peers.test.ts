@@ -112,7 +112,7 @@ it("reads the peer's list once, and has it drop copies of what is gone", async (
   expect(await rest.listed()).toEqual(['WEB/a OUT_OF_SERVICE']);
   expect(await heard()).toEqual(['Cancel gone']);
   expect(peer).toMatchObject({ reads: 1, authorization: `Basic ${btoa('ann:SECRET@')}` });
-  expect(await logged('left out')).toContain('BAD');
+  expect(await logged('skipping an invalid instance')).toContain('BAD');
   expect(await audited.told()).toContain('member: service register default/web a ok');
 });
 
@@ -168,7 +168,7 @@ it('tells a peer that was down how things stand, and logs no password', async ()
   peer.status = 503;
   for (const status of ['STARTING', 'UP']) await rest.register('WEB', 'new', { status });
   await rest.must('DELETE apps/WEB/cancelled');
-  const complaint = await logged('cannot replicate');
+  const complaint = await logged('failed to replicate');
   expect(complaint).toContain('with 503');
   expect(complaint).not.toContain('SECRET');
   peer.status = 200;
@@ -180,11 +180,11 @@ it("goes on sending when there is no room for the peer's instances", async () =>
   const { rest, peer, logged, replica } = await start(listed);
   peer.status = 503;
   await rest.register('WEB', 'own');
-  await logged('cannot replicate');
+  await logged('failed to replicate');
   listed.push(instance('WEB', 'new'));
   replica.quotaBytes = 1;
   peer.status = 200;
-  await logged('cannot take the list');
+  await logged('failed to fetch the registry');
   expect(await until('it is sent', () => peer.tasks[0])).toBe('Register own');
   await until('the list is tried again', () => peer.reads > 2);
 });
@@ -194,7 +194,7 @@ it('revives what the guard has held while the peer was away', async () => {
   peer.status = 503;
   replica.advance(91_000);
   await rest.register('DB', 'own');
-  await logged('cannot replicate');
+  await logged('failed to replicate');
   peer.status = 200;
   expect(await heard()).toEqual(['Register own']);
   expect(await registry.listInstances('default', 'web')).toMatchObject(Array(3).fill({ health: 'PASSING' }));

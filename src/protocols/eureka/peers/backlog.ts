@@ -1,6 +1,6 @@
 /**
- * What a peer has yet to hear. It holds which instances have changed, and tasks are made from the state when they are sent: so a long absence of the peer costs one
- * note for each instance, and to send something twice does no harm.
+ * The replication backlog of one Eureka peer. It records only which instances changed, and builds tasks from the
+ * current state at send time. A long peer outage therefore costs one entry per instance, and resending is idempotent.
  */
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -32,7 +32,7 @@ export class Backlog {
 
   onChange(now: Listing, before: Listing | undefined): void {
     const { key, details, instance, actionType } = now;
-    // A peer tells every member, and two of them may write the very same mark.
+    // Ignore no-op writes. A peer replicates to every member, so two members may write the same status override.
     if (actionType === 'MODIFIED' && before && contentOf(now) === contentOf(before)) return;
     const isOfMark = JSON.stringify(instance.mark) !== JSON.stringify(before?.instance.mark ?? null);
     const isPeers = instance.mark ? hasPeersOverride(now) : before?.instance.mark?.reason === endedByPeer;
@@ -48,7 +48,7 @@ export class Backlog {
     this.notes.set(key, { key, name: { app, id }, topics, atMs: performance.now() });
   }
 
-  /** For a peer of which nothing is known. */
+  /** Queues a full sync, for a peer whose state is unknown. */
   addEverything(): void {
     for (const entry of this.context.directory.all) {
       if (entry.source !== 'peer') this.add(entry.key, entry.details, 'registration');
@@ -56,7 +56,9 @@ export class Backlog {
     }
   }
 
-  /** As often as the instances themselves would send them: Eureka's self-preservation counts on that. */
+  /**
+   * Queues heartbeats at the rate at which the instances would send them, which Eureka's self-preservation relies on.
+   */
   addHeartbeats(): void {
     const now = performance.now();
     for (const { key, details, source } of this.context.directory.all) {
@@ -65,7 +67,10 @@ export class Backlog {
     }
   }
 
-  /** Old registrations and removals are found again by comparing lists. The end of an override is not, so who has to send that keeps it. */
+  /**
+   * Drops expired entries. A full registry comparison recovers old registrations and removals, but not the end of an
+   * override, so the sending member keeps those entries.
+   */
   forgetOld(isSender: boolean): void {
     const oldestMs = performance.now() - limits.eurekaDeltaMs;
     for (const { key, atMs, topics } of this.notes.values()) {
@@ -74,7 +79,7 @@ export class Backlog {
     }
   }
 
-  /** They stay until they are settled. */
+  /** Returns the next entries to send. They stay queued until they are acknowledged. */
   next(most: number): readonly Note[] {
     const notes: Note[] = [];
     for (const note of this.notes.values()) {
@@ -84,7 +89,7 @@ export class Backlog {
     return notes;
   }
 
-  /** The peer has heard it. What has changed meanwhile is another note. */
+  /** Removes an entry that the peer has received, unless a newer change has replaced it in the meantime. */
   settle(note: Note): void {
     if (this.notes.get(note.key) === note) this.notes.delete(note.key);
     if (this.context.directory.get(note.key)) this.renewedAtMs.set(note.key, performance.now());
@@ -96,7 +101,7 @@ export class Backlog {
     if (!entry) return [{ action: 'Cancel', appName: name.app, id: name.id }];
     const isOwn = entry.source !== 'peer';
     const registers = isOwn && topics.has('registration');
-    // Eureka may hold UP as an override, which would hide that the instance has taken itself out of service.
+    // Eureka may have stored UP as an override, which would hide that the instance has taken itself out of service.
     const tellsOverride = topics.has('override') || (registers && entry.status === 'OUT_OF_SERVICE');
     const tasks: Task[] = [];
     if (tellsOverride && !hasPeersOverride(entry))
@@ -105,7 +110,8 @@ export class Backlog {
           ? { ...taskOf('StatusUpdate', entry), status: entry.override }
           : taskOf('DeleteStatusOverride', entry),
       );
-    // An override there replaces even a worse status, which the registration puts right.
+    // In Eureka an override replaces even a worse status, so follow it with a registration that restores the effective
+    // status.
     if (registers || (isOwn && tasks.length > 0))
       tasks.push({ ...taskOf('Register', entry), instanceInfo: instanceInfo(entry, { sid }) });
     else if (isOwn && topics.has('heartbeat')) tasks.push(taskOf('Heartbeat', entry));

@@ -1,4 +1,4 @@
-/** `peerreplication/batch`: what an Eureka server has heard from its own clients. */
+/** Handles `peerreplication/batch`, by which a Eureka server replicates the changes from its own clients. */
 import * as z from 'zod';
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
@@ -45,20 +45,23 @@ export function onBatch(request: EurekaRequest, context: Context): void {
   write(request, context, answer, 'peer');
 }
 
-/** Undefined: it breaks a rule of the registry. */
+/** Parses an instance from a peer. Returns undefined if it fails the registry's validation. */
 export function readPeersInstance(value: unknown, context: Context): Registration | undefined {
   try {
     return readRegistration(value);
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     const app = z.object({ app: z.string().max(limits.labelLength) }).safeParse(value).data?.app;
-    // Its client hears nothing of that.
-    context.complaints.tell('instance', { app, why: error.message }, 'an instance of an Eureka peer is left out');
+    // Log this, because the instance's own client never sees the error.
+    context.complaints.tell('instance', { app, why: error.message }, 'skipping an invalid instance from a Eureka peer');
     return undefined;
   }
 }
 
-/** Those of one instance in their order, all others at once: Eureka waits only 200 ms by default. */
+/**
+ * Runs the tasks of each instance in order, and different instances concurrently, because Eureka waits only 200 ms by
+ * default.
+ */
 function runAll(list: readonly unknown[], registrar: Registrar, context: Context): Promise<TaskResponse[]> {
   const lines = new Map<string, Serial>();
   const responses = list.map((value) => {
@@ -83,7 +86,7 @@ async function run(task: Task, registrar: Registrar, context: Context): Promise<
     case 'Heartbeat': {
       const outcome = await registrar.heartbeat(name, task.lastDirtyTimestamp);
       const entry = outcome === true ? registrar.find(name) : undefined;
-      // A change of the override was lost on its way: after a 404 the peer sends the whole instance.
+      // A mismatch means that an override change was lost. A 404 makes the peer resend the full instance.
       return responseOf(entry ? !lacksOverride(entry, overrideOf(task.overriddenStatus)) : outcome, context);
     }
     case 'Cancel':

@@ -1,4 +1,4 @@
-/** Calls to one Eureka server. */
+/** An HTTP client for one Eureka server. */
 import { Agent, request } from 'node:http';
 import { Agent as SecureAgent } from 'node:https';
 import { unescape as decoded } from 'node:querystring';
@@ -12,19 +12,23 @@ import { replicationHeader } from '../request.js';
 import type { Task } from './batch.js';
 import { readPeerResponse } from './peer-response.js';
 
-/** Lists are checked element by element: zod would collect an issue for each of a million wrong ones. */
+/**
+ * Lists are validated element by element, because zod would collect an issue for each of a million invalid elements.
+ */
 const list = z.unknown().optional().transform(listOf);
 const registry = z.object({ applications: z.object({ application: list }) });
 const taskResponse = z.object({ statusCode: z.number(), responseEntity: z.unknown().optional() });
 
-/** An idle connection is closed before the peer is likely to close it, which would fail the next request. */
+/**
+ * Close idle connections before the peer is likely to, because reusing a closed connection would fail the next request.
+ */
 const agentOptions = { keepAlive: true, timeout: 4_000, lookup: sharedLookup };
 
 /** The peer cannot be reached, or its response is invalid. */
 export class PeerError extends Error {}
 
 export class PeerClient {
-  /** Without name and password. */
+  /** The peer's URL without credentials. */
   readonly url: string;
   private readonly headers: Record<string, string> = {
     accept: json.contentType,
@@ -43,10 +47,10 @@ export class PeerClient {
       this.headers.authorization = `Basic ${Buffer.from(decoded(`${username}:${password}`)).toString('base64')}`;
   }
 
-  /** Not checked yet. */
+  /** Fetches the peer's instances, without validating them. */
   async instances(): Promise<readonly unknown[]> {
-    const { applications } = read(registry, await this.ask('apps/'), 'answer');
-    // An invalid application costs only itself, like an invalid instance.
+    const { applications } = read(registry, await this.ask('apps/'), 'response');
+    // Skip an invalid application instead of failing the entire list, as is done for invalid instances.
     return applications.application.flatMap((each) => (isObject(each) ? listOf(each.instance) : []));
   }
 
@@ -55,26 +59,29 @@ export class PeerClient {
     const answer = await this.ask('peerreplication/batch/', JSON.stringify({ replicationList }));
     const responseList = listOf(answer.responseList);
     if (responseList.length === replicationList.length)
-      return responseList.map((each) => read(taskResponse, each, 'answer.responseList'));
-    throw new PeerError(`it answers ${responseList.length} of ${replicationList.length} tasks`);
+      return responseList.map((each) => read(taskResponse, each, 'response.responseList'));
+    throw new PeerError(`the peer returned ${responseList.length} responses for ${replicationList.length} tasks`);
   }
 
-  /** Ends the request in flight and closes the connection. */
+  /** Aborts the request in flight and closes the connection. */
   abort(): void {
     this.agent.destroy();
   }
 
-  /** Uses node:http, because some responses make the global `fetch` throw where nothing can catch it. Follows no redirect. */
+  /**
+   * Sends a request, without following redirects. It uses node:http, because some responses make the global `fetch`
+   * throw an uncatchable error.
+   */
   private ask(path: string, body?: string): Promise<JsonObject> {
     const method = body === undefined ? 'GET' : 'POST';
-    // The agent decides between http and https.
+    // The agent determines whether TLS is used.
     const outgoing = request(this.url + path, { method, headers: this.headers, agent: this.agent });
     let timer: NodeJS.Timeout;
     return new Promise<JsonObject>((resolve, reject) => {
-      timer = setTimeout(() => reject(new Error('it does not answer in time')), limits.eurekaPeerWaitMs);
+      timer = setTimeout(() => reject(new Error('the request to the peer timed out')), limits.eurekaPeerWaitMs);
       outgoing.on('error', reject).on('response', (response) => {
         if (response.statusCode === 200) readPeerResponse(response).then(resolve, reject);
-        else reject(new Error(`it answers ${method} ${path} with ${response.statusCode}`));
+        else reject(new Error(`the peer returned status ${response.statusCode} for ${method} ${path}`));
       });
       outgoing.end(body);
     })
@@ -86,13 +93,15 @@ export class PeerClient {
   }
 }
 
-/** A failure to connect to a host with several addresses has no message of its own. */
+/**
+ * Returns an error's message. A failed connection to a host with several addresses is an AggregateError without one.
+ */
 function causeOf(error: unknown): string {
   if (error instanceof AggregateError) return causeOf(error.errors[0]);
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Old servers send a single element bare. */
+/** Normalizes a value to a list, because older Eureka servers send a single element without the array. */
 function listOf(value: unknown): readonly unknown[] {
   if (value === undefined) return [];
   return Array.isArray(value) ? value : [value];

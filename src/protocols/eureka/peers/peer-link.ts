@@ -1,4 +1,7 @@
-/** Keeps one Eureka server up to date while this member leads. The others note the recent changes, too, so a new leader sends what the old one may not have. */
+/**
+ * Replicates to one Eureka server while this member is the leader. Followers track recent changes too, so that a new
+ * leader can send anything that the old one may have missed.
+ */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { QuorateError } from '../../../base/errors.js';
@@ -13,11 +16,14 @@ import { Backlog, type Note } from './backlog.js';
 import { readPeersInstance, type Task } from './batch.js';
 import { PeerClient, PeerError } from './peer-client.js';
 
-/** After so long a silence an empty batch finds out whether the peer is still there: one that restarts has lost everything. */
+/**
+ * After this much idle time, an empty batch probes the peer. An outage must be noticed, because a restarted Eureka
+ * server has lost its registry.
+ */
 const probeMs = 5_000;
 const instancesAtOnce = 100;
 const longestComparePauseMs = 300_000;
-/** Eureka's list comes from a cache, and may have what was cancelled so long ago. */
+/** Eureka serves its registry from a cache, which may still list an instance this long after it was canceled. */
 const peersCacheMs = 30_000;
 
 export class PeerLink {
@@ -25,9 +31,9 @@ export class PeerLink {
   private readonly backlog: Backlog;
   private readonly registrar: Registrar;
   private readonly boundary: Boundary;
-  /** In which the peer was sent everything; undefined: not since it was last away. */
+  /** The Raft term of the last full sync, or undefined if there has been none since the last failure. */
   private sentAllIn: Term | undefined;
-  /** Of the next try to compare the lists; undefined: that is done. */
+  /** Schedule of the next attempt to compare registries, or undefined if none is pending. */
   private comparison: { readonly atMs: number; readonly pauseMs: number } | undefined;
   private sentAtMs = 0;
   private timer: NodeJS.Timeout | undefined;
@@ -84,7 +90,7 @@ export class PeerLink {
       const { url } = this.peer;
       this.sentAllIn = undefined;
       const fields = { peer: url, why: expectedFailure(error) };
-      if (this.leads) complaints.tell(url, fields, 'cannot replicate with an Eureka peer; trying on');
+      if (this.leads) complaints.tell(url, fields, 'failed to replicate with a Eureka peer; retrying');
       return false;
     }
   }
@@ -93,10 +99,12 @@ export class PeerLink {
     const { calls, complaints, log } = this.context;
     const { term } = calls.replica;
     const isNew = this.sentAllIn !== term;
-    // Before the whole list is fetched, again and again, from a peer that takes no batches.
+    // Probe first, to avoid repeatedly fetching the full registry from a peer that rejects batches.
     if (isNew || performance.now() - this.sentAtMs >= probeMs) await this.send(0);
     if (isNew) this.comparison = { atMs: 0, pauseMs: limits.eurekaPeerRetryMs };
-    await this.compareIfDue().catch((error: unknown) => this.boundary.report(`the list of ${this.peer.url}`, error));
+    await this.compareIfDue().catch((error: unknown) =>
+      this.boundary.report(`the registry of ${this.peer.url}`, error),
+    );
     if (isNew) this.backlog.addEverything();
     this.backlog.addHeartbeats();
     for (let left = this.backlog.size; left > 0 && this.leads; left -= instancesAtOnce)
@@ -104,10 +112,13 @@ export class PeerLink {
     if (!isNew) return;
     this.sentAllIn = term;
     complaints.settle(this.peer.url);
-    log.info({ peer: this.peer.url }, 'replicating with an Eureka peer');
+    log.info({ peer: this.peer.url }, 'replicating with a Eureka peer');
   }
 
-  /** A failure must not stop the sending, or this cluster's instances would expire at the peer. */
+  /**
+   * Compares registries if an attempt is due. A failure must not stop replication, or this cluster's instances would
+   * expire on the peer.
+   */
   private async compareIfDue(): Promise<void> {
     if (!this.comparison || performance.now() < this.comparison.atMs) return;
     const { pauseMs } = this.comparison;
@@ -117,7 +128,8 @@ export class PeerLink {
     } catch (error) {
       this.comparison = { atMs: performance.now() + pauseMs, pauseMs: Math.min(2 * pauseMs, longestComparePauseMs) };
       const fields = { peer: this.peer.url, why: expectedFailure(error) };
-      if (this.leads) this.context.complaints.tell('list', fields, 'cannot take the list of an Eureka peer; trying on');
+      if (this.leads)
+        this.context.complaints.tell('list', fields, 'failed to fetch the registry of a Eureka peer; retrying');
     }
   }
 
@@ -126,12 +138,15 @@ export class PeerLink {
     await this.catchUp();
     for (let at = 0; at < instances.length && this.leads; at += instancesAtOnce) {
       await Promise.all(instances.slice(at, at + instancesAtOnce).map((each) => this.take(each)));
-      // Known and invalid instances cause no I/O, so a long list of them would block the event loop.
+      // Yield, because known and invalid instances cause no I/O and a long list of them would block the event loop.
       await nextTurn();
     }
   }
 
-  /** Registers an instance that the peer lists if it is news, and has the peer drop a copy of one that is gone. */
+  /**
+   * Reconciles one instance from the peer's registry. It is registered here if it is newer, or canceled on the peer if
+   * it is a stale copy of ours.
+   */
   private async take(value: unknown): Promise<void> {
     const { namespace, sid, calls } = this.context;
     const registration = readPeersInstance(value, this.context);
@@ -149,7 +164,10 @@ export class PeerLink {
     if (isNewer || isHeldByGuard) await this.registrar.register(registration);
   }
 
-  /** What is gone here, though the peer may still list it. One of its own that went earlier has only expired while it was away. */
+  /**
+   * Returns a recently removed instance that the peer may still list. A peer's own instance that was removed longer ago
+   * than its cache lasts does not count, because it only expired during the peer's outage.
+   */
   private cancelledAt(key: Key): Entry | undefined {
     const gone = this.context.directory.removedAt(key);
     return gone?.source === 'peer' && performance.now() - gone.atMs > peersCacheMs ? undefined : gone;
@@ -158,7 +176,7 @@ export class PeerLink {
   private async send(most: number): Promise<void> {
     const { backlog } = this;
     const notes = backlog.next(most);
-    // A leader that was deposed without knowing it must not speak.
+    // Confirm with a read barrier first, so that a deposed leader does not send stale changes.
     if (notes.length > 0) await this.catchUp();
     const sent: { readonly note: Note; readonly task: Task }[] = [];
     for (const note of notes)
@@ -172,7 +190,7 @@ export class PeerLink {
       else if (statusCode === 409) await this.take(responseEntity);
       else if (statusCode >= 400 && statusCode !== 404) {
         const fields = { peer: this.peer.url, action: task.action, ...note.name, statusCode };
-        this.context.complaints.tell('task', fields, 'an Eureka peer has refused a change');
+        this.context.complaints.tell('task', fields, 'a Eureka peer rejected a change');
       }
     }
   }
@@ -184,7 +202,10 @@ export class PeerLink {
     });
   }
 
-  /** What is taken from the peer's list comes with no call that would tell the audit. */
+  /**
+   * Submits a command and audits it here, because changes taken from a peer's registry have no request that would be
+   * audited.
+   */
   private readonly submit: Submit = (command, done) => {
     const { replica, audit } = this.context.calls;
     asMember(replica)(command, (error, outcome) => {

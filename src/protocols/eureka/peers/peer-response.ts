@@ -8,9 +8,10 @@ import { type JsonObject, parseObject } from '../../../core/machine/registry/jso
 /** @throws Error if the body is truncated, too large or not a JSON object */
 export async function readPeerResponse(response: IncomingMessage): Promise<JsonObject> {
   const body = await readBody(response);
-  if (exceedsValues(body, limits.eurekaPeerAnswerValues)) throw new Error('its response has too many JSON values');
+  if (exceedsValues(body, limits.eurekaPeerAnswerValues))
+    throw new Error("the peer's response has too many JSON values");
   const json = parseObject(body);
-  if (!json) throw new Error('its response is not a JSON object');
+  if (!json) throw new Error("the peer's response is not a JSON object");
   return json;
 }
 
@@ -27,20 +28,23 @@ async function readBody(response: IncomingMessage): Promise<Buffer> {
   };
   const isCompressed = /^(?:(?:x-)?gzip|deflate)$/i.test(response.headers['content-encoding'] ?? '');
   const unzip = isCompressed ? createUnzip() : undefined;
-  // The pipeline destroys the decompressor with its error, and that is where it is read.
+  // On an error the pipeline destroys the decompressor, so the error surfaces when that stream is read.
   if (unzip) pipeline(response, unzip).catch(() => {});
   const fits = await collect(unzip ?? response).catch((error: Error) => {
-    throw new Error(`its response is truncated or corrupt (${error.message})`);
+    throw new Error(`the peer's response is truncated or corrupt (${error.message})`);
   });
-  if (!fits) throw new Error(`its response has more than ${limits.eurekaPeerAnswerBytes} bytes`);
+  if (!fits) throw new Error(`the peer's response has more than ${limits.eurekaPeerAnswerBytes} bytes`);
   return Buffer.concat(chunks);
 }
 
 const [quote, backslash, comma, brace, bracket] = Buffer.from('"\\,{[');
-/** Parsed, an object or array takes about as much memory as this many other values. */
+/** A parsed object or array takes about as much memory as this many scalar values. */
 const containerWeight = 4;
 
-/** A few kilobytes of gzip can hold millions of empty objects, and parsing those would exhaust the heap. */
+/**
+ * Counts JSON values without parsing. A few kilobytes of gzip can hold millions of empty objects, and parsing those
+ * would exhaust the heap.
+ */
 function exceedsValues(json: Buffer, max: number): boolean {
   let values = 0;
   for (let at = 0; at < json.length && values <= max; at++) {
