@@ -21,13 +21,16 @@ import { type Link, Pipeline } from './pipeline.js';
 import { Watcher } from './watches.js';
 
 const handshakeBytes = 256;
-/** With so much unsent no request is taken, and with so much waiting for its turn the socket is not read. */
+/**
+ * Backpressure threshold. Requests are not processed while this much output is unsent, and the socket is not read while
+ * this much input is queued.
+ */
 const windowBytes = 256 * 1024;
-/** Then other connections get their turn. */
+/** Time slice after which a connection yields to the others. */
 const sliceMs = 5;
 const SYNC_CONNECTED = 3;
 
-/** The socket of a ZooKeeper client: when it is read, when it is written, and when it ends. */
+/** A ZooKeeper client connection. It manages reading, writing, backpressure and closing of the socket. */
 export class Connection implements Link, OpenCall, ActiveConnection {
   readonly path = callPath;
   readonly endsAtStop = true;
@@ -43,9 +46,9 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   private pipeline: Pipeline | undefined;
   private isSuspended = false;
   private isScheduled = false;
-  /** What is held back is more than events, so the client is waiting for it. */
+  /** True if the buffered output contains a reply that the client is waiting for, not just watch events. */
   private owesReply = false;
-  /** No more requests are taken. */
+  /** True once the connection is closing and accepts no more requests. */
   private isFinishing = false;
 
   constructor(
@@ -76,7 +79,10 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     return this.pipeline?.outstanding ?? 0;
   }
 
-  /** Events that are held back do not count: it takes a request to free them. */
+  /**
+   * Whether backpressure applies. Withheld watch events do not count, because only a request can renew the session and
+   * release them.
+   */
   private get isFull(): boolean {
     return this.socket.writableLength >= windowBytes || (this.owesReply && this.out.length >= windowBytes);
   }
@@ -87,10 +93,13 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     this.run();
   }
 
-  /** Now and then. */
+  /**
+   * Called periodically to close the connection if its session has stalled or expired, or its handshake has timed out.
+   */
   check(now: number): void {
     const session = this.client?.session;
-    if (session?.isStalled(now)) this.fail(new QuorateError('NO_QUORUM', 'no majority has renewed its session'));
+    if (session?.isStalled(now))
+      this.fail(new QuorateError('NO_QUORUM', 'the session could not be renewed by a quorum'));
     else if (session ? session.isLost(now) : now - this.openedAt > limits.firstBytesMs) this.leave();
   }
 
@@ -108,12 +117,12 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     }
   }
 
-  /** A write that is under way still gets its reply. */
+  /** Closes the connection gracefully. A write in flight still gets its reply. */
   stop(): void {
     this.finish();
   }
 
-  /** Only those without a session in the cluster make way for others. */
+  /** Only a connection with a local session can be evicted to make room for others. */
   restingSince(): number | undefined {
     return this.client?.session.isLocal ? this.openedAt : undefined;
   }
@@ -157,7 +166,9 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     this.schedule();
   }
 
-  /** After the applier's turn, so that all its events and replies leave with one write. */
+  /**
+   * Defers processing until the current apply batch is done, so that all its events and replies go out in one write.
+   */
   private schedule(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
@@ -181,12 +192,12 @@ export class Connection implements Link, OpenCall, ActiveConnection {
   private chargeBuffers(): void {
     const { socket, input } = this;
     if (socket.destroyed) return;
-    // Without backpressure there would be no 'drain' to release it, and little is waiting.
+    // Count the socket's buffer only under backpressure. Otherwise it is small, and no 'drain' event would release it.
     this.output.resize(this.out.length + (socket.writableNeedDrain ? socket.writableLength : 0));
     if (!input.resize(this.frames.heldBytes)) input.onEvicted();
   }
 
-  /** @returns whether it waits for more bytes */
+  /** Processes queued requests. Returns true if it stopped because it needs more input. */
   private takeRequests(): boolean {
     const begunAt = performance.now();
     for (let now = begunAt; !this.isSuspended && !this.isFinishing; now = performance.now()) {
@@ -214,7 +225,8 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     }
     if (out.length > 0 && session?.maySend(now) !== false) socket.write(out.take());
     if (out.length === 0) this.owesReply = false;
-    // The reply has taken so long, as through an election, that the renewal of its request is too old for it.
+    // The reply took so long, for example during an election, that the session must be renewed again before it can be
+    // sent.
     if (this.owesReply) this.renew(now);
     else if (this.isFinishing && !this.isSuspended) socket.destroySoon();
   }
@@ -250,16 +262,16 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     this.out.begin().int(EVENT_XID).long(-1).int(ZnodeCode.ok).int(type).int(SYNC_CONNECTED).path(path).end();
     this.shared.traffic.events++;
     if (this.out.length + this.socket.writableLength <= limits.zookeeperUnsentBytes) this.schedule();
-    else this.fail(new QuorateError('OVERLOADED', 'it does not read its events'));
+    else this.fail(new QuorateError('OVERLOADED', 'the client is not reading its watch events'));
   };
 
-  /** The protocol has no way to say why, so the log does. */
+  /** Closes the connection and logs the reason, because the protocol has no way to report it to the client. */
   readonly fail = (thrown: unknown): void => {
     const { calls, complaints } = this.shared;
     const error = thrown instanceof JuteError ? thrown : calls.errorOf(thrown, callPath);
     if (!this.socket.destroyed && !calls.stopping) {
       const cause = error instanceof QuorateError ? error.reason : error.name;
-      const sentence = `closed the connection of a ZooKeeper client: ${error.message}`;
+      const sentence = `closed a ZooKeeper client connection: ${error.message}`;
       complaints.tell(cause, { caller: this.origin.address }, sentence);
     }
     this.leave();

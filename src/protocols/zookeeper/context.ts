@@ -7,7 +7,7 @@ import type { Session } from './session.js';
 import type { Traffic } from './traffic.js';
 import type { Watcher, Watches } from './watches.js';
 
-/** What all connections of a member share. */
+/** State shared by all ZooKeeper connections on a member. */
 export interface Shared {
   readonly calls: Calls;
   readonly renewals: KeepAliveBatcher;
@@ -16,12 +16,15 @@ export interface Shared {
   readonly complaints: Complaints;
 }
 
-/** A connection after its handshake, as its requests see it. */
+/** The state of a connection after its handshake, as seen by request handlers. */
 export interface Client {
   readonly credentials: Credentials;
   readonly session: Session;
   readonly watcher: Watcher;
   readonly out: JuteWriter;
-  /** It came by the client port, where etcd's API passes ACLs by as an import does. */
+  /**
+   * Whether the connection may import znodes, which bypasses ACLs. This is allowed only on the client port, where the
+   * etcd API bypasses them anyway.
+   */
   readonly mayImport: boolean;
 }

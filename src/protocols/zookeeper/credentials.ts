@@ -10,16 +10,19 @@ import type { Caller } from '../../server/call/caller.js';
 import type { Calls } from '../../server/call/calls.js';
 import { callerOf, isStranger, logIn } from './permissions.js';
 
-/** What a connection has shown: at most one user of the cluster, for grants, and any identities, for ACLs. */
+/**
+ * A connection's credentials: at most one Quorate user, for permissions, and any number of ZooKeeper identities, for
+ * ACLs.
+ */
 export class Credentials {
-  /** Each login replaces it. */
+  /** The authenticated caller. Each login replaces it. */
   caller: Caller;
-  /** What ACLs are checked against. */
+  /** The identities that ACLs are checked against. */
   identities: readonly Identity[] = [];
-  /** What the scheme `auth` stands for in an ACL. */
+  /** The identities that the `auth` scheme expands to in an ACL. */
   own: readonly Identity[] = [];
   private readonly digests = new Set<string>();
-  /** Something was shown that did not count, as users were off. */
+  /** True if the client presented credentials that were not verified because authentication was disabled. */
   private isUnchecked: boolean;
 
   constructor(
@@ -31,7 +34,7 @@ export class Credentials {
     this.refresh();
   }
 
-  /** The client has to connect again, and show what it has. */
+  /** Whether the client must reconnect and authenticate again. */
   get areOutdated(): boolean {
     const { caller } = this;
     return this.hasUsers && (caller.isAnonymous ? this.isUnchecked : isStranger(caller));
@@ -46,7 +49,10 @@ export class Credentials {
     return this.caller.machine.auth.enabled;
   }
 
-  /** Resolves with false for AuthFailed. As in ZooKeeper, a wrong password is no failure: it opens nothing. */
+  /**
+   * Handles an addAuth request. Resolves to false for AuthFailed. As in ZooKeeper, a wrong password is not an error,
+   * but gives no access.
+   */
   async add(scheme: string, secret: Buffer): Promise<boolean> {
     if (scheme === 'ip') return true;
     if (scheme !== 'digest' && scheme !== 'token') return false;
@@ -57,7 +63,7 @@ export class Credentials {
     return isTaken;
   }
 
-  /** Rights may have changed. */
+  /** Recomputes the identities after a login or permission change. */
   refresh(): void {
     const { userName, origin, rights } = this.caller;
     const user = userName === undefined ? [] : [{ scheme: 'user', id: userName }];
@@ -67,7 +73,10 @@ export class Credentials {
     this.identities = [{ scheme: 'ip', id: origin.address }, ...user, ...digests, ...above];
   }
 
-  /** A digest is an unsalted hash, maybe of a user's password: it stays out of the log unless an ACL has it anyway. */
+  /**
+   * Returns the identities to include in a write command. A digest is an unsalted hash, possibly of a user's password,
+   * so it is kept out of the Raft log unless an ACL already contains it.
+   */
   identitiesFor(transactions: readonly (readonly ZnodeOperation[])[]): readonly Identity[] {
     const { auth, znodes } = this.caller.machine;
     if (auth.users.size === 0) return this.identities;
@@ -83,7 +92,7 @@ export class Credentials {
     const id = `${name}:${createHash('sha1').update(secret).digest('base64')}`;
     if (id.length > limits.znodeIdentityLength || this.digests.add(id).size > limits.zookeeperDigests) return false;
     const { caller } = this;
-    // Digests that are only meant for ACLs must not count as wrong passwords.
+    // Digests that are only meant for ACLs must not count as failed logins.
     const isLogin = this.hasUsers && (isStranger(caller) || caller.machine.auth.users.get(name) !== undefined);
     if (isLogin && (await this.logIn(`Basic ${secret.toString('base64')}`))) this.caller.audit?.onLogin(name, 'ok');
     return true;
@@ -93,7 +102,7 @@ export class Credentials {
     return !this.hasUsers || this.logIn(`Bearer ${secret.toString()}`);
   }
 
-  /** @throws QuorateError when it cannot be checked now */
+  /** @throws QuorateError if the credential cannot be verified right now */
   private async logIn(credential: string): Promise<boolean> {
     const caller = await logIn(this.calls, this.socket, credential);
     const denial = caller.denialOf([need.status]);
@@ -104,7 +113,7 @@ export class Credentials {
   }
 }
 
-/** Of `name:password`, or of its digest. */
+/** Returns the user name from `name:password` or from its digest. */
 export function nameIn(text: string): string {
   return text.split(':', 1)[0] ?? '';
 }

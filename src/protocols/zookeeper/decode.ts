@@ -7,7 +7,7 @@ import type { Body, Request } from './request.js';
 import { decodeWatchRequest } from './watch-requests.js';
 import { decodeWrite } from './writes.js';
 
-/** @throws JuteError when it has no header */
+/** @throws JuteError if the request has no header */
 export function decodeRequest(input: JuteReader, client: Client, takenAt: number): Request {
   const xid = input.int();
   const op = input.int();
@@ -32,7 +32,7 @@ function decodeBody(op: number, input: JuteReader, client: Client): Body {
     case Op.sync:
       return { kind: 'sync', path: input.path() };
     case Op.auth:
-      // Its type, which is always 0.
+      // Skip the auth type, which is always 0.
       input.int();
       return { kind: 'auth', scheme: input.text(), secret: input.bytes() ?? Buffer.alloc(0) };
     default:

@@ -1,4 +1,4 @@
-/** The first message of a connection, which begins a session or takes one over. */
+/** The ZooKeeper handshake: a connection's first message, which creates a session or resumes an existing one. */
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { NO_LEASE } from '../../base/ids.js';
@@ -22,14 +22,14 @@ export function readHandshake(input: JuteReader) {
     timeoutMs: input.int(),
     id: input.session(),
     password: Buffer.from(input.bytes() ?? []),
-    /** Older clients neither send this flag nor expect it. */
+    /** Whether the request had the read-only flag. Older clients neither send it nor expect it in the response. */
     hasReadOnly: input.remaining > 0,
   };
 }
 
 export type Handshake = ReturnType<typeof readHandshake>;
 
-/** @param session undefined: it has expired */
+/** @param session the session, or undefined if it has expired */
 export function answerHandshake(out: JuteWriter, { hasReadOnly }: Handshake, session: Session | undefined): void {
   const { timeoutMs, id, password } = session ?? { timeoutMs: 0, id: NO_LEASE, password: Buffer.alloc(PASSWORD_BYTES) };
   out.begin().int(0).int(timeoutMs).session(id).bytes(password);
@@ -37,7 +37,7 @@ export function answerHandshake(out: JuteWriter, { hasReadOnly }: Handshake, ses
   out.end();
 }
 
-/** Resolves when this member has all that was acknowledged before, so no client goes back in time. */
+/** Waits for a read barrier, so that a client that switches members never sees older data. */
 export function catchUp({ calls }: Shared): Promise<void> {
   return new Promise((resolve, reject) => {
     const deadline = performance.now() + limits.zookeeperWaitMs;
@@ -45,7 +45,7 @@ export function catchUp({ calls }: Shared): Promise<void> {
   });
 }
 
-/** A new cluster finds out in its first seconds what all members know. */
+/** Waits for the feature level that znodes need. A new cluster determines its level within its first few seconds. */
 export async function reachLevel({ calls }: Shared): Promise<void> {
   const end = performance.now() + limits.zookeeperWaitMs;
   while (calls.replica.machine.level < since.znodes) {
@@ -54,7 +54,10 @@ export async function reachLevel({ calls }: Shared): Promise<void> {
   }
 }
 
-/** After catchUp(). Undefined: the client is to be told that its session has expired. */
+/**
+ * Creates or resumes a session. Call this after catchUp(). Returns undefined if the client must be told that its
+ * session has expired.
+ */
 export async function openSession(
   { calls: { replica }, renewals }: Shared,
   { id, password, timeoutMs, seenZxid }: Handshake,
@@ -65,7 +68,8 @@ export async function openSession(
     if (!isStranger(caller)) await session.establish(caller.userId);
     return session;
   }
-  // It has seen what a restore has lost. ZooKeeper would turn it away for ever.
+  // The client has seen writes that a restore discarded. Expire its session, whereas ZooKeeper would reject the client
+  // forever.
   if (seenZxid > replica.machine.revision) return undefined;
   const session = new Session(replica, renewals, timeoutMs, id, password);
   return (await session.takeOver()) ? session : undefined;

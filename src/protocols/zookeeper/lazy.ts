@@ -4,7 +4,7 @@ import type { Slot } from '../../net/connections/connections.js';
 import type { Calls } from '../../server/call/calls.js';
 import type { ZooKeeper } from './zookeeper.js';
 
-/** Loads ZooKeeper's protocol with its first connection. */
+/** Loads the ZooKeeper protocol on its first connection. */
 export function lazyZooKeeper(calls: Calls, log: Log, isReady: () => boolean): Pick<ZooKeeper, 'accept'> {
   let loaded: Promise<ZooKeeper | undefined> | undefined;
   return {
@@ -13,7 +13,8 @@ export function lazyZooKeeper(calls: Calls, log: Log, isReady: () => boolean): P
         ({ ZooKeeper }) => new ZooKeeper(calls, log, isReady),
         (error: unknown) => {
           const message =
-            "ZooKeeper's clients are turned away: this member cannot load its own files, as after an update: restart it";
+            'rejecting ZooKeeper clients because this member cannot load its own files, ' +
+            'which can happen after a package update: restart the member';
           log.warn({ cause: String(error) }, message);
           return undefined;
         },

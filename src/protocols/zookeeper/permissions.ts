@@ -1,4 +1,4 @@
-/** The user behind a ZooKeeper connection, and the permissions that nodes require. */
+/** Identifies the user of a ZooKeeper connection, and the permissions that znodes require. */
 import type { Socket } from 'node:net';
 import type { Key } from '../../base/ids.js';
 import { prefixEnd } from '../../base/ranges.js';
@@ -10,14 +10,14 @@ import type { Calls } from '../../server/call/calls.js';
 /** The protocol's name in the audit log and in the count of anonymous callers. */
 export const callPath = 'zookeeper';
 
-/** Identifies a connection by its certificate, if it has one. */
+/** Identifies a connection by its client certificate, if it has one. */
 export function callerOf(calls: Calls, socket: Socket): Caller {
   const caller = new Caller(calls, socket, callPath);
   caller.admit(suspendable(calls), () => {});
   return caller;
 }
 
-/** @param credential as in an Authorization header */
+/** @param credential a value in the format of an Authorization header */
 export function logIn(calls: Calls, socket: Socket, credential: string): Promise<Caller> {
   const caller = new Caller(calls, socket, callPath, undefined, credential);
   return new Promise((resolve) => caller.admit(suspendable(calls), () => resolve(caller)));
@@ -27,17 +27,20 @@ function suspendable(calls: Calls): Suspendable {
   return { after: (promise, step) => void promise.then(step).catch((thrown) => calls.errorOf(thrown, callPath)) };
 }
 
-/** Authentication is enabled, and the caller has no permission at all. */
+/** Whether authentication is enabled and the caller has no permissions at all. */
 export function isStranger({ rights }: Caller): boolean {
   return !rights.allows(need.status);
 }
 
-/** The permission to read the data or the ACL of a node. */
+/** Returns the permission needed to read a znode's data or ACL. */
 export function needToRead(path: Key): Need {
   return systemPaths.includes(path) ? need.status : need.keys('read', path);
 }
 
-/** The permission to know that a node exists. Clients look for each parent of their own nodes, so a grant below it is enough. */
+/**
+ * Returns the permission needed to see that a znode exists. Clients check each ancestor of their own znodes, so a grant
+ * on any descendant is enough.
+ */
 export function needToSee({ rights }: Caller, path: Key): Need {
   const own = needToRead(path);
   if (rights.allows(own)) return own;

@@ -15,27 +15,28 @@ import { isStranger } from './permissions.js';
 import type { Read, Request, Write } from './request.js';
 import { answerWrite } from './writes.js';
 
-/** What a pipeline asks of its connection. */
+/** The interface that a pipeline uses to control its connection. */
 export interface Link {
   nextMessage(): JuteReader | undefined;
-  /** No request is taken until resume(). */
+  /** Stops processing requests until resume() is called. */
   suspend(): void;
-  /** What the step throws ends the connection. */
+  /** Runs the step and resumes processing. An exception in the step closes the connection. */
   resume(step: () => void): void;
-  /** Both, around a promise. */
+  /** Suspends processing until the promise resolves, then resumes with the step. */
   after<T>(promise: Promise<T>, step?: (value: T) => void): void;
-  /** Ends the connection after what was written. */
+  /** Closes the connection once the pending output has been sent. */
   finish(): void;
 }
 
 /**
- * The requests of a session, done and answered in order. Writes that follow each other travel as one command, and those that come meanwhile gather for the next.
- * With one command under way no write can be lost while a later one is applied, and a read sees exactly those of the session that came before it.
+ * Executes a session's requests and replies to them in order. Consecutive writes are batched into one command, and
+ * writes that arrive meanwhile form the next batch. With only one command in flight, no write can be lost while a later
+ * one is applied, and a read sees exactly the session's earlier writes.
  */
 export class Pipeline {
-  /** Writes that are under way. */
+  /** The number of writes in flight. */
   outstanding = 0;
-  /** Decoded, and its turn is next. */
+  /** The next request, already decoded. */
   private head: Request | undefined;
   private waiting: Waiting | undefined;
 
@@ -49,7 +50,7 @@ export class Pipeline {
     return this.client.credentials.caller;
   }
 
-  /** Begins the next request. @returns false if there is none */
+  /** Starts the next request. Returns false if there is none. */
   step(now: number): boolean {
     const request = this.peek(now);
     if (!request) return false;
@@ -57,7 +58,7 @@ export class Pipeline {
     const { session } = this.client;
     const denial = caller.rights.isAdmin ? undefined : caller.denialOf(this.needsOf(request));
     if (denial && !request.hasCaughtUp) {
-      // The grant may just have been made at another member.
+      // Catch up and check again, because the permission may just have been granted on another member.
       request.hasCaughtUp = true;
       link.after(this.shared.calls.authenticator.catchUp());
     } else if (session.isLocal ? !isStranger(caller) : session.hasNewOwner(caller.userId))
@@ -111,7 +112,7 @@ export class Pipeline {
       case 'auth':
         link.after(client.credentials.add(body.scheme, body.secret), (isTaken) => {
           if (!this.caller.isAnonymous) client.watcher.onRightsChanged();
-          // No zxid: clients send this before they have set their watches again.
+          // Reply with zxid 0, because clients authenticate before they have restored their watches.
           this.reply(request, isTaken ? ZnodeCode.ok : ZnodeCode.authFailed, 0);
           if (!isTaken) link.finish();
         });
@@ -133,13 +134,16 @@ export class Pipeline {
     const code = read.answer();
     const isTooLong = out.messageBytes > limits.zookeeperReplyBytes;
     if (isTooLong) {
-      const sentence = `refused a read of a ZooKeeper client: its reply has more than ${limits.zookeeperReplyBytes} bytes`;
+      const sentence = `rejected a ZooKeeper read: the reply would have more than ${limits.zookeeperReplyBytes} bytes`;
       complaints.tell('reply', { caller: this.caller.origin.address }, sentence);
     }
     this.endReply(request, isTooLong ? ZnodeCode.marshallingError : code);
   }
 
-  /** With the writes that follow it. While the data may not grow each goes alone, so that deletes are not refused with the others. */
+  /**
+   * Batches a write with the writes that follow it. While the memory quota is exceeded, writes are not batched, so that
+   * deletes are not rejected along with the others.
+   */
   private gather(first: Request<Write>): Request<Write>[] {
     const { rights } = this.caller;
     const { replica } = this.shared.calls;
@@ -157,7 +161,10 @@ export class Pipeline {
     return writes;
   }
 
-  /** Where the outcome is not known the connection ends, which is how the protocol says so. */
+  /**
+   * Submits a batch of writes. If the outcome is unknown, the connection is closed, which is how the protocol reports
+   * that.
+   */
   private write(writes: readonly Request<Write>[], later: readonly Request<Write>[] = []): void {
     const { link } = this;
     const { id: session, epoch, timeoutMs } = this.client.session;
@@ -172,7 +179,7 @@ export class Pipeline {
         this.waiting = undefined;
         if (outcome) this.onWritten(writes, outcome.result);
         else if (error?.reason !== 'NO_SPACE') throw error;
-        // Together they exceed the quota, but some may fit or be deletes: try them one by one.
+        // The batch exceeds the quota, but some writes may fit or be deletes, so retry them one at a time.
         else if (writes.length > 1) return this.write(writes.slice(0, 1), writes.slice(1));
         else for (const write of writes) this.refuse(write, ZnodeCode.quotaExceeded);
         if (later.length > 0) this.write(later.slice(0, 1), later.slice(1));
@@ -182,7 +189,7 @@ export class Pipeline {
 
   private onWritten(writes: readonly Request<Write>[], result: Result): void {
     if (result.kind === 'error') throw asError(result);
-    assert(result.kind === 'znodeWrite', 'writes of znodes have their own result');
+    assert(result.kind === 'znodeWrite', 'a znode write has a znodeWrite result');
     writes.forEach((write, at) => {
       this.replyToWrite(write, present(result.outcomes[at], 'each write has an outcome'));
     });
@@ -218,7 +225,7 @@ export class Pipeline {
     return this.client.out.begin().int(xid).long(zxid).int(code);
   }
 
-  /** An error takes the place of what was written. */
+  /** Finishes a reply. An error code replaces any body that was already written. */
   private endReply(request: Request, code: ZnodeCode, zxid?: number): void {
     const { out } = this.client;
     if (code !== ZnodeCode.ok) {

@@ -1,4 +1,7 @@
-/** Reads, from this member's state. A watch is set in the same turn in which its reply is written, so its event cannot overtake that. */
+/**
+ * ZooKeeper reads, served from this member's local state. A watch is set in the same event loop turn that writes the
+ * reply, so its event cannot arrive first.
+ */
 
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -17,7 +20,7 @@ import { needToRead, needToSee, sees } from './permissions.js';
 import type { Read } from './request.js';
 import { Watch } from './watches.js';
 
-/** Undefined: it is no read. */
+/** Returns undefined if the operation is not a read. */
 export function decodeRead(op: number, input: JuteReader, client: Client): Read | undefined {
   switch (op) {
     case Op.exists:
@@ -47,7 +50,10 @@ class NodeRead implements Read {
     private readonly op: number,
     private readonly path: Key,
     private readonly watches: boolean,
-    /** Shared by the parts of a multiRead. Children that are left out take time and no room, so the limit of a reply does not bound their cost. */
+    /**
+     * Caches child lists across the parts of a multiRead. Hidden children cost time but add no bytes, so the reply size
+     * limit does not bound their cost.
+     */
     private readonly listed?: Map<Key, readonly Key[]>,
   ) {}
 
@@ -77,10 +83,10 @@ class NodeRead implements Read {
     }
   }
 
-  /** Sets the watch, too. */
+  /** Looks up the znode, checks its ACL, and sets the watch if one was requested. */
   private find(): Znode | ZnodeCode {
     const { op, path, client } = this;
-    // Of all reads, ZooKeeper checks the path only here.
+    // Among reads, ZooKeeper validates the path only for exists.
     if (op === Op.exists && path.includes('\0')) return ZnodeCode.badArguments;
     const node = this.tree.get(path);
     if (op !== Op.exists) {
@@ -139,10 +145,10 @@ function multiRead(input: JuteReader, client: Client): Read {
   const { out } = client;
   const listed = new Map<Key, readonly Key[]>();
   const parts = readParts(input, (op) => {
-    if (op !== Op.getData && op !== Op.getChildren) throw new JuteError('a multiRead has only reads');
+    if (op !== Op.getData && op !== Op.getChildren) throw new JuteError('a multiRead may contain only reads');
     return new NodeRead(client, op, input.path(), input.bool(), listed);
   });
-  if (parts.length > limits.zookeeperMultiOperations) throw new JuteError('a multi is too long');
+  if (parts.length > limits.zookeeperMultiOperations) throw new JuteError('the multi request is too large');
   return {
     kind: 'read',
     needs: (caller) => [need.status, ...parts.flatMap((part) => part.needs(caller))],

@@ -1,17 +1,17 @@
-/** A request after it was decoded. */
+/** Types of decoded ZooKeeper requests. */
 
 import type { Need } from '../../core/model/grant.js';
 import type { ZnodeCode, ZnodeOperation } from '../../core/model/znode.js';
 import type { Caller } from '../../server/call/caller.js';
 
-/** Is answered from what the member holds. */
+/** A request that is served from the member's local state. */
 export interface Read {
   readonly kind: 'read';
-  /** Asked only while users or the audit are on. */
+  /** Returns the required permissions. Called only if authentication or auditing is enabled. */
   needs(caller: Caller): readonly Need[];
   /** Sends the events that must precede the reply. */
   before?(): void;
-  /** Writes the body of the reply, if it returns ok. */
+  /** Returns the reply's code, and writes its body if the code is ok. */
   answer(): ZnodeCode;
 }
 
@@ -19,16 +19,16 @@ export interface Write {
   readonly kind: 'write';
   readonly isMulti: boolean;
   readonly operations: readonly ZnodeOperation[];
-  /** By which each of them was asked for: that decides the form of its reply. */
+  /** The opcode of each operation, which determines the format of its reply. */
   readonly ops: readonly number[];
-  /** What it takes in the log, at most. */
+  /** An upper bound on the write's size in the Raft log. */
   readonly bytes: number;
 }
 
 export type Body =
   | Read
   | Write
-  /** The reply is known already. */
+  /** A request whose reply code is already known after decoding. */
   | { readonly kind: 'settled'; readonly code: ZnodeCode }
   | { readonly kind: 'sync'; readonly path: string }
   | { readonly kind: 'auth'; readonly scheme: string; readonly secret: Buffer }
@@ -38,6 +38,6 @@ export interface Request<Of extends Body = Body> {
   readonly xid: number;
   readonly body: Of;
   readonly takenAt: number;
-  /** The member has caught up for it, so a denial is final. */
+  /** True once the member has caught up for this request, after which a denial is final. */
   hasCaughtUp: boolean;
 }

@@ -9,21 +9,28 @@ import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 import { PASSWORD_BYTES } from './jute/records.js';
 
 /**
- * A session as one connection holds it.
+ * A ZooKeeper session, as held by one connection.
  *
- * A client believes in its locks until it has heard nothing for two thirds of its timeout. So it may only be sent something in the first third after a
- * renewal that the cluster has confirmed, counted from when that was asked for: then it has given up before its lease can end.
+ * A client assumes that it holds its locks until it has heard nothing for two thirds of its session timeout. So the
+ * server may only send to it during the first third after a confirmed renewal, measured from when the renewal was
+ * requested. The client then always gives up before its lease can expire.
  */
 export class Session {
   readonly timeoutMs: number;
-  /** See SessionState. 0: it is *local*, known to this connection alone, since strangers must not write to the log. */
+  /**
+   * See SessionState. 0 means a *local* session, known only to this connection, because callers without permissions
+   * must not write to the Raft log.
+   */
   epoch = 0;
   /** The user that this connection has recorded as the session's owner. */
   private owner: Principal | undefined;
   private renewedAt = performance.now();
-  /** When the renewal that is under way was asked for. */
+  /** When the renewal in flight was requested. */
   private renewingSince: number | undefined;
-  /** Its lease is so much longer than its timeout. One half lets requests share a renewal, the other is a margin. */
+  /**
+   * The amount by which the lease TTL exceeds the session timeout. Half of it lets requests share a renewal, and the
+   * other half is a safety margin.
+   */
   private readonly slackMs: number;
 
   constructor(
@@ -41,13 +48,16 @@ export class Session {
     return this.epoch === 0;
   }
 
-  /** It has expired, or moved to another connection. */
+  /** Whether the session has expired or moved to another connection. */
   isLost(now: number): boolean {
     if (!this.isLocal && this.replica.machine.sessionOf(this.id)?.epoch !== this.epoch) return true;
     return now - this.renewedAt > this.timeoutMs + this.slackMs;
   }
 
-  /** This member may be cut off. Left to itself, the client would try another one only when it is too late for its session. */
+  /**
+   * Whether a renewal is overdue, which suggests that this member is partitioned. On its own, the client would fail
+   * over too late to keep its session.
+   */
   isStalled(now: number): boolean {
     return now - (this.renewingSince ?? now) > this.timeoutMs / 3;
   }
@@ -56,7 +66,7 @@ export class Session {
     return now - this.renewedAt < this.timeoutMs / 3 + this.slackMs / 2;
   }
 
-  /** The client was heard. @returns the renewal, if this begins one */
+  /** Records activity from the client. Returns the renewal's promise if this call starts one. */
   touch(now: number): Promise<void> | undefined {
     if (this.isLocal) this.renewedAt = now;
     if (this.renewingSince !== undefined || now - this.renewedAt < this.slackMs / 2) return undefined;
@@ -67,24 +77,27 @@ export class Session {
     });
   }
 
-  /** Whether a user has logged in whom the cluster does not yet have as the session's owner. */
+  /** Whether the logged-in user has yet to be recorded as the session's owner. */
   hasNewOwner(user: Principal | undefined): boolean {
     return user !== undefined && user !== this.owner && this.replica.machine.level >= since.leaseOwners;
   }
 
-  /** Makes a local session known to the cluster, or records a new owner. */
+  /** Replicates a local session to the cluster, or records its new owner. */
   async establish(user: Principal | undefined): Promise<void> {
     try {
       await this.replicate(this.epoch, this.timeoutMs + this.slackMs, this.hasNewOwner(user) ? user : undefined);
     } catch (error) {
       if (!(error instanceof QuorateError) || error.reason !== 'NO_SPACE' || this.replica.machine.znodes.isActive)
         throw error;
-      const why = "the cluster's first ZooKeeper session builds an index of all keys that are paths";
+      const why = "the cluster's first ZooKeeper session must index all keys that are valid znode paths";
       throw new QuorateError(error.reason, `${why}; ${error.message}`, error.metadata);
     }
   }
 
-  /** Takes it from the connection that had it; this member must have caught up. Resolves with false if it is gone, or the password is wrong. */
+  /**
+   * Takes the session over from its previous connection. This member must have caught up first. Resolves to false if
+   * the session has expired or the password is wrong.
+   */
   async takeOver(): Promise<boolean> {
     const known = this.replica.machine.sessionOf(this.id);
     if (known?.passwordHash !== this.passwordHash) return false;
@@ -94,7 +107,7 @@ export class Session {
 
   async end(): Promise<void> {
     const { epoch } = this;
-    // From here on its absence is no loss.
+    // Make the session local first, so that isLost() does not treat its removal as an expiry.
     this.epoch = 0;
     if (epoch > 0) await this.replicate(epoch, 0);
   }
@@ -128,7 +141,7 @@ export class Session {
   }
 }
 
-/** Positive and never 0. */
+/** Returns a random positive 64-bit session ID. */
 function newId(): LeaseId {
   return ((randomBytes(8).readBigUInt64BE() >> 1n) | 1n).toString(16) as LeaseId;
 }

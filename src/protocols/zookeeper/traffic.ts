@@ -1,4 +1,4 @@
-/** Counts for the four-letter words, since the member's start. */
+/** Traffic statistics since the member started, for the four-letter words. */
 export class Traffic {
   received = 0;
   replies = 0;

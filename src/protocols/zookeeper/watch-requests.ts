@@ -1,4 +1,4 @@
-/** Requests that only set or remove watches. */
+/** ZooKeeper requests that only set, check or remove watches. */
 
 import type { Key } from '../../base/ids.js';
 import type { ZnodeTree } from '../../core/machine/znodes/tree.js';
@@ -10,11 +10,11 @@ import { needToSee, sees } from './permissions.js';
 import type { Read } from './request.js';
 import { Watch } from './watches.js';
 
-/** By their numbers on the wire. */
+/** Watch kinds, indexed by their numbers on the wire. */
 const addedKinds = [Watch.persistent, Watch.recursive];
 const removedKinds = [undefined, Watch.children, Watch.data, Watch.all, Watch.persistent, Watch.recursive];
 
-/** Undefined: it is another request. */
+/** Returns undefined if the operation is not a watch request. */
 export function decodeWatchRequest(op: number, input: JuteReader, client: Client): Read | undefined {
   switch (op) {
     case Op.addWatch:
@@ -56,7 +56,10 @@ function findWatches(path: Key, kinds: number | undefined, removes: boolean, { w
   };
 }
 
-/** After a reconnect: each watch is set again, or gets the event that it has missed. Some clients send this before they log in, so rights are left to the events. */
+/**
+ * Restores watches after a reconnect. Each one is either set again or fires the event that it missed. Some clients send
+ * this before they authenticate, so permissions are checked per event instead.
+ */
 function setWatches(input: JuteReader, hasLasting: boolean, client: Client): Read {
   const { session, watcher } = client;
   const since = input.long();
@@ -77,7 +80,7 @@ function setWatches(input: JuteReader, hasLasting: boolean, client: Client): Rea
   };
 }
 
-/** The event that a one-shot watch has missed since a zxid. */
+/** Returns the event that a one-shot watch has missed since a zxid, or false if there is none. */
 type Missed = (tree: ZnodeTree, path: Key, since: number) => EventType | false;
 
 const missedData: Missed = (tree, path, since) => {
@@ -88,7 +91,7 @@ const missedData: Missed = (tree, path, since) => {
 const missedCreation: Missed = (tree, path) => tree.get(path) !== undefined && EventType.created;
 
 const missedChildren: Missed = (tree, path, since) => {
-  // Without a record nobody knows, and an event too many does no harm.
+  // Without a record the last change is unknown, so fire the event. A spurious one is harmless.
   const changedAt = tree.records.get(path)?.pzxid ?? Number.POSITIVE_INFINITY;
   return tree.get(path) ? changedAt > since && EventType.childrenChanged : EventType.deleted;
 };

@@ -1,6 +1,6 @@
 /**
- * Who watches which path. Events come straight from the applier and not through the hub, which may put a watcher off: here an event must be written before any
- * reply that shows its change.
+ * The index of ZooKeeper watches by path. Events come directly from the apply loop instead of the watch hub, which may
+ * defer delivery. ZooKeeper requires an event to be sent before any reply that reflects its change.
  */
 
 import type { Key } from '../../base/ids.js';
@@ -10,7 +10,7 @@ import type { Acl } from '../../core/model/znode-acl.js';
 import { parentOf, ROOT } from '../../core/model/znode-path.js';
 import type { MemoryAccount } from '../../net/connections/call-memory.js';
 
-/** Bits. The first two end with their event. */
+/** Bit flags for the watch kinds. `data` and `children` watches are one-shot. */
 export const Watch = { data: 1, children: 2, persistent: 4, recursive: 8, all: 15 } as const;
 
 const oneShot = Watch.data | Watch.children;
@@ -22,19 +22,22 @@ const triggeredBy: Readonly<Record<EventType, number>> = {
   [EventType.childrenChanged]: Watch.children | Watch.persistent,
 };
 
-/** The estimated heap of a watch. */
+/** Estimates a watch's heap usage. */
 function memoryOf(path: Key): number {
   return 256 + path.length;
 }
 
 /** The watches of one connection. */
 export class Watcher {
-  /** The last event that it was told of: it hears of each once, however many of its watches are concerned. */
+  /**
+   * The sequence number of the last event sent. A connection gets each event once, even if several of its watches
+   * match.
+   */
   lastEvent = 0;
   private readonly kinds = new Map<Key, number>();
   private readonly postponed: (readonly [path: Key, look: (path: Key) => void])[] = [];
 
-  /** @param tell gets the ACL that must let the client read */
+  /** @param notify sends an event if the given ACL lets the client read */
   constructor(
     private readonly all: Watches,
     private readonly memory: MemoryAccount,
@@ -47,12 +50,15 @@ export class Watcher {
 
   /** @throws QuorateError OVERLOADED */
   add(path: Key, kind: number): void {
-    // No such node can ever be there.
+    // Ignore the watch, because no znode can have a path this long.
     if (path.length > limits.znodePathBytes) return;
     this.change(path, kind, 0);
   }
 
-  /** For a path that the client may not see before it has logged in. @throws QuorateError OVERLOADED */
+  /**
+   * Defers a watch on a path that the client may not see until it has authenticated.
+   * @throws QuorateError OVERLOADED
+   */
   postpone(path: Key, look: (path: Key) => void): void {
     this.memory.take(memoryOf(path));
     this.postponed.push([path, look]);

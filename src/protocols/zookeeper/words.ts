@@ -1,4 +1,4 @@
-/** The four-letter words, which probes and exporters send in place of a handshake. */
+/** ZooKeeper's four-letter words, the commands that probes and exporters send instead of a handshake. */
 
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
@@ -7,7 +7,7 @@ import type { Connection } from './connection.js';
 import type { Shared } from './context.js';
 import { callerOf } from './permissions.js';
 
-/** Clients take from it which operations there are. */
+/** The ZooKeeper version to report. Clients use it to decide which operations are available. */
 const protocolVersion = '3.8.0';
 const notServing = 'This ZooKeeper instance is not currently serving requests\n';
 
@@ -37,10 +37,13 @@ export class Words {
     const denial = caller.denialOf(needs);
     if (!denial) return answer(socket);
     caller.noteDenial(denial);
-    return `${word} is not executed because this cluster has users: grant "metrics" to the role anonymous, or show a certificate.\n`;
+    const advice = 'grant "metrics" to the anonymous role, or present a client certificate';
+    return `${word} is not executed because authentication is enabled: ${advice}.\n`;
   }
 
-  /** Tools match the date's form, and builds have none. */
+  /**
+   * The version line. Tools match on its date format, so it has a placeholder date, because Quorate builds have none.
+   */
   private get version(): string {
     return `${protocolVersion}-quorate-${this.shared.calls.version}, built on 01/01/1970 00:00 GMT`;
   }
@@ -56,7 +59,7 @@ export class Words {
     return this.isServing() ? `${lines.join('\n')}\n` : notServing;
   }
 
-  /** Under the names that mntr gives them. */
+  /** Returns the server's statistics under the names that mntr uses. */
   private figures() {
     const { traffic, watches, calls } = this.shared;
     return {

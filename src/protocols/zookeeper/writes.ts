@@ -1,4 +1,4 @@
-/** Writes as operations of the machine, and their outcomes as replies. */
+/** Decodes ZooKeeper writes into state machine operations, and encodes their outcomes as replies. */
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { ZnodeOutcome, ZnodeWritten } from '../../core/machine/types.js';
@@ -12,15 +12,15 @@ import type { JuteWriter } from './jute/writer.js';
 import type { Body, Write } from './request.js';
 
 const { ephemeral, sequential, container } = CreateFlag;
-/** By ZooKeeper's create modes; the last two have a TTL. */
+/** Create flags indexed by ZooKeeper's create mode. The last two modes have a TTL. */
 const flagsOfMode = [0, ephemeral, sequential, ephemeral | sequential, container, 0, sequential];
 const firstTtlMode = 5;
 const mostTtlMs = 2 ** 40 - 1;
 const creates: readonly number[] = [Op.create, Op.create2, Op.createContainer, Op.createTtl];
-/** Tags, lengths and numbers of an operation, or of an entry of its ACL. */
+/** The encoding overhead of one operation or ACL entry: tags, lengths and numbers. */
 const overheadBytes = 32;
 
-/** Undefined: it is no write. */
+/** Returns undefined if the operation is not a write. */
 export function decodeWrite(op: number, input: JuteReader, client: Client): Body | undefined {
   if (op === Op.multi) return decodeMulti(input, client);
   const operation = decodeSingle(op, input, client);
@@ -33,10 +33,10 @@ function decodeMulti(input: JuteReader, client: Client): Body {
   let bytes = 0;
   const operations = readParts(input, (op) => {
     const operation = decodePart(op, input, client);
-    if (!operation) throw new JuteError('a multi has only writes');
+    if (!operation) throw new JuteError('a multi may contain only writes');
     bytes += bytesOf(operation);
     if (ops.push(op) > limits.zookeeperMultiOperations || bytes > limits.bulkBytes)
-      throw new JuteError('a multi is too long');
+      throw new JuteError('the multi request is too large');
     return operation;
   });
   return { kind: 'write', isMulti: true, operations, ops, bytes };
@@ -75,7 +75,7 @@ function decodeSetAcl(input: JuteReader, { credentials }: Client): ZnodeOperatio
   return acl ? { kind: 'setAcl', path, acl, version } : invalid(path, ZnodeCode.invalidAcl);
 }
 
-/** Schemes that are not known here are kept: they match nobody, so the node stays closed. */
+/** Decodes an imported znode. Unknown ACL schemes are kept. They match no one, so the znode stays protected. */
 function decodeRestore(input: JuteReader): ZnodeOperation {
   const [path, data, acl, history] = [input.path(), input.bytes(), readAcl(input), historyOf(readStat(input))];
   if (![history.ctime, history.mtime].every((time) => time >= 0 && Number.isSafeInteger(time)))
@@ -95,7 +95,7 @@ function bytesOf(operation: ZnodeOperation): number {
   return bytes;
 }
 
-/** Writes the body of the reply. @returns the code for its header: a multi tells its failure in the body */
+/** Writes the reply's body and returns the code for its header. A multi reports its failure in the body instead. */
 export function answerWrite(out: JuteWriter, { isMulti, ops }: Write, outcome: ZnodeOutcome): ZnodeCode {
   const { code, position, written } = outcome;
   if (!isMulti && code !== ZnodeCode.ok) return code;
@@ -110,7 +110,7 @@ export function answerWrite(out: JuteWriter, { isMulti, ops }: Write, outcome: Z
   return ZnodeCode.ok;
 }
 
-/** The type under which ZooKeeper answers it there. */
+/** Returns the opcode that ZooKeeper uses for this operation's result inside a multi reply. */
 function inMulti(op: number): number {
   if (op === Op.create2) return Op.create;
   return op === Op.createContainer || op === Op.createTtl ? Op.create2 : op;

@@ -1,4 +1,4 @@
-/** ZooKeeper's client protocol. Loaded with the first connection that speaks it. */
+/** Serves ZooKeeper's client protocol. This module is loaded on the first ZooKeeper connection. */
 
 import type { Socket } from 'node:net';
 import { Complaints } from '../../base/complaints.js';
@@ -16,7 +16,7 @@ import { Traffic } from './traffic.js';
 import { Watches } from './watches.js';
 import { Words } from './words.js';
 
-/** How often quiet connections are looked at, for sessions that have ended or moved. */
+/** How often connections are checked for sessions that have expired or moved. */
 const checkMs = 500;
 
 export class ZooKeeper implements ZnodeListener {
@@ -39,7 +39,7 @@ export class ZooKeeper implements ZnodeListener {
     calls.replica.znodeListeners.add(this);
   }
 
-  /** @param socket has a whole word to be read, or the beginning of a handshake */
+  /** @param socket a socket with a complete four-letter word, or the start of a handshake, ready to read */
   accept(socket: Socket, slot: Slot, isClientPort: boolean): void {
     if (!this.boundary.guard('a connection', () => this.serve(socket, slot, isClientPort))) socket.destroy();
   }
@@ -64,7 +64,7 @@ export class ZooKeeper implements ZnodeListener {
     this.shared.watches.publish(events);
   }
 
-  /** Clients find out what they have missed when they connect again. */
+  /** Closes all connections, so that clients discover the missed events when they reconnect. */
   onEventsLost(): void {
     for (const connection of this.connections) connection.leave();
   }

@@ -7,6 +7,6 @@ test('a member whose files an update has replaced turns clients away, and goes o
   const { open, warnings, address } = await startMember();
   await expect(open()).rejects.toThrow();
   await expect(open()).rejects.toThrow();
-  expect(warnings).toEqual([expect.stringContaining('restart it')]);
+  expect(warnings).toEqual([expect.stringContaining('restart the member')]);
   expect((await fetch(`http://${address}/livez`)).status).toBe(200);
 });

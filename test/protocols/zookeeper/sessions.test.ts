@@ -88,7 +88,7 @@ test('a member that is cut off sends a client away while it can still save its s
   await client.must('ping');
   skip(100_000);
   await client.closed;
-  expect(warnings).toEqual([expect.stringContaining('no majority has renewed its session')]);
+  expect(warnings).toEqual([expect.stringContaining('the session could not be renewed by a quorum')]);
 });
 
 test('an event is not held back before the next ping is due', async () => {

@@ -68,7 +68,7 @@ test('lists and events have only what may be read, for as long as it may', async
   expect(await client.news()).toEqual([`changed ${path}`]);
   users.change({ action: 'deleteUser', user: name });
   await client.closed;
-  expect(await say(address, 'stat')).toContain('this cluster has users');
+  expect(await say(address, 'stat')).toContain('authentication is enabled');
 });
 
 test('watches that are set again before the login get what they have missed after it', async () => {

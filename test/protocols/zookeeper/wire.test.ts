@@ -39,7 +39,7 @@ test.each(['ffffffff', '00100000', '00000000', '00000003 000000'])(
     const client = await open();
     client.wire.socket.write(hex(frame));
     await client.closed;
-    expect(warnings).toEqual([expect.stringContaining('closed the connection of a ZooKeeper client')]);
+    expect(warnings).toEqual([expect.stringContaining('closed a ZooKeeper client connection')]);
     const early = dial(address).resume();
     early.write(hex(frame));
     await once(early, 'close');
@@ -93,7 +93,7 @@ test('who reads no events, or watches too much, is dropped', async () => {
   deaf.wire.socket.pause();
   const change = put(long(0), '');
   for (let at = 0; at < limits.zookeeperUnsentBytes / limits.znodePathBytes; at++) replica.apply(change);
-  expect(warnings).toEqual([expect.stringContaining('does not read its events')]);
+  expect(warnings).toEqual([expect.stringContaining('is not reading its watch events')]);
   deaf.wire.socket.destroy();
   const watchAll = async () => {
     for (let at = 1; at < 100; at++) {

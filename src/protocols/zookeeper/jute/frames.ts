@@ -1,7 +1,10 @@
 import { ByteQueue } from '../../../base/byte-queue.js';
 import { JuteError, JuteReader } from './reader.js';
 
-/** Cuts what a socket brings into messages. Memory is taken for bytes that have come, never for a length that is announced, and is never written over. */
+/**
+ * Splits a socket's bytes into length-prefixed messages. Memory is allocated only for bytes received, never for an
+ * announced length, and is never overwritten.
+ */
 export class Frames {
   private readonly queue = new ByteQueue();
 
@@ -13,13 +16,16 @@ export class Frames {
     this.queue.push(chunk);
   }
 
-  /** Undefined: none is whole. @throws JuteError as soon as a wrong length is known */
+  /**
+   * Returns the next message, or undefined if it is incomplete.
+   * @throws JuteError as soon as an invalid length is read
+   */
   next(mostBytes: number): JuteReader | undefined {
     if (this.heldBytes < 4) return undefined;
     const { memory, start } = this.queue;
     const length = memory.readInt32BE(start);
     if (length < 0 || length > mostBytes)
-      throw new JuteError(`a message of ${length} bytes, where the limit is ${mostBytes}`);
+      throw new JuteError(`invalid message length ${length}: the limit is ${mostBytes} bytes`);
     if (this.heldBytes < 4 + length) return undefined;
     this.queue.skip(4 + length);
     return new JuteReader(memory, start + 4, start + 4 + length);

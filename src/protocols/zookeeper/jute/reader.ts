@@ -1,6 +1,6 @@
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 
-/** The bytes are not what they should be. */
+/** A malformed ZooKeeper message. */
 export class JuteError extends Error {
   override readonly name = 'JuteError';
 }
@@ -21,7 +21,7 @@ export class JuteReader {
     return this.memory.readInt32BE(this.skip(4));
   }
 
-  /** Rounded beyond 2⁵³. */
+  /** Reads a 64-bit integer. Values beyond 2⁵³ are rounded. */
   long(): number {
     return this.int() * 2 ** 32 + (this.int() >>> 0);
   }
@@ -30,19 +30,19 @@ export class JuteReader {
     return this.memory[this.skip(1)] !== 0;
   }
 
-  /** The id of a session. */
+  /** Reads a session ID. */
   session(): LeaseId {
     const id = this.memory.readBigUInt64BE(this.skip(8));
     return id === 0n ? NO_LEASE : (id.toString(16) as LeaseId);
   }
 
-  /** A view of the message. */
+  /** Reads a buffer field, as a view into the message. */
   bytes(): Buffer | null {
     const length = this.int();
     return length === -1 ? null : this.memory.subarray(this.skip(length), this.at);
   }
 
-  /** Null is empty, as kazoo sends one for the other. */
+  /** Reads a string. Null is read as empty, because kazoo sends null for an empty string. */
   text(encoding: 'utf8' | 'latin1' = 'utf8'): string {
     const length = this.int();
     return length === -1 ? '' : this.memory.toString(encoding, this.skip(length), this.at);
@@ -62,10 +62,10 @@ export class JuteReader {
     return this.list((input) => input.path());
   }
 
-  /** @returns where they begin */
+  /** Advances past some bytes and returns their start offset. */
   private skip(bytes: number): number {
     const { at } = this;
-    if (bytes < 0 || bytes > this.end - at) throw new JuteError('a field does not fit into its message');
+    if (bytes < 0 || bytes > this.end - at) throw new JuteError('a field extends past the end of its message');
     this.at = at + bytes;
     return at;
   }

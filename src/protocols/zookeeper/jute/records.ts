@@ -1,6 +1,7 @@
 /**
- * The records of ZooKeeper's client protocol, for both ends. They are hand-written because Apache's Jute compiler does not generate JavaScript, and a
- * server needs the opposite direction from a client library, with bounds checks on untrusted input.
+ * The records of ZooKeeper's client protocol, for both client and server. They are hand-written because Apache's Jute
+ * compiler does not generate JavaScript, and a server needs the opposite direction from a client library, with bounds
+ * checks on untrusted input.
  */
 
 import type { Stat } from '../../../core/model/znode.js';
@@ -10,7 +11,7 @@ import type { JuteWriter } from './writer.js';
 
 export const Op = {
   closeSession: -11,
-  /** Among the results of a multi. */
+  /** Marks a failed operation in the results of a multi. */
   error: -1,
   create: 1,
   delete: 2,
@@ -39,7 +40,7 @@ export const Op = {
   setWatches2: 105,
   addWatch: 106,
   whoAmI: 107,
-  /** Quorate's own, for imports: path, data, ACL and Stat, answered with the Stat. */
+  /** A Quorate extension for imports. The request has a path, data, ACL and Stat, and the reply has the Stat. */
   restore: 7100,
 } as const;
 
@@ -76,7 +77,7 @@ export function readAcl(input: JuteReader): Acl {
   return input.list(() => ({ permissions: input.int(), scheme: input.text(), id: input.text() }));
 }
 
-/** The parts of a multi, or of its reply. */
+/** Reads the operations of a multi request, or the results of its reply. */
 export function readParts<T>(input: JuteReader, part: (op: number) => T): T[] {
   const parts: T[] = [];
   for (;;) {

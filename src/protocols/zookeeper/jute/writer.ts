@@ -3,13 +3,13 @@ import type { LeaseId } from '../../../base/ids.js';
 const noMemory = Buffer.alloc(0);
 const leastBytes = 256;
 
-/** Writes messages in Jute, one after the other, each behind its length. It holds no memory between take() and the next message. */
+/** Writes a sequence of length-prefixed Jute messages. It holds no memory between take() and the next message. */
 export class JuteWriter {
   length = 0;
   private memory = noMemory;
   private messageAt = 0;
 
-  /** Of the message that is being written. */
+  /** The size of the message currently being written. */
   get messageBytes(): number {
     return this.length - this.messageAt;
   }
@@ -24,7 +24,7 @@ export class JuteWriter {
     this.messageAt = this.length;
   }
 
-  /** Drops the message that is being written, if there is one. */
+  /** Discards the message currently being written, if any. */
   discard(): void {
     this.length = this.messageAt;
   }
@@ -73,7 +73,10 @@ export class JuteWriter {
     return this.bytes(Buffer.from(value));
   }
 
-  /** @param path one character for each byte @param from the first that is written */
+  /**
+   * @param path a binary string with one character per byte
+   * @param from the index of the first character to write
+   */
   path(path: string, from = 0): this {
     const at = this.int(path.length - from).reserve(path.length - from) - from;
     const { memory } = this;
@@ -87,7 +90,7 @@ export class JuteWriter {
     return this;
   }
 
-  /** @returns where they begin */
+  /** Reserves space for some bytes and returns their start offset. */
   private reserve(bytes: number): number {
     const at = this.length;
     this.length += bytes;
