@@ -30,7 +30,9 @@ export function rejectEtcdGateway(side: HttpSide): void {
   for (const prefix of gatewayPrefixes) side.routeUnknown(prefix, (response) => sendFailure(response, etcdStatus));
 }
 
-/** A server that registers a rejection in place of each method of etcd's API. See exportHeader for the exception. */
+/**
+ * Wraps a gRPC server so that every etcd method is replaced with a rejection. See exportHeader for the one exception.
+ */
 export function rejectingEtcd(server: GrpcServer): Pick<GrpcServer, 'register'> {
   return {
     register(path, method) {
@@ -47,7 +49,7 @@ export function rejectingEtcd(server: GrpcServer): Pick<GrpcServer, 'register'> 
   };
 }
 
-/** A bidirectional method can answer before the request has arrived. */
+/** Registered as a bidirectional method, so that it can respond before the request has arrived. */
 const rejection: Method = {
   kind: 'bidi',
   onCall(call) {
@@ -56,7 +58,10 @@ const rejection: Method = {
   },
 };
 
-/** A four-letter word gets the reason as its reply. The handshake has no error response, so the reason is logged. */
+/**
+ * Rejects a ZooKeeper connection. A four-letter word gets the reason as its reply. The handshake has no error response,
+ * so the reason is logged.
+ */
 export function rejectZooKeeper(socket: Socket, complaints: Complaints): void {
   const message = disabledMessage('zookeeper');
   const first: unknown = socket.read();

@@ -1,4 +1,7 @@
-/** Serves the console: one page at the path of every view, and what it loads. None of it holds data, so anybody may have it. */
+/**
+ * Serves the console: the same single-page app at the path of every view, plus its assets. These files contain no
+ * cluster data, so they need no authentication.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Log } from '../../base/log.js';
 import { packageFile } from '../../base/package.js';
@@ -16,7 +19,10 @@ export const consolePaths = [
   '/assets/{file}',
 ];
 
-/** Nothing from elsewhere, nothing inline, no frames; and with Trusted Types no text can become markup, even by a mistake of ours. */
+/**
+ * The Content Security Policy: same-origin resources only, no inline code and no framing. Trusted Types keep text from
+ * becoming markup even if the console has a bug.
+ */
 const pagePolicy = [
   "default-src 'none'",
   "script-src 'self'",
@@ -29,11 +35,11 @@ const pagePolicy = [
   "require-trusted-types-for 'script'",
   'trusted-types stream-worker',
 ].join('; ');
-/** The icon has its colours in itself. */
+/** The SVG icon uses inline styles for its colors. */
 const imagePolicy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
 
 export function serveConsole(http: HttpSide, log: Log, directory = packageFile('dist/console')): void {
-  // Read when the first person comes.
+  // Loaded lazily on the first request.
   let files: ReturnType<typeof readConsole> | undefined;
   const handler: HttpHandler = (request, response, { file: name = page }) => {
     files ??= readConsole(directory);
@@ -45,8 +51,12 @@ export function serveConsole(http: HttpSide, log: Log, directory = packageFile('
       },
       (error: unknown) => {
         files = undefined;
-        log.debug({ error: String(error) }, 'the files of the console cannot be read');
-        sendText(response, 503, 'this member cannot read dist/console of its package: `npm run build` makes it\n');
+        log.debug({ error: String(error) }, "failed to read the console's files");
+        sendText(
+          response,
+          503,
+          'this member cannot read dist/console in its package: run `npm run build` to create it\n',
+        );
       },
     );
   };

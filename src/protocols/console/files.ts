@@ -1,4 +1,4 @@
-/** The console as the build left it (tools/console.mjs). */
+/** The console's static files, as built by tools/console.mjs. */
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -18,13 +18,16 @@ const types: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** All at once, by name: they belong together, and nothing that a caller says becomes a path. */
+/**
+ * Reads all console files at once, keyed by name. They therefore come from one build, and no request input is ever used
+ * as a file path.
+ */
 export async function readConsole(directory: string): Promise<ReadonlyMap<string, ConsoleFile>> {
   const gunzip = promisify((await import('node:zlib')).gunzip);
   const read = async (stored: string): Promise<[string, ConsoleFile]> => {
     const name = path.basename(stored, '.gz');
     const gzipped = await readFile(path.join(directory, stored));
-    // Weak, as it stands for both encodings.
+    // The ETag is weak because it covers both the gzip and the plain encoding.
     const etag = `W/"${createHash('sha256').update(gzipped).digest('base64url').slice(0, 22)}"`;
     const type = types[path.extname(name)] ?? 'application/octet-stream';
     return [name, { type, etag, gzipped, plain: await gunzip(gzipped) }];

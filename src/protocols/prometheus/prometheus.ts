@@ -1,4 +1,7 @@
-/** Prometheus' HTTP service discovery: the registered instances as lists of targets (https://prometheus.io/docs/prometheus/latest/http_sd/). */
+/**
+ * Prometheus HTTP service discovery, which exposes registered instances as target groups
+ * (https://prometheus.io/docs/prometheus/latest/http_sd/).
+ */
 import { formatAddress } from '../../base/address.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -19,7 +22,10 @@ export const prometheusPath = '/sd/prometheus';
 
 const pageKeys = 100;
 
-/** `?namespace=`, `?service=` (each as often as wanted; none: all) and `?port=`, the name of the port to scrape (none: the instances' own). */
+/**
+ * The query parameters. `?namespace=` and `?service=` can be repeated and default to all. `?port=` names the port to
+ * scrape and defaults to the main port.
+ */
 interface Wanted {
   readonly namespaces: readonly string[];
   readonly services: ReadonlySet<string>;
@@ -30,7 +36,10 @@ export function servePrometheus(side: HttpSide, calls: Calls): void {
   new HttpHandlers(side, calls, textFailure).get(prometheusPath, onTargets);
 }
 
-/** Better no answer than an old one: Prometheus then keeps the targets that it has. */
+/**
+ * Serves the targets with a linearizable read. An error is better than stale data, because Prometheus then keeps its
+ * current targets.
+ */
 function onTargets(call: HttpCall): void {
   const wanted = checked(call.query);
   const namespaces = wanted.namespaces.length > 0 ? wanted.namespaces : [undefined];
@@ -58,7 +67,10 @@ function checked(query: URLSearchParams): Wanted {
   const known = new Set(['namespace', 'service', 'port']);
   for (const name of query.keys())
     if (!known.has(name))
-      throw new QuorateError('INVALID_FIELD', `"${name}" means nothing here; there are ${[...known].join(', ')}`);
+      throw new QuorateError(
+        'INVALID_FIELD',
+        `unknown query parameter "${name}": the valid parameters are ${[...known].join(', ')}`,
+      );
   const namespaces = query.getAll('namespace');
   const services = query.getAll('service');
   for (const namespace of namespaces) checkNamespace(namespace);
@@ -70,7 +82,9 @@ function checked(query: URLSearchParams): Wanted {
   };
 }
 
-/** Where the wanted instances are: nothing else is read, unless a service is wanted from every namespace. */
+/**
+ * Returns the key ranges of the requested instances. The entire registry is scanned only if no namespace is specified.
+ */
 function spansOf({ namespaces, services }: Wanted): readonly Span[] {
   if (namespaces.length === 0) return [registrySpan];
   const prefixes = namespaces.flatMap((namespace) =>
@@ -86,7 +100,10 @@ interface TargetGroup {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** A list of its own for every instance, since labels are those of a list. Undefined: it is not wanted, or has no such port, so there is nothing to scrape. */
+/**
+ * Builds one target group per instance, because labels apply to a whole group. Returns undefined if the instance is
+ * filtered out or lacks the requested port.
+ */
 function groupOf(instance: Instance, { services, port: portName }: Wanted): TargetGroup | undefined {
   const { address, ports } = instance;
   if (services.size > 0 && !services.has(instance.service)) return undefined;
@@ -96,7 +113,7 @@ function groupOf(instance: Instance, { services, port: portName }: Wanted): Targ
   return { targets: [formatAddress({ host: address, port })], labels: labelsOf(instance) };
 }
 
-/** Names beginning with `__meta_` are for relabelling, and dropped after it. */
+/** Labels that start with `__meta_` are available during relabeling and dropped afterward. */
 const prefix = '__meta_quorate_';
 
 function labelsOf(instance: Instance): Record<string, string> {
@@ -119,7 +136,7 @@ function labelsOf(instance: Instance): Record<string, string> {
   return labels;
 }
 
-/** Label names have letters, digits and underscores. */
+/** Prometheus label names may contain only letters, digits and underscores. */
 function labelName(text: string): string {
   return text.replace(/[^A-Za-z0-9_]/g, '_');
 }

@@ -93,7 +93,9 @@ describe('the query', () => {
   test('is refused with a sentence when it is wrong', async () => {
     for (const query of ['?service=a/b', '?namespace=', '?services=db'])
       expect(await get(api.server.port, `/sd/prometheus${query}`)).toMatchObject({ status: 400 });
-    expect((await get(api.server.port, '/sd/prometheus?services=db')).text).toContain('"services" means nothing here');
+    expect((await get(api.server.port, '/sd/prometheus?services=db')).text).toContain(
+      'unknown query parameter "services"',
+    );
   });
 });
 
