@@ -1,6 +1,6 @@
 /**
- * A limit on the bytes that wait in buffers for slow peers. When it is exceeded, the buffers that have made no progress for longest are evicted, so stalled
- * transfers cannot lock out healthy ones.
+ * A limit on the total bytes buffered for slow peers. When it is exceeded, the buffers that have made no progress
+ * for longest are evicted, so stalled transfers cannot lock out healthy ones.
  */
 
 /** A small buffer is not rejected while a large one can be evicted for it. */

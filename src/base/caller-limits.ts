@@ -11,7 +11,9 @@ export interface CallerLimits {
    * Total size of responses that clients have not read yet. Stream messages have a separate budget of the same size.
    */
   readonly responseBufferBytes: number;
-  /** The largest response of etcd's JSON gateway, measured as protobuf. Its JSON form takes many times that on the heap. */
+  /**
+   * The largest response of etcd's JSON gateway, measured as protobuf. Its JSON form takes many times that on the heap.
+   */
   readonly gatewayResponseBytes: number;
   /** Maximum fields and list items in one request. Each becomes an object, however few bytes it takes on the wire. */
   readonly requestElements: number;

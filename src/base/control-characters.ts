@@ -1,4 +1,7 @@
-/** Characters that make a terminal do something other than show text: C0 and C1 controls, bidi controls, line separators. */
+/**
+ * Characters that make a terminal do something other than show text: C0 and C1 controls, bidi controls, line
+ * separators.
+ */
 export const controlCharacters = /[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
 
 const exceptLayout = new RegExp(`(?![\\t\\n]|\\r\\n)${controlCharacters.source}`, 'gu');

@@ -89,8 +89,9 @@ export function listOfEncodings(encodings: readonly string[]): string {
 }
 
 /**
- * True if Windows-1252 is the only plausible reading: the other Latin code pages give the same text, and every non-ASCII character is a euro or degree
- * sign, or an accented letter in an otherwise ASCII word. Text in other scripts gives runs of accented letters and symbols instead.
+ * True if Windows-1252 is the only plausible reading: the other Latin code pages give the same text, and every
+ * non-ASCII character is a euro or degree sign, or an accented letter in an otherwise ASCII word. Text in other scripts
+ * gives runs of accented letters and symbols instead.
  */
 export function isWesternText(bytes: Uint8Array): boolean {
   const text = decode(bytes, 'windows-1252');

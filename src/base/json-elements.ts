@@ -5,8 +5,8 @@ const BACKSLASH = 0x5c;
 const OPEN_BRACE = 0x7b;
 
 /**
- * Whether a JSON text has more fields and list items than the limit. It allocates nothing, whereas a parser would build millions of objects from a few
- * megabytes of `{}`. An empty object or list counts as one element.
+ * Whether a JSON text has more fields and list items than the limit. It allocates nothing, whereas a parser would build
+ * millions of objects from a few megabytes of `{}`. An empty object or list counts as one element.
  */
 export function exceedsJsonElements(text: string, maxElements: number): boolean {
   if (text.length <= maxElements) return false;

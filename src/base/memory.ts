@@ -28,7 +28,8 @@ const startShare = 1.05;
 export const memberGcFlags = [
   // Waking V8's helper threads for each small young collection costs more than they save.
   '--no-parallel-scavenge',
-  // V8 would allocate all requests in the old generation once a few have outlived a collection while waiting for a commit.
+  // V8 would allocate all requests in the old generation once a few have outlived a collection while waiting for a
+  // commit.
   '--no-allocation-site-pretenuring',
   // Pins the growth factor that V8 uses under heavy allocation. With its smaller factors, large values and responses
   // cause a full GC every few MiB.

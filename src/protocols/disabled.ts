@@ -1,4 +1,7 @@
-/** Responses for disabled protocols. The HTTP status is 501, because to Consul's and Eureka's clients a 404 means that a key or an instance is gone. */
+/**
+ * Responses for disabled protocols. The HTTP status is 501, because to Consul's and Eureka's clients a 404 means that a
+ * key or an instance is gone.
+ */
 import type { Socket } from 'node:net';
 import type { Complaints } from '../base/complaints.js';
 import { limits } from '../base/limits.js';

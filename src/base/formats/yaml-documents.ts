@@ -126,7 +126,10 @@ function endOfDelimited(text: string, start: number): number | undefined {
   return at;
 }
 
-/** A plain key ends at its colon. A plain value or block scalar includes the following lines that are indented beyond its parent. */
+/**
+ * A plain key ends at its colon. A plain value or block scalar includes the following lines that are indented beyond
+ * its parent.
+ */
 function endOfScalar(text: string, start: number, parent: number): number {
   const end = endOf(blockPlain, text, start) ?? start + 1;
   if (text[end] === ':') return end;

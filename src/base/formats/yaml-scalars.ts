@@ -12,7 +12,9 @@ export function resolveYaml12(text: string): Scalar | undefined {
   return resolveCommon(text);
 }
 
-/** YAML 1.1 as Spring Boot configures SnakeYAML: `y`, `n` and timestamps are strings. Returns undefined for a string. */
+/**
+ * YAML 1.1 as Spring Boot configures SnakeYAML: `y`, `n` and timestamps are strings. Returns undefined for a string.
+ */
 export function resolveYaml11(text: string): Scalar | undefined {
   if (/^(?:true|True|TRUE|yes|Yes|YES|on|On|ON)$/.test(text)) return { type: 'boolean', text: 'true' };
   if (/^(?:false|False|FALSE|no|No|NO|off|Off|OFF)$/.test(text)) return { type: 'boolean', text: 'false' };

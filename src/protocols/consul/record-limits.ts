@@ -1,8 +1,13 @@
-/** Limits on the size of one service, node, session or event. Records stored before the limits existed may exceed them, but may not grow. */
+/**
+ * Limits on the size of one service, node, session or event. Records stored before the limits existed may exceed them,
+ * but may not grow.
+ */
 import type { CheckRecord } from '../../core/model/agent-record.js';
 import { refusal } from './refusal.js';
 
-/** Deregistering deletes two keys per check in one transaction, which holds at most `limits.recordsPerTxn` operations. */
+/**
+ * Deregistering deletes two keys per check in one transaction, which holds at most `limits.recordsPerTxn` operations.
+ */
 export const maxChecks = 256;
 /** Consul's default `check_output_max_size`. */
 const maxOutputBytes = 4 * 1024;

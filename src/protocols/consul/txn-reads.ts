@@ -26,7 +26,10 @@ export function lackedToRead(
   return undefined;
 }
 
-/** Calls `run` unless every operation is a filtered read. Such a transaction stays out of the Raft log, since anyone can send it. */
+/**
+ * Calls `run` unless every operation is a filtered read. Such a transaction stays out of the Raft log, since anyone can
+ * send it.
+ */
 export function unlessAllFiltered(
   request: ConsulRequest,
   operations: readonly { readonly KV?: KvOperation }[],

@@ -1,6 +1,7 @@
 /**
- * The DNS wire format: decodes a query and encodes a response that fits the transport. We do not use dns-packet (the tests do), because it cannot compress
- * names or echo an unknown class. Without compression, a TCP response held only 960 of 1,500 instances.
+ * The DNS wire format: decodes a query and encodes a response that fits the transport. We do not use dns-packet (the
+ * tests do), because it cannot compress names or echo an unknown class. Without compression, a TCP response held only
+ * 960 of 1,500 instances.
  */
 import { type Query, readQuery } from './query.js';
 import { Rcode } from './rcode.js';

@@ -5,7 +5,10 @@ export class JuteError extends Error {
   override readonly name = 'JuteError';
 }
 
-/** Reads one message in Jute, ZooKeeper's encoding: numbers are big-endian, and a length of -1 means null. Every method may throw JuteError. */
+/**
+ * Reads one message in Jute, ZooKeeper's encoding: numbers are big-endian, and a length of -1 means null. Every method
+ * may throw JuteError.
+ */
 export class JuteReader {
   constructor(
     private readonly memory: Buffer,
