@@ -99,7 +99,7 @@ describe('a registration', () => {
       [wrong({ dataCenterInfo: {} }), '400 instance.dataCenterInfo.name is missing'],
       [wrong({ app: 'db' }), '400 instance.app is "DB", but the path specifies "WEB"'],
       [wrong({ port: { $: 65_536 } }), '400 instance.port.$ must be an integer from 0 to 65535'],
-      [wrong({ countryId: 2 ** 31 }), '400 instance.countryId must be a whole number'],
+      [wrong({ countryId: 2 ** 31 }), '400 instance.countryId must be an integer'],
       [wrong({ instanceId: 'x'.repeat(257) }), '400 instance.instanceId must have at most 256'],
       [wrong({ metadata: { a: {} } }), '400 instance.metadata.a has the wrong type'],
       [wrong({ metadata: { a: 'x'.repeat(20_000) } }), '400 instance.metadata of 20001 bytes'],

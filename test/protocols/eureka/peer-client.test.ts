@@ -76,7 +76,7 @@ it.each<[string, Reply, string]>([
   ['deep nesting', plain('['.repeat(100_000)), 'too many JSON values'],
   ['a broken connection', (response) => response.write('{', () => response.destroy()), 'truncated or corrupt'],
   ['no HTTP', (response) => response.socket?.end('SSH-2.0\r\n'), 'Parse Error'],
-  ['a redirect', (response) => response.writeHead(302, { location: 'https://:8443/' }).end(), 'with 302'],
+  ['a redirect', (response) => response.writeHead(302, { location: 'https://:8443/' }).end(), 'status 302'],
   ['HTML', plain('<html>'), 'not a JSON object'],
   ['a list of the wrong type', plain('{"applications":5}'), 'applications has the wrong type'],
 ])('fails on %s, and then recovers', async (_what, reply, message) => {
@@ -116,5 +116,5 @@ it('rejects a batch response with the wrong types or length', async () => {
   const { peer } = await clientOf((_request, response) => response.end(bodies.shift()));
   const tasks = [{ action: 'Cancel', appName: 'WEB', id: 'a' } as const];
   await expect(peer.send(tasks)).rejects.toThrow('statusCode has the wrong type');
-  await expect(peer.send(tasks)).rejects.toThrow('2 of 1 tasks');
+  await expect(peer.send(tasks)).rejects.toThrow('2 responses for 1 tasks');
 });

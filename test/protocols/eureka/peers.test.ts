@@ -169,7 +169,7 @@ it('tells a peer that was down how things stand, and logs no password', async ()
   for (const status of ['STARTING', 'UP']) await rest.register('WEB', 'new', { status });
   await rest.must('DELETE apps/WEB/cancelled');
   const complaint = await logged('failed to replicate');
-  expect(complaint).toContain('with 503');
+  expect(complaint).toContain('status 503');
   expect(complaint).not.toContain('SECRET');
   peer.status = 200;
   expect((await heard()).sort()).toEqual(['Cancel cancelled', 'Register new', 'Register old']);
