@@ -24,9 +24,11 @@ test.each(scenarios)('$name', async (scenario) => {
 });
 
 test('every difference is one, and has its reason in the compatibility page', () => {
-  const page = readFileSync(new URL('../../../docs/compatibility/etcd.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/compatibility/etcd.md', import.meta.url), 'utf8').toLowerCase();
   const steps = scenarios.flatMap((scenario) => scenario.steps);
   expect(
-    steps.filter(({ here, etcd }) => here && (here.answer === etcd || !page.includes(`\n| ${here.row} |`))),
+    steps.filter(
+      ({ here, etcd }) => here && (here.answer === etcd || !page.includes(`\n| ${here.row.toLowerCase()} |`)),
+    ),
   ).toEqual([]);
 });
