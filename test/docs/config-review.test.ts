@@ -1,4 +1,4 @@
-/** The commands of docs/guides/review.md from top to bottom. */
+/** Runs the commands in docs/guides/review.md from top to bottom. */
 import { expect, it } from 'vitest';
 import { save } from '../cli/workplace.js';
 import { ruledMember } from '../server/config/ruled-member.js';
@@ -9,7 +9,7 @@ const { quorate, client, users } = ruledMember();
 it('schedules, withdraws, reviews and overrides', async () => {
   users().enable();
   save('limits.json', '{"limit": 5}');
-  // The days on the page will pass.
+  // Replace the page's dates, which will eventually be in the past.
   let days = 1;
   const nextDay = () => new Date(Date.now() + ++days * 86_400_000).toISOString().slice(0, 10);
   const code = new Page('docs/guides/review.md')

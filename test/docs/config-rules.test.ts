@@ -1,4 +1,4 @@
-/** The commands on the pages about schemas and layers print what the pages show. */
+/** The commands in the schemas and layers guide print the output that it shows. `…` stands for any text. */
 import { expect, it } from 'vitest';
 import { save } from '../cli/workplace.js';
 import { ruledMember } from '../server/config/ruled-member.js';
@@ -6,9 +6,14 @@ import { Page } from './page.js';
 
 const { quorate } = ruledMember();
 
-it.each(['docs/guides/schemas-and-layers.md', 'docs/guides/schemas-and-layers.md'])('%s', async (file) => {
+function patternOf(shown: string): RegExp {
+  const escaped = shown.trim().replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  return new RegExp(`^${escaped.replaceAll('…', '.*')}$`, 's');
+}
+
+it('validates documents and merges layers as the guide shows', async () => {
   const steps = [
-    ...new Page(file)
+    ...new Page('docs/guides/schemas-and-layers.md')
       .blocks('console')
       .join('')
       .matchAll(/^\$ (\w+) (.*)\n((?:[^$].*\n)*)/gm),
@@ -21,6 +26,6 @@ it.each(['docs/guides/schemas-and-layers.md', 'docs/guides/schemas-and-layers.md
     }
     const { code, output, errors } = await quorate(line);
     if (shown === '') expect(code, errors).toBe(0);
-    else expect((output + errors).trim()).toBe(shown.trim());
+    else expect((output + errors).trim()).toMatch(patternOf(shown));
   }
 });

@@ -1,4 +1,4 @@
-/** What the README and the pages show is what happens. */
+/** Runs the examples in the README and the manual, and checks the output that they show. */
 
 import { execFile, spawnSync } from 'node:child_process';
 
@@ -21,7 +21,7 @@ import { UserProject } from './user-project.js';
 
 vi.mock('../../src/cli/call.js', { spy: true });
 
-/** What pages take for granted before their examples, and leave to the reader after them. */
+/** Setup and cleanup code that a page's examples leave out. */
 const around: Readonly<Record<string, readonly [string, string]>> = {
   'docs/guides/review.md': [
     `import { connect } from 'quorate';
@@ -30,11 +30,10 @@ const around: Readonly<Record<string, readonly [string, string]>> = {
   ],
   'docs/guides/load-balancing.md': [
     `import { Client as ComputeClient } from '@grpc/grpc-js';
-    import { ServicePicker } from 'quorate';
-    const quorate = connect({ endpoints: '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103' });
-    await quorate.registry.register({ namespace: 'prod', service: 'web', id: 'w2', address: '10.0.0.7', port: 80 });
+    const provider = connect({ endpoints: '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103' });
+    await provider.registry.register({ namespace: 'prod', service: 'web', id: 'w2', address: '10.0.0.7', port: 80 });
     const userId = 'ann';`,
-    'compute.close(); services.close(); await quorate.close();',
+    'compute.close(); services.close(); await quorate.close(); await provider.close();',
   ],
 };
 
@@ -42,12 +41,17 @@ describe('examples', () => {
   const programs = [
     'README.md',
     'docs/guides/typescript.md',
-    'docs/guides/typescript.md',
-    'docs/guides/canary-releases.md',
+    'docs/guides/service-discovery.md',
+    'docs/guides/configuration.md',
     'docs/guides/review.md',
     'docs/guides/load-balancing.md',
   ].map((file) => new Page(file));
-  const tours = ['README.md', 'docs/start/quick-start.md'].map((file) => new Page(file));
+  const tours = [
+    'README.md',
+    'docs/start/quick-start.md',
+    'docs/guides/service-discovery.md',
+    'docs/guides/configuration.md',
+  ].map((file) => new Page(file));
   let cluster: TestCluster;
   let project: UserProject;
   beforeAll(async () => {
@@ -65,7 +69,7 @@ describe('examples', () => {
     await project?.remove();
   });
 
-  it.each(programs)('of $file run and print what their comments say', async (page) => {
+  it.each(programs)('in $file print the output in their comments', async (page) => {
     const promised = [
       ...page
         .blocks('ts')
@@ -77,8 +81,8 @@ describe('examples', () => {
     expect(stdout).toBe(promised.map(([, output]) => `${output}\n`).join(''));
   });
 
-  /** As the shell would, but for starting a process each time. */
-  async function carryOut([name, ...words]: readonly string[]): Promise<string> {
+  /** Runs a CLI command in this process, which is faster than spawning it. */
+  async function runCommand([name, ...words]: readonly string[]): Promise<string> {
     expect(name).toBe('quorate');
     const terminal = new FakeTerminal();
     terminal.environment.QUORATE_ENDPOINTS = cluster.endpoints.join(',');
@@ -87,16 +91,16 @@ describe('examples', () => {
     return terminal.output;
   }
 
-  it.each(tours)('of commands in $file work line by line', async (page) => {
+  it.each(tours)('of CLI commands in $file succeed in order', async (page) => {
     const shell = page.blocks('console').join('');
     const calls = await callsIn(shell);
     expect(calls.length).toBeGreaterThan(1);
     let printed = '';
-    for (const call of calls) printed += await carryOut(call);
+    for (const call of calls) printed += await runCommand(call);
     for (const line of shell.split('\n')) if (!line.startsWith('$ ')) expect(printed).toContain(line);
   });
 
-  it('of the HTTP API print with curl what the page shows, which names every route', async ({ skip }) => {
+  it("of the HTTP API match curl's output, and the page lists every route", async ({ skip }) => {
     const page = new Page('docs/reference/http.md');
     const text = page.text.replace('GET /api/v1', 'GET ');
     expect(routeNames.filter((name) => !text.includes(`\`${name.replace('...', '')}\``))).toEqual([]);
@@ -119,7 +123,7 @@ describe('examples', () => {
     }
   });
 
-  it('of settings are taken', async () => {
+  it('of settings are valid', async () => {
     const [settings = ''] = new Page('docs/operations/security.md').blocks('yaml');
     const file = path.join(project.directory, 'cluster.yml');
     await writeFile(file, settings);
@@ -127,8 +131,8 @@ describe('examples', () => {
   });
 });
 
-/** Takes a command line apart with nothing behind it. */
-async function understand(line: readonly string[]): Promise<(number | string)[]> {
+/** Parses a command line without running its action. */
+async function parseOnly(line: readonly string[]): Promise<(number | string)[]> {
   const idle = (command: Command): void => {
     if (command.commands.length === 0 || command.name() === 'audit') command.action(() => {});
     command.commands.forEach(idle);
@@ -136,19 +140,19 @@ async function understand(line: readonly string[]): Promise<(number | string)[]>
   const terminal = new FakeTerminal();
   const quorate = await program(terminal, line);
   idle(quorate);
-  // The files and passwords that examples name are the reader's.
+  // The files and passwords in the examples do not exist here.
   vi.mocked(prepareCall).mockResolvedValue();
   onTestFinished(() => void vi.mocked(prepareCall).mockReset());
   return [await runWith(quorate, line, terminal), ...terminal.errors];
 }
 
-it('the help shows only command lines that the command takes', async () => {
+it('the CLI accepts every example in its help', async () => {
   for (const line of [...(await helpExamples()).values()].flat())
-    expect(await understand(line), line.join(' ')).toEqual([0]);
+    expect(await parseOnly(line), line.join(' ')).toEqual([0]);
 });
 
-it.each(Page.all())('$file shows only command lines that the command takes', async (page) => {
+it.each(Page.all())('the CLI accepts every command line in $file', async (page) => {
   const code = [...page.blocks('sh'), ...page.blocks('console')].join('\n');
   for (const [name, ...line] of await callsIn(code))
-    if (name === 'quorate') expect(await understand(line), line.join(' ')).toEqual([0]);
+    if (name === 'quorate') expect(await parseOnly(line), line.join(' ')).toEqual([0]);
 });

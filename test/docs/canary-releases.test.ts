@@ -1,4 +1,4 @@
-/** docs/guides/configuration.md from top to bottom. Its program runs on while the commands between its parts are carried out. */
+/** Runs the canary release guide from top to bottom. The example program pauses for the manual release. */
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -8,12 +8,12 @@ import { Page } from './page.js';
 import { callsIn } from './shell.js';
 import { UserProject } from './user-project.js';
 
-it('leads from a first document to a release that the guard takes back', async () => {
-  const page = new Page('docs/guides/configuration.md');
+it('promotes a manual release, then rolls back an invalid one automatically', async () => {
+  const page = new Page('docs/guides/canary-releases.md');
   const { endpoint, quorate, client, judge } = await guardedApi();
   const project = await UserProject.make();
   onTestFinished(() => project.remove());
-  const carryOut = async (block = '') => {
+  const runCommands = async (block = '') => {
     for (const step of block.split(/^\$ /m).slice(1)) {
       const [[, ...words] = []] = await callsIn(step);
       const { code, output } = await quorate(...words);
@@ -21,26 +21,26 @@ it('leads from a first document to a release that the guard takes back', async (
       for (const part of step.split(/\n|…/).slice(1)) expect(output).toContain(part);
     }
   };
-  const [first, byHand, last, ...others] = page.blocks('console');
+  const [first, manual, last, ...others] = page.blocks('console');
   expect(others).toEqual([]);
   const pause = `while (!(await import('node:fs')).existsSync('go')) await new Promise((done) => setTimeout(done, 10));`;
   const code = page
     .blocks('ts')
     .join(pause)
-    .replace(/127[\d.:,]+/, endpoint);
+    .replace(/127[\d.:,]+/g, endpoint);
   await project.compile(new Map([['page', code]]));
 
-  await carryOut(first);
+  await runCommands(first);
   const running = project.run('page');
   const { config } = client();
-  await until('the program follows', async () => (await config.consumers('live/web/limits.json')).total > 0);
-  await carryOut(byHand);
+  await until('the program is watching', async () => (await config.consumers('live/web/limits.json')).total > 0);
+  await runCommands(manual);
   await writeFile(path.join(project.directory, 'go'), '');
-  await until('it is taken back', async () => {
+  await until('the release is rolled back', async () => {
     await judge(0);
     return (await config.releases.list('live').next()).value?.state === 'TAKEN_BACK';
   });
   const promised = [...code.matchAll(/\); \/\/ (.+\n)/g)].map(([, line]) => line);
   expect((await running).stdout).toBe(promised.join(''));
-  await carryOut(last);
+  await runCommands(last);
 });
