@@ -90,7 +90,8 @@ retention:
   # Automatic compaction: revisions older than this are discarded, and watches can no longer resume from them. `off`
   # keeps every revision until you compact manually. The history of config documents is not affected. Default: 1h
   compaction: 1h
-  # Purge the history of a config document once the document has been deleted for this long, such as 30d. Default: off
+  # Purge the history of a config document once the document has been deleted for this long, such as 30d.
+  # Version 0.2.0 rejects this field. Default: off
   # deletedDocuments: off
   # How much Raft log a member retains for lagging members, up to 10,000 entries. A member that falls further behind
   # catches up from a Raft snapshot instead. Default: 64MiB

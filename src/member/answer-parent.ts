@@ -3,7 +3,7 @@ import { type ReadyAnswer, readyQuestion } from './parent-channel.js';
 
 const readMs = 1_000;
 
-/** To be called when the ports are open. Node.js keeps a question that came earlier. */
+/** Handles readiness queries from `quorate up`. Call it once the ports are open; Node.js queues earlier messages. */
 export function answerParent(replica: Replica): void {
   if (!process.connected) return;
   process.on('message', (message) => {
@@ -14,7 +14,7 @@ export function answerParent(replica: Replica): void {
         term,
         leader: error ? undefined : replica.members.find(({ id }) => id === leader)?.name,
       };
-      // A parent that is gone stops the member in another way.
+      // Send errors are ignored: the parent's exit stops the member by another path.
       process.send?.(answer, undefined, undefined, () => {});
     });
   });

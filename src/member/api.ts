@@ -1,4 +1,6 @@
-/** Mounts every protocol on the client port. This half of a member needs no disk and no peers, so tests run it on a fake replica. */
+/**
+ * Mounts every protocol on the client port. This layer needs no disk and no peers, so tests run it on a fake replica.
+ */
 import type { Socket } from 'node:net';
 import { type ConfiguredLimits, callerLimits } from '../base/caller-limits.js';
 import { Complaints } from '../base/complaints.js';
@@ -63,7 +65,7 @@ export interface ApiOptions {
   /** Empty for a member that joined without a settings file. */
   readonly clusterName: string;
   readonly log: Log;
-  /** A request has met a failure that must stop the member, such as a damaged record. */
+  /** Called when a request hits a failure that must stop the member, such as a corrupt record. */
   readonly onFatal: (error: FatalError) => void;
   readonly limits?: ConfiguredLimits;
   readonly tls?: PortTls | undefined;
@@ -73,35 +75,35 @@ export interface ApiOptions {
   readonly consul?: ConsulSettings & {
     /** host:port that the members of one host share. */
     readonly address?: string | undefined;
-    /** From one IP address to that port. */
+    /** Maximum number of connections from one IP address to `address`. */
     readonly connections?: number;
   };
   readonly eureka?: EurekaSettings;
-  /** host:port of a port for ZooKeeper's clients only. */
+  /** host:port of the dedicated ZooKeeper port. */
   readonly zookeeper?: string | undefined;
   /** host:port of a port without TLS for liveness probes and metrics. */
   readonly probes?: string | undefined;
   readonly checks?: Pick<HealthChecks, 'lastProbes'>;
-  /** By default nothing is recorded. */
+  /** The audit log. By default nothing is recorded. */
   readonly audit?: Audit;
-  /** The file of master keys. */
+  /** Path of the master key file. */
   readonly keyFile?: string;
   readonly snapshots?: SnapshotReport | undefined;
-  /** If given, the stored records are scanned at the start, and invalid ones raise an alarm here. */
+  /** If set, stored records are validated at startup, and invalid ones raise an alarm. */
   readonly alarms?: Pick<Alarms, 'set'>;
   readonly peers?: () => TrafficByPeer;
-  /** Only tests set it. */
+  /** Overridden only by tests. */
   readonly hasher?: PasswordHasher;
 }
 
 export interface Api {
   readonly calls: Calls;
   readonly port: ClientPort;
-  /** In the order in which they start. */
+  /** The components, in startup order. */
   readonly components: readonly Component[];
 }
 
-/** What each protocol is mounted with. */
+/** The dependencies that every protocol is mounted with. */
 interface Mount extends ApiOptions {
   readonly calls: Calls;
   readonly port: ClientPort;

@@ -1,4 +1,4 @@
-/** The composition root: builds the components of a member, and puts them in order. */
+/** The composition root: builds the components of a member and defines their startup order. */
 
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -43,11 +43,11 @@ import type { Holding } from './settings/holding.js';
 import { boundAddress } from './settings/listening.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
 
-/** How long a stopping leader waits for its successor. */
+/** How long a stopping leader waits for the leadership transfer. */
 const handOverLimitMs = 2_500;
 /** How often a member checks that its files still exist: open files can be written long after they were deleted. */
 const filesCheckMs = 5_000;
-/** Ticks in a heartbeat interval: the resolution of all timers. */
+/** Ticks per heartbeat interval. One tick is the resolution of all timers. */
 const heartbeatTicks = 4;
 
 const clock = { now: () => performance.now(), wall: Date.now };
@@ -97,13 +97,13 @@ export async function assemble(context: MemberContext): Promise<readonly Compone
     every(filesCheckMs, () => void start.store.check().then((repaired) => repaired && log.warn({}, repaired), fail)),
     // The replica starts the transport.
     { stop: () => transport.stop() },
-    // After the replica, so that a slow backup disk cannot delay the handover.
+    // Stops after the replica, so that a slow backup disk cannot delay the leadership transfer.
     { stop: () => backups?.stop() },
     replica,
     audit,
     ticks(context, replica, audit, api),
     ...api.components,
-    // Before the ports close, so that requests in progress are answered under the new leader.
+    // Runs before the ports close, so that in-flight requests complete under the new leader.
     { stop: () => leave(context, replica, audit) },
     ...dnsServers(context, replica, instances, connections, api),
     new ResetListener(self.dataDirectory, api.calls, log),
@@ -159,7 +159,8 @@ async function openReplica(
     electionTicks: Math.round(settings.raft.electionMs / tickMs),
     retentionMs: settings.retention.compactionMs,
     keepLogBytes: settings.retention.logBytes,
-    ...context.holding,
+    quotaBytes: context.holding.quotaBytes,
+    mostBytes: context.holding.mostBytes,
     comparesClocks: true,
     bounds: boundsFor(heapBytes),
     random: Math.random,
@@ -213,7 +214,7 @@ function ticks(context: MemberContext, replica: MemberReplica, audit: Audit, { c
   });
 }
 
-/** Most members have no schedule, and do not load its code. */
+/** Loads the backup scheduler on demand, because most members have no schedule. */
 async function backupSchedule({ settings, log }: MemberContext, replica: MemberReplica) {
   if (!settings.snapshots) return undefined;
   const { SnapshotSchedule } = await import('./backup/schedule.js');
@@ -229,7 +230,7 @@ function dnsServers(
   { calls: { anonymous, audit } }: Api,
 ): Component[] {
   const { consul } = settings;
-  const addressOf = (text: string) => present(parseAddress(text), 'the settings are checked');
+  const addressOf = (text: string) => present(parseAddress(text), 'the settings were validated');
   const nameServers = settings.members.flatMap(({ id, name, dnsAddress }) =>
     id === self.id || dnsAddress === undefined ? [] : [{ name, address: addressOf(dnsAddress) }],
   );
@@ -251,7 +252,10 @@ function dnsServers(
   ];
 }
 
-/** A leader hands over, so that the others need no election. A removed member can serve nobody, so its callers are sent away at once. */
+/**
+ * A leader transfers leadership before it stops, which avoids an election. A removed member cannot serve any request,
+ * so it fails its pending requests immediately.
+ */
 async function leave({ log, isRemoved }: MemberContext, replica: MemberReplica, audit: Audit): Promise<void> {
   if (isRemoved()) return replica.stop();
   await audit.beforeStop();
@@ -261,12 +265,15 @@ async function leave({ log, isRemoved }: MemberContext, replica: MemberReplica, 
     // With slow disks the transfer may take longer than a stop should. The others then hold an election.
     await Promise.race([replica.transferLeadership(undefined), pause(handOverLimitMs, undefined, { ref: false })]);
   } catch (error) {
-    log.info({ why: error instanceof Error ? error.message : String(error) }, 'leadership is not handed over');
+    log.info({ why: error instanceof Error ? error.message : String(error) }, 'leadership transfer failed');
   }
 }
 
-/** The cluster drops the writes of all but a member's latest incarnation, and a new data directory has only the clock to make one from. */
+/**
+ * The cluster accepts writes only from a member's latest incarnation. A new data directory derives its incarnation from
+ * the wall clock, so a clock that is behind makes the member look outdated.
+ */
 function superseded({ name }: MemberSettings, incarnation: number): FatalError {
-  const sentence = `the cluster knows a run of ${name} from ${new Date(incarnation).toISOString()}, later than this start, and takes no writes from this one: set the clock of this machine and start it again; if the clock is right, start it after that time, or use "quorate cluster replace"`;
+  const sentence = `the cluster has seen ${name} start at ${new Date(incarnation).toISOString()}, which is later than this start, so it rejects writes from this process: correct this host's clock and restart the member; if the clock is correct, restart it after that time, or use "quorate cluster replace"`;
   return new FatalError(sentence, ExitCode.SETTINGS);
 }

@@ -27,7 +27,7 @@ export interface ExtraPort {
   open(): void | Promise<void>;
   /** Stops accepting connections. */
   close(): void;
-  /** Ends the connections that remain. */
+  /** Closes the remaining connections. */
   destroy(): void;
 }
 
@@ -35,11 +35,14 @@ export interface ExtraPort {
 const keepaliveTimeMs = 30_000;
 const keepaliveTimeoutMs = 10_000;
 const slowPeerMs = 300_000;
-/** After the last response: time for its bytes to leave, and for clients to close their connections. */
+/** Delay after the last response, so that it can be flushed and clients can close their connections. */
 const lingerMs = 200;
 const pollMs = 10;
 
-/** Accepts HTTP/2, HTTP/1.1 and ZooKeeper's protocol on one address. The protocols add their handlers to `grpc` and `http`. */
+/**
+ * Accepts HTTP/2, HTTP/1.1 and the ZooKeeper protocol on one address. The protocols add their handlers to `grpc` and
+ * `http`.
+ */
 export class ClientPort implements Component {
   readonly grpc: GrpcServer;
   readonly http: HttpSide;
@@ -57,7 +60,7 @@ export class ClientPort implements Component {
       keepaliveTimeMs,
       keepaliveTimeoutMs,
       slowPeerMs,
-      onBug: (thrown) => void calls.errorOf(thrown, 'a call of gRPC'),
+      onBug: (thrown) => void calls.errorOf(thrown, 'a gRPC call'),
     });
     this.http = new HttpSide(new PageGuard(address, hosts, () => this.listener.onLoopback), calls);
     this.listener = new Listener(address, connections, (accepted, slot) =>
@@ -79,13 +82,15 @@ export class ClientPort implements Component {
     this.ports.push(port);
   }
 
-  /** @throws FatalError PORT if an address is taken or does not belong to this host */
+  /** @throws FatalError PORT if an address is in use or does not belong to this host */
   async start(): Promise<void> {
     this.calls.start();
     for (const port of this.ports) await port.open();
   }
 
-  /** New calls and open streams get MEMBER_STOPPING at once, and unary calls in progress at the end of the grace period. */
+  /**
+   * New requests and open streams fail with MEMBER_STOPPING immediately. In-flight unary requests get the grace period.
+   */
   async stop(graceMs: number): Promise<void> {
     const { calls } = this;
     calls.stop();

@@ -1,6 +1,7 @@
 /**
- * The signals that end a process, at one place for all commands. For process 1 of a container the kernel drops those that nobody listens to, so somebody
- * listens from the first moment on: until a command takes them over, they end the process as they would by themselves.
+ * Handles termination signals for all CLI commands. In a container the kernel drops signals that PID 1 has no handler
+ * for, so handlers are installed at startup. Until a command takes over, they terminate the process as the default
+ * action would.
  */
 import { constants } from 'node:os';
 import { hangup } from './hangup.js';
@@ -10,7 +11,7 @@ export type EndSignal = (typeof signals)[number];
 
 export interface EndListener {
   end(signal: EndSignal): void;
-  /** SIGHUP from somebody, and not because our terminal has gone; by default it ends the process, too. */
+  /** Called for a SIGHUP that was sent explicitly, not by a closing terminal. By default it also ends the process. */
   onSentHangup?(): void;
 }
 
@@ -18,14 +19,14 @@ const byDefault: EndListener = { end: endNow };
 let listener = byDefault;
 let listening = false;
 
-/** Call it first of all. */
+/** Installs the signal handlers. Call this as early as possible. */
 export function listenForEnd(): void {
   if (listening) return;
   listening = true;
   for (const signal of signals) process.on(signal, onSignal);
 }
 
-/** From now on `next` is told, and nothing ends by itself. Returns what gives the signals back. */
+/** Routes termination signals to `next` instead of exiting. Returns a function that restores the default. */
 export function takeEndSignals(next: EndListener): () => void {
   listenForEnd();
   listener = next;
@@ -34,7 +35,7 @@ export function takeEndSignals(next: EndListener): () => void {
   };
 }
 
-/** The first signal; one more ends the process at once. */
+/** Reports the first termination signal. A second signal exits immediately. */
 export function firstEndSignal(tell: (signal: EndSignal) => void, onSentHangup?: () => void): void {
   const giveBack = takeEndSignals({
     end: (signal) => {
@@ -57,7 +58,7 @@ async function onHangup(): Promise<void> {
   else listener.end('SIGHUP');
 }
 
-/** So that whoever waits for us sees which signal it was; process 1 is not ended so. */
+/** Re-raises the signal so that the parent process sees it. That does not terminate PID 1, hence the exit(). */
 function endNow(signal: EndSignal): void {
   process.off(signal, onSignal);
   process.kill(process.pid, signal);

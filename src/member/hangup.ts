@@ -1,27 +1,28 @@
-/** What a SIGHUP means: terminals send it when they go, and people for other reasons. */
+/** Classifies a SIGHUP, which can come from a closing terminal or be sent explicitly. */
 import { closeSync, openSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 
 /**
- * Our terminal has gone: `left` when we were to end with it, `kept` when we were started to outlive it (nohup). `sent`: it is still there, or there never was
- * one, so somebody means something else.
+ * - `left`: the terminal closed, and the process should exit with it.
+ * - `kept`: the terminal closed, but the process was started to outlive it (nohup).
+ * - `sent`: the terminal is still open or never existed, so the signal was sent explicitly.
  */
 export type Hangup = 'left' | 'kept' | 'sent';
 
-/** A shell that ends may send the signal before its terminal is gone. */
+/** An exiting shell may send SIGHUP shortly before its terminal closes. */
 const patienceMs = 500;
 
 /**
- * Node forgets that nohup has the signal ignored. What is left of nohup is that neither output nor, on Linux, input is a terminal: elsewhere it may leave the
- * input alone.
+ * Node.js resets the ignored SIGHUP that nohup sets up. The only remaining sign of nohup is that stdout and stderr are
+ * not terminals. On Linux, nohup also redirects stdin.
  */
 const tied = (process.platform === 'linux' ? [0, 1, 2] : [1, 2]).some((fd) => isatty(fd));
 const hadTerminal = hasTerminal();
 
-/** Call it when a SIGHUP has come. */
+/** Classifies the SIGHUP that was just received. */
 export async function hangup(): Promise<Hangup> {
-  // A console window that is closed ends us soon, whatever we do.
+  // Windows terminates the process soon after its console window closes, regardless of any handler.
   if (process.platform === 'win32') return 'left';
   if (!hadTerminal) return 'sent';
   if (hasTerminal()) await pause(patienceMs);

@@ -1,4 +1,4 @@
-/** The log of a process: JSON lines, or text for people. */
+/** The process logger, which writes JSON lines or human-readable text. */
 import { isatty } from 'node:tty';
 import { pino, stdSerializers, stdTimeFunctions } from 'pino';
 import { escapeTerminalControls } from '../base/control-characters.js';
@@ -9,24 +9,24 @@ export interface LogOptions {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   /** auto: pretty when stdout is a terminal, otherwise json. */
   readonly format: 'auto' | 'json' | 'pretty';
-  /** Name of the member, in every line. */
+  /** The member name, included in every line. */
   readonly name: string;
   /** File descriptor to write to; default stdout. */
   readonly fd?: number;
 }
 
-/** A log whose every line can be brought out before the process ends. */
+/** A logger that can be flushed before the process exits. */
 export interface ProcessLog extends Log {
-  /** Writes out every line; resolves when that is done, or after a moment if nobody reads the log any more. Never rejects. */
+  /** Flushes the log. Gives up after a short timeout if the reader is stalled. Never rejects. */
   close(): Promise<void>;
 }
 
-/** How long close() waits for a reader that does not read. */
+/** How long close() waits for a stalled reader. */
 const closeMs = 1_000;
 
 /**
- * Opens the log. Lines are written without blocking the event loop, and what is left is written when the process exits. No worker threads: a
- * line that explains a crash must not depend on another thread being alive.
+ * Creates the logger. Lines are written asynchronously and flushed on exit. No worker thread is used, because a line
+ * that explains a crash must not depend on another thread.
  */
 export function createLog({ level, format, name, fd = 1 }: LogOptions): ProcessLog {
   const isTerminal = isatty(fd);
@@ -34,7 +34,7 @@ export function createLog({ level, format, name, fd = 1 }: LogOptions): ProcessL
   let state: 'open' | 'closing' | 'unread' = 'open';
   file.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EIO' && isTerminal) {
-      // The terminal has gone; SIGHUP says what that means. Nothing more is written, also not when the process ends.
+      // The terminal has closed, which the SIGHUP handler deals with. Discard all further output, even at exit.
       Object.assign(file, { write: () => true, flushSync: () => {} });
       state = 'unread';
     } else if (error.code !== 'EPIPE' && state === 'open') throw error;
@@ -69,7 +69,7 @@ export function createLog({ level, format, name, fd = 1 }: LogOptions): ProcessL
           clearTimeout(timer);
           resolve();
         };
-        // An error means that the reader is gone: there is nobody left to tell.
+        // An error means that the reader is gone, so there is nowhere to report it.
         file.once('close', done).once('finish', done).once('error', done);
         file.end();
       }),

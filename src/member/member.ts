@@ -13,9 +13,9 @@ import { notifyReady } from './service-manager.js';
 import { holdingOf } from './settings/holding.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
 
-/** How long a graceful stop waits for running calls. */
+/** How long a graceful stop waits for in-flight requests. */
 const stopGraceMs = 2_500;
-/** A stop that takes longer than this has met a disk that does not answer. Docker kills after ten seconds. */
+/** A stop that takes longer than this is stuck on an unresponsive disk. Docker sends SIGKILL after ten seconds. */
 const stopLimitMs = 8_500;
 
 /** One running member. */
@@ -25,7 +25,7 @@ export class Member {
   private readonly removal: Promise<'removed'>;
   private onRemoved: () => void = () => {};
   private isRemoved = false;
-  /** From now on a signal stops the components in order. Before, there is nothing to stop. */
+  /** True once the components are starting. From then on a signal triggers a graceful stop. */
   hasBegun = false;
 
   constructor(
@@ -34,7 +34,7 @@ export class Member {
     private readonly joining: Joining | undefined,
     private readonly log: Log,
     private readonly files: Promise<Verified>,
-    /** The signal that is to stop it. */
+    /** Resolves with the name of the signal that stops the member. */
     private readonly stop: Promise<string>,
   ) {
     this.failure = new Promise((_resolve, reject) => {
@@ -46,9 +46,10 @@ export class Member {
         resolve('removed');
       };
     });
-    // Whoever waits for the member hears of it; nobody may be waiting yet.
+    // Avoids an unhandled rejection if the failure occurs before run() awaits it.
     this.failure.catch(() => {});
-    // An exception that no error boundary (base/faults.ts) has caught may have left any state inconsistent, so the member stops.
+    // An exception that escapes every error boundary (base/faults.ts) may have left the state inconsistent, so the
+    // member stops.
     process.on('uncaughtException', (error) => this.fail(error));
     process.on('unhandledRejection', (reason) => this.fail(reason));
   }
@@ -70,7 +71,7 @@ export class Member {
     this.hasBegun = true;
     await startInOrder(components);
     log.info({ client: self.clientAddress, peer: self.peerAddress, pid: process.pid }, 'member is up');
-    // Without waiting for a leader: after a power cut, the first host would time out waiting for the second.
+    // Do not wait for a leader: after a power outage, systemd on the first host would time out waiting for the second.
     void notifyReady(`member ${self.name} at ${self.clientAddress}`, log);
 
     // A failure skips the orderly stop, because the state cannot be trusted. The process exits.
@@ -88,13 +89,13 @@ export class Member {
     const { name, dataDirectory } = this.self;
     this.log.info(
       {},
-      `${name} was removed from the cluster, so it stops; its data directory ${dataDirectory} is of no more use`,
+      `${name} was removed from the cluster and is stopping; its data directory ${dataDirectory} is no longer needed`,
     );
     return ExitCode.OK;
   }
 }
 
 function stuck({ dataDirectory }: MemberSettings): FatalError {
-  const sentence = `the disk of data directory ${dataDirectory} does not finish its writes: stopping without them; what was acknowledged is on a quorum`;
+  const sentence = `writes to data directory ${dataDirectory} are not completing: stopping without them; all acknowledged writes are stored on a quorum`;
   return new FatalError(sentence, ExitCode.DISK);
 }

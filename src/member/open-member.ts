@@ -1,4 +1,4 @@
-/** Opens a member's data directory, and finds out who the member is: by its settings, by that directory, or by asking the cluster. */
+/** Opens a member's data directory and determines its identity from the settings, the directory or the cluster. */
 
 import { present } from '../base/assert.js';
 import { ExitCode, FatalError } from '../base/errors.js';
@@ -15,13 +15,17 @@ import type { MemberSettings, Settings } from './settings/settings.js';
 /** A member that joins a running cluster. */
 export interface Joining {
   readonly newcomer: Newcomer;
-  /** There is no cluster yet: what it is told is that it founds one alone. */
+  /** True if there is no cluster yet, and this member bootstraps one on its own. */
   readonly founds?: boolean;
-  /** Asks the cluster. `known`: the id in its data directory. Undefined: it was removed. @throws FatalError */
+  /**
+   * Sends the join request. Resolves to undefined if the member was removed.
+   * @param known the member ID stored in the data directory
+   * @throws FatalError
+   */
   ask(known: MemberId | undefined): Promise<Welcome | undefined>;
 }
 
-/** What a newcomer is told by the cluster. */
+/** The cluster's response to a join request. */
 export interface Welcome {
   readonly clusterId: number;
   readonly memberId: number;
@@ -33,10 +37,10 @@ export interface Welcome {
   }[];
 }
 
-/** What a member has to know before it can run. */
+/** The state that a member needs in order to start. */
 export interface Start {
   readonly identity: Identity;
-  /** `members` are those that found the cluster. */
+  /** True if `members` is the initial membership of a new cluster. */
   readonly bootstraps: boolean;
   readonly members: readonly MemberInfo[];
   readonly store: LevelStore;
@@ -48,7 +52,7 @@ interface Opening {
   readonly verified: Promise<Verified>;
 }
 
-/** The member of the settings. */
+/** Opens a member that is listed in the settings file. */
 export async function openOwn(settings: Settings, self: MemberSettings, opening: Opening, log: Log): Promise<Start> {
   const identity = { clusterId: settings.clusterId, memberId: self.id, memberName: self.name };
   const { store, stored } = await openStore(self.dataDirectory, identity, {
@@ -65,7 +69,10 @@ export async function openOwn(settings: Settings, self: MemberSettings, opening:
   return { identity, bootstraps: true, members, store, stored };
 }
 
-/** The member that its data directory, or else the cluster, says it is. Undefined: it was removed. */
+/**
+ * Opens a joining member. Its identity comes from the data directory, or else from the cluster. Returns undefined if
+ * the member was removed.
+ */
 export async function openJoining(
   joining: Joining,
   self: MemberSettings,
@@ -83,7 +90,7 @@ export async function openJoining(
       );
     identity = found;
     if (identity) return identity;
-    welcome = present(await joining.ask(undefined), 'a newcomer is not removed');
+    welcome = present(await joining.ask(undefined), 'a new member cannot have been removed');
     const { clusterId, memberId } = welcome;
     identity = { clusterId: clusterId as ClusterId, memberId: memberId as MemberId, memberName: name };
     return identity;

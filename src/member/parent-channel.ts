@@ -1,8 +1,10 @@
-/** What `quorate up` asks the members that it has started, over the channel between the processes: their ports would want a login. */
+/**
+ * The readiness query that `quorate up` sends to its members. It uses IPC because the client port may require a login.
+ */
 export const readyQuestion = 'quorate: ready?';
 
 export interface ReadyAnswer {
   readonly term: number;
-  /** Absent unless a linearizable read has just worked. */
+  /** The leader's name. Present only if a linearizable read has just succeeded. */
   readonly leader?: string | undefined;
 }

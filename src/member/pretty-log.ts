@@ -1,8 +1,8 @@
-/** The log format for people: "time LEVEL: message field=value". */
+/** The human-readable log format: "time LEVEL: message field=value". */
 import { escapeTerminalControls } from '../base/control-characters.js';
 import { load } from '../base/load.js';
 
-/** Returns a formatter of JSON log lines. The only escape sequences in its output are its own colours. */
+/** Returns a formatter for JSON log lines. The only escape sequences in its output are its own colors. */
 export function prettyFormatter(colorize: boolean): (line: string) => string {
   const { prettyFactory } = load('pino-pretty') as typeof import('pino-pretty');
   const prettify = prettyFactory({
@@ -17,14 +17,14 @@ export function prettyFormatter(colorize: boolean): (line: string) => string {
     try {
       return prettify(JSON.parse(line, escaped));
     } catch {
-      // Cut off, or not from the log at all.
+      // The line is truncated, or did not come from the logger.
       return `${escapeTerminalControls(line.trimEnd())}\n`;
     }
   };
 }
 
 function escaped(key: string, value: unknown): unknown {
-  // Indented, so that the rest of a message cannot pass for another log line.
+  // Indent continuation lines, so that a message cannot forge another log line.
   if (typeof value === 'string')
     return escapeTerminalControls(key === 'msg' ? value.replaceAll('\n', '\n    ') : value);
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;

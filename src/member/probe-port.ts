@@ -8,14 +8,17 @@ import { Listener } from '../server/listener.js';
 export interface ProbePortOptions {
   /** host:port */
   readonly address: string;
-  /** Names by which it is reached beside its address. */
+  /** Other host names of the member. */
   readonly hosts: readonly string[];
   readonly connections: Connections;
   /** Adds `/metrics`. */
   readonly serveMetrics: (side: HttpSide) => void;
 }
 
-/** A port without TLS for what looks whether the member is well, and often has no certificate: `/livez`, `/readyz` and `/metrics`, and nothing else. */
+/**
+ * A plaintext port for health probes and scrapers, which often have no certificate. It serves only `/livez`, `/readyz`
+ * and `/metrics`.
+ */
 export class ProbePort {
   private readonly side: HttpSide;
   private readonly listener: Listener;
@@ -32,7 +35,7 @@ export class ProbePort {
     return this.listener.open();
   }
 
-  /** Probes are answered until the member has drained its other ports. */
+  /** Does nothing: probes are served until the member has drained its other ports. */
   close(): void {}
 
   destroy(): void {

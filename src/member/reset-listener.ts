@@ -1,4 +1,7 @@
-/** The way back in for who is locked out. Whoever can open its socket could as well change the member's files. */
+/**
+ * Serves `quorate auth reset`, which recovers from an admin lockout. It needs no login, because anyone who can open the
+ * socket could also modify the member's files.
+ */
 import { once } from 'node:events';
 import { mkdir, rm } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -17,20 +20,20 @@ const quorumMs = 10_000;
 const idleMs = 60_000;
 const mostConnections = 4;
 
-/** Listens while users are on. */
+/** Listens while authentication is enabled. */
 export class ResetListener {
   private server: Server | undefined;
   private isWanted: boolean | undefined;
   private changes = Promise.resolve();
 
-  /** @param dataDirectory its lock is held, so a socket that is found there is that of a dead process */
+  /** @param dataDirectory must be locked by this process, so that any existing socket in it is known to be stale */
   constructor(
     private readonly dataDirectory: string,
     private readonly calls: Calls,
     private readonly log: Log,
   ) {}
 
-  /** Never fails: a member runs without the socket, too. */
+  /** Never rejects, because the member can run without the socket. */
   start(): Promise<void> {
     this.calls.replica.rightsListeners.add(this.follow);
     this.follow();
@@ -52,11 +55,11 @@ export class ResetListener {
   }
 
   private readonly onError = ({ message }: Error): void => {
-    this.log.warn({ why: message }, '"quorate auth reset" does not work at this member');
+    this.log.warn({ why: message }, '"quorate auth reset" is unavailable on this member');
   };
 
   private async open(): Promise<void> {
-    if (process.platform === 'win32') throw new Error('Node.js has no unix sockets on Windows');
+    if (process.platform === 'win32') throw new Error('Node.js does not support Unix sockets on Windows');
     await this.close();
     await mkdir(resetFolder(this.dataDirectory), { mode: 0o700 });
     const server = createServer({ allowHalfOpen: true }, (socket) => void this.serve(socket));
@@ -90,13 +93,14 @@ export class ResetListener {
       throw new QuorateError('INVALID_FIELD', `password must have 1 to ${limits.passwordLength} characters`);
     const admin = { user, passwordHash: await authenticator.hasher.hash(password) };
     const deadline = performance.now() + quorumMs;
-    // A member that is behind would turn users on again.
+    // Without a read barrier, a lagging member could re-enable authentication that was just disabled.
     const unread = await new Promise<QuorateError | undefined>((resolve) => replica.readBarrier(deadline, resolve));
     if (unread) throw unread;
-    if (!replica.machine.auth.enabled) throw new QuorateError('USERS_OFF', 'users are off: nobody is locked out');
+    if (!replica.machine.auth.enabled)
+      throw new QuorateError('USERS_OFF', 'authentication is disabled, so there is nothing to reset');
     this.log.warn(
       { user },
-      '"quorate auth reset" on this machine: the user is to get a new password and the role root',
+      '"quorate auth reset" was run on this host: giving the user a new password and the root role',
     );
     const change = { action: 'enable', signingKey: newSigningKey(), admin } as const;
     const [error, outcome] = await new Promise<Parameters<OutcomeCallback>>((resolve) =>

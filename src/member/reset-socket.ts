@@ -1,20 +1,25 @@
-/** What both ends know of the socket for `quorate auth reset`. Each side sends one JSON object and ends. */
+/** The socket protocol of `quorate auth reset`. Each side sends one JSON object and closes. */
 import { mkdtemp, rm, symlink } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 const name = 'socket';
-/** Of macOS; Linux takes four more. A longer path is cut without a word. */
+/** The socket path limit on macOS; Linux allows four more bytes. Longer paths are silently truncated. */
 const mostPathBytes = 103;
 const mostMessageLength = 131_072;
 
-/** A folder of its own keeps others out: older data directories are open to all, and not every system heeds the mode of a socket. */
+/**
+ * The socket has its own private directory, because older data directories are world-readable and some systems ignore
+ * the mode of a socket.
+ */
 export function resetFolder(dataDirectory: string): string {
   return path.resolve(dataDirectory, 'reset');
 }
 
-/** Gives a path of the socket that is short enough to bind or connect to, while `use` runs. */
+/**
+ * Calls `use` with a socket path that is short enough to bind or connect to. The path is valid only during the call.
+ */
 export async function withSocketPath<T>(dataDirectory: string, use: (socket: string) => Promise<T>): Promise<T> {
   const folder = resetFolder(dataDirectory);
   const direct = path.join(folder, name);
@@ -23,7 +28,7 @@ export async function withSocketPath<T>(dataDirectory: string, use: (socket: str
   try {
     const short = path.join(scratch, 'to', name);
     if (Buffer.byteLength(short) > mostPathBytes)
-      throw new Error(`both ${folder} and TMPDIR are too long for a socket`);
+      throw new Error(`both ${folder} and TMPDIR are too long for a Unix socket path`);
     await symlink(folder, path.dirname(short));
     return await use(short);
   } finally {
@@ -31,7 +36,7 @@ export async function withSocketPath<T>(dataDirectory: string, use: (socket: str
   }
 }
 
-/** The texts in what the other side has sent; none if that is no JSON, is too long or broke off. */
+/** Reads the peer's JSON object and returns its string fields. Returns {} if it is invalid, too long or truncated. */
 export function readMessage(socket: Socket): Promise<Readonly<Record<string, string>>> {
   return new Promise((resolve) => {
     let text = '';
@@ -50,7 +55,7 @@ function textsIn(json: string): Record<string, string> {
       Object.entries(JSON.parse(json)).filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
     );
   } catch {
-    // The parser's complaint would quote the password.
+    // The parse error is dropped because it could quote the password.
     return {};
   }
 }

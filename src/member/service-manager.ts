@@ -1,8 +1,8 @@
 import type { Log } from '../base/log.js';
 
 /**
- * Tells systemd that a unit of `Type=notify` has started. Its socket takes datagrams, which Node.js cannot send to a Unix socket: so systemd's own
- * program does it, and the unit needs `NotifyAccess=all`.
+ * Notifies systemd that a `Type=notify` unit has started. Node.js cannot send datagrams to a Unix socket, so this runs
+ * systemd-notify, and the unit needs `NotifyAccess=all`.
  */
 export async function notifyReady(status: string, log: Log, env = process.env): Promise<void> {
   if (!env.NOTIFY_SOCKET) return;
@@ -13,6 +13,6 @@ export async function notifyReady(status: string, log: Log, env = process.env): 
   if (error)
     log.warn(
       { error: error.message },
-      'systemd was not told that this member is up: put systemd-notify on its PATH, or use Type=exec in the unit',
+      'could not notify systemd that this member is up: add systemd-notify to the PATH, or use Type=exec in the unit',
     );
 }

@@ -1,4 +1,4 @@
-/** Starts a member with as little of the program as can be, and turns the way it ended into an exit code. */
+/** Starts a member with as few modules loaded as possible, and maps its outcome to an exit code. */
 
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
@@ -12,7 +12,7 @@ import { joinSettings } from './settings/join.js';
 import { listeningOn } from './settings/listening.js';
 import { loadSettings, type Settings } from './settings/settings.js';
 
-/** Who starts: a member of a settings file, or one that joins. */
+/** The member to start: one listed in a settings file, or one that joins a cluster. */
 export type MemberStart =
   | {
       readonly settingsPath: string;
@@ -22,14 +22,14 @@ export type MemberStart =
   | Joining;
 
 export type RunOptions = MemberStart & {
-  /** Bytes of data that it takes, whatever the settings say. */
+  /** Overrides the memory quota in the settings. */
   readonly quotaBytes?: number | undefined;
-  /** See Settings. */
+  /** See Settings.listenHost. */
   readonly listenHost?: string | undefined;
 };
 
 /**
- * Runs a member until SIGINT or SIGTERM, or until its terminal goes. A leader hands over before it stops.
+ * Runs a member until SIGINT or SIGTERM, or until its terminal closes. A leader transfers leadership before it stops.
  * @returns the exit code
  */
 export async function runMember(options: RunOptions): Promise<ExitCode> {
@@ -49,9 +49,9 @@ export async function runMember(options: RunOptions): Promise<ExitCode> {
     const opened = createLog({ level: settings.log.level, format: settings.log.format, name: self.name });
     log = opened;
     for (const note of settings.notes) log.warn({}, note);
-    // They are verified while the rest of the program is loaded, which takes as long.
+    // Verify the data files while the remaining modules load, which takes about as long.
     const files = VerifiedFiles.open(self.dataDirectory);
-    // Whoever opens the store hears of it.
+    // The error is reported when the store is opened.
     files.catch(() => undefined);
     const run = import('./member.js').then((module) => {
       member = new module.Member(settings, self, joining, opened, files, stop);
@@ -59,7 +59,7 @@ export async function runMember(options: RunOptions): Promise<ExitCode> {
     });
     const early = stop.then((signal) => {
       if (member?.hasBegun) return run;
-      opened.info({ signal }, 'stopped while it was starting');
+      opened.info({ signal }, 'stopped during startup');
       return ExitCode.OK;
     });
     return await Promise.race([run, early]);
@@ -70,15 +70,15 @@ export async function runMember(options: RunOptions): Promise<ExitCode> {
   }
 }
 
-/** A SIGHUP that somebody has sent: other programs read their settings again then. */
+/** An explicit SIGHUP is ignored. By convention it requests a reload, so it must not stop the member. */
 function ignore(): void {}
 
 function unknownMember(name: string, { file, members }: Settings): FatalError {
   const names = members.map((member) => member.name).join(', ');
-  return new FatalError(`${file} has no member "${name}"; it has ${names}`, ExitCode.SETTINGS);
+  return new FatalError(`${file} has no member "${name}"; its members are ${names}`, ExitCode.SETTINGS);
 }
 
-/** Says what ended the member: one sentence for a failure of the environment, everything for a bug. */
+/** Logs why the member exited: a one-line message for an operational failure, or a stack trace for a bug. */
 function report(error: unknown, log: Log | undefined): ExitCode {
   if (error instanceof FatalError) {
     if (log) log.error({}, error.message);
@@ -86,7 +86,7 @@ function report(error: unknown, log: Log | undefined): ExitCode {
     return error.exitCode;
   }
   const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  if (log) log.error({ stack: text }, 'a bug: this member stops before it does harm');
+  if (log) log.error({ stack: text }, 'internal error (a bug): stopping this member to protect its data');
   else process.stderr.write(`${text}\n`);
   return ExitCode.BUG;
 }

@@ -13,7 +13,7 @@ test('systemd is told if it waits, and the log says when that fails', async () =
   await notifyReady('up', log, { PATH });
   expect(log.lines).toEqual([]);
   await notifyReady('up', log, { PATH, NOTIFY_SOCKET });
-  expect(log.lines).toEqual([expect.stringContaining('put systemd-notify on its PATH')]);
+  expect(log.lines).toEqual([expect.stringContaining('add systemd-notify to the PATH')]);
   await writeFile(path.join(PATH, 'systemd-notify'), '#!/bin/sh\necho "$@" > "$NOTIFY_SOCKET"', { mode: 0o755 });
   await notifyReady('up', log, { PATH, NOTIFY_SOCKET });
   expect(await readFile(NOTIFY_SOCKET, 'utf8')).toBe('--ready --status=up\n');

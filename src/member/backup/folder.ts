@@ -1,11 +1,11 @@
-/** The folder of one member's scheduled snapshots. Files of other clusters, and those that people have named, are left alone. */
+/** The directory of one member's scheduled backups. Files from other clusters and manually named files are ignored. */
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { fileFailure } from './snapshot-error.js';
 
 export interface Saved {
   readonly file: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly at: number;
 }
 
@@ -21,12 +21,12 @@ export class SnapshotFolder {
     this.suffix = `-${clusterId.toString(16)}.snapshot`;
   }
 
-  /** Names sort by time: 20260301T120000Z-CLUSTER.snapshot */
+  /** File names sort chronologically: 20260301T120000Z-CLUSTER.snapshot */
   fileAt(time: number): string {
     return path.join(this.directory, new Date(time).toISOString().replaceAll(/[-:]|\.\d+/g, '') + this.suffix);
   }
 
-  /** Makes the folder, and removes what a member left half written when it was killed. */
+  /** Creates the directory and removes partial files left by a crash. */
   async prepare(): Promise<void> {
     await mkdir(this.directory, { recursive: true, mode: 0o700 }).catch((error: unknown) => {
       throw fileFailure(this.directory, 'write', error);
@@ -35,7 +35,10 @@ export class SnapshotFolder {
       if (name.startsWith('.') && name.includes(`${this.suffix}.partial-`)) await rm(path.join(this.directory, name));
   }
 
-  /** Newest first. What a clock that was ahead has dated after `now` must not pass for the newest. */
+  /**
+   * Lists backups, newest first. Files dated after `now` (the clock was ahead) are skipped, so they never count as the
+   * newest.
+   */
   async list(now: number): Promise<Saved[]> {
     const saved = (await readdir(this.directory)).flatMap((name) => {
       const time = name.slice(0, -this.suffix.length);

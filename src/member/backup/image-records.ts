@@ -1,15 +1,15 @@
-/** An image as its records (src/storage/image-out.ts has the framing). */
+/** Splits a Raft snapshot into records. The framing is defined by the snapshot writer in src/storage. */
 import { limits } from '../../base/limits.js';
 import { FRAME_BYTES } from '../../storage/image-out.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 
 export interface RawRecord {
-  /** Without generation; the first byte is its kind (src/storage/schema.ts). */
+  /** The key without its generation prefix. The first byte is the record kind (src/storage/schema.ts). */
   readonly key: Buffer;
   readonly value: Buffer;
 }
 
-/** The records of each chunk, in order. @throws DecodeError */
+/** Yields the records of each chunk, in order. @throws DecodeError */
 export async function* imageRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<RawRecord[]> {
   let rest: Buffer = Buffer.alloc(0);
   for await (const chunk of chunks) {
@@ -19,7 +19,7 @@ export async function* imageRecords(chunks: AsyncIterable<Buffer>): AsyncGenerat
     while (bytes.length - at >= FRAME_BYTES) {
       const keyLength = bytes.readUInt32BE(at);
       const valueLength = bytes.readUInt32BE(at + 4);
-      if (keyLength + valueLength > limits.peerMessageBytes) throw new DecodeError('a record has an impossible length');
+      if (keyLength + valueLength > limits.peerMessageBytes) throw new DecodeError('a record has an invalid length');
       const valueStart = at + FRAME_BYTES + keyLength;
       const end = valueStart + valueLength;
       if (end > bytes.length) break;
@@ -29,10 +29,10 @@ export async function* imageRecords(chunks: AsyncIterable<Buffer>): AsyncGenerat
     rest = bytes.subarray(at);
     yield records;
   }
-  if (rest.length > 0) throw new DecodeError('it ends within a record');
+  if (rest.length > 0) throw new DecodeError('the last record is truncated');
 }
 
-/** A record as it stands in an image. */
+/** Encodes a record with the framing of a Raft snapshot. */
 export function framed({ key, value }: RawRecord): Buffer {
   const frame = Buffer.allocUnsafe(FRAME_BYTES);
   frame.writeUInt32BE(key.length, 0);

@@ -1,4 +1,4 @@
-/** What is in a snapshot. */
+/** Summarizes the contents of a snapshot file. */
 
 import type { Key } from '../../base/ids.js';
 import { CHILD_BYTES, memoryOf, memoryOfZnode } from '../../core/machine/footprint.js';
@@ -13,17 +13,17 @@ import { unusable } from './snapshot-error.js';
 import { SnapshotFile } from './snapshot-file.js';
 
 export interface SnapshotSummary {
-  /** Undefined: saved by etcdctl. */
+  /** Undefined if etcdctl saved the file. */
   readonly metadata: SnapshotMetadata | undefined;
   readonly state: MachineState;
-  /** Keys that live at its revision. */
+  /** Number of live keys at the snapshot's revision. */
   readonly keys: number;
-  /** Versions of keys, older ones and tombstones too. */
+  /** Number of key versions, including old versions and tombstones. */
   readonly versions: number;
   readonly leases: number;
-  /** What a member needs to hold it, as the machine reckons it. */
+  /** The state machine's estimate of the memory needed to load the snapshot. */
   readonly memoryBytes: number;
-  /** Of the file. */
+  /** File size. */
   readonly bytes: number;
   readonly sha256: string;
 }
@@ -31,10 +31,10 @@ export interface SnapshotSummary {
 type Verified = Omit<SnapshotSummary, 'keys' | 'memoryBytes'> & { readonly znodeBytes: number };
 type OnVersion = (version: Pick<KeyVersion, 'key' | 'deleted'>) => void;
 
-/** Verifies a file and counts its keys, which takes memory for each. @throws FatalError */
+/** Verifies a snapshot file and counts its keys. Memory use grows with the number of keys. @throws FatalError */
 export async function inspectSnapshot(path: string): Promise<SnapshotSummary> {
   const live = new Set<Key>();
-  // They come in the order of revisions.
+  // Versions arrive in revision order.
   const onVersion: OnVersion = ({ key, deleted }) => (deleted ? live.delete(key) : live.add(key));
   const { znodeBytes, ...verified } = await verifySnapshot(path, { onVersion });
   return { ...verified, keys: live.size, memoryBytes: memoryFor(live, verified) + znodeBytes };
@@ -61,7 +61,7 @@ export async function verifySnapshot(
     if (!(error instanceof DecodeError)) throw error;
     throw unusable(
       path,
-      `cannot be understood (${error.message}): a newer version of Quorate may have saved it`,
+      `cannot be decoded (${error.message}): it may have been saved by a newer version of Quorate`,
       error,
     );
   }
@@ -93,8 +93,9 @@ class Count {
 
   get result(): Pick<Verified, 'state' | 'versions' | 'leases' | 'znodeBytes'> {
     const { state, versions, leases, znodeBytes } = this;
-    if (!state) throw new DecodeError('it does not say where the state stands');
-    if (state.versions !== versions) throw new DecodeError(`it has ${versions} versions, not ${state.versions}`);
+    if (!state) throw new DecodeError('the state machine metadata is missing');
+    if (state.versions !== versions)
+      throw new DecodeError(`found ${versions} key versions, expected ${state.versions}`);
     return { state, versions, leases, znodeBytes };
   }
 }

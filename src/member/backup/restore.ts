@@ -1,6 +1,7 @@
 /**
- * Makes the data directories of a new cluster from a snapshot. Each holds the same state, and members as the new settings have them: nothing of who the
- * old cluster's members were, since its ids must not live on in two clusters.
+ * Creates the data directories of a new cluster from a snapshot file. Each directory gets the same state, with the
+ * membership from the new settings. The old membership is dropped, because a member ID must never exist in two
+ * clusters.
  */
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
@@ -19,15 +20,15 @@ import { SnapshotFile } from './snapshot-file.js';
 import { withStore } from './with-store.js';
 
 export interface RestoreOptions {
-  /** The snapshot. */
+  /** Path of the snapshot file. */
   readonly file: string;
-  /** Of the new cluster. */
+  /** Settings of the new cluster. */
   readonly settings: Settings;
-  /** One of its members; undefined: all. */
+  /** The member to restore, or undefined for all members. */
   readonly name: string | undefined;
-  /** Where the members' directories are made, instead of where the settings say. */
+  /** Overrides the parent of the data directories given in the settings. */
   readonly data: string | undefined;
-  /** Of data that the members have memory for; undefined: nobody knows, as they run elsewhere. */
+  /** How much data the members have memory for. Undefined if unknown, because they will run on other hosts. */
   readonly mostBytes?: number | undefined;
 }
 
@@ -36,7 +37,7 @@ export interface Restored {
   readonly directories: readonly { readonly name: string; readonly directory: string }[];
 }
 
-/** @throws FatalError: nothing was made */
+/** @throws FatalError if the restore fails; no directory is created in that case */
 export async function restoreSnapshot({
   file,
   settings,
@@ -70,7 +71,7 @@ function directoryOf({ name, dataDirectory }: MemberSettings, data: string | und
   return data === undefined ? dataDirectory : path.join(path.resolve(data), name);
 }
 
-/** Beside its place, so that renaming it is all that is left to do. */
+/** The staging directory is next to the target, so that a rename completes the restore. */
 function unfinished(directory: string): string {
   return `${directory}.restoring-${process.pid}`;
 }
@@ -82,12 +83,15 @@ async function refuseFilled(directory: string): Promise<void> {
   });
   if (names.length === 0) return;
   throw new FatalError(
-    `data directory ${directory} is not empty: a snapshot is restored into a new one; move it away or name another place with --data`,
+    `data directory ${directory} is not empty: a snapshot can only be restored into an empty directory; move it away or choose another location with --data`,
     ExitCode.DATA,
   );
 }
 
-/** Ids come from names: under the name of the old cluster its members and clients would take this one for it. */
+/**
+ * IDs are derived from names. If the new cluster kept the old name, old members and clients would mistake it for the
+ * old cluster.
+ */
 function refuseSameCluster(file: string, { metadata, state }: SnapshotSummary, settings: Settings): void {
   const { clusterName, clusterId } = settings;
   const { records = [], removed = [] } = state.membership;
@@ -97,10 +101,10 @@ function refuseSameCluster(file: string, { metadata, state }: SnapshotSummary, s
     settings.members.some(({ id }) => removed.includes(id));
   if (!same) return;
   const certificates = settings.tls
-    ? '; certificates and join files name the cluster, so make them anew after "quorate certs ca --cluster NAME"'
+    ? '; certificates and join files contain the cluster name, so recreate them after "quorate certs ca --cluster NAME"'
     : '';
   throw new FatalError(
-    `snapshot ${file} is of the cluster "${clusterName}", and ${settings.file} gives the new one the same name: change "cluster:" there to a new name, so that nobody takes one for the other${certificates}`,
+    `snapshot ${file} is from cluster "${clusterName}", and ${settings.file} gives the new cluster the same name: change "cluster:" in that file, so that the two clusters cannot be confused${certificates}`,
     ExitCode.SETTINGS,
   );
 }
@@ -108,14 +112,14 @@ function refuseSameCluster(file: string, { metadata, state }: SnapshotSummary, s
 function tooMuch(file: string, bytes: number, mostBytes: number): FatalError {
   const mib = (some: number): number => Math.ceil(some / 1024 ** 2);
   return new FatalError(
-    `snapshot ${file} needs about ${mib(bytes)} MiB of each member's memory, and on this machine there is room for ${mib(mostBytes)} MiB: restore it where there is more (quorate up then uses it), or say with --data where directories for other machines are made`,
+    `snapshot ${file} needs about ${mib(bytes)} MiB of memory per member, but only ${mib(mostBytes)} MiB is available on this host: restore it on a host with more memory (quorate up then uses it), or use --data to create data directories for other hosts`,
     ExitCode.SETTINGS,
   );
 }
 
 function unknownMember(name: string | undefined, { file, members }: Settings): FatalError {
   const names = members.map((member) => member.name).join(', ');
-  return new FatalError(`${file} has no member "${name}"; it has ${names}`, ExitCode.SETTINGS);
+  return new FatalError(`${file} has no member "${name}"; its members are ${names}`, ExitCode.SETTINGS);
 }
 
 function firstMembersOf({ members }: Settings): Membership {
@@ -151,7 +155,7 @@ async function fill(
   });
 }
 
-/** The state of the new members; nothing of what the old ones had forwarded, whose sequences go with their ids. */
+/** Substitutes the new membership into the state record, and drops the deduplication state of the old members. */
 function adapted(record: RawRecord, state: MachineState): Buffer[] {
   if (record.key[0] === Kind.state) return [framed({ key: record.key, value: encodeMachineState(state) })];
   return record.key[0] === Kind.origin ? [] : [framed(record)];
@@ -159,7 +163,7 @@ function adapted(record: RawRecord, state: MachineState): Buffer[] {
 
 async function appear(directory: string): Promise<void> {
   try {
-    // An empty directory may be there; one that has been filled meanwhile is left alone.
+    // The target may exist as an empty directory. If it has gained files in the meantime, rmdir fails and keeps them.
     await rmdir(directory).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
     });

@@ -1,4 +1,4 @@
-/** A member saves snapshots by itself. An old one is removed only after a new one was read back from the disk. */
+/** Scheduled backups. An old backup is deleted only after the new one has been read back from disk and verified. */
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -13,9 +13,9 @@ import { SnapshotFolder } from './folder.js';
 import { verifySnapshot } from './inspect.js';
 import { writeVerified } from './write.js';
 
-/** After a failure, unless the next one is due sooner. */
+/** Retry delay after a failure, unless the next backup is due sooner. */
 const retryMs = 60_000;
-/** For a member to be up to date; longer than an election, or the start of a cluster. */
+/** How long to wait for the member to catch up. Longer than an election or a cluster start. */
 const catchUpMs = 30_000;
 const catchUpPauseMs = 200;
 
@@ -25,7 +25,7 @@ type Source = Pick<
 >;
 
 export class SnapshotSchedule {
-  /** For the metrics. */
+  /** Exported as metrics. */
   readonly report = { saved: 0, failed: 0, lastAtMs: 0, lastBytes: 0 };
   private readonly folder: SnapshotFolder;
   private readonly stopping = new AbortController();
@@ -45,7 +45,7 @@ export class SnapshotSchedule {
     this.running = this.run();
   }
 
-  /** Gives up the snapshot that is being written. */
+  /** Aborts any backup in progress. */
   async stop(): Promise<void> {
     this.stopping.abort();
     await this.running;
@@ -56,7 +56,10 @@ export class SnapshotSchedule {
     while (!signal.aborted) await pause(await this.turn(), undefined, { signal }).catch(() => {});
   }
 
-  /** Saves a snapshot if one is due; the folder says when, so restarts change nothing. Returns the time until the next turn. */
+  /**
+   * Saves a backup if one is due, and returns the delay until the next check. The due time comes from the existing
+   * files, so restarts do not affect the schedule.
+   */
   async turn(): Promise<number> {
     const { folder, settings } = this;
     try {
@@ -92,10 +95,10 @@ export class SnapshotSchedule {
     }
   }
 
-  /** A member that is cut off, or holds wrong data, would replace good snapshots with ones that only look new. */
+  /** Opens an up-to-date snapshot. A partitioned or diverged member must not replace good backups with bad ones. */
   private async currentImage(): Promise<Image> {
     const { replica, stopping } = this;
-    if (replica.differsFromMajority) throw new Error('its data differ from those of the others');
+    if (replica.differsFromMajority) throw new Error("this member's data has diverged from the majority");
     const deadline = performance.now() + catchUpMs;
     while (performance.now() < deadline) {
       const behind = await new Promise((resolve) => replica.readBarrier(deadline, resolve));
@@ -103,7 +106,7 @@ export class SnapshotSchedule {
       if (image) return image;
       await pause(catchUpPauseMs, undefined, { signal: stopping.signal });
     }
-    throw new Error('no leader confirms that it is up to date');
+    throw new Error('cannot reach a leader to confirm that this member is up to date');
   }
 
   private note(at: number, bytes: number): void {
@@ -114,7 +117,7 @@ export class SnapshotSchedule {
   private onFailure(error: unknown): void {
     const { memberId: member, memberName } = this.replica;
     const why = error instanceof Error ? error.message : String(error);
-    const message = `scheduled snapshots of ${memberName} fail: ${why}. Put that right; it tries again within a minute`;
+    const message = `scheduled snapshots are failing on ${memberName}: ${why}. Fix the cause; the member retries within a minute`;
     this.report.failed++;
     this.failingSince ??= Date.now();
     this.alarms.set('snapshot', [{ kind: 'snapshot', member, since: this.failingSince, message }]);

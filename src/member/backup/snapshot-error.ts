@@ -1,12 +1,12 @@
-/** Sentences for what can be wrong with a snapshot file. */
+/** Errors for snapshot files. */
 import { ExitCode, FatalError } from '../../base/errors.js';
 
-/** The file is not what was saved, or no snapshot at all. */
+/** The error for a file that is corrupt or is not a snapshot. */
 export function unusable(file: string, what: string, cause?: unknown): FatalError {
   return new FatalError(`snapshot ${file} ${what}`, ExitCode.DATA, { cause });
 }
 
-/** Turns an error of the file system into the sentence for it. `doing` is what was tried ("read", "write"). */
+/** Converts a file system error into a FatalError. `operation` is "read" or "write". */
 export function fileFailure(file: string, doing: string, error: unknown): FatalError {
   if (error instanceof FatalError) return error;
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
@@ -19,12 +19,12 @@ export function fileFailure(file: string, doing: string, error: unknown): FatalE
 }
 
 const why: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file or directory',
+  ENOENT: 'no such file or directory',
   EISDIR: 'it is a directory',
-  ENOTDIR: 'a part of its path is a file',
+  ENOTDIR: 'part of the path is not a directory',
   EACCES: 'permission denied',
   EPERM: 'permission denied',
   EROFS: 'the file system is read-only',
   ENOSPC: 'the disk is full',
-  EDQUOT: 'the quota is used up',
+  EDQUOT: 'disk quota exceeded',
 };

@@ -1,4 +1,4 @@
-/** A snapshot file that is read. */
+/** Reads snapshot files. */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
@@ -13,25 +13,25 @@ import {
 import { fileFailure, unusable } from './snapshot-error.js';
 
 const CHUNK_BYTES = 256 * 1024;
-/** Of the pages at the beginning of a database of etcd's, after 16 bytes. */
+/** The magic number of an etcd (bbolt) database, at offset 16 of the file. */
 const ETCD_MAGIC = Buffer.of(0xed, 0xda, 0x0c, 0xed);
 const ETCD_MAGIC_AT = 16;
 
 export class SnapshotFile {
   private constructor(
     readonly path: string,
-    /** Of the whole file. */
+    /** File size. */
     readonly bytes: number,
     readonly imageBytes: number,
-    /** Undefined: saved by etcdctl. */
+    /** Undefined if etcdctl saved the file. */
     readonly metadata: SnapshotMetadata | undefined,
-    /** SHA-256 over all but itself, lower-case hex. */
+    /** SHA-256 of everything before the trailing hash, in lowercase hex. */
     readonly sha256: string,
   ) {}
 
   /**
-   * Opens a file and verifies its hash, which reads all of it.
-   * @throws FatalError when it cannot be read, is damaged, cut off, or no snapshot of ours
+   * Opens a snapshot file and verifies its hash, which reads the whole file.
+   * @throws FatalError if the file is unreadable, corrupt, truncated or not a Quorate snapshot
    */
   static async verified(path: string, signal?: AbortSignal): Promise<SnapshotFile> {
     const file = await SnapshotFile.open(path);
@@ -42,10 +42,10 @@ export class SnapshotFile {
     }
     const found = hash.digest('hex');
     if (found === file.sha256) return file;
-    throw unusable(path, `is damaged: the SHA-256 of its content is ${found}, its end says ${file.sha256}`);
+    throw unusable(path, `is corrupt: its SHA-256 is ${found}, but its footer says ${file.sha256}`);
   }
 
-  /** The image in chunks. @throws FatalError when it cannot be read */
+  /** Streams the Raft snapshot inside the file. @throws FatalError if the file cannot be read */
   image(): AsyncIterable<Buffer> {
     return this.read(this.imageBytes);
   }
@@ -70,13 +70,16 @@ export class SnapshotFile {
     if (!tail?.subarray(0, MAGIC.length).equals(MAGIC)) {
       const head = await part(handle, ETCD_MAGIC_AT, ETCD_MAGIC.length);
       if (head?.equals(ETCD_MAGIC))
-        throw unusable(path, 'is of etcd: start an etcd from it and copy that with "quorate import --from-etcd"');
-      throw unusable(path, 'is cut off or no snapshot: its end is not the end of one');
+        throw unusable(
+          path,
+          'is an etcd snapshot: restore it into etcd, then copy the data with "quorate import --from-etcd"',
+        );
+      throw unusable(path, 'is truncated or is not a snapshot: the footer is missing');
     }
     const imageBytes = Number(tail.readBigUInt64BE(MAGIC.length));
     const gap = bytes - TAIL_BYTES - imageBytes;
     const between = gap > LARGEST_METADATA_BYTES ? undefined : await part(handle, imageBytes, gap);
-    if (!between) throw unusable(path, `is damaged: its end says that the image has ${imageBytes} bytes`);
+    if (!between) throw unusable(path, `is corrupt: its footer gives an invalid data size of ${imageBytes} bytes`);
     return new SnapshotFile(path, bytes, imageBytes, metadataOf(path, between), tail.toString('hex', MAGIC.length + 8));
   }
 
@@ -91,7 +94,7 @@ export class SnapshotFile {
   }
 }
 
-/** Undefined: the file has no such part. */
+/** Returns undefined if the range is outside the file. */
 async function part(handle: FileHandle, from: number, length: number): Promise<Buffer | undefined> {
   if (!(from >= 0 && length >= 0)) return undefined;
   const bytes = Buffer.alloc(length);
@@ -103,6 +106,6 @@ function metadataOf(path: string, bytes: Buffer): SnapshotMetadata | undefined {
   try {
     return parseMetadata(bytes);
   } catch (error) {
-    throw unusable(path, 'is damaged: what it says about itself cannot be read', error);
+    throw unusable(path, 'is corrupt: its metadata cannot be parsed', error);
   }
 }

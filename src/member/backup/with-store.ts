@@ -2,7 +2,7 @@ import type { FatalError } from '../../base/errors.js';
 import { LevelStore } from '../../storage/leveldb.js';
 import type { Identity, Store } from '../../storage/store.js';
 
-/** Works on a new data directory and closes it. @throws FatalError when it cannot be written */
+/** Opens a new data directory, runs `work` and closes the directory. @throws FatalError if it cannot be written */
 export async function withStore<T>(
   directory: string,
   identity: Identity,
@@ -13,7 +13,8 @@ export async function withStore<T>(
     failed = reject;
   });
   failure.catch(() => {});
-  // No member has run here. Should one of this identity have run elsewhere, the directory counts as older than that run (replica/transport/runs.ts).
+  // No member has run on this directory. With a clock of 0, it counts as older than any run of the same member
+  // elsewhere (replica/transport/runs.ts).
   const store = new LevelStore(directory, { onFatal: failed, now: () => 0 });
   const worked = store.open(identity).then(() => work(store));
   try {

@@ -1,4 +1,4 @@
-/** A snapshot file that is written: under its name it is there whole or not at all, and only its owner may read it. */
+/** Writes snapshot files atomically, readable only by their owner. */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -8,9 +8,9 @@ import { inspectSnapshot, type SnapshotSummary } from './inspect.js';
 import { fileFailure, unusable } from './snapshot-error.js';
 
 /**
- * Writes an image to a file, which replaces one of that name when all of it is on disk and was read again.
- * @param chunks of the image; return its SHA-256 in lower-case hex, or throw
- * @throws FatalError when the file cannot be written or the image is not the one that was sent; whatever `chunks` throws
+ * Writes a Raft snapshot to a file. An existing file is replaced only after the new one is synced and verified.
+ * @param chunks yields the snapshot data, then returns its SHA-256 in lowercase hex
+ * @throws FatalError if the file cannot be written or the hash does not match; also rethrows errors from `chunks`
  */
 export function writeSnapshot(
   file: string,
@@ -20,7 +20,7 @@ export function writeSnapshot(
   return writeVerified(file, chunks, metadata, inspectSnapshot);
 }
 
-/** The same, where `verify` reads it again. */
+/** Like writeSnapshot(), with a custom `verify` function to read the file back. */
 export async function writeVerified<Summary>(
   file: string,
   chunks: AsyncGenerator<Uint8Array, string>,
@@ -28,7 +28,7 @@ export async function writeVerified<Summary>(
   verify: (written: string) => Promise<Summary>,
 ): Promise<Summary> {
   const partial = path.join(path.dirname(file), `.${path.basename(file)}.partial-${process.pid}`);
-  // It holds every secret that the cluster holds.
+  // Mode 0600, because the file contains every secret in the cluster.
   const handle = await open(partial, 'wx', 0o600).catch((error: unknown) => {
     throw fileFailure(file, 'write', error);
   });
@@ -66,7 +66,10 @@ async function fill(
     if (done) {
       const found = hash.copy().digest('hex');
       if (found !== value)
-        throw unusable(file, `is not saved: what arrived has the SHA-256 ${found}, what was sent ${value}; try again`);
+        throw unusable(
+          file,
+          `was not saved: the received data has SHA-256 ${found}, but the sent data had ${value}; try again`,
+        );
       break;
     }
     hash.update(value);

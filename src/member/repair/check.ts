@@ -1,4 +1,4 @@
-/** Looks whether a data directory is whole. Only reads. */
+/** Checks a data directory for corruption without modifying it. */
 import { examine } from '../../storage/leveldb-files/mend.js';
 import { UnreadableFile } from '../../storage/leveldb-files/unreadable.js';
 import type { Contents } from './contents.js';
@@ -10,13 +10,13 @@ import type { FileState } from './readable-files.js';
 export interface Checked {
   readonly files: readonly FileState[];
   readonly contents: Contents;
-  /** What is wrong, as sentences; none: a member can start with it. */
+  /** One message per problem. Empty if a member can start from the directory. */
   readonly problems: readonly string[];
-  /** The other members that it knows of. */
+  /** Names of the other members in the stored membership. */
   readonly others: readonly string[];
 }
 
-/** @throws FatalError when it cannot be read, is no data directory, or a member runs there */
+/** @throws FatalError if the directory is unreadable, is not a data directory, or is in use */
 export function checkDirectory(directory: string): Promise<Checked> {
   return readUnused(directory, async () => {
     const {
@@ -32,7 +32,7 @@ export function checkDirectory(directory: string): Promise<Checked> {
   });
 }
 
-/** What a member that is started there would find wrong with the files. */
+/** Returns the error that a member would report about the files at startup, if any. */
 async function refusalOf(directory: string): Promise<string | undefined> {
   try {
     await examine(directory);

@@ -1,4 +1,4 @@
-/** What the records of a data directory say, as far as they can be read: the readable ones are all visited once. */
+/** Summarizes a data directory by visiting each readable record once. */
 import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import type { LeaseState } from '../../core/machine/types.js';
 import type { Entry, HardState, SnapshotMeta } from '../../core/raft/types.js';
@@ -21,7 +21,7 @@ import type { ReadableFiles } from './readable-files.js';
 
 const FIRST_REVISION = 1;
 
-/** From the first to the last one. */
+/** An inclusive range. */
 export interface Span {
   readonly first: number;
   readonly last: number;
@@ -30,17 +30,17 @@ export interface Span {
 export interface Contents {
   readonly identity: (Identity & { readonly format: number }) | undefined;
   readonly hardState: HardState | undefined;
-  /** Of log and machine, the one that counts. */
+  /** The current generation of the Raft log and state machine records. */
   readonly generation: number;
-  /** Where the log begins. */
+  /** The snapshot metadata at which the Raft log starts. */
   readonly start: SnapshotMeta | undefined;
   readonly log: LogContents;
   readonly machine: MachineContents;
-  /** Records that do not fit their checksums, though the files around them are whole. */
+  /** Records that fail their own checksum although the file that contains them is intact. */
   readonly damaged: readonly string[];
 }
 
-/** Reads records one after the other; what is damaged is named in `damaged`. */
+/** Visits the records in a key range in order. Corrupt records are added to `damaged`. */
 export async function forEachRecord(
   files: ReadableFiles,
   from: Buffer,
@@ -76,7 +76,7 @@ export async function readContents(files: ReadableFiles): Promise<Contents> {
   const starts = [...singles.keys()]
     .map((key) => Buffer.from(key, 'latin1'))
     .filter(([first]) => first === Prefix.start);
-  // An image that was being installed has no start yet.
+  // A Raft snapshot that was still being installed has no log start record yet.
   const newest = starts.at(-1)?.readUInt32BE(1) ?? 1;
   const generation = single(keys.generation, (value) => wire.Generation.decode(value).number) ?? newest;
   const log = new LogContents();
@@ -104,13 +104,13 @@ export async function readContents(files: ReadableFiles): Promise<Contents> {
   };
 }
 
-/** The entries that are there. */
+/** The readable Raft log entries. */
 export class LogContents {
-  /** 0: none. */
+  /** Index of the first entry, or 0 if there are none. */
   first = 0;
   last = 0;
   lastTerm = 0;
-  /** Entries that are missing between those. */
+  /** Number of entries missing between `first` and `last`. */
   missing = 0;
 
   add({ index, term }: Entry): void {
@@ -121,23 +121,23 @@ export class LogContents {
   }
 }
 
-/** The machine's records that are there. */
+/** The readable state machine records. */
 export class MachineContents {
   state: MachineState | undefined;
   versions = 0;
-  /** Of the newest version. */
+  /** Revision of the newest key version. */
   revision = 0;
-  /** Revisions of which nothing is there, though no compaction has passed them. */
+  /** Revisions that have no records although they were not compacted. */
   readonly missing: Span[] = [];
   readonly leases = new Map<LeaseId, LeaseState>();
-  /** Of each key that lives, the lease that it hangs on. */
+  /** The lease attached to each live key. */
   readonly live = new Map<Key, LeaseId>();
   readonly documents = new HalfDocuments();
-  /** What other records say of where the machine stood at least. */
+  /** Lower bounds for the applied index and the cluster clock, inferred from other records. */
   appliedIndex = 0;
   clock = 0;
 
-  /** The state is that of the newest records. */
+  /** True if the state record is at least as new as the newest key version. */
   get isCurrent(): boolean {
     return this.state !== undefined && this.state.revision >= this.revision;
   }
@@ -146,7 +146,7 @@ export class MachineContents {
     return this.isCurrent && this.missing.length === 0 && this.versions >= (this.state?.versions ?? 0);
   }
 
-  /** The state comes first, and the versions in the order of their revisions last. @throws DecodeError */
+  /** Expects records in key order: the state record first, and key versions last, by revision. @throws DecodeError */
   add(key: Buffer, value: Buffer): void {
     if (key.length === GENERATION_BYTES + 1 && key[GENERATION_BYTES] === Kind.state) {
       this.state = decodeMachineState(value);
@@ -181,7 +181,10 @@ export class MachineContents {
     }
   }
 
-  /** An older state may not know of the last compaction. */
+  /**
+   * Finishes gap detection. With a stale state record the gaps are discarded, because it may predate the last
+   * compaction.
+   */
   end(): void {
     if (this.isCurrent && this.state) this.missAfter(this.state.revision + 1);
     else this.missing.length = 0;
@@ -202,7 +205,7 @@ export class MachineContents {
     if (next > last + 1) this.missing.push({ first: last + 1, last: next - 1 });
   }
 
-  /** Leases on which keys hang, and of which there is no record. */
+  /** Leases that have keys attached but whose own record is missing. */
   get lostLeases(): ReadonlyMap<LeaseId, readonly Key[]> {
     const lost = new Map<LeaseId, Key[]>();
     for (const [key, lease] of this.live) {

@@ -1,6 +1,6 @@
 /**
- * A document is in two records, its bytes and the newest version of its history, which are written together. Where one of them is missing the other has all of it: the
- * document is published again.
+ * A document is stored in two records that are written together: its value and its newest history entry. If one is
+ * lost, the document is republished from the other.
  */
 
 import { createHash } from 'node:crypto';
@@ -17,11 +17,11 @@ import type { KeyVersion } from '../../core/model/key-version.js';
 import type { ConfigChange } from '../../core/model/publication.js';
 import { KEYED_HASH, looksSealed } from '../../core/model/secret.js';
 
-/** Documents whose newest records are not of one revision. */
+/** Finds documents whose value record and newest history record have different revisions. */
 export class HalfDocuments {
   private readonly revisions = new Map<string, { readonly name: DocumentName; document: number; history: number }>();
 
-  /** Sees versions in the order of their revisions. */
+  /** Key versions must be added in revision order. */
   add({ key, modRevision, deleted }: KeyVersion): void {
     const history = deleted ? undefined : parseHistoryKey(key);
     if (history) this.of(history).history = modRevision;
@@ -43,10 +43,10 @@ export class HalfDocuments {
   }
 }
 
-/** What makes the document whole again; undefined: it is. */
+/** Returns the change that repairs the document, or undefined if it is intact. */
 export function mended(machine: Machine, { namespace, key }: DocumentName): ConfigChange | undefined {
   const found = machine.configForAll(namespace, key);
-  // A version whose release is lost was never for all.
+  // A version whose release record is lost was never promoted to the stable version.
   const history = found?.release === undefined ? found : undefined;
   const document = current(machine, configKey(namespace, key));
   const change = (content: ConfigChange['content']): ConfigChange => ({
@@ -60,7 +60,7 @@ export function mended(machine: Machine, { namespace, key }: DocumentName): Conf
     return change(history.deleted ? 'delete' : contentOf(history));
   }
   if (history?.revision === document.modRevision) return undefined;
-  // A secret stays one. Its keyed hash is lost, and that of its sealed bytes stands in.
+  // A secret stays a secret. Its keyed hash is lost, so the hash of the ciphertext is used instead.
   const sha256 =
     (looksSealed(document.value) ? KEYED_HASH : '') + createHash('sha256').update(document.value).digest('hex');
   return change({ value: document.value, contentType: found?.contentType ?? '', sha256, source: history?.source });

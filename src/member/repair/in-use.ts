@@ -1,4 +1,4 @@
-/** Reads data directories that no member writes to. */
+/** Ensures that a data directory is not in use while it is read. */
 import type { Stats } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -6,8 +6,8 @@ import { ExitCode, FatalError } from '../../base/errors.js';
 import { fileFailure } from '../backup/snapshot-error.js';
 
 /**
- * @throws FatalError when a member runs there: half of what is read would be of another moment than the rest. It is known by its lock, where the system lists
- * locks, and else by what it writes.
+ * @throws FatalError if a member is running in the directory, because the read would be inconsistent. A running member
+ * is detected by its file lock where the OS lists locks, and otherwise by changes to the files.
  */
 export async function readUnused<T>(directory: string, read: () => Promise<T>): Promise<T> {
   const before = await listing(directory);
@@ -23,7 +23,7 @@ export async function readUnused<T>(directory: string, read: () => Promise<T>): 
 
 function inUse(directory: string, process: string): FatalError {
   return new FatalError(
-    `data directory ${directory} is in use by a member that runs${process}: "quorate status" shows how it is and "quorate snapshot save" saves all that it has; stop it to read its files`,
+    `data directory ${directory} is in use by a running member${process}: use "quorate status" to check its health or "quorate snapshot save" to back up its data, or stop it to read its files`,
     ExitCode.DATA,
   );
 }
@@ -40,7 +40,7 @@ async function listing(directory: string): Promise<string> {
   return (await Promise.all(files)).join('\n');
 }
 
-/** Linux tells who holds locks; asking for one would change it. */
+/** Finds the PID that holds the lock in /proc/locks (Linux). Trying to acquire the lock would have side effects. */
 async function lockHolder(file: string): Promise<string | undefined> {
   const lock = await stat(file).catch(() => undefined);
   const locks = await readFile('/proc/locks', 'utf8').catch(() => '');
@@ -51,7 +51,7 @@ async function lockHolder(file: string): Promise<string | undefined> {
   return undefined;
 }
 
-/** The list names files by number only, and other disks have such a one, too. */
+/** Confirms the lock holder. The match in /proc/locks is by inode number, which is not unique across file systems. */
 async function hasOpen(process: string, { ino, dev }: Stats): Promise<boolean> {
   const folder = `/proc/${process}/fd`;
   for (const name of await readdir(folder).catch(() => [])) {

@@ -1,30 +1,30 @@
-/** Sentences for what is missing in a data directory, or cannot be read. */
+/** Describes the missing or unreadable data in a data directory. */
 import type { Contents, Span } from './contents.js';
 import type { FileState } from './readable-files.js';
 
-/** So many of a kind are named, the others counted. */
+/** Maximum number of problems of one kind that are listed. The rest are only counted. */
 const NAMED = 10;
 
 export function losses(files: readonly FileState[], contents: Contents): string[] {
   const { machine, log, damaged, identity } = contents;
   const sentences = files.flatMap(({ name, problem }) => (problem === undefined ? [] : [`${name}: ${problem}`]));
-  sentences.push(...named(damaged, (record) => `${record} is damaged`, 'damaged records'));
-  if (!identity) sentences.push('the identity record is missing: whose directory it is cannot be told');
+  sentences.push(...named(damaged, (record) => `${record} is corrupt`, 'corrupt records'));
+  if (!identity) sentences.push('the identity record is missing, so the member that owns this directory is unknown');
   if (log.missing > 0) sentences.push(`${log.missing} of the log entries ${log.first} to ${log.last} are missing`);
   if (!machine.isCurrent && machine.versions > 0)
-    sentences.push("the newest record of the machine's state is missing, so it cannot be told which changes are");
+    sentences.push('the latest state machine metadata is missing, so the lost changes cannot be identified');
   sentences.push(...named(machine.missing, missingSpan, 'gaps'));
   const lost = machine.isCurrent ? (machine.state?.versions ?? 0) - machine.versions : 0;
-  if (lost > 0) sentences.push(`in all ${lost} versions of keys are missing`);
+  if (lost > 0) sentences.push(`${lost} key versions are missing in total`);
   const [gap] = machine.missing;
-  if (gap) sentences.push(`the history is whole up to revision ${gap.first - 1}`);
+  if (gap) sentences.push(`the history is intact up to revision ${gap.first - 1}`);
   return sentences;
 }
 
 function missingSpan({ first, last }: Span): string {
   return first === last
-    ? `what revision ${first} changed is missing`
-    : `what revisions ${first} to ${last} changed is missing`;
+    ? `the changes of revision ${first} are missing`
+    : `the changes of revisions ${first} to ${last} are missing`;
 }
 
 function named<T>(all: readonly T[], sentence: (one: T) => string, kind: string): string[] {

@@ -4,14 +4,14 @@ import { foreign } from '../../storage/damage.js';
 import { type Contents, readContents } from './contents.js';
 import { ReadableFiles } from './readable-files.js';
 
-/** @throws FatalError when there is no data, or it is of a later version */
+/** @throws FatalError if the directory has no data or was written by a newer version */
 export async function readDirectory(
   directory: string,
 ): Promise<{ readonly files: ReadableFiles; readonly contents: Contents }> {
   const files = await ReadableFiles.read(directory);
   if (!files.isDatabase)
     throw new FatalError(
-      `${directory} holds no files of a member: name the directory of one, such as data/n1`,
+      `${directory} is not a data directory: specify a member's directory, such as data/n1`,
       ExitCode.DATA,
     );
   const contents = await readContents(files);
@@ -19,7 +19,7 @@ export async function readDirectory(
   if (format > KNOWN_LEVEL)
     throw foreign(
       directory,
-      `was written by a newer version of Quorate (format ${format}, this one knows ${KNOWN_LEVEL}): use that version or a later one`,
+      `was written by a newer version of Quorate (format ${format}; this version supports up to ${KNOWN_LEVEL}): use that version or a later one`,
     );
   return { files, contents };
 }

@@ -1,7 +1,7 @@
 /**
- * What can be read of a data directory's database, whatever state it is in. Nothing is opened by LevelDB, which would write and delete. All tables and logs count,
- * those too that the manifest does not name: the newest record of a key hides the others, and a record of ours that comes back though it was deleted
- * does no harm (contents.ts).
+ * Reads whatever is readable of a possibly corrupt database. It bypasses LevelDB, which would write and delete files.
+ * All tables and write-ahead logs are read, even those missing from the manifest: the newest record of a key shadows
+ * older ones, and a deleted record that reappears is harmless (contents.ts).
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -17,11 +17,11 @@ import { Prefix } from '../../storage/schema.js';
 import { type SalvagedLog, salvageLog } from './salvage-log.js';
 import { salvageTable } from './salvage-table.js';
 
-/** One of the files that make up the database, or should. */
+/** A database file that exists or should exist. */
 export interface FileState {
   readonly name: string;
   readonly bytes: number;
-  /** Undefined: whole. */
+  /** Undefined if the file is intact. */
   readonly problem: string | undefined;
 }
 
@@ -32,7 +32,7 @@ interface Table {
   readonly blocks: readonly BlockHandle[];
 }
 
-/** Has second names of the logs, by which a deleted one can still be read. */
+/** The directory of hard links to the write-ahead logs, through which a deleted log can still be read. */
 const LINKS = SecondNames.folder;
 
 export class ReadableFiles {
@@ -40,7 +40,7 @@ export class ReadableFiles {
     readonly files: readonly FileState[],
     private readonly tables: readonly Table[],
     private readonly records: LogRecord[],
-    /** The newest log ends with something that cannot be read: what was being written when the member was killed, or damage. */
+    /** The newest write-ahead log has an unreadable tail: a write interrupted by a crash, or corruption. */
     private readonly isTorn: boolean,
   ) {}
 
@@ -57,7 +57,7 @@ export class ReadableFiles {
     return !this.isTorn && this.files.every(({ problem }) => problem === undefined);
   }
 
-  /** Nothing was written after what can be read: the last entry is in a write-ahead log, and those are whole. */
+  /** True if no later write can be lost: all write-ahead logs are intact, and the last Raft entry is in one of them. */
   get isEndKnown(): boolean {
     return (
       !this.isTorn &&
@@ -66,7 +66,7 @@ export class ReadableFiles {
     );
   }
 
-  /** Records with from ≤ key < to in order, the newest of each key. */
+  /** Returns the newest record of each key with from ≤ key < to, in key order. */
   scan(from: Buffer, to: Buffer): FoundRecords {
     const tables = this.tables
       .filter(({ smallest, largest }) => compareKeys(largest, from) >= 0 && compareKeys(smallest, to) < 0)
@@ -94,10 +94,10 @@ class Reader {
     return new ReadableFiles(this.files, this.tables, this.records, this.isTorn);
   }
 
-  /** Undefined: nothing tells which files there should be. */
+  /** Returns undefined if no manifest is readable, so the expected files are unknown. */
   private async readManifest(): Promise<Manifest | undefined> {
     try {
-      // What a member that starts would do: it puts right what it can.
+      // First try the recovery that a member runs at startup.
       const { manifest, prefix } = await examine(this.directory);
       if (prefix.loss !== undefined) this.add('the newest writes', prefix.loss);
       return manifest.manifest;
@@ -107,10 +107,10 @@ class Reader {
     try {
       const manifest = await readManifest(this.directory);
       if (manifest) return manifest;
-      this.add('CURRENT', 'missing, or damaged');
+      this.add('CURRENT', 'missing or corrupt');
     } catch (error) {
       if (!(error instanceof UnreadableFile)) throw error;
-      this.add('MANIFEST', 'missing, or damaged');
+      this.add('MANIFEST', 'missing or corrupt');
     }
     return undefined;
   }
@@ -123,7 +123,7 @@ class Reader {
       const file = path.join(this.directory, name);
       const { blocks, range, lostBytes } = await salvageTable(file);
       if (range) this.tables.push({ file, blocks, ...range });
-      // Others are left over from a crash.
+      // Tables that are not in the manifest are left over from a crash.
       if (manifest && !manifest.tables.has(number)) continue;
       await this.addFile(name, lostBytes > 0 ? `${lostBytes} bytes of records cannot be read` : undefined);
     }
@@ -133,7 +133,7 @@ class Reader {
     const second = await readdir(path.join(this.directory, LINKS)).catch(() => []);
     const found = [...numbered(names, /^(\d+)\.log$/), ...numbered(second, /^(\d+)$/, `${LINKS}/`)];
     let next: number | undefined;
-    // The database always has one to write to, and a member writes to it when it starts.
+    // LevelDB always has a current write-ahead log, and a member writes to it at startup.
     if (manifest && !found.some(([number]) => manifest.isLive(number))) this.add('the newest .log', 'missing');
     for (const number of [...new Set(found.map(([each]) => each))].sort((a, b) => a - b)) {
       const { name, log } = await this.longest(found.filter(([each]) => each === number).map(([, each]) => each));
@@ -146,7 +146,7 @@ class Reader {
     }
   }
 
-  /** One log under two names, or two of which one was put in the place of the other. */
+  /** Picks the more complete copy of a write-ahead log. The file and its hard link differ only if one was replaced. */
   private async longest(names: readonly string[]): Promise<{ readonly name: string; readonly log: SalvagedLog }> {
     const logs = await Promise.all(
       names.map(async (name) => ({ name, log: await salvageLog(path.join(this.directory, name)) })),
@@ -167,10 +167,10 @@ class Reader {
 function problemOf({ records, lost }: SalvagedLog, before: number): string | undefined {
   const missing = lost + before;
   if (missing > 0) return `${missing} records are missing`;
-  return records.length === 0 ? 'nothing in it can be read' : undefined;
+  return records.length === 0 ? 'no readable records' : undefined;
 }
 
-/** Names by the number in them, the smallest first. */
+/** Maps file numbers to file names, in ascending order. */
 function numbered(names: readonly string[], pattern: RegExp, folder = ''): ReadonlyMap<number, string> {
   const found = names.flatMap((name): [number, string][] => {
     const digits = pattern.exec(name)?.[1];

@@ -1,4 +1,4 @@
-/** Makes the state that a directory's records add up to, in an empty store. */
+/** Rebuilds the state from a data directory's readable records into an empty store. */
 import { type MemberId, term } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Command } from '../../core/machine/commands/all.js';
@@ -16,22 +16,23 @@ import type { ReadableFiles } from './readable-files.js';
 import { Replay } from './replay.js';
 import { stage } from './stage.js';
 
-/** Who publishes what no member did. */
+/** The placeholder member ID under which repaired documents are published. */
 const NOBODY = 1 as MemberId;
 
 export interface Rebuilt {
-  /** It is all that was there. */
+  /** True if no data was lost. */
   readonly isComplete: boolean;
-  /** Entries of the log that are missing, and were not applied before. */
+  /** Number of Raft log entries that are missing and had not been applied yet. */
   readonly missingEntries: number;
-  /** Documents that were put together from one of their two records. */
+  /** Documents that were reconstructed from one of their two records. */
   readonly mended: readonly DocumentName[];
 }
 
 /**
- * Where the log goes back to its first entry, all of it is applied anew: that leads to the very same state, whatever became of the machine's records. Otherwise
- * those are loaded, and what the log has beyond them is applied. All of it, as if the member had been elected: what was acknowledged is there, and of the rest
- * nobody was told that it was not done.
+ * If the Raft log is complete from its first entry, it is replayed in full, which reproduces the state regardless of
+ * any corrupt state machine records. Otherwise those records are loaded and the rest of the log is applied on top.
+ * Uncommitted entries are applied too, as if the member had been elected: that keeps every acknowledged write, and no
+ * client was told that the others failed.
  */
 export async function rebuild(files: ReadableFiles, contents: Contents, store: Store, nowMs: number): Promise<Rebuilt> {
   const { machine: found, log, start, generation, damaged } = contents;
@@ -60,7 +61,7 @@ export async function rebuild(files: ReadableFiles, contents: Contents, store: S
   return { isComplete, missingEntries: replay.missing, mended: changes };
 }
 
-/** Each by itself, as a client would. */
+/** Publishes each document with a separate command, as a client would. */
 async function publish(
   machine: Machine,
   replay: Replay,
@@ -74,10 +75,10 @@ async function publish(
       preconditions: [],
       replace: true,
       again: true,
-      // What was in force once is not checked again.
+      // The content was already accepted once, so it is not validated again.
       preparedAt: machine.revision,
       author: 'quorate data rescue',
-      comment: 'put together from what could be read',
+      comment: 'reconstructed from the readable records',
       publishedAtMs: nowMs,
     };
     const run = { member: NOBODY, incarnation: 1, firstSequence: i + 1, requests: [{ command, requestId: '' }] };

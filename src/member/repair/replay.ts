@@ -1,4 +1,4 @@
-/** Applies entries of the log to a machine, as the member would have done. */
+/** Replays Raft log entries on a state machine. */
 import { type ClusterTime, index, type Term } from '../../base/ids.js';
 import type { Batch, Run } from '../../core/machine/batch.js';
 import type { Machine } from '../../core/machine/machine.js';
@@ -7,18 +7,18 @@ import { decodeBatch } from '../../replica/codec/batch-codec.js';
 import type { AppliedWrites, Store } from '../../storage/store.js';
 import { membershipCodec } from '../../wire/proto/membership.js';
 
-/** Applied before their writes go to the store. */
+/** Number of entries that are applied before their writes are flushed to the store. */
 const ENTRIES_AT_ONCE = 64;
 
 export class Replay {
-  /** Entries that were missing among those that were applied. */
+  /** Number of missing entries that were skipped. */
   missing = 0;
   private waiting: AppliedWrites[] = [];
 
   private membership: Membership;
   private term: Term;
 
-  /** @param start where the machine stands */
+  /** @param start the membership and term at the state machine's applied index */
   constructor(
     private readonly machine: Machine,
     private readonly store: Store,
@@ -28,7 +28,7 @@ export class Replay {
     this.term = term;
   }
 
-  /** The next entry that there is. @throws DecodeError when it cannot be understood, and nothing was applied */
+  /** Applies the next available entry. @throws DecodeError if the entry cannot be decoded; nothing is applied then */
   async apply(entry: Entry): Promise<void> {
     const batch = decodeBatch(entry);
     const membership = entry.kind === 'membership' ? membershipCodec.decode(entry.data) : this.membership;
@@ -41,7 +41,7 @@ export class Replay {
     await this.applyBatch(batch);
   }
 
-  /** Applies commands that are in no log. */
+  /** Applies commands that do not come from the log. */
   async applyOwn(run: Run, wallMs: number): Promise<void> {
     const { appliedIndex, clock } = this.machine;
     await this.applyBatch({ index: index(appliedIndex + 1), term: this.term, clock, wallMs, runs: [run] });
@@ -64,7 +64,10 @@ export class Replay {
     if (this.waiting.length >= ENTRIES_AT_ONCE) await this.end();
   }
 
-  /** The machine does not take commands before which others are missing: a member would send them again. */
+  /**
+   * Skips a gap in a member's sequence numbers. The state machine would otherwise reject the commands after the gap and
+   * expect the member to resend them.
+   */
   private passGap({ member, incarnation, firstSequence }: Run): void {
     const known = this.machine.originState(member);
     const last = known?.incarnation === incarnation ? known.lastSequence : 0;

@@ -1,4 +1,4 @@
-/** Saves what can be read of a data directory in a snapshot file, from which a new cluster can be made. */
+/** Saves the readable data of a data directory to a snapshot file, from which a new cluster can be restored. */
 import { createHash } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -20,8 +20,8 @@ import type { ReadableFiles } from './readable-files.js';
 import { type Rebuilt, rebuild } from './rebuild.js';
 
 /**
- * Where something is or may be missing, revisions go on so much later: a client that knows a revision which is lost must not take what gets its number for what it
- * knew.
+ * If data may be lost, the revision is bumped by this much. Otherwise a lost revision number would be reused, and a
+ * client could mistake the new change for the one it had seen.
  */
 export const SKIPPED_REVISIONS = 1_000_000_000;
 
@@ -33,13 +33,13 @@ export interface Rescued extends Rebuilt {
   readonly summary: SnapshotSummary;
 }
 
-/** @throws FatalError: no file was made */
+/** @throws FatalError if the rescue fails; no file is created in that case */
 export async function rescue(directory: string, file: string, version: string): Promise<Rescued> {
   const scratch = path.join(path.dirname(file), `.${path.basename(file)}.rescue-${process.pid}`);
   return readUnused(directory, async () => {
     const { files, contents } = await readDirectory(directory);
     if (contents.log.last === 0 && contents.machine.versions === 0)
-      throw new FatalError(`data directory ${directory}: there is nothing in it that can be read`, ExitCode.DATA);
+      throw new FatalError(`data directory ${directory} has no readable data`, ExitCode.DATA);
     await mkdir(scratch, { mode: 0o700 }).catch((error: unknown) => {
       throw fileFailure(file, 'write', error);
     });
@@ -77,8 +77,8 @@ async function* buffers(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffe
 }
 
 /**
- * History is not read across what is missing: all of it is compacted. Requests are not remembered: one whose effect is lost would be answered as done when it is
- * repeated.
+ * Rewrites a record after data loss. All history is compacted, so that nothing reads across the gap. Deduplication
+ * records are dropped, so that the retry of a lost write is not reported as already applied.
  */
 function begunAnew(record: RawRecord): RawRecord[] {
   const [kind] = record.key;

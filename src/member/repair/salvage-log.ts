@@ -1,5 +1,6 @@
 /**
- * Reads a write-ahead log past what is damaged. A member must not do that: what follows a hole may build on what was in it.
+ * Reads a write-ahead log, skipping corrupt parts. A running member must never do this, because records after a gap may
+ * depend on the lost ones.
  */
 import { readFile } from 'node:fs/promises';
 import { crc32c, unmask } from '../../storage/leveldb-files/crc32c.js';
@@ -9,12 +10,12 @@ import { UnreadableFile } from '../../storage/leveldb-files/unreadable.js';
 
 export interface SalvagedLog {
   readonly records: readonly LogRecord[];
-  /** Of the first and after the last record that was written to it, as far as it can be read. */
+  /** The sequence numbers of the readable records span [from, to). */
   readonly from: number;
   readonly to: number;
-  /** Records that are missing between those. */
+  /** Number of records missing between `from` and `to`. */
   readonly lost: number;
-  /** What follows the last of them cannot be read: a write that was under way, or damage. */
+  /** The log has an unreadable tail: an interrupted write, or corruption. */
   readonly torn: boolean;
 }
 
@@ -35,7 +36,7 @@ export async function salvageLog(file: string): Promise<SalvagedLog> {
   return { records, from: from ?? 0, to, lost, torn };
 }
 
-/** Undefined: it passed its checksum and still is no batch. */
+/** Returns undefined if the data passed its checksum but is not a valid write batch. */
 function whole(batch: Buffer): LogRecord[] | undefined {
   try {
     return [...recordsOf(batch)];
@@ -56,7 +57,7 @@ function readFragments(bytes: Buffer, visit: (batch: Buffer) => void): { readonl
       if (!isSound(block, at)) {
         parts = undefined;
         torn = true;
-        // If only the data is damaged, its length still tells where the next fragment begins.
+        // If only the payload is corrupt, the length field still locates the next fragment.
         if (!isSound(block, end)) break;
         at = end;
         continue;

@@ -1,4 +1,4 @@
-/** Finds out which blocks of a table can be read, also when its index cannot. */
+/** Finds the readable blocks of a LevelDB table, even if its index is corrupt. */
 import { readFile } from 'node:fs/promises';
 import { intactValue } from '../../storage/checksum.js';
 import { Bytes } from '../../storage/leveldb-files/bytes.js';
@@ -19,7 +19,7 @@ const prefixes: ReadonlySet<number> = new Set(Object.values(Prefix));
 
 export interface SalvagedTable {
   readonly blocks: readonly BlockHandle[];
-  /** First and last key of those; undefined: none can be read. */
+  /** The first and last key of the readable blocks. Undefined if no block is readable. */
   readonly range: { readonly smallest: Buffer; readonly largest: Buffer } | undefined;
   /** Bytes that should hold records and cannot be read. */
   readonly lostBytes: number;
@@ -37,14 +37,17 @@ function bytesOf(blocks: readonly BlockHandle[]): number {
   return blocks.reduce((sum, { size }) => sum + size, 0);
 }
 
-/** Without an index nothing tells where the records end: what follows the last block is index and footer, or missing. */
+/**
+ * Estimates lost bytes without an index. Bytes after the last readable block are not counted, because they may be the
+ * index and footer.
+ */
 function lostIn(table: Buffer, blocks: readonly BlockHandle[]): number {
   const last = blocks.at(-1);
   if (!last) return table.length;
   return last.offset + last.size - bytesOf(blocks) - BLOCK_TRAILER_BYTES * (blocks.length - 1);
 }
 
-/** What the index says; undefined: it is damaged, because blocks lie one after the other. */
+/** Returns the blocks that the index lists, or undefined if the index is corrupt. Valid blocks are contiguous. */
 function namedBlocks(table: Buffer): readonly BlockHandle[] | undefined {
   try {
     const blocks = recordBlocks(table);
@@ -65,7 +68,7 @@ function isSound(table: Buffer, { offset, size }: BlockHandle): boolean {
   return table[type] === UNCOMPRESSED && crc32c(table, offset, type + 1) === unmask(table.readUInt32LE(type + 1));
 }
 
-/** Goes through the file by what blocks look like. */
+/** Scans the file for byte sequences that form valid blocks. */
 function findBlocks(table: Buffer): BlockHandle[] {
   const blocks: BlockHandle[] = [];
   for (let at = 0; at < table.length; ) {
@@ -76,7 +79,7 @@ function findBlocks(table: Buffer): BlockHandle[] {
   return blocks;
 }
 
-/** The block that begins there: records, then the restart points, one for every 16 records, and their number. */
+/** Parses the block at `offset`: records, then one restart point per 16 records, then the restart count. */
 function blockAt(table: Buffer, offset: number): BlockHandle | undefined {
   let end = recordEnd(table, offset, true);
   for (let records = 1; end !== undefined; records++) {
@@ -89,7 +92,10 @@ function blockAt(table: Buffer, offset: number): BlockHandle | undefined {
   return undefined;
 }
 
-/** The first record of a block shares nothing with the one before it, and its key is one of ours. Undefined: this is no record. */
+/**
+ * Returns the end offset of the record at `at`, or undefined if there is no valid record. The first record of a block
+ * has no shared key prefix, and its key must start with one of our prefixes.
+ */
 function recordEnd(table: Buffer, at: number, isFirst: boolean): number | undefined {
   if (isFirst && table[at] !== 0) return undefined;
   try {
@@ -107,7 +113,7 @@ function recordEnd(table: Buffer, at: number, isFirst: boolean): number | undefi
   }
 }
 
-/** Every value of ours has a checksum of its own; those of an index have none. */
+/** Distinguishes data blocks from index blocks: only the values that Quorate writes carry their own checksum. */
 function holdsRecords(table: Buffer, block: BlockHandle): boolean {
   const run = new TableRun(table, [block]);
   while (run.next()) if (!run.deleted) return intactValue(run.key, run.value) !== undefined;

@@ -1,4 +1,4 @@
-/** Puts the machine's records that can be read into an empty store, made to fit together. */
+/** Copies the readable state machine records into an empty store and makes them consistent. */
 import { createHash } from 'node:crypto';
 import { clusterTime, index, type LeaseId, revision, term } from '../../base/ids.js';
 import { MARK_KEPT_MS } from '../../core/machine/bounds.js';
@@ -22,12 +22,14 @@ import { framed, type RawRecord } from '../backup/image-records.js';
 import { type Contents, forEachRecord } from './contents.js';
 import type { ReadableFiles } from './readable-files.js';
 
-/** Keys whose lease cannot be read get a new one: who registered an instance does so again within seconds, others may renew theirs seldom. */
+/**
+ * TTLs of the leases that replace lost ones. Instances re-register within seconds, but other clients may renew rarely.
+ */
 const INSTANCE_TTL_MS = 60_000;
 const OTHER_TTL_MS = 3_600_000;
 const WRITE_BYTES = 256 * 1024;
 
-/** @param isWhole nothing is missing: the records are taken as they are */
+/** @param isIntact true if nothing is missing, so the records are copied unchanged */
 export async function stage(
   files: ReadableFiles,
   contents: Contents,
@@ -37,7 +39,7 @@ export async function stage(
   const state = stateOf(contents);
   const image = new ImageWriter(await store.stageImage());
   await image.add({ key: Buffer.of(Kind.state), value: encodeMachineState(state) });
-  // In the order of their keys.
+  // Records must be written in key order.
   await copy(files, contents, Kind.bulk, image);
   for (const [id, lease] of leasesOf(contents, state.clock, isWhole))
     await image.add({
@@ -50,18 +52,20 @@ export async function stage(
   return image.commit({ index: appliedIndex, term: appliedTerm, membership });
 }
 
-/** Copies the records of a kind. */
+/** Copies all records of one kind. */
 async function copy(files: ReadableFiles, { generation }: Contents, kind: number, image: ImageWriter): Promise<void> {
   const of = generationKey(Prefix.machine, generation);
   const [from, to] = [Buffer.concat([of, Buffer.of(kind)]), Buffer.concat([of, Buffer.of(kind + 1)])];
   await forEachRecord(files, from, to, [], (key, value) => {
-    // One that cannot be decoded was not counted either.
+    // Skip records that cannot be decoded; they were not counted either.
     decodeImageRecord(key, value);
     return image.add({ key: key.subarray(GENERATION_BYTES), value });
   });
 }
 
-/** In order. Where something is missing, the last renewals may be: a lease that would be over has its whole time again. */
+/**
+ * Returns the leases sorted by ID. After data loss the last renewals may be missing, so expired leases get a full TTL.
+ */
 function leasesOf({ machine }: Contents, clock: number, isWhole: boolean): readonly (readonly [LeaseId, LeaseState])[] {
   const leases = new Map(machine.leases);
   if (!isWhole) {
@@ -84,7 +88,7 @@ function leaseValue(lease: LeaseState): Buffer {
   return Buffer.from(out.value);
 }
 
-/** Records on their way into a store as an image. */
+/** Writes records into a store as a Raft snapshot. */
 class ImageWriter {
   private readonly hash = createHash('sha256');
   private waiting: Buffer[] = [];
@@ -114,7 +118,7 @@ class ImageWriter {
   }
 }
 
-/** Where the machine stands; made of what else is there if its own record is missing, or is an older one. */
+/** Returns the state machine metadata. If its record is missing or stale, it is reconstructed from other records. */
 function stateOf({ machine, start, log, hardState, identity }: Contents): MachineState {
   const { versions } = machine;
   if (machine.state && machine.isCurrent) return { ...machine.state, versions };
@@ -126,7 +130,7 @@ function stateOf({ machine, start, log, hardState, identity }: Contents): Machin
     appliedTerm: term(Math.max(1, log.lastTerm, hardState?.term ?? 0)),
     revision: revision(Math.max(1, known.revision, machine.revision)),
     clock: clusterTime(Math.max(known.clock, machine.clock)),
-    // The directory says what a version must know to read it.
+    // The directory's format number is the feature level required to read it.
     level: Math.max(known.level, identity?.format ?? 0),
     versions,
   };

@@ -2,7 +2,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { readPeopleText } from '../../base/people-text.js';
 
-/** Of a settings file that may not be complete yet; undefined: there is none, or it names none. */
+/**
+ * Reads the cluster name from a possibly incomplete settings file. Returns undefined if the file or name is missing.
+ */
 export function clusterNameIn(file: string): string | undefined {
   if (!existsSync(file)) return undefined;
   const settings: unknown = parse(readPeopleText(readFileSync(file)).text);

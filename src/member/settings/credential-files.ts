@@ -1,17 +1,17 @@
-/** The files of a member's certificate, as cluster.yml names them. */
+/** Loads a member's certificate files from the paths in cluster.yml. */
 import { readFileSync } from 'node:fs';
 import { readPeoplePath } from '../../base/people-path.js';
 import type { CredentialSource } from '../../net/tls/credentials.js';
 import { memberPlaceholder } from '../../net/tls/member-names.js';
 
-/** With {member} for the name of a member. */
+/** Paths in which {member} stands for the member's name. */
 export interface CredentialFiles {
   readonly cert: string;
   readonly key: string;
   readonly ca: string;
 }
 
-/** @param directory of the settings file */
+/** @param directory the directory of the settings file */
 export function credentialsFrom(files: CredentialFiles, directory: string, member: string): CredentialSource {
   const renewal = `quorate certs member ${member} ADDRESS`;
   const read = (field: keyof CredentialFiles): string => {
@@ -22,13 +22,13 @@ export function credentialsFrom(files: CredentialFiles, directory: string, membe
       const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
       const what = code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`;
       const how = field === 'ca' ? 'quorate certs ca' : renewal;
-      throw new Error(`tls.${field} is ${file}, which ${what}: make it with "${how}"`, { cause: error });
+      throw new Error(`tls.${field} is ${file}, which ${what}: create it with "${how}"`, { cause: error });
     }
   };
   return { read: () => ({ cert: read('cert'), key: read('key'), ca: read('ca') }), renewal };
 }
 
-/** Absolute. */
+/** Returns the absolute path. */
 export function credentialFile(given: string, directory: string, member: string): string {
   return readPeoplePath(given.replaceAll(memberPlaceholder, member), directory).path;
 }

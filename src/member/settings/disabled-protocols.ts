@@ -2,8 +2,8 @@ import type { OptionalProtocol } from '../../base/optional-protocols.js';
 import type { Settings } from './settings.js';
 
 /**
- * Drops the settings that would open ports or connections for a disabled protocol, and adds a note about each. They are not errors, so that one line is enough
- * to switch a protocol off during an incident.
+ * Drops the settings that would open ports or connections for a disabled protocol, and adds a warning for each. They
+ * are not errors, so that one line is enough to disable a protocol during an incident.
  */
 export function withoutDisabledProtocols(settings: Settings): Settings {
   const { enabled, members, etcd, consul, eureka } = settings;

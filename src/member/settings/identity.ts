@@ -1,13 +1,13 @@
-/** Identities are derived from names, so that no member has to agree with another on a number first. */
+/** IDs are derived from names, so members need no coordination to agree on them. */
 import { createHash } from 'node:crypto';
 import type { ClusterId, MemberId } from '../../base/ids.js';
 
-/** Identity of the cluster of this name: 48 bits of a SHA-256, never 0. */
+/** The cluster ID: 48 bits of the SHA-256 of its name, never 0. */
 export function clusterIdOf(clusterName: string): ClusterId {
   return digest48(`cluster\0${clusterName}`) as ClusterId;
 }
 
-/** Identity of a member: 48 bits of a SHA-256 over both names, never 0. Equal names in two clusters give two identities. */
+/** The member ID: 48 bits of the SHA-256 of the cluster and member names, never 0. */
 export function memberIdOf(clusterName: string, memberName: string): MemberId {
   return digest48(`member\0${clusterName}\0${memberName}`) as MemberId;
 }

@@ -1,4 +1,4 @@
-/** What `quorate invite` writes for a new member: all that its machine needs, in one file. */
+/** The join file that `quorate invite` writes. It contains everything that a new member's host needs. */
 import { readFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
@@ -14,11 +14,11 @@ const schema = z.object({
   /** "host:port" */
   client: text,
   peer: text,
-  /** Client addresses of members that let it in; none: it founds the cluster. */
+  /** Client addresses of the members to join through. If empty, this member bootstraps the cluster. */
   members: z.array(text),
-  /** Until when it may found it: a member that has lost its data must not found another one. */
+  /** Deadline for bootstrapping, so that a member that later loses its data does not bootstrap a second cluster. */
   foundsUntil: z.iso.datetime().optional(),
-  /** It is not made a voter. */
+  /** If true, the member is not promoted to voter. */
   stayLearner: z.boolean().optional(),
   cert: text,
   key: text,
@@ -26,20 +26,20 @@ const schema = z.object({
 });
 export type JoinFile = z.output<typeof schema>;
 
-/** @throws Error with a sentence that names the file */
+/** @throws Error with a message that names the file */
 export function readJoinFile(file: string): JoinFile {
   let content: string;
   try {
     content = readFileSync(file, 'utf8');
   } catch (error) {
-    throw new Error(`the join file ${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`);
+    throw new Error(`cannot read join file ${file}: ${error instanceof Error ? error.message : String(error)}`);
   }
   const parsed = schema.safeParse(parsedYaml(content));
-  if (!parsed.success) throw new Error(`${file} is not a join file: make one with "quorate invite"`);
+  if (!parsed.success) throw new Error(`${file} is not a join file: create one with "quorate invite"`);
   return parsed.data;
 }
 
-/** For a member that starts with it. @throws FatalError SETTINGS */
+/** Reads the join file at member startup. @throws FatalError SETTINGS */
 export function invitationIn(file: string): JoinFile {
   try {
     return readJoinFile(file);
@@ -50,12 +50,12 @@ export function invitationIn(file: string): JoinFile {
 
 export function joinFileText(content: JoinFile): string {
   const { name } = content;
-  return `# Member ${name} starts with this file: quorate member --join-file ${name}.join
-# It has the private key of ${name}: whoever reads it can act as this member.
+  return `# Start member ${name} with this file: quorate member --join-file ${name}.join
+# It contains the private key of ${name}: anyone who can read it can impersonate this member.
 ${stringify(content, { lineWidth: 0 })}`;
 }
 
-/** A new file in its place is a new certificate. */
+/** Replacing the join file rotates the certificate. */
 export function credentialsOfJoinFile(file: string): CredentialSource {
   const { name, client, peer } = readJoinFile(file);
   const [own, others] = [client, peer].map(parseAddress);

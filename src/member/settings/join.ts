@@ -1,4 +1,7 @@
-/** The settings of a member that joins a running cluster: who it is from the command line or a join file, all else from a settings file, if there is one. */
+/**
+ * Settings of a member that joins a running cluster. Its identity comes from the command line or a join file, and
+ * everything else from an optional settings file.
+ */
 import path from 'node:path';
 import { credentialsOfJoinFile, invitationIn } from './join-file.js';
 import { loadSettings, parseSettings, type Settings } from './settings.js';
@@ -8,18 +11,18 @@ export interface Newcomer {
   /** "host:port" */
   readonly client: string;
   readonly peer: string;
-  /** Undefined: it answers no DNS queries. */
+  /** Undefined if the member does not serve DNS. */
   readonly dns?: string | undefined;
-  /** Undefined: there is no port for probes. */
+  /** Undefined if there is no probe port. */
   readonly probes?: string | undefined;
-  /** Undefined: ZooKeeper's clients have no port of their own. */
+  /** Undefined if there is no dedicated ZooKeeper port. */
   readonly zookeeper?: string | undefined;
-  /** Directory that its own data directory is made in. */
+  /** Parent of the member's data directory. */
   readonly data: string | undefined;
   readonly insecure: boolean;
-  /** For timers, retention, DNS and log; its members and its cluster do not count. */
+  /** Supplies timers, retention, DNS and log settings. Its `members` and `cluster` are ignored. */
   readonly settingsPath: string | undefined;
-  /** Where its certificate is, and the name of its cluster. */
+  /** The join file, which supplies the certificate and the cluster name. */
   readonly joinFile?: string | undefined;
 }
 
@@ -27,7 +30,7 @@ export interface Newcomer {
 export function joinSettings(newcomer: Newcomer): Settings {
   const { name, client, peer, dns, probes, zookeeper, settingsPath, joinFile } = newcomer;
   const invitation = joinFile === undefined ? undefined : invitationIn(joinFile);
-  // Settings need not repeat what a join file says.
+  // The settings file may omit fields that the join file provides.
   const assumed = invitation && { cluster: invitation.cluster, members: [{ name, client, peer }], tls: {} };
   const base = settingsPath === undefined ? undefined : loadSettings(settingsPath, assumed);
   const insecure = newcomer.insecure || (base?.insecure ?? false);

@@ -1,21 +1,21 @@
-/** A member may be reached at an address that its machine does not have: behind NAT, or by the published ports of a container. */
+/** Supports --listen, for a member whose advertised address is not local: behind NAT, or in a container. */
 import { formatAddress, isLoopback, parseAddress } from '../../base/address.js';
 import { present } from '../../base/assert.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Settings } from './settings.js';
 
-/** @throws FatalError SETTINGS when that would open a member without certificates to other machines */
+/** @throws FatalError SETTINGS if the listen address would expose a member without TLS to other hosts */
 export function listeningOn(listenHost: string | undefined, settings: Settings): Settings {
   if (listenHost === undefined) return settings;
   if (settings.tls || settings.insecure || isLoopback(listenHost)) return { ...settings, listenHost };
   throw new FatalError(
-    `--listen ${listenHost} lets other machines in, and there are no certificates: start the member with a file of "quorate invite", set "tls: {}", or set "insecure: true" if the network is trusted`,
+    `--listen ${listenHost} accepts connections from other hosts, but TLS is not configured: start the member with a join file from "quorate invite", set "tls: {}", or set "insecure: true" if the network is trusted`,
     ExitCode.SETTINGS,
   );
 }
 
-/** What a member binds in order to be reached at `address`. */
+/** Returns the address to bind for the advertised `address`. */
 export function boundAddress(address: string, { listenHost }: Settings): string {
   if (listenHost === undefined) return address;
-  return formatAddress({ ...present(parseAddress(address), 'the settings are checked'), host: listenHost });
+  return formatAddress({ ...present(parseAddress(address), 'the settings were validated'), host: listenHost });
 }

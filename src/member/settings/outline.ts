@@ -1,4 +1,7 @@
-/** What a client needs of a settings file. To parse and check one takes longer than a call to the cluster, so that is done only when it has changed. */
+/**
+ * The part of a settings file that a client needs. It is cached, because parsing and validating the file takes longer
+ * than a request to the cluster.
+ */
 
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -8,7 +11,7 @@ import { fnv1a } from '../../base/hash.js';
 export interface Outline {
   /** Client addresses. */
   readonly endpoints: readonly string[];
-  /** The file of the CA that the members trust. */
+  /** Path of the CA certificate that the members trust. */
   readonly ca?: string | undefined;
 }
 
@@ -28,12 +31,12 @@ export async function outlineOf(file: string): Promise<Outline> {
   return outline;
 }
 
-/** All that an outline depends on. Undefined for a pipe, which can be read only once, and for what loadSettings will complain of. */
+/** Returns the cache key. Returns undefined for a pipe, which can be read only once, and for an unreadable file. */
 function keyOf(file: string): string | undefined {
   try {
     const stats = statSync(file);
     if (!stats.isFile()) return undefined;
-    // Not the text itself, which may hold passwords. Its hash tells apart two writes within one tick of the clock.
+    // Use a hash, because the text may contain passwords. The hash distinguishes two writes with the same ctime.
     return [path.resolve(file), process.env.HOME, stats.ino, stats.ctimeMs, fnv1a(readFileSync(file, 'latin1'))].join(
       '\0',
     );

@@ -1,4 +1,4 @@
-/** Finds the place in the file that a complaint is about. */
+/** Finds the line and column of a validation error. */
 import { type Document, isMap, isNode, isScalar, isSeq, type LineCounter } from 'yaml';
 
 export interface Position {
@@ -7,7 +7,8 @@ export interface Position {
 }
 
 /**
- * Line and column (from 1) of the field at `path`: of its value, of its key when `atKey`, or of the innermost part of the path that exists.
+ * Returns the 1-based position of the value at `path`, or of its key if `atKey` is set. Falls back to the deepest part
+ * of the path that exists.
  */
 export function positionOf(
   document: Document,

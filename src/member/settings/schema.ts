@@ -1,4 +1,4 @@
-/** The shape of cluster.yml. Texts complete the sentence "<file>:<line>:<column>: <field> …". */
+/** The schema of cluster.yml. Each message is appended to "<file>:<line>:<column>: <field>". */
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import { type Address, formatAddress, isHost, isLoopback, isUnspecified, parseAddress } from '../../base/address.js';
@@ -15,17 +15,17 @@ function section<Shape extends z.ZodRawShape>(shape: Shape) {
   const known = Object.keys(shape).join(', ');
   return z.strictObject(shape, {
     error(issue) {
-      if (issue.code === 'unrecognized_keys') return `is not a known field; the fields here are: ${known}`;
+      if (issue.code === 'unrecognized_keys') return `is not a known field; valid fields are: ${known}`;
       return issue.input === undefined ? undefined : `must be a section with the fields: ${known}`;
     },
   });
 }
 
 const name = z
-  .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be a text; put it in quotes') })
+  .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be a string; put it in quotes') })
   .regex(
     /^[A-Za-z0-9][A-Za-z0-9._-]*$/,
-    'must begin with an ASCII letter or digit (a to z, A to Z, 0 to 9) and go on with those, ".", "_" or "-"',
+    'must start with an ASCII letter or digit and contain only ASCII letters, digits, ".", "_" and "-"',
   )
   .max(limits.nameLength, `must not be longer than ${limits.nameLength} characters`);
 
@@ -37,16 +37,16 @@ const address = z
     context.addIssue({
       code: 'custom',
       message: parsed
-        ? `must name one host that the others can connect to, not ${text}`
+        ? `must be a specific host that others can connect to, not ${text}`
         : `must be host:port with a port from 1 to 65535, such as 127.0.0.1:7101, not "${text}"`,
     });
     return z.NEVER;
   });
 
-/** All members of a machine share it, and nothing there is encrypted. */
+/** An address that all members on a host share. It must be loopback because it has no TLS. */
 const loopbackAddress = address.refine(
   ({ host }) => isLoopback(host),
-  'must be a loopback address, such as 127.0.0.1:8500: programs elsewhere use the client addresses',
+  'must be a loopback address, such as 127.0.0.1:8500: remote clients use the client addresses',
 );
 
 function duration(least: string, most: string) {
@@ -102,7 +102,7 @@ function sizeOrAuto(least: string, most: string) {
     error: (issue) =>
       issue.input === undefined
         ? undefined
-        : `must be auto, or between ${least} and ${most}: a number and its unit, such as ${least}`,
+        : `must be auto or a size between ${least} and ${most}, with a unit, such as ${least}`,
   });
 }
 
@@ -160,7 +160,7 @@ const file = (what: string) =>
     .string({ error: (issue) => (issue.input === undefined ? undefined : `must be the path of ${what}`) })
     .min(1, `must be the path of ${what}`);
 
-/** An address, or all that begin alike: 10.0.0.0/8. */
+/** An IP address or a CIDR block, such as 10.0.0.0/8. */
 const addresses = z.string({ error: 'must be an address; put it in quotes' }).refine((text) => {
   const [host = '', bits, ...more] = text.split('/');
   const longest = { 4: 32, 6: 128 }[isIP(host)] ?? -1;
@@ -190,15 +190,15 @@ const checks = section({
 const tls = section({
   cert: file('a certificate').default(`certs/${memberPlaceholder}.crt`),
   key: file('a key').default(`certs/${memberPlaceholder}.key`),
-  ca: file('the certificate of the CA').default('certs/ca.crt'),
+  ca: file('the CA certificate').default('certs/ca.crt'),
   clients: choice(['none', 'optional', 'required']).default('none'),
   plain: addressList.optional(),
   members: choice(['accept', 'prefer', 'require']).default('require'),
   names: z
-    .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be a text') })
+    .string({ error: (issue) => (issue.input === undefined ? undefined : 'must be a string') })
     .refine(
       (text) => text.split(memberPlaceholder).length === 2,
-      `must have ${memberPlaceholder} in it once, such as "${memberPlaceholder}.quorate.example.com"`,
+      `must contain ${memberPlaceholder} exactly once, such as "${memberPlaceholder}.quorate.example.com"`,
     )
     .optional(),
 });
@@ -213,7 +213,7 @@ const dns = section({
 const originHelp = 'must be an origin as browsers send it, such as https://admin.example.com or http://localhost:3000';
 const origin = z
   .string({ error: originHelp })
-  .refine((text) => !text.includes('*'), 'must name one origin: with "*" any web page could write to the cluster')
+  .refine((text) => !text.includes('*'), 'must be a specific origin: with "*" any web page could write to the cluster')
   .refine((text) => /^https?:/.test(text) && URL.canParse(text) && new URL(text).origin === text, originHelp);
 
 const enabled = z.boolean({ error: 'must be true or false' }).default(true);
@@ -230,17 +230,17 @@ const consul = section({
   address: loopbackAddress.optional(),
   dns: loopbackAddress.optional(),
   datacenter: z
-    .string({ error: 'must be a text' })
+    .string({ error: 'must be a string' })
     .regex(/^[a-z0-9_-]{1,63}$/, 'must have 1 to 63 characters a-z, 0-9, - and _')
     .default('dc1'),
   namespace: name.default('default'),
   connections: count(1).default(limits.consulConnections),
 });
 
-/** The sentence does not repeat it: it may hold a password. */
+/** The error message omits the URL, because it may contain a password. */
 const serviceUrl = z.url({
   protocol: /^https?$/,
-  error: 'must be the service URL of an Eureka server, such as http://eureka.example.com:8761/eureka/',
+  error: 'must be the service URL of a Eureka server, such as http://eureka.example.com:8761/eureka/',
 });
 
 const eureka = section({
@@ -248,7 +248,10 @@ const eureka = section({
   namespace: name.default('default'),
   peers: z
     .array(
-      serviceUrl.refine((url) => !/,\s*https?:/.test(url), 'must be one URL: give each server an entry of its own'),
+      serviceUrl.refine(
+        (url) => !/,\s*https?:/.test(url),
+        'must be a single URL: list each server as a separate entry',
+      ),
       { error: 'must be a list of service URLs' },
     )
     .default([]),
@@ -290,7 +293,7 @@ const log = section({
   format: choice(['auto', 'json', 'pretty']).default('auto'),
 });
 
-/** The whole file, resolved but for identities and paths. */
+/** The schema of the whole file. IDs and paths are resolved later. */
 export const settingsSchema = section({
   cluster: name,
   members,
@@ -330,13 +333,13 @@ export type SettingsFile = z.output<typeof settingsSchema>;
 function checkNames(members: SettingsFile['members'], context: Issues): void {
   const seen = new Set<string>();
   members.forEach((member, i) => {
-    // Names become directories, and some file systems do not tell N1 from n1.
+    // Names become directory names, and some file systems are case-insensitive.
     const folded = member.name.toLowerCase();
     if (seen.has(folded)) {
       context.addIssue({
         code: 'custom',
         path: ['members', i, 'name'],
-        message: `is "${member.name}", which another member is called already; names must differ in more than case`,
+        message: `is "${member.name}", which another member already uses; names must be unique, ignoring case`,
       });
     }
     seen.add(folded);
@@ -354,15 +357,15 @@ function checkAddresses(members: SettingsFile['members'], mayBeReached: boolean,
       const same = text.toLowerCase().replace(/^localhost:/, '127.0.0.1:');
       const owner = seen.get(same);
       if (owner !== undefined) {
-        context.addIssue({ code: 'custom', path, message: `is ${text}, which is ${owner} already` });
+        context.addIssue({ code: 'custom', path, message: `is ${text}, which is already ${owner}` });
       }
       seen.set(same, `the ${port} address of ${member.name}`);
-      // Probes may look from elsewhere: there is nothing there to protect.
+      // The probe port exposes nothing sensitive, so it may be reachable without TLS.
       if (!mayBeReached && port !== 'probes' && !isLoopback(address.host)) {
         context.addIssue({
           code: 'custom',
           path,
-          message: `is ${text}, which other machines can reach, and there are no certificates: make them with "quorate certs ca" and "quorate certs member ${member.name} ${address.host}" and set "tls: {}", use a loopback address, or set "insecure: true" if the network is trusted`,
+          message: `is ${text}, which other hosts can reach, but TLS is not configured: create certificates with "quorate certs ca" and "quorate certs member ${member.name} ${address.host}" and set "tls: {}", use a loopback address, or set "insecure: true" if the network is trusted`,
         });
       }
     }
@@ -375,7 +378,7 @@ function checkTls({ tls, insecure }: Pick<SettingsFile, 'tls' | 'insecure'>, con
     code: 'custom',
     path: ['insecure'],
     message:
-      'is true, which lets programs in without TLS, and tls.clients asks all of them for a certificate: choose one',
+      'is true, which allows clients without TLS, but tls.clients requires a certificate from every client: choose one',
   });
 }
 
@@ -384,6 +387,6 @@ function checkTimers(raft: SettingsFile['raft'], context: Issues): void {
   context.addIssue({
     code: 'custom',
     path: ['raft', 'heartbeat'],
-    message: `is ${formatDuration(raft.heartbeat)}, which must be less than a third of raft.election (${formatDuration(raft.election)}), so that two lost heartbeats do not depose a leader`,
+    message: `is ${formatDuration(raft.heartbeat)}, which must be less than a third of raft.election (${formatDuration(raft.election)}), so that two lost heartbeats do not trigger an election`,
   });
 }

@@ -1,4 +1,4 @@
-/** cluster.yml as the parts want it: checked, with every default filled in. */
+/** Loads cluster.yml, validates it and fills in the defaults. */
 
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -24,18 +24,18 @@ export interface MemberSettings {
   readonly clientAddress: string;
   /** "host:port" where the other members connect. */
   readonly peerAddress: string;
-  /** "host:port" where it answers DNS queries; undefined: nowhere. */
+  /** "host:port" for DNS queries, if any. */
   readonly dnsAddress?: string | undefined;
-  /** "host:port" of a port without TLS that tells how it is; undefined: there is none. */
+  /** "host:port" of the plaintext port for health probes and metrics, if any. */
   readonly probesAddress?: string | undefined;
-  /** "host:port" of a port for ZooKeeper's clients alone; undefined: there is none. */
+  /** "host:port" of the dedicated ZooKeeper port, if any. */
   readonly zookeeperAddress?: string | undefined;
   /** Absolute path of this member's own data directory. */
   readonly dataDirectory: string;
 }
 
 export interface SnapshotSettings {
-  /** Absolute path of the directory that holds one for each member. */
+  /** Absolute path of the directory that has one subdirectory per member. */
   readonly directory: string;
   readonly everyMs: number;
   readonly keep: number;
@@ -49,16 +49,16 @@ export interface Settings {
   /** Absolute path of the directory that holds the data directories. */
   readonly directory: string;
   readonly members: readonly MemberSettings[];
-  /** IP address on which the ports for clients, members and probes are bound; undefined: on the hosts of their addresses. */
+  /** IP address to bind the client, peer and probe ports to. By default each binds to the host in its address. */
   readonly listenHost?: string;
-  /** The operator accepts addresses that other machines can reach although nothing is encrypted. */
+  /** Allows non-loopback addresses without TLS. */
   readonly insecure: boolean;
-  /** Undefined: nothing is encrypted. */
+  /** Undefined if TLS is disabled. */
   readonly tls: (TlsSettings & { readonly caFile?: string }) | undefined;
-  /** Bytes of data that a member takes (core/machine/footprint.ts); undefined: as many as V8's heap has room for. */
+  /** The memory quota for data (core/machine/footprint.ts). If undefined, it is derived from the V8 heap limit. */
   readonly quotaBytes: number | undefined;
   readonly limits: ConfiguredLimits & {
-    /** Undefined: a share of the connections that the process has file descriptors for. */
+    /** If undefined, the limit is a share of the connections that the process has file descriptors for. */
     readonly connectionsPerAddress: number | undefined;
   };
   readonly raft: {
@@ -67,63 +67,65 @@ export interface Settings {
     readonly electionMs: number;
   };
   readonly retention: {
-    /** Age after which old revisions are compacted; undefined: never by itself. */
+    /** Age at which old revisions are compacted. Undefined disables automatic compaction. */
     readonly compactionMs: number | undefined;
-    /** Age after which the history of a deleted document is purged; undefined: never by itself. */
+    /** Age at which the history of a deleted document is purged. Undefined disables purging. */
     readonly deletedDocumentsMs: number | undefined;
-    /** Most bytes of log that are kept for members that lack it. */
+    /** Maximum size of the Raft log retained for lagging members. */
     readonly logBytes: number;
   };
   readonly http: {
-    /** Names under which members are reached beside their addresses, and whose web pages may call them. */
+    /** Additional host names of the members. Web pages from these hosts pass the origin check. */
     readonly hosts: readonly string[];
   };
   readonly dns: {
-    /** Namespace of the services in names that have none. */
+    /** Namespace for DNS names that do not include one. */
     readonly namespace: string;
-    /** How long resolvers may keep an answer, whole seconds. */
+    /** TTL of DNS records, in whole seconds. */
     readonly ttlSeconds: number;
   };
   readonly enabled: EnabledProtocols;
   readonly etcd: {
-    /** How long a watch with progress_notify is silent. */
+    /** Interval of progress notifications on an idle watch with progress_notify. */
     readonly progressMs: number;
-    /** Of the web pages that may call the JSON gateway. */
+    /** Origins that may call the JSON gateway. */
     readonly origins: readonly string[];
-    /** For the metrics, those of the native API too. */
+    /** Whether to record request latency metrics. Also applies to the native API. */
     readonly timesCalls: boolean;
   };
   readonly consul: {
-    /** "host:port" that the members of a machine share for Consul's clients, and the same for DNS; undefined: there is none. */
+    /**
+     * "host:port" of the Consul HTTP port that the members on a host share, if any. `dnsAddress` is the same for DNS.
+     */
     readonly address: string | undefined;
     readonly dnsAddress: string | undefined;
     readonly datacenter: string;
-    /** Of its services. */
+    /** Namespace of the Consul services. */
     readonly namespace: string;
-    /** That one address may have open there. */
+    /** Maximum number of connections from one IP address to `address`. */
     readonly connections: number;
   };
-  /** Where health checks may connect. Undefined: anywhere. */
+  /** Allowed targets of health checks. Undefined allows any target. */
   readonly checks?: SettingsFile['checks'];
   readonly eureka: Omit<SettingsFile['eureka'], 'enabled'>;
   readonly audit: Pick<SettingsFile['audit'], 'mode' | 'reads' | 'files'> & {
-    /** Absolute path of the directory that holds one for each member; undefined: each has it in its data directory. */
+    /** Absolute path of the directory that has one subdirectory per member. By default the data directory is used. */
     readonly directory: string | undefined;
     readonly fileBytes: number;
   };
-  /** Undefined: none are scheduled. */
+  /** Undefined if no backups are scheduled. */
   readonly snapshots: SnapshotSettings | undefined;
-  /** Absolute path of the file of master keys, which need not exist. */
+  /** Absolute path of the master key file, which need not exist. */
   readonly keyFile: string;
   readonly log: SettingsFile['log'];
-  /** What a member should say about them when it starts. */
+  /** Warnings about the settings, which the member logs at startup. */
   readonly notes: readonly string[];
 }
 
 /**
- * Reads and checks a settings file.
- * @param assumed fields that the file may leave out
- * @throws FatalError SETTINGS: one sentence with file, line, column and field
+ * Reads and validates a settings file.
+ * @param defaults values for fields that the file may omit
+ * @throws FatalError SETTINGS with the file, line, column and field
  */
 export function loadSettings(file: string, assumed?: object): Settings {
   const { text, problem } = readPeopleText(readBytes(file));
@@ -131,9 +133,9 @@ export function loadSettings(file: string, assumed?: object): Settings {
 }
 
 /**
- * Checks the text of a settings file.
- * @param file its path, for messages and for the data directory that is relative to it
- * @param problem what kept some of it from being read, as readPeopleText() says it
+ * Parses and validates the text of a settings file.
+ * @param file the path, used in messages and to resolve relative paths
+ * @param problem the text encoding problem found while reading the file, if any
  * @throws FatalError SETTINGS
  */
 export function parseSettings(text: string, file: string, problem?: string, assumed?: object): Settings {
@@ -171,7 +173,10 @@ function pathAt(field: string[], written: string, document: Document, lines: Lin
   }
 }
 
-/** Comments may be garbled, and a folder of a garbled name that holds data already: version 0.1.0 made it. */
+/**
+ * Rejects values with encoding errors. Comments are exempt, and so is a garbled directory name that already holds data,
+ * because version 0.1.0 created such directories.
+ */
 function refuseGarbled(document: Document, lines: LineCounter, file: string, problem: string): void {
   const folder = path.dirname(path.resolve(file));
   visit(document, {
@@ -190,7 +195,7 @@ function readBytes(file: string): Uint8Array {
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
     const what = reason === 'ENOENT' ? 'does not exist' : `cannot be read (${reason})`;
-    throw refused(`${file}: this settings file ${what}; name another one with --settings`, error);
+    throw refused(`${file}: this settings file ${what}; specify another one with --settings`, error);
   }
 }
 
@@ -213,7 +218,7 @@ function contentsOf(document: Document, lines: LineCounter, file: string): unkno
   }
 }
 
-/** The complaint that stands first in the file. */
+/** Formats the validation error that comes first in the file. */
 function firstComplaint(error: z.ZodError, document: Document, lines: LineCounter, file: string): string {
   const complaints = error.issues.map((issue) => {
     const unknown = issue.code === 'unrecognized_keys';
@@ -227,7 +232,7 @@ function firstComplaint(error: z.ZodError, document: Document, lines: LineCounte
   return `${file}:${first.line}:${first.column}: ${field} ${first.message}`;
 }
 
-/** "members[1].peer" */
+/** Formats a field path, such as "members[1].peer". */
 function nameOf(field: readonly PropertyKey[]): string {
   return field
     .map((step, i) => (typeof step === 'number' ? `[${step}]` : `${i > 0 ? '.' : ''}${String(step)}`))

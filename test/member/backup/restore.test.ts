@@ -35,7 +35,9 @@ test('a snapshot that the members have no memory for is refused, and nothing is 
   const settings = parseSettings(`cluster: fresh\n${members}\n`, path.join(directory, 'cluster.yml'));
   const restore = (mostBytes: number) =>
     restoreSnapshot({ file, settings, name: undefined, data: undefined, mostBytes });
-  await expect(restore(300)).rejects.toThrow(/needs about 1 MiB of each member's memory, and on this machine there is/);
+  await expect(restore(300)).rejects.toThrow(
+    /needs about 1 MiB of memory per member, but only \d+ MiB is available on this host/,
+  );
   expect(await readdir(directory)).toEqual(['full.snapshot']);
   const { summary } = await restore(2_000);
   expect(summary.memoryBytes).toBeGreaterThan(300);

@@ -75,7 +75,7 @@ it('removes nothing for a file that cannot be read back, and has an alarm until 
   const schedule = start();
   expect(await schedule.turn()).toBe(60_000);
   expect(await files()).toEqual(old);
-  expect(alarms.list).toMatchObject([{ kind: 'snapshot', message: expect.stringContaining('cannot be understood') }]);
+  expect(alarms.list).toMatchObject([{ kind: 'snapshot', message: expect.stringContaining('cannot be decoded') }]);
   replica.openImage = openImage;
   await schedule.turn();
   expect(alarms.list).toEqual([]);
@@ -87,7 +87,7 @@ it('saves nothing of a member that differs or is cut off, and stops at once', as
   replica.differsFromMajority = true;
   const schedule = start();
   await schedule.turn();
-  expect(alarms.list[0]?.message).toContain('its data differ');
+  expect(alarms.list[0]?.message).toContain('data has diverged');
   replica.differsFromMajority = false;
   let barriers = 0;
   replica.readBarrier = (_deadline, done) => {

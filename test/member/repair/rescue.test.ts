@@ -240,8 +240,8 @@ test('what is no data directory is refused, and no file is made', async () => {
   const directory = await directories.make();
   await mkdir(directory);
   const file = path.join(path.dirname(directory), 'rescued.snapshot');
-  await expect(rescue(directory, file, '0')).rejects.toThrow('holds no files of a member');
-  await expect(rescue(path.join(directory, 'none'), file, '0')).rejects.toThrow('there is no such file or directory');
+  await expect(rescue(directory, file, '0')).rejects.toThrow('is not a data directory');
+  await expect(rescue(path.join(directory, 'none'), file, '0')).rejects.toThrow('no such file or directory');
   expect(await readdir(path.dirname(directory))).toEqual(['db']);
 });
 
@@ -250,7 +250,7 @@ test('the directory of a member that runs is left alone', async () => {
   const solo = await Solo.open(directory);
   await solo.apply(put('a', '1'));
   const file = path.join(path.dirname(directory), 'rescued.snapshot');
-  await expect(rescue(directory, file, '0')).rejects.toThrow(/in use by a member that runs/);
+  await expect(rescue(directory, file, '0')).rejects.toThrow(/in use by a running member/);
   await solo.close();
   expect((await rescue(directory, file, '0')).isComplete).toBe(true);
 });

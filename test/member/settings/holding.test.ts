@@ -12,6 +12,6 @@ test('the settings say how much data a member takes, or else its heap does', () 
 
 test('a quota that the heap has no room for is refused, with the heap that has', () => {
   expect(() => holdingOf(2_000 * MiB, 1_000 * MiB)).toThrow(
-    /^the quota is 2000 MiB, and V8's heap of 1000 MiB has room for \d+ MiB of data: lower the quota, or start the member with NODE_OPTIONS=--max-old-space-size=\d+$/,
+    /^the quota is 2000 MiB, but the V8 heap of 1000 MiB can hold only \d+ MiB of data: lower the quota, or start the member with NODE_OPTIONS=--max-old-space-size=\d+$/,
   );
 });

@@ -15,5 +15,5 @@ test.each([
 });
 
 test('--listen does not open a member without certificates to other machines', () => {
-  expect(() => listeningOn('0.0.0.0', settingsWith(''))).toThrow('there are no certificates');
+  expect(() => listeningOn('0.0.0.0', settingsWith(''))).toThrow('TLS is not configured');
 });

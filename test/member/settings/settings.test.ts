@@ -107,7 +107,7 @@ describe('values', () => {
   it.each([
     ['requestBuffers: 1MiB', 'limits.requestBuffers must be'],
     ['requestElements: 10', 'limits.requestElements must be at least 5000'],
-    ['watchMemory: 12', 'limits.watchMemory must be auto, or between 1MiB and'],
+    ['watchMemory: 12', 'limits.watchMemory must be auto or a size between 1MiB and'],
     ['connectionsPerAddress: 0', 'limits.connectionsPerAddress must be'],
     ['consulRecord: 1MiB', 'limits.consulRecord must be between 4KiB and 512KiB'],
   ])('rejects the limit %s', (field, message) => {
@@ -170,15 +170,12 @@ describe('DNS', () => {
   });
 
   it.each([
-    [withDns('127.0.0.1:7101'), 'members[1].dns is 127.0.0.1:7101, which is the client address of n1 already'],
-    [withDns('10.0.0.1:53'), 'members[1].dns is 10.0.0.1:53, which other machines can reach'],
+    [withDns('127.0.0.1:7101'), 'members[1].dns is 127.0.0.1:7101, which is already the client address of n1'],
+    [withDns('10.0.0.1:53'), 'members[1].dns is 10.0.0.1:53, which other hosts can reach'],
     [withDns('53'), 'members[1].dns must be host:port'],
     [`${minimal}dns: { ttl: 6s }\n`, 'dns.ttl must be between 0s and 5s, not 6s'],
     [`${minimal}dns: { ttl: 500ms }\n`, 'dns.ttl must be whole seconds'],
-    [
-      `${minimal}dns: { namespace: a/b }\n`,
-      'dns.namespace must begin with an ASCII letter or digit (a to z, A to Z, 0 to 9)',
-    ],
+    [`${minimal}dns: { namespace: a/b }\n`, 'dns.namespace must start with an ASCII letter or digit and contain only'],
   ])('is refused when it is wrong', (text, expected) => {
     expect(refusal(text)).toContain(expected);
   });
@@ -231,14 +228,18 @@ describe('complaints name file, line, column and field', () => {
     ['a missing section', 'cluster: quorate\n', /^c\.yml:1:1: members is missing/],
     ['an empty file', '', /^c\.yml:1:1: cluster is missing/],
     ['a list in place of the file', '- a\n', /^c\.yml:1:1: the file must be a section with the fields: cluster/],
-    ['a number for a name', minimal.replace('cluster: quorate', 'cluster: 7'), /^c\.yml:1:10: cluster must be a text/],
+    [
+      'a number for a name',
+      minimal.replace('cluster: quorate', 'cluster: 7'),
+      /^c\.yml:1:10: cluster must be a string/,
+    ],
     ['a duplicate name', minimal.replace('n3', 'n1'), /^c\.yml:5:13: members\[2\]\.name is "n1", which another member/],
     ['names that differ in case', minimal.replace('n3', 'N1'), /^c\.yml:5:13: members\[2\]\.name is "N1"/],
-    ['a name with a slash', minimal.replace('n3', '../n3'), /^c\.yml:5:13: members\[2\]\.name must begin with/],
+    ['a name with a slash', minimal.replace('n3', '../n3'), /^c\.yml:5:13: members\[2\]\.name must start with/],
     [
       'a duplicate address',
       minimal.replace('7203', '7101'),
-      /^c\.yml:5:47: members\[2\]\.peer is 127\.0\.0\.1:7101, which is the client address of n1 already/,
+      /^c\.yml:5:47: members\[2\]\.peer is 127\.0\.0\.1:7101, which is already the client address of n1/,
     ],
     [
       'one address under two names',
@@ -263,7 +264,7 @@ describe('complaints name file, line, column and field', () => {
     [
       'an address nobody can connect to',
       minimal.replace('127.0.0.1:7101', '0.0.0.0:7101'),
-      /members\[0\]\.client must name one host/,
+      /members\[0\]\.client must be a specific host/,
     ],
     [
       'a number for a duration',
@@ -311,7 +312,9 @@ describe('complaints name file, line, column and field', () => {
   });
 
   it.each(['0', '-1MiB', '512', '1KiB', 'much', '[]'])('a quota of %s', (quota) => {
-    expect(refusal(`${minimal}quota: ${quota}\n`)).toMatch(/^c\.yml:6:8: quota must be auto, or between 1MiB and/);
+    expect(refusal(`${minimal}quota: ${quota}\n`)).toMatch(
+      /^c\.yml:6:8: quota must be auto or a size between 1MiB and/,
+    );
   });
 
   it('reports the complaint that stands first in the file', () => {
@@ -322,7 +325,7 @@ describe('complaints name file, line, column and field', () => {
     const text = minimal.replace(`${door}: 127.0.0.1`, `${door}: 10.0.0.7`);
     const sentence = refusal(text);
     expect(sentence).toMatch(
-      new RegExp(`^c\\.yml:3:\\d+: members\\[0\\]\\.${door} is 10\\.0\\.0\\.7:7\\d01, which other machines can reach`),
+      new RegExp(`^c\\.yml:3:\\d+: members\\[0\\]\\.${door} is 10\\.0\\.0\\.7:7\\d01, which other hosts can reach`),
     );
     expect(sentence).toContain('insecure: true');
   });
@@ -344,7 +347,7 @@ describe('the file itself', () => {
   it('is named when it does not exist', () => {
     const file = path.join(directory, 'none.yml');
     expect(complaint(() => loadSettings(file))).toBe(
-      `${file}: this settings file does not exist; name another one with --settings`,
+      `${file}: this settings file does not exist; specify another one with --settings`,
     );
   });
 

@@ -27,8 +27,8 @@ test.each([
   ['tls: { clients: some }', /tls\.clients must be one of: none, optional, required/],
   ['tls: { plain: [10.0.0.0/33] }', /tls\.plain\[0\] must be an IP address or a network/],
   ['tls: { plain: [host] }', /tls\.plain\[0\] must be an IP address or a network/],
-  ['tls: { names: n1.example.com }', /tls\.names must have \{member\} in it once/],
-  ['insecure: true\ntls: { clients: required }', /insecure is true, which lets programs in without TLS/],
+  ['tls: { names: n1.example.com }', /tls\.names must contain \{member\} exactly once/],
+  ['insecure: true\ntls: { clients: required }', /insecure is true, which allows clients without TLS/],
 ])('%s is refused', (text, words) => {
   expect(() => read(text)).toThrow(words);
 });
@@ -60,7 +60,7 @@ describe('with files', () => {
     const { tls } = read(`tls: { ${files} }`);
     if (!tls) throw new Error('there is TLS');
     expect(() => openMemberTls(tls, 'test', 'n2', silentLog)).toThrow(
-      /^tls\.cert is .*n2\.crt, which does not exist: make it with "quorate certs member n2 ADDRESS"$/,
+      /^tls\.cert is .*n2\.crt, which does not exist: create it with "quorate certs member n2 ADDRESS"$/,
     );
   });
 });
@@ -80,7 +80,7 @@ test('a join file has all that a member needs', async () => {
   expect(clusterName).toBe('shop');
   expect(tls?.credentialsOf('n2').read()).toMatchObject({ cert: content.cert, key: content.key, ca: content.ca });
   await writeFile(file, 'cluster: shop\n');
-  expect(() => joinSettings(newcomer)).toThrow(/n2\.join is not a join file: make one with "quorate invite"/);
+  expect(() => joinSettings(newcomer)).toThrow(/n2\.join is not a join file: create one with "quorate invite"/);
 });
 
 test('settings beside a join file need not name the cluster and its members', async () => {
