@@ -1,9 +1,12 @@
 import type { Socket } from 'node:net';
 
-/** The part of a limit that one address gets. It is most of it, since many clients can share an address: behind NAT or a proxy, or on loopback. */
+/**
+ * The fraction of a limit that one IP address may use. It is large because many clients can share an address: behind
+ * NAT or a proxy, or on loopback.
+ */
 export const addressShare = 3 / 4;
 
-/** A number for each IP address. Addresses at 0 take no memory. */
+/** A counter per IP address. Counters at 0 are removed. */
 export class AddressCounts {
   private readonly counts = new Map<string, number>();
 
@@ -17,7 +20,7 @@ export class AddressCounts {
     else this.counts.delete(address);
   }
 
-  /** Counts a connection until it closes. @returns false if its address has the maximum already */
+  /** Counts a connection until it closes. @returns false if its address is already at the limit */
   admit(socket: Socket, max: number): boolean {
     const { remoteAddress = '' } = socket;
     if (this.of(remoteAddress) >= max) return false;

@@ -1,11 +1,13 @@
-/** The heap that watches and open requests take, by estimate, shared out so that no connection and no address can use all of it. */
+/**
+ * Tracks the estimated heap used by watches and in-flight requests, so that no connection or address can use it all.
+ */
 
 import type { Socket } from 'node:net';
 import { watchMemoryFull } from '../../base/limit-errors.js';
 import { AddressCounts, addressShare } from './address-counts.js';
 
 const connectionShare = 1 / 2;
-/** The rest of each share is kept for short requests, which must still work when watches have taken all they can. */
+/** The rest of each share is reserved for short requests, which must still work when watches are at their limit. */
 const longLivedShare = 7 / 8;
 
 export class CallMemory {
@@ -25,7 +27,7 @@ export class CallMemory {
   }
 }
 
-/** One connection's part. Whoever takes bytes releases them. */
+/** One connection's memory account. The caller that reserves bytes must release them. */
 export class MemoryAccount {
   private bytes = 0;
   private readonly address: string;
@@ -37,7 +39,7 @@ export class MemoryAccount {
     this.address = socket.remoteAddress ?? '';
   }
 
-  /** @returns false if there is no room; then nothing was taken */
+  /** @returns false, without reserving anything, if a limit would be exceeded */
   tryTake(bytes: number, isLongLived: boolean): boolean {
     const { all, address } = this;
     const max = isLongLived ? all.maxBytes * longLivedShare : all.maxBytes;
@@ -49,7 +51,7 @@ export class MemoryAccount {
     return fits;
   }
 
-  /** For a watch, or a request that may wait for long. @throws QuorateError OVERLOADED */
+  /** Reserves memory for a watch or a long-running request. @throws QuorateError OVERLOADED */
   take(bytes: number): void {
     if (!this.tryTake(bytes, true)) throw watchMemoryFull(this.all.maxBytes);
   }

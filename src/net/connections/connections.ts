@@ -1,9 +1,10 @@
 /**
- * The connections of others to this process, on all of its ports. Each takes one of the files that the process may have open, and the database, the logs and
- * the connections to other members need some, too: so there is room for a number of them, and who does nothing makes way for who does.
+ * Limits inbound connections across all ports. Each connection uses a file descriptor, and so do the database, the logs
+ * and outbound peer connections. At the limit, idle connections are evicted in favor of busy ones.
  *
- * A new one is inactive until it asks for something. When there are too many of those the first that came is the first to go: however many connect and say
- * nothing, none that works is closed for them. One that asks becomes active; when there is no room, the one that has rested longest makes way.
+ * A connection is inactive until its first request. Excess inactive connections are closed oldest first, so a flood of
+ * silent connections never displaces an active one. If a connection becomes active while there is no capacity, the
+ * longest-idle active connection is evicted.
  */
 
 import type { Socket } from 'node:net';
@@ -13,36 +14,36 @@ import { type Log, silentLog } from '../../base/log.js';
 import { moreFiles } from '../../base/open-files.js';
 import { AddressCounts, addressShare } from './address-counts.js';
 
-/** One over which something was asked for. */
+/** A connection that has sent at least one request. */
 export interface ActiveConnection {
-  /** Since when nothing is under way for it, by performance.now(); undefined: something is. */
+  /** The performance.now() time at which the connection became idle. Undefined while a request is in flight. */
   restingSince(): number | undefined;
-  /** Ends the connection in order, as far as its protocol can. */
+  /** Closes the connection as gracefully as its protocol allows. */
   leave(): void;
 }
 
-/** What a connection has of the room. */
+/** A connection's place within the connection limit. */
 export interface Slot {
   /**
-   * Its first request has come.
-   * @returns false when everybody else works: it must be refused
+   * Activates the connection on its first request.
+   * @returns false if all other connections are busy, in which case the request must be rejected
    */
   ask(connection: ActiveConnection): boolean;
-  /** Why ask() has returned false. */
+  /** The reason why activate() returned false. */
   rejection(): string;
 }
 
 export interface ConnectionsOptions {
-  /** Of all ports together. */
+  /** The connection limit across all ports. */
   readonly room: number;
-  /** Active connections from one IP address; by default a share of the room. */
+  /** Maximum number of active connections from one IP address. Defaults to a share of the total limit. */
   readonly perAddress?: number | undefined;
   readonly log: Log;
 }
 
 export class Connections {
   readonly room: number;
-  /** Those that made way: they had asked for nothing, had rested longest, or came when all others worked. */
+  /** Counts of closed connections: never sent a request, idle for longest, or rejected because all others were busy. */
   readonly closed = { silent: 0, resting: 0, refused: 0 };
   private readonly inactive = new Map<Socket, 'silent' | 'leaving'>();
   private readonly active = new Map<
@@ -51,7 +52,7 @@ export class Connections {
   >();
   private readonly activeByAddress = new AddressCounts();
   readonly perAddress: number;
-  /** Of the room, what active ones never take, except for those of other members. */
+  /** Capacity reserved for inactive connections. Among active connections, only peers may use it. */
   private readonly inactiveRoom: number;
   private readonly complaints: Complaints;
 
@@ -62,7 +63,7 @@ export class Connections {
     this.complaints = new Complaints(log);
   }
 
-  /** Without a limit. */
+  /** Returns an instance with no connection limit. */
   static unbounded(): Connections {
     return new Connections({ room: Number.POSITIVE_INFINITY, log: silentLog });
   }
@@ -71,7 +72,7 @@ export class Connections {
     return this.inactive.size + this.active.size;
   }
 
-  /** @param fromMember files are kept back for connections of other members */
+  /** @param fromMember true for a peer connection, which may use reserved file descriptors */
   enter(socket: Socket, fromMember = false): Slot {
     this.inactive.set(socket, 'silent');
     socket.once('close', () => {
@@ -81,20 +82,25 @@ export class Connections {
     this.closeInactive();
     return {
       ask: (connection) => this.activate(socket, connection, fromMember),
+      // `quorate doctor` matches on "too many connections".
       rejection: () =>
         this.activeByAddress.of(socket.remoteAddress ?? '') >= this.perAddress
-          ? `too many connections are in use here: ${this.addressLimitText}`
-          : 'too many connections are in use here: ask another member, or again later',
+          ? `too many connections are in use on this member: ${this.addressLimitText}`
+          : 'too many connections are in use on this member: try another member, or retry later',
     };
   }
 
-  /** A port could not take a connection. */
+  /** Called when a listener fails to accept a connection. */
   onPortError(error: Error): void {
-    this.complaints.tell('port', { error: error.message }, `a connection was lost: ${error.message}; ${moreFiles}`);
+    this.complaints.tell(
+      'port',
+      { error: error.message },
+      `failed to accept a connection: ${error.message}; ${moreFiles}`,
+    );
   }
 
   private activate(socket: Socket, connection: ActiveConnection, fromMember: boolean): boolean {
-    // Members are not counted: on one host they share the address of its clients.
+    // Peers are exempt from the per-address limit, because on a single host they share an address with the clients.
     const address = fromMember ? undefined : socket.remoteAddress;
     if (address !== undefined && this.activeByAddress.of(address) >= this.perAddress && !this.makeRoom(address)) {
       this.tellOfAddress('refused', address);
@@ -106,7 +112,7 @@ export class Connections {
       return false;
     }
     this.inactive.delete(socket);
-    // It may have made way with its request unread.
+    // The socket may have been evicted before its request was read.
     if (!socket.destroyed) {
       this.active.set(socket, { connection, address });
       if (address !== undefined) this.activeByAddress.add(address, 1);
@@ -122,8 +128,8 @@ export class Connections {
   }
 
   /**
-   * The one that has rested longest leaves, unless that is not long: it is between two requests then.
-   * @param from only connections from this address are considered
+   * Evicts the longest-idle connection. A connection that has been idle only briefly is between requests and is kept.
+   * @param from if set, only connections from this address are considered
    */
   private makeRoom(from?: string): boolean {
     let since = performance.now() - limits.connectionRestMs;
@@ -149,7 +155,7 @@ export class Connections {
     for (const [socket, state] of this.inactive) {
       if (this.inactive.size <= most) return;
       this.inactive.delete(socket);
-      // Its file is free at once.
+      // destroy() frees the file descriptor immediately.
       socket.destroy();
       if (state === 'silent') this.tell('silent');
     }
@@ -173,7 +179,7 @@ export class Connections {
     this.complaints.tell(
       'full',
       { connections: this.size, room: this.room, closed: { ...this.closed } },
-      `there is room for ${this.room} connections, by the number of files that this process may open and by its heap: those that do nothing are closed, and new ones are refused when all are in use; ${moreFiles}, or close connections that are not needed`,
+      `reached the limit of ${this.room} connections, which is set by the open file limit and the heap size: idle connections are closed, and new ones are rejected while all are in use; ${moreFiles}, or close unneeded connections`,
     );
   }
 }

@@ -1,4 +1,4 @@
-/** How the files that this process may open are shared out. */
+/** Divides the process's file descriptors between client connections, health checks and internal use. */
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { moreFiles, openFilesLimit } from '../../base/open-files.js';
@@ -6,28 +6,28 @@ import { Connections } from './connections.js';
 
 export interface FileShares {
   readonly connections: number;
-  /** Health checks at once: each has a connection to an instance. */
+  /** Maximum number of concurrent health checks. Each uses one connection. */
   readonly probes: number;
 }
 
-/** @param files that the process may open */
+/** @param files the open file limit of the process */
 export function sharesOf(files: number): FileShares {
   const probes = Math.min(limits.healthProbesAtOnce, Math.ceil(files / 8));
   return { probes, connections: Math.max(files - probes - limits.ownFiles, Math.ceil(files / 4)) };
 }
 
 interface Resources {
-  /** V8's limit. */
+  /** The V8 heap limit. */
   readonly heapBytes: number;
-  /** `limits.connectionsPerAddress` */
+  /** The `limits.connectionsPerAddress` setting. */
   readonly perAddress?: number | undefined;
   readonly files?: number;
 }
 
-/** An idle connection takes about 6 KiB, so all of them together take a quarter of the heap at most. */
+/** An idle connection uses about 6 KiB, so this keeps connections within a quarter of the heap. */
 const heapPerConnection = 24 * 1024;
 
-/** Shares out what there is, and warns when that is little for a server. */
+/** Allocates the file descriptors, and warns if the open file limit is low for a server. */
 export function shareFiles(
   log: Log,
   { perAddress, heapBytes, files = openFilesLimit() }: Resources,
@@ -37,7 +37,7 @@ export function shareFiles(
   if (files < limits.fewFiles)
     log.warn(
       { files, connections: room },
-      `this process may open only ${files} files, which leaves room for ${room} connections of clients: ${moreFiles}`,
+      `the open file limit is only ${files}, which allows ${room} client connections: ${moreFiles}`,
     );
   return { connections: new Connections({ room, perAddress, log }), probes };
 }

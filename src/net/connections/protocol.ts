@@ -1,17 +1,17 @@
-/** Tells by its first bytes what a connection speaks. */
+/** Detects the protocol of a connection from its first bytes. */
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
 
 export type Protocol = 'tls' | 'http2' | 'http1' | 'zookeeper';
 
-/** What every HTTP/2 connection without TLS begins with (RFC 9113 §3.4), as far as no HTTP/1.1 request can. */
+/** The start of the HTTP/2 connection preface (RFC 9113 §3.4), long enough to rule out HTTP/1.1. */
 const preface = Buffer.from('PRI * HTTP/2.0\r\n');
-/** The first record of TLS is of this type (RFC 8446 §5.1); no text of HTTP begins so. */
+/** The content type of a TLS handshake record (RFC 8446 §5.1). No HTTP request starts with this byte. */
 const tlsHandshake = 0x16;
 
 /**
- * Waits for as many bytes as it takes, puts them back, and calls `told` in the same turn: whoever reads the socket next reads it from its first byte.
- * A connection that has not begun after waitMs, or ends before, is dropped.
+ * Reads enough bytes to detect the protocol, unshifts them and calls `onDetected` synchronously, so the next reader
+ * sees the stream from its first byte. The connection is destroyed if it ends first or `waitMs` passes.
  */
 export function tellProtocol(
   socket: Socket,
@@ -40,10 +40,10 @@ export function tellProtocol(
   socket.on('readable', onReadable).on('end', drop).on('close', leave);
 }
 
-/** Undefined: more bytes are needed. */
+/** Returns undefined if more bytes are needed. */
 function protocolOf(bytes: Buffer): Protocol | undefined {
   if (bytes[0] === tlsHandshake) return 'tls';
-  // The length of its handshake, or one of its four-letter words.
+  // ZooKeeper starts with the length of its handshake, or with a four-letter command.
   const start = bytes.toString('latin1', 0, 5);
   if (bytes[0] === 0 || /^[a-z]{4}[\r\n]?$/.test(start)) return 'zookeeper';
   if (/^[a-z]{1,3}$/.test(start)) return undefined;

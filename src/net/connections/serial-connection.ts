@@ -1,6 +1,6 @@
 import type { ActiveConnection, Slot } from './connections.js';
 
-/** A connection of a protocol that has one request after the other. */
+/** Tracks the activity of a connection whose protocol handles requests sequentially. */
 export class SerialConnection implements ActiveConnection {
   private asked = false;
   private underWay = 0;
@@ -15,14 +15,14 @@ export class SerialConnection implements ActiveConnection {
     return this.underWay > 0 ? undefined : this.restedAt;
   }
 
-  /** A request has come. @returns false: refuse it, and close the connection */
+  /** Call when a request arrives. @returns false if the request must be rejected and the connection closed */
   begin(): boolean {
     this.underWay++;
     this.asked ||= this.slot.ask(this);
     return this.asked;
   }
 
-  /** It is answered, or was refused. */
+  /** Call when the request has been answered or rejected. */
   end(): void {
     this.underWay--;
     this.restedAt = performance.now();

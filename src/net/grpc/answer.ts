@@ -1,24 +1,24 @@
-/** Header blocks of answers. */
+/** Builds the header blocks of gRPC responses. */
 import { contentType, literal, literalOf, literals } from './header-writer.js';
 import { type CallStatus, OK } from './status.js';
 
 const status200 = 0x88;
 const statusIndex = 8;
-/** Of the words about a failure, characters: clients refuse headers that are too long, and tell then of that. */
+/** Maximum length of an error message. Clients reject oversized headers and would report that error instead. */
 const mostDetails = 2_048;
 
-/** Before the first message. */
+/** The response headers that precede the first message. */
 export const messagesFollow = Buffer.concat([Buffer.of(status200), contentType]);
 
-/** The same with something beside it. */
+/** The response headers with additional metadata. */
 export function messagesFollowWith(metadata: Readonly<Record<string, string>>): Buffer {
   return Buffer.concat([messagesFollow, literals(metadata)]);
 }
 
-/** Of a call that went well. */
+/** The trailers of a successful call. */
 export const okTrailers = literal('grpc-status', String(OK));
 
-/** @param alone no headers were sent before, these are all (gRPC: Trailers-Only) */
+/** @param trailersOnly true if no headers were sent yet (a gRPC Trailers-Only response) */
 export function trailersOf(status: CallStatus, alone: boolean): Buffer {
   const parts: Buffer[] = alone ? [messagesFollow] : [];
   parts.push(literal('grpc-status', String(status.code)));
@@ -28,19 +28,19 @@ export function trailersOf(status: CallStatus, alone: boolean): Buffer {
   return Buffer.concat(parts);
 }
 
-/** An answer of HTTP to what is no gRPC. */
+/** The header block of a plain HTTP error response to a non-gRPC request. */
 export function httpStatus(status: number): Buffer {
   return literalOf(statusIndex, String(status));
 }
 
-/** gRPC over HTTP/2, "Responses": all but printable ASCII, and the sign itself. */
+/** Percent-encodes "%" and everything outside printable ASCII (gRPC over HTTP/2, "Responses"). */
 function percentEncoded(text: string): string {
   return text.replace(/[^ -$&-~]+/g, (run) =>
     Array.from(Buffer.from(run), (byte) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join(''),
   );
 }
 
-/** What a `grpc-message` says; one that is not encoded as it should be is taken as it is. */
+/** Decodes a `grpc-message` value. An invalid encoding is returned unchanged. */
 export function percentDecoded(text: string): string {
   try {
     return decodeURIComponent(text);

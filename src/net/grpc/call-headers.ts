@@ -1,4 +1,4 @@
-/** The headers that a caller sends, and what it makes of those that come back. */
+/** Builds gRPC request headers and interprets response headers, for the client side. */
 import { percentDecoded } from './answer.js';
 import { ErrorCode } from './frames.js';
 import { CallMetadata } from './head.js';
@@ -14,7 +14,7 @@ import {
   UNKNOWN,
 } from './status.js';
 
-/** Sent along with a call: printable ASCII. */
+/** Request metadata. Values must be printable ASCII. */
 export type SentMetadata = Readonly<Record<string, string>>;
 
 export interface CallEnd {
@@ -29,7 +29,7 @@ export interface Origin {
   readonly isEncrypted?: boolean;
 }
 
-/** In the static table of HPACK. */
+/** Indexed fields from the HPACK static table. */
 const indexed = { post: 0x83, http: 0x86, https: 0x87 };
 const authorityIndex = 1;
 const pathIndex = 4;
@@ -47,18 +47,18 @@ export function requestHead({ authority, isEncrypted }: Origin, path: string, me
   ]);
 }
 
-/** It has eight digits at most. */
+/** Formats a `grpc-timeout` value, which may have at most eight digits. */
 export function timeoutText(ms: number): string {
   const whole = Math.max(1, Math.ceil(ms));
   return whole < 1e8 ? `${whole}m` : `${Math.ceil(whole / 1_000)}S`;
 }
 
-/** An end that the server has not put into words. */
+/** A call status that is generated locally, not received from the server. */
 export function ownEnd(code: number, details: string): CallEnd {
   return { code, details, metadata: new CallMetadata([]) };
 }
 
-/** What proxies answer (gRPC, "HTTP to gRPC Status Code Mapping"). */
+/** Maps the HTTP statuses of proxies to gRPC codes (gRPC, "HTTP to gRPC Status Code Mapping"). */
 export const ofProxies: Readonly<Record<number, number>> = {
   400: INTERNAL,
   401: UNAUTHENTICATED,
@@ -70,7 +70,7 @@ export const ofProxies: Readonly<Record<number, number>> = {
   504: UNAVAILABLE,
 };
 
-/** Undefined: the answer goes on after these headers. */
+/** Returns the call's final status from a header block, or undefined if the response continues. */
 export function endIn(
   metadata: CallMetadata,
   isLast: boolean,
@@ -84,7 +84,7 @@ export function endIn(
   const http = textOf(metadata, ':status');
   if (!isLast && (http === '200' || http?.startsWith('1'))) return undefined;
   const code = ofHttpStatus[Number(http)] ?? UNKNOWN;
-  return { code, details: `the answer is none of gRPC: HTTP status ${http}`, metadata };
+  return { code, details: `not a gRPC response: HTTP status ${http}`, metadata };
 }
 
 const ofReset: Readonly<Record<number, number>> = {

@@ -1,68 +1,71 @@
-/** What the server gives to those who answer calls. */
+/** The interfaces that the gRPC server exposes to method handlers. */
 import type { Socket } from 'node:net';
 import type { CallStatus } from './status.js';
 
-/** What a call is beside its messages. */
+/** The context of a call, without its messages. */
 export interface ServerCall {
   readonly metadata: Metadata;
-  /** Until when the caller waits, milliseconds of the wall clock; infinite when it does not say. */
+  /** The client's deadline as Unix time in milliseconds, or Infinity if it set none. */
   readonly deadline: number;
-  /** The caller's connection: the same for all calls on it. */
+  /** The client's connection, shared by all calls on it. */
   readonly socket: Socket;
-  /** It came over TLS. */
+  /** True if the call arrived over TLS. */
   readonly isEncrypted: boolean;
-  /** The estimated heap of the request, unless its transport has already accounted for that. */
+  /** The estimated heap usage of the request, unless its transport has already accounted for it. */
   readonly unaccountedBytes?: number;
-  /** Sets who is told when the caller is gone. For a streaming call also: when its status is sent. */
+  /**
+   * Adds a listener for when the client cancels or disconnects. For a streaming call it also fires once the status is
+   * sent.
+   */
   onOver(listener: OverListener): void;
 }
 
-/** An object, not a function: there is one for each call that waits. */
+/** An interface instead of a callback, to avoid allocating a closure for every pending call. */
 export interface OverListener {
   onOver(): void;
 }
 
-/** What the caller sent along. */
+/** The request metadata. */
 export interface Metadata {
-  /** All values of a key in lower case; none for one that was not sent. */
+  /** Returns all values of a lowercase key, or an empty array if it was not sent. */
   get(key: string): readonly (string | Buffer)[];
 }
 
-/** A call of which messages come or go in any number. */
+/** A streaming call. */
 export interface StreamCall extends ServerCall {
-  /** Where the caller is, "host:port". */
+  /** The client's address, "host:port". */
   readonly caller: string;
-  /** Answers before the first message, with this beside it: printable ASCII. */
+  /** Sends the response headers with this metadata, ahead of the first message. Values must be printable ASCII. */
   accept(metadata: Readonly<Record<string, string>>): void;
   /** Queues a message. */
   send(message: Buffer): void;
-  /** Bytes of messages that wait for the caller to take what was sent before. */
+  /** Bytes of queued messages that are held back by flow control. */
   readonly waitingBytes: number;
-  /** Sets what is called each time that waitingBytes has become less. */
+  /** Sets the listener that is called whenever `queuedBytes` decreases. */
   onSent(listener: () => void): void;
-  /** Ends the call after what waits. Later calls of this and of send() do nothing. */
+  /** Ends the call after the queued messages are sent. Later calls to end() and send() do nothing. */
   end(status: CallStatus): void;
-  /** No message is handed over until resume(), and the caller cannot send more than a window. */
+  /** Stops delivering messages until resume(). Flow control limits the client to one more window of data. */
   pause(): void;
   resume(): void;
 }
 
-/** A call of one message each way. */
+/** A unary call. */
 export interface SingleCall extends ServerCall {
-  /** Answers, once: with a status that is not OK, or with a message. */
+  /** Sends the response: either an error status or a message. Call it once. */
   respond(failure: CallStatus | null, answer?: Buffer): void;
 }
 
-/** The server's side of a stream of requests. */
+/** The handler for a stream of requests. */
 export interface Requests {
   onMessage(message: Buffer): void;
-  /** More of a message has come, which is not whole yet. */
+  /** Called when part of a still incomplete message arrives. */
   onPart?(): void;
-  /** The caller sends nothing more. */
+  /** Called when the client half-closes the stream. */
   onEnd(): void;
 }
 
-/** What the path of a request stands for. Handlers do not throw. */
+/** The handler registered for a request path. Handlers must not throw. */
 export type Method =
   | { readonly kind: 'unary'; readonly onCall: (request: Buffer, call: SingleCall) => void }
   | { readonly kind: 'serverStream'; readonly onCall: (request: Buffer, call: StreamCall) => void }

@@ -1,4 +1,4 @@
-/** Calls to one server: connects when there is one, and again when the connection is gone. It repeats nothing. */
+/** A gRPC client channel to one server. It connects on demand and reconnects as needed, but never retries a call. */
 import type { Socket } from 'node:net';
 import { type Origin, ownEnd } from './call-headers.js';
 import { ClientConnection } from './client-connection.js';
@@ -8,19 +8,19 @@ import { UNAVAILABLE } from './status.js';
 
 export interface ChannelOptions extends SessionOptions, CallLimits, Origin {
   dial(): Socket;
-  /** Until the server has sent its settings. */
+  /** The connect timeout, which runs until the server's SETTINGS frame arrives. */
   readonly connectMs: number;
-  /** After a failure to connect, calls fail at once for a time that doubles. */
+  /** Initial reconnect backoff, doubled after each failed attempt. Calls fail immediately during the backoff. */
   readonly reconnectStartMs: number;
   readonly reconnectCapMs: number;
 }
 
-/** Begins the details of a call of which nothing was sent, as with grpc-js. */
+/** The error prefix for a call that was never sent. It copies grpc-js, and the client matches on it. */
 const notConnected = 'No connection established. Last error: ';
 
 export class Channel {
   private readonly calls = new Set<OutgoingCall>();
-  /** Those without a stream, oldest first. */
+  /** Calls that have no stream yet, oldest first. */
   private readonly waiting = new Set<OutgoingCall>();
   private connection: ClientConnection | undefined;
   private connecting: NodeJS.Timeout | undefined;
@@ -47,7 +47,7 @@ export class Channel {
   private readonly forget = (call: OutgoingCall): void => {
     this.calls.delete(call);
     this.waiting.delete(call);
-    // Only calls keep the process alive.
+    // An idle connection must not keep the process alive.
     if (this.calls.size === 0) this.connection?.socket.unref();
   };
 
@@ -64,7 +64,7 @@ export class Channel {
   private connect(): void {
     const { options, failed } = this;
     if (failed && performance.now() < failed.at + failed.waitMs) {
-      // Not in this turn: a caller that asks again at once would starve the event loop.
+      // Fail asynchronously, or a caller that retries immediately would starve the event loop.
       const refused = [...this.waiting];
       this.waiting.clear();
       setImmediate(() => {
@@ -78,7 +78,7 @@ export class Channel {
     });
     this.connection = connection;
     this.connecting = setTimeout(
-      () => connection.retire(`no answer within ${options.connectMs} ms`),
+      () => connection.retire(`no response within ${options.connectMs} ms`),
       options.connectMs,
     ).unref();
   }

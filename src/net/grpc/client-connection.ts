@@ -1,4 +1,4 @@
-/** One connection of HTTP/2 (RFC 9113) with many calls, the client's side. */
+/** The client side of an HTTP/2 connection (RFC 9113) that multiplexes calls. */
 import type { Socket } from 'node:net';
 import { endByReset, endIn, type Origin, ofProxies, ownEnd } from './call-headers.js';
 import { Setting } from './frames.js';
@@ -9,9 +9,9 @@ import { protocolError, Session, type SessionOptions } from './session.js';
 import { INTERNAL, UNAVAILABLE } from './status.js';
 
 export interface ConnectionEvents {
-  /** It may take more calls than before. */
+  /** Called when the connection may be able to accept more calls. */
   onRoom(): void;
-  /** It will never take another. Once. */
+  /** Called once, when the connection will accept no more calls. */
   onRetired(why: string): void;
 }
 
@@ -24,7 +24,7 @@ export class ClientConnection extends Session implements CallHost {
   private nextId = 1;
   private retired = false;
   private failure: string | undefined;
-  /** While there are calls: an idle client is not woken. */
+  /** The keepalive timer. It runs only while calls are open, so an idle client is never woken. */
   private checking: NodeJS.Timeout | undefined;
 
   /** @param socket may still be connecting */
@@ -35,7 +35,7 @@ export class ClientConnection extends Session implements CallHost {
   ) {
     super(socket, 'client', options, [[Setting.ENABLE_PUSH, 0]]);
     socket.on('error', (error) => {
-      // A name with several addresses fails with an error for each.
+      // A host name with several addresses fails with one error per address.
       const all: readonly Error[] = error instanceof AggregateError ? error.errors : [error];
       this.failure ??= all.map(({ message }) => message.trim()).join(', ');
     });
@@ -45,7 +45,7 @@ export class ClientConnection extends Session implements CallHost {
     return this.nextId > 1;
   }
 
-  /** Not before the server has spoken: of a call that fails until then it is certain that nothing was sent. */
+  /** False until the server's SETTINGS arrive, so a call that fails before then is known not to have been sent. */
   get takesCall(): boolean {
     return this.settled && !this.retired && this.open.size < this.peerStreams && !this.output.full;
   }
@@ -56,10 +56,10 @@ export class ClientConnection extends Session implements CallHost {
     this.open.set(id, call);
     this.checking ??= setInterval(() => this.check(), Math.min(checkEveryMs, this.options.keepaliveTimeMs)).unref();
     call.begin(this, this.options, id, this.peerWindow);
-    if (id === lastId) this.retire('it has used all numbers of streams');
+    if (id === lastId) this.retire('the connection has run out of stream IDs');
   }
 
-  /** It closes with its last call. */
+  /** Stops accepting calls. The connection closes after its last call. */
   retire(why: string): void {
     if (this.retired) return;
     this.retired = true;
@@ -96,7 +96,7 @@ export class ClientConnection extends Session implements CallHost {
     }
   }
 
-  /** Undefined: it is over, which the server may not know yet. */
+  /** Returns undefined if the call has already ended, which the server may not know yet. */
   private callAt(id: number): OutgoingCall | undefined {
     if (id % 2 === 0 || id >= this.nextId) throw protocolError(`stream ${id} is not open`);
     return this.open.get(id);
@@ -112,7 +112,7 @@ export class ClientConnection extends Session implements CallHost {
   protected onData(id: number, content: Buffer, taken: number, ended: boolean): void {
     const call = this.callAt(id);
     call?.onData(content, taken);
-    if (ended) call?.onEnd(ownEnd(INTERNAL, 'the answer ended without a status'));
+    if (ended) call?.onEnd(ownEnd(INTERNAL, 'the response ended without a status'));
   }
 
   protected onReset(id: number, code: number): void {
@@ -120,7 +120,7 @@ export class ClientConnection extends Session implements CallHost {
   }
 
   protected onWindow(id: number, bytes: number): void {
-    if (bytes === 0) throw protocolError('a window update of nothing');
+    if (bytes === 0) throw protocolError('WINDOW_UPDATE with an increment of 0');
     this.callAt(id)?.addWindow(bytes);
   }
 
@@ -132,7 +132,7 @@ export class ClientConnection extends Session implements CallHost {
     this.events.onRoom();
   }
 
-  /** New calls first: a large one must not keep them from their turns. */
+  /** Start new calls first, so that a large transfer cannot starve them. */
   protected onRoom(): void {
     this.events.onRoom();
     this.scheduler.run(this.hasRoom);
@@ -143,7 +143,7 @@ export class ClientConnection extends Session implements CallHost {
   }
 
   protected onClosed(why: string): void {
-    this.giveUp(0, this.failure ?? (this.settled ? why : `no answer in HTTP/2: ${why}`));
+    this.giveUp(0, this.failure ?? (this.settled ? why : `no HTTP/2 response: ${why}`));
   }
 
   private giveUp(after: number, why: string): void {

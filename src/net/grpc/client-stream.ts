@@ -1,9 +1,9 @@
 /**
- * A call of gRPC that sends any number of messages, on a connection of its own, as the members of a cluster keep it open to each other: a message costs a
- * frame in a buffer, and a turn's messages one write. What is answered is how the call was taken and how it ended.
+ * A client-streaming gRPC call on a dedicated connection, which members keep open to each other. Messages are framed
+ * into a buffer and sent with one write per event loop turn. The server responds only with headers and a final status.
  *
- * It shares its HTTP/2 (Session) with Channel, but skips Channel's stream table and send scheduler: Raft needs to flush
- * at once, to see how many bytes are waiting, and to reconnect by its own rules.
+ * It shares the HTTP/2 layer (Session) with Channel, but skips Channel's stream table and send scheduler: Raft needs to
+ * flush immediately, to see how many bytes are queued, and to reconnect by its own rules.
  */
 
 import type { Socket } from 'node:net';
@@ -17,20 +17,20 @@ import { INTERNAL, UNAVAILABLE } from './status.js';
 export interface ClientStreamOptions extends SessionOptions {
   /** `/package.Service/Method` */
   readonly path: string;
-  /** Whom the connection leads to, "host:port". */
+  /** The server's "host:port". */
   readonly authority: string;
-  /** Sent along: printable ASCII. */
+  /** Request metadata. Values must be printable ASCII. */
   readonly metadata: Readonly<Record<string, string>>;
 }
 
 export interface ClientStreamEvents {
-  /** The server takes the call, and says this beside it. */
+  /** Called with the response metadata when the server accepts the call. */
   onAccepted(metadata: CallMetadata): void;
-  /** waitingBytes may have become less. */
+  /** Called when `queuedBytes` may have decreased. */
   onSent(): void;
-  /** By the server, or because the connection broke. Nothing is told after that, nor after cancel(). */
+  /** Called when the server ends the call or the connection breaks. No event follows this one, or cancel(). */
   onEnded(end: CallEnd): void;
-  /** Whoever wants to know is told how long a ping took: once the call is accepted, and every few seconds from then on. */
+  /** Reports the ping round-trip time, once the call is accepted and every few seconds after that. */
   onRoundTrip?(ms: number): void;
 }
 
@@ -44,13 +44,13 @@ export class ClientStream extends Session {
   private readonly timer: NodeJS.Timeout;
   private accepted = false;
   private over = false;
-  /** Of the one answer that there may be, which says nothing. */
+  /** Bytes received of the single response message, whose content is ignored. */
   private answerBytes = 0;
   private failure: string | undefined;
   private pingedAt = Number.NEGATIVE_INFINITY;
   private awaitsPing = false;
 
-  /** @param socket is connected */
+  /** @param socket must already be connected */
   constructor(
     socket: Socket,
     private readonly options: ClientStreamOptions,
@@ -65,25 +65,28 @@ export class ClientStream extends Session {
     socket.once('close', () => clearInterval(this.timer));
   }
 
-  /** Bytes that the other side has not taken, and that have not left this process. */
+  /** Bytes that are still buffered in this process. */
   get waitingBytes(): number {
     return this.queue.bytes + this.output.waiting;
   }
 
-  /** Queues a message, which leaves with flush() or at the end of this turn of the event loop. It must not change any more. */
+  /**
+   * Queues a message until flush() or the end of this event loop turn. The caller must not modify the buffer
+   * afterwards.
+   */
   write(message: Buffer): void {
     if (this.over || (this.queue.bytes === 0 && sendWhole(this, this.stream, message))) return;
     this.queue.push(message);
     this.sendWaiting();
   }
 
-  /** Hands everything to the system now, as far as the other side takes it. */
+  /** Writes as much to the socket as flow control allows. */
   flush(): void {
     do this.output.flush();
     while (this.sendWaiting());
   }
 
-  /** Gives the call up, with its connection. */
+  /** Cancels the call and closes its connection. */
   cancel(): void {
     this.over = true;
     this.closed = true;
@@ -105,7 +108,7 @@ export class ClientStream extends Session {
     this.sendTimedPing();
   }
 
-  /** @returns whether something was sent */
+  /** @returns whether anything was sent */
   private sendWaiting(): boolean {
     let sent = false;
     while (this.queue.bytes > 0 && !this.output.full && sendFrame(this, this.stream, this.queue)) sent = true;
@@ -126,7 +129,7 @@ export class ClientStream extends Session {
     const end = endIn(headers, ended);
     if (end) this.finish(end);
     else if (textOf(headers, ':status') === '200') {
-      if (this.accepted) throw protocolError('headers in the middle of an answer');
+      if (this.accepted) throw protocolError('unexpected HEADERS in the middle of a response');
       this.accepted = true;
       this.events.onAccepted(headers);
       this.timeRoundTrip(performance.now());
@@ -142,7 +145,7 @@ export class ClientStream extends Session {
     if (stream !== id) throw protocolError(`stream ${stream} is not open`);
     this.answerBytes += taken;
     if (ended || this.answerBytes > this.options.windowBytes)
-      this.finish(ownEnd(INTERNAL, ended ? 'the answer ended without a status' : 'the answer is too long'));
+      this.finish(ownEnd(INTERNAL, ended ? 'the response ended without a status' : 'the response is too large'));
   }
 
   protected onReset(stream: number, code: number): void {
@@ -154,13 +157,13 @@ export class ClientStream extends Session {
 
   protected onWindow(stream: number, bytes: number): void {
     if (stream !== id) throw protocolError(`stream ${stream} is not open`);
-    if (bytes === 0) throw protocolError('a window update of nothing');
+    if (bytes === 0) throw protocolError('WINDOW_UPDATE with an increment of 0');
     this.onPeerWindow(bytes);
   }
 
   protected onPeerWindow(more: number): void {
     this.stream.sendWindow += more;
-    if (this.stream.sendWindow > maxWindow) throw protocolError('a window that is too large');
+    if (this.stream.sendWindow > maxWindow) throw protocolError('flow control window overflow');
     this.onRoom();
   }
 
@@ -169,7 +172,7 @@ export class ClientStream extends Session {
     if (this.accepted && !this.over) this.events.onSent();
   }
 
-  /** A call that was taken goes on. */
+  /** A call that the server has already accepted continues after GOAWAY. */
   protected onGoAway(lastStream: number, reason: string): void {
     if (lastStream < id) this.finish(ownEnd(UNAVAILABLE, reason));
   }

@@ -1,4 +1,4 @@
-/** One connection of HTTP/2 (RFC 9113), the server's side. */
+/** The server side of an HTTP/2 connection (RFC 9113). */
 
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -13,39 +13,43 @@ import { Stream, type StreamHost } from './stream.js';
 import { StreamTable } from './stream-table.js';
 
 export interface ConnectionOptions extends SessionOptions {
-  /** Longest message that a caller may send, bytes. */
+  /** Maximum size of a request message, in bytes. */
   readonly messageBytes: number;
   /** By default the memory of calls is not limited. */
   readonly memoryOf?: (socket: Socket) => ConnectionMemory;
-  /** Calls at once. */
+  /** Maximum number of concurrent calls. */
   readonly streams: number;
 }
 
-/** Heads of requests that are known by their bytes; they are few, as callers send the same ones again and again. */
+/**
+ * Size of the cache of parsed request headers. A small cache suffices, because clients repeat the same header blocks.
+ */
 const knownHeads = 64;
 const knownHeadBytes = 512;
 
-/** Stands for the paths of all methods that are not named; a path begins with a slash. */
+/**
+ * The key of the fallback handler for unregistered methods. It cannot collide, because real paths start with a slash.
+ */
 export const otherMethods = '*';
 
 export class Connection extends Session implements StreamHost {
   readonly windowBytes: number;
   readonly messageBytes: number;
-  /** Where the other side is, "host:port". */
+  /** The client's address, "host:port". */
   readonly caller: string;
   readonly isEncrypted: boolean;
   readonly memory: ConnectionMemory;
   private readonly heads = new Map<string, RequestHead>();
-  /** The state of the table of headers with which `heads` are right. */
+  /** The version of the HPACK dynamic table for which the `heads` cache is valid. */
   private headsAt = 0;
-  /** Most calls are like the one before: that is told without making a string. */
+  /** Most calls repeat the previous header block, which can be checked without allocating a string. */
   private lastHead: { readonly key: string; readonly head: RequestHead } | undefined;
   private readonly open = new StreamTable<Stream>();
   private readonly scheduler = new SendScheduler();
-  /** The highest that the other side has opened. */
+  /** The highest stream ID that the client has opened. */
   private lastStream = 0;
   private draining = false;
-  /** When it had last something to do, to the second, and the highest stream then. */
+  /** When the connection was last busy (one-second resolution), and the highest stream ID at that time. */
   private busyAt = 0;
   private streamThen = 0;
 
@@ -64,7 +68,7 @@ export class Connection extends Session implements StreamHost {
     this.memory = options.memoryOf?.(socket) ?? unlimitedMemory;
   }
 
-  /** Since when there is no call under way, to the second; undefined: there is one. */
+  /** Returns when the connection became idle (one-second resolution), or undefined while a call is in flight. */
   restingSince(): number | undefined {
     if (this.open.size > 0) return undefined;
     return this.lastStream === this.streamThen ? this.busyAt : performance.now();
@@ -80,7 +84,7 @@ export class Connection extends Session implements StreamHost {
     this.drain();
   }
 
-  /** No new calls; the connection ends with the last one under way. */
+  /** Sends GOAWAY. The connection closes after its last in-flight call. */
   drain(reason = ''): void {
     if (this.draining || this.closed) return;
     this.draining = true;
@@ -89,10 +93,10 @@ export class Connection extends Session implements StreamHost {
   }
 
   private endWhenIdle(): void {
-    if (this.draining && !this.closed && this.open.size === 0) this.end('the last call is over');
+    if (this.draining && !this.closed && this.open.size === 0) this.end('the last call has ended');
   }
 
-  // ---- for the streams ----
+  // ---- StreamHost ----
 
   wantTurn(stream: Stream): void {
     this.scheduler.add(stream);
@@ -111,7 +115,7 @@ export class Connection extends Session implements StreamHost {
 
   private readonly hasRoom = (): boolean => this.sendWindow > 0 && !this.output.full;
 
-  // ---- what comes ----
+  // ---- incoming frames ----
 
   protected onRoom(): void {
     this.scheduler.run(this.hasRoom);
@@ -121,7 +125,7 @@ export class Connection extends Session implements StreamHost {
     for (const stream of this.open.all()) stream.onGone();
   }
 
-  /** Its calls under way are still answered. */
+  /** In-flight calls are still answered after the client's GOAWAY. */
   protected onGoAway(): void {}
 
   protected onData(id: number, content: Buffer, taken: number, ended: boolean): void {
@@ -130,7 +134,10 @@ export class Connection extends Session implements StreamHost {
     else this.checkOpened(id);
   }
 
-  /** A stream that is over may still be sent to by someone who does not know yet; one that never was must not. */
+  /**
+   * Frames for a closed stream are ignored, because they may have been in flight. Frames for an idle stream are an
+   * error.
+   */
   private checkOpened(id: number): void {
     if (id % 2 === 0 || id > this.lastStream) throw protocolError(`stream ${id} is not open`);
   }
@@ -157,12 +164,12 @@ export class Connection extends Session implements StreamHost {
     else this.begin(id, head, ended);
   }
 
-  /** Which gRPC's clients do not send. Those of a stream that is over may come from someone who does not know yet. */
+  /** Handles request trailers, which gRPC clients do not send. Trailers for a closed stream are ignored. */
   private onTrailers(id: number, ended: boolean, headers: readonly string[]): void {
     const stream = this.open.get(id);
     const isRequest = headers[0]?.startsWith(':') === true;
-    if (!stream && isRequest) throw protocolError(`stream ${id} was used before`);
-    if (stream && !ended) throw protocolError('headers in the middle of a request');
+    if (!stream && isRequest) throw protocolError(`stream ID ${id} was reused`);
+    if (stream && !ended) throw protocolError('unexpected HEADERS in the middle of a request');
     stream?.onTrailers(!isRequest);
   }
 
@@ -179,7 +186,7 @@ export class Connection extends Session implements StreamHost {
     if (!ended) this.output.reset(id, ErrorCode.NO_ERROR);
   }
 
-  /** Undefined: no request. */
+  /** Returns undefined if the headers are not a valid request. */
   private headOf(block: Buffer): RequestHead | undefined {
     const { decoder, heads } = this;
     if (this.headsAt !== decoder.changes) {

@@ -1,7 +1,10 @@
-/** How much work a peer may cause that gets it nothing: floods of calls that are begun and reset (CVE-2023-44487, CVE-2025-8671), and of settings (CVE-2019-9515). */
+/**
+ * Rate-limits frames that can be abused: rapid stream resets (CVE-2023-44487, CVE-2025-8671) and SETTINGS floods
+ * (CVE-2019-9515).
+ */
 import { ConnectionError, ErrorCode } from './frames.js';
 
-/** So much at once, and then so much a second. */
+/** A token bucket with a burst size and a refill rate. */
 class Bucket {
   private left: number;
   private at = 0;
@@ -22,17 +25,17 @@ class Bucket {
   }
 }
 
-/** What it throws is a ConnectionError ENHANCE_YOUR_CALM. */
+/** Each method throws ConnectionError ENHANCE_YOUR_CALM when its limit is exceeded. */
 export class FloodLimit {
-  private readonly resets = new Bucket(20_000, 2_000, 'too many calls are begun and reset');
-  private readonly settings = new Bucket(500, 10, 'too many settings');
+  private readonly resets = new Bucket(20_000, 2_000, 'too many stream resets');
+  private readonly settings = new Bucket(500, 10, 'too many SETTINGS frames');
 
-  /** A call came to nothing: many do when they reach their deadline together. */
+  /** Counts a stream reset. The burst allowance is large because many calls can reach their deadline together. */
   onReset(now: number): void {
     this.resets.take(now);
   }
 
-  /** New settings, which may concern every stream. */
+  /** Counts a SETTINGS frame, which can affect every open stream. */
   onSettings(now: number): void {
     this.settings.take(now);
   }

@@ -1,4 +1,4 @@
-/** Frames of HTTP/2 (RFC 9113 §4, §6) as they come from a connection. */
+/** Parses HTTP/2 frames (RFC 9113 §4, §6). */
 
 export const FrameType = {
   DATA: 0,
@@ -40,14 +40,14 @@ export const Setting = {
   MAX_HEADER_LIST_SIZE: 6,
 } as const;
 
-/** What a connection begins with (RFC 9113 §3.4). */
+/** The client connection preface (RFC 9113 §3.4). */
 export const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 export const frameHeadBytes = 9;
-/** Largest payload that we take, and that everybody takes until it says otherwise. */
+/** The default maximum frame payload. We never advertise a larger one. */
 export const defaultFrameBytes = 16_384;
 export const maxWindow = 0x7fff_ffff;
 
-/** The other side broke the protocol: the connection ends (RFC 9113 §5.4.1). */
+/** A protocol violation by the peer that closes the connection (RFC 9113 §5.4.1). */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError';
 
@@ -59,12 +59,12 @@ export class ConnectionError extends Error {
   }
 }
 
-/** Cuts what a connection sends into frames. */
+/** Splits a connection's byte stream into frames. */
 export class FrameReader {
   private rest: Buffer = Buffer.alloc(0);
   private begun: boolean;
 
-  /** @param afterPreface the preface comes first, as it does from a client */
+  /** @param expectPreface true on the server side, where the client's preface comes first */
   constructor(
     afterPreface: boolean,
     private readonly onFrame: (type: number, flags: number, stream: number, payload: Buffer) => void,
@@ -72,7 +72,7 @@ export class FrameReader {
     this.begun = !afterPreface;
   }
 
-  /** @throws ConnectionError for bytes that are no HTTP/2, and what onFrame throws */
+  /** @throws ConnectionError if the bytes are not valid HTTP/2; also rethrows errors from onFrame */
   push(chunk: Buffer): void {
     const bytes = this.begun ? this.complete(chunk) : this.begin(chunk);
     const { length } = bytes;
@@ -86,7 +86,7 @@ export class FrameReader {
     if (at < length) this.rest = bytes.subarray(at);
   }
 
-  /** Of what comes in pieces only the frame that was cut is copied. @returns what follows it */
+  /** Completes a frame that was split across chunks, copying only that frame. @returns the rest of the chunk */
   private complete(chunk: Buffer): Buffer {
     let taken = 0;
     while (this.rest.length > 0) {
@@ -110,19 +110,19 @@ export class FrameReader {
     this.onFrame(bytes[at + 3] as number, bytes[at + 4] as number, stream, bytes.subarray(at + frameHeadBytes, end));
   }
 
-  /** @returns what follows the preface */
+  /** @returns the bytes after the preface */
   private begin(chunk: Buffer): Buffer {
     const bytes = Buffer.concat([this.rest, chunk]);
     const length = Math.min(bytes.length, preface.length);
     if (preface.compare(bytes, 0, length, 0, length) !== 0)
-      throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, 'the connection does not begin as HTTP/2 does');
+      throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, 'invalid HTTP/2 connection preface');
     this.begun = bytes.length >= preface.length;
     this.rest = this.begun ? none : bytes;
     return bytes.subarray(preface.length);
   }
 }
 
-/** Four bytes, big-endian and signed. Node 20 inlines no method of a Buffer, and each call has a dozen such words. */
+/** Reads a big-endian int32. Node 20 does not inline Buffer methods, and each RPC reads about a dozen such words. */
 function wordAt(bytes: Buffer, at: number): number {
   return (
     ((bytes[at] as number) << 24) |
@@ -139,16 +139,17 @@ export function putWord(bytes: Buffer, at: number, word: number): void {
   bytes[at + 3] = word;
 }
 
-/** Of the whole frame that begins there. */
+/** Returns the total size of the frame that starts at `at`. */
 function frameBytes(bytes: Buffer, at: number): number {
   const length = wordAt(bytes, at) >>> 8;
-  if (length > defaultFrameBytes) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, `a frame of ${length} bytes`);
+  if (length > defaultFrameBytes)
+    throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, `frame too large: ${length} bytes`);
   return frameHeadBytes + length;
 }
 
 const none = Buffer.alloc(0);
 
-/** What a frame holds beside its padding and, for headers, its priority (RFC 9113 §6.1, §6.2). */
+/** Strips padding and, for HEADERS, the priority fields from a payload (RFC 9113 §6.1, §6.2). */
 export function contentOf(flags: number, payload: Buffer, mayHavePriority: boolean): Buffer {
   if ((flags & (Flag.PADDED | Flag.PRIORITY)) === 0) return payload;
   let start = 0;
@@ -158,6 +159,6 @@ export function contentOf(flags: number, payload: Buffer, mayHavePriority: boole
     end -= payload[0] ?? 1;
   }
   if (mayHavePriority && (flags & Flag.PRIORITY) !== 0) start += 5;
-  if (start > end) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, 'a frame that is shorter than its padding');
+  if (start > end) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, 'frame padding exceeds the payload length');
   return start === 0 && end === payload.length ? payload : payload.subarray(start, end);
 }

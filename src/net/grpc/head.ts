@@ -1,24 +1,24 @@
-/** What the headers of a request say (gRPC over HTTP/2, "Requests"). */
+/** Parses gRPC request headers (gRPC over HTTP/2, "Requests"). */
 
 export interface RequestHead {
   /** `/package.Service/Method` */
   readonly path: string;
-  /** How long the caller waits, milliseconds; infinite when it does not say. */
+  /** The client's timeout in milliseconds, or Infinity if it set none. */
   readonly timeoutMs: number;
-  /** How messages that say so are compressed. */
+  /** The `grpc-encoding` of compressed messages. */
   readonly encoding: string;
   readonly metadata: CallMetadata;
-  /** The estimated heap of the headers. */
+  /** The estimated heap usage of the headers. */
   readonly bytes: number;
-  /** Not gRPC: the HTTP status to answer with. */
+  /** The HTTP status to reject the request with, if it is not gRPC. */
   readonly refusal: number | undefined;
 }
 
-/** What the caller sent along. */
+/** The metadata received with a call. */
 export class CallMetadata {
   constructor(private readonly headers: readonly string[]) {}
 
-  /** All values of a key in lower case; none for one that was not sent. Values of keys that end in `-bin` are bytes. */
+  /** Returns all values of a lowercase key, or an empty array. Values of keys that end in `-bin` are Buffers. */
   get(key: string): readonly (string | Buffer)[] {
     const values: (string | Buffer)[] = [];
     const { headers } = this;
@@ -33,8 +33,8 @@ export class CallMetadata {
 }
 
 /**
- * @param headers names and values in turn
- * @returns undefined when they are no request at all (RFC 9113 §8.1.1)
+ * @param headers alternating names and values
+ * @returns undefined if the request is malformed (RFC 9113 §8.1.1)
  */
 export function parseHead(headers: readonly string[]): RequestHead | undefined {
   let path: string | undefined;
@@ -52,7 +52,7 @@ export function parseHead(headers: readonly string[]): RequestHead | undefined {
     bytes += name.length + value.length + headerOverheadBytes;
     if (noValue.test(value)) return undefined;
     if (name.charCodeAt(0) === colon) {
-      // Pseudo headers come first, and once.
+      // Pseudo-headers must come first and must not repeat.
       if (regular) return undefined;
       if (name === ':path' && path === undefined) path = value;
       else if (name === ':method' && method === undefined) method = value;
@@ -69,7 +69,7 @@ export function parseHead(headers: readonly string[]): RequestHead | undefined {
     else if (name === 'te' && value !== 'trailers') return undefined;
   }
   if (!path || method === undefined || scheme === undefined) return undefined;
-  // Also keeps out web pages of other sites: a browser sends this type for them only when it may, for which it asks with OPTIONS.
+  // This also blocks cross-origin pages: a browser sends this content type only after a CORS preflight, which fails.
   const refusal = method !== 'POST' ? 405 : isGrpc(contentType) ? undefined : 415;
   return { path, timeoutMs: parseTimeout(timeout), encoding, metadata: new CallMetadata(headers), bytes, refusal };
 }
@@ -77,10 +77,10 @@ export function parseHead(headers: readonly string[]): RequestHead | undefined {
 /** RFC 7541 §4.1 */
 const headerOverheadBytes = 32;
 const colon = 58;
-/** RFC 9113 §8.2.1: no capitals, nothing that cannot be seen, no colon. */
+/** RFC 9113 §8.2.1: no uppercase letters, no invisible characters and no colon. */
 const isName = /^[!-9;-@[-~]+$/;
 const noValue = /[\0\r\n]/;
-/** They are about a connection of HTTP/1.1 (RFC 9113 §8.2.2). */
+/** HTTP/1.1 connection-specific headers, which HTTP/2 forbids (RFC 9113 §8.2.2). */
 const forbidden = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade']);
 
 function isGrpc(contentType: string): boolean {
@@ -89,7 +89,7 @@ function isGrpc(contentType: string): boolean {
 
 const unitsMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** Milliseconds of a `grpc-timeout`: up to eight digits and a unit. One that cannot be read is none, so infinite. */
+/** Parses a `grpc-timeout` (up to eight digits and a unit) into milliseconds. Returns Infinity if it is invalid. */
 export function parseTimeout(text: string): number {
   const unit = unitsMs[text.slice(-1)];
   const digits = text.slice(0, -1);

@@ -1,6 +1,6 @@
-/** Writes header blocks as literals without a table (RFC 7541 §6.2.2): the same bytes serve every connection. */
+/** Encodes headers as literals without indexing (RFC 7541 §6.2.2), so the same bytes work on every connection. */
 
-/** Where a name stands in the table that everybody has. */
+/** The index of content-type in the HPACK static table. */
 const contentTypeIndex = 31;
 
 /** @param value latin1 characters */
@@ -8,19 +8,19 @@ export function literal(name: string, value: string): Buffer {
   return Buffer.concat([Buffer.of(0), stringOf(name), stringOf(value)]);
 }
 
-/** A field whose name is the one of that index in the static table, below 15. */
+/** Encodes a field whose name is in the static table. `nameIndex` must be below 15. */
 export function literalOf(nameIndex: number, value: string): Buffer {
   return Buffer.concat([Buffer.of(nameIndex), stringOf(value)]);
 }
 
 export const contentType = Buffer.concat([Buffer.of(0x0f, contentTypeIndex - 0x0f), stringOf('application/grpc')]);
 
-/** Text fields that are sent along. */
+/** Encodes text metadata fields. */
 export function literals(fields: Readonly<Record<string, string>>): Buffer {
   return Buffer.concat(Object.entries(fields).map(([name, value]) => literal(name, value)));
 }
 
-/** The size of the table from here on (RFC 7541 §6.3). */
+/** Encodes a dynamic table size update (RFC 7541 §6.3). */
 export function tableSizeUpdate(bytes: number): Buffer {
   const update = integerOf(bytes, 0x1f);
   update[0] = 0x20 | (update[0] ?? 0);

@@ -1,4 +1,4 @@
-/** Decodes header blocks (RFC 7541). One decoder per connection and direction: each block may change what later ones mean. */
+/** HPACK decoder (RFC 7541). It is stateful, so each connection and direction needs its own. */
 import { ConnectionError, ErrorCode } from './frames.js';
 import { decodeHuffman } from './huffman.js';
 
@@ -70,14 +70,14 @@ const staticTable: readonly (readonly [string, string])[] = [
   ].map((name) => [name, ''] as const),
 ];
 
-/** What we let the other side keep in the table, which is the default (RFC 9113 §6.5.2). */
+/** Maximum size of the dynamic table, left at the protocol default (RFC 9113 §6.5.2). */
 const tableBytes = 4_096;
 const none = Buffer.alloc(0);
-/** Of an entry beside its name and value (RFC 7541 §4.1). */
+/** The overhead of a table entry, in addition to its name and value (RFC 7541 §4.1). */
 const entryBytes = 32;
 
 export class HeaderDecoder {
-  /** Counts the changes of the table: a block that was decoded before still means the same while this stays. */
+  /** Counts changes to the dynamic table. A decoded block can be cached for as long as this value is unchanged. */
   changes = 0;
   /** The dynamic table, oldest first. */
   private readonly entries: (readonly [string, string])[] = [];
@@ -86,13 +86,13 @@ export class HeaderDecoder {
   private block: Buffer = none;
   private at = 0;
 
-  /** @param listBytes longest list of headers, counted as RFC 9113 §6.5.2 does */
+  /** @param listBytes maximum header list size, as defined in RFC 9113 §6.5.2 */
   constructor(private readonly listBytes: number) {}
 
   /**
-   * Decodes a whole block.
-   * @returns names and values in turn
-   * @throws ConnectionError COMPRESSION_ERROR for bytes that are no header block, ENHANCE_YOUR_CALM for one that says too much
+   * Decodes a complete header block.
+   * @returns alternating names and values
+   * @throws ConnectionError COMPRESSION_ERROR for an invalid block, ENHANCE_YOUR_CALM for an oversized header list
    */
   decode(block: Buffer): string[] {
     const headers: string[] = [];
@@ -102,22 +102,22 @@ export class HeaderDecoder {
     while (this.at < block.length) {
       const head = this.byte();
       if (head >= 0x20 && head < 0x40) {
-        if (headers.length > 0) throw broken('the size of the table changes within a block');
+        if (headers.length > 0) throw broken('dynamic table size update after a header field');
         this.resize(this.integer(head, 0x1f));
         continue;
       }
       const field = head >= 0x80 ? this.entry(this.integer(head, 0x7f)) : this.literal(head);
       total += field[0].length + field[1].length + entryBytes;
       if (total > this.listBytes)
-        throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, `more than ${this.listBytes} bytes of headers`);
+        throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, `header list is larger than ${this.listBytes} bytes`);
       headers.push(field[0], field[1]);
     }
-    // It is a view of all that came with it.
+    // Drop the reference, because the block is a view that keeps the whole socket chunk alive.
     this.block = none;
     return headers;
   }
 
-  /** A field that is not in the table (RFC 7541 §6.2). */
+  /** Decodes a literal header field (RFC 7541 §6.2). */
   private literal(head: number): readonly [string, string] {
     const indexed = head >= 0x40;
     const nameIndex = this.integer(head, indexed ? 0x3f : 0x0f);
@@ -132,7 +132,7 @@ export class HeaderDecoder {
       index < staticTable.length
         ? staticTable[index]
         : this.entries[this.entries.length - 1 - (index - staticTable.length)];
-    if (index === 0 || !found) throw broken(`there is no header ${index} in the table`);
+    if (index === 0 || !found) throw broken(`invalid header table index ${index}`);
     return found;
   }
 
@@ -144,7 +144,7 @@ export class HeaderDecoder {
   }
 
   private resize(bytes: number): void {
-    if (bytes > tableBytes) throw broken(`a table of ${bytes} bytes`);
+    if (bytes > tableBytes) throw broken(`dynamic table size of ${bytes} bytes exceeds the limit`);
     this.changes++;
     this.maxBytes = bytes;
     this.evict();
@@ -162,17 +162,17 @@ export class HeaderDecoder {
 
   private byte(): number {
     const byte = this.block[this.at++];
-    if (byte === undefined) throw broken('a header block that ends too early');
+    if (byte === undefined) throw broken('truncated header block');
     return byte;
   }
 
-  /** RFC 7541 §5.1: the bits of the mask in the first byte, then seven a byte. */
+  /** Decodes an integer (RFC 7541 §5.1): the masked bits of the first byte, then seven bits per byte. */
   private integer(first: number, mask: number): number {
     const prefix = first & mask;
     if (prefix < mask) return prefix;
     let value = mask;
     for (let shift = 0; ; shift += 7) {
-      if (shift > 21) throw broken('a number that is too large');
+      if (shift > 21) throw broken('HPACK integer overflow');
       const byte = this.byte();
       value += (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
@@ -184,12 +184,12 @@ export class HeaderDecoder {
     const head = this.byte();
     const length = this.integer(head, 0x7f);
     const end = this.at + length;
-    if (end > this.block.length) throw broken('a header block that ends too early');
+    if (end > this.block.length) throw broken('truncated header block');
     const bytes = this.block.subarray(this.at, end);
     this.at = end;
     if (head < 0x80) return bytes.toString('latin1');
     const text = decodeHuffman(bytes);
-    if (text === undefined) throw broken('a string that is not in the Huffman code');
+    if (text === undefined) throw broken('invalid Huffman encoding');
     return text;
   }
 }

@@ -1,6 +1,8 @@
-/** The Huffman code of header strings (RFC 7541 §5.2, appendix B). It is canonical, so the lengths of its codes are all there is to know. */
+/**
+ * HPACK's Huffman code (RFC 7541 §5.2, appendix B). The code is canonical, so the code lengths define it completely.
+ */
 
-/** Bits of the code of each byte, and last of the end of a string. */
+/** The code length in bits of each byte value, followed by that of the EOS symbol. */
 const lengths = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28, 28, 28, 28, 28, 28,
   28, 28, 28, 6, 10, 10, 12, 13, 6, 8, 11, 10, 10, 8, 11, 8, 6, 6, 6, 5, 5, 5, 6, 6, 6, 6, 6, 6, 6, 7, 8, 15, 6, 12, 10,
@@ -15,7 +17,7 @@ const lengths = [
 const endOfString = 256;
 
 /**
- * The code as a tree: node n has its two successors at 2n and 2n + 1; one that is negative is a leaf, the byte -1 - it.
+ * The decoding tree. The children of node n are at 2n and 2n + 1. A negative value v is a leaf for the symbol -1 - v.
  */
 let tree: Int16Array | undefined;
 
@@ -42,7 +44,7 @@ function buildTree(): Int16Array {
   return nodes;
 }
 
-/** Decodes a string into latin1 characters. Undefined: these are no such bytes. */
+/** Decodes a Huffman-coded string as latin1. Returns undefined if the encoding is invalid. */
 export function decodeHuffman(bytes: Buffer): string | undefined {
   tree ??= buildTree();
   let text = '';
@@ -65,6 +67,6 @@ export function decodeHuffman(bytes: Buffer): string | undefined {
         onlyOnes = true;
       }
     }
-  // Padded with the most significant bits of the end of a string, fewer than eight of them.
+  // Valid padding is fewer than eight bits from the start of the EOS code, which are all ones.
   return depth < 8 && onlyOnes ? text : undefined;
 }

@@ -1,14 +1,17 @@
-/** Lets packages of gRPC that are made for a server of grpc-js, such as health, add their services to ours. Those to whom callers stream are not among them. */
+/**
+ * Adapts services written for a grpc-js server, such as the health service, to our server. Client-streaming methods are
+ * not supported.
+ */
 import { EventEmitter } from 'node:events';
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import type { Method, SingleCall, StreamCall } from './call.js';
 import { type CallStatus, INTERNAL, OK, UNKNOWN } from './status.js';
 
 type Answer = (error: { code?: number; details?: string } | null, value?: object | null) => void;
-/** Of the kinds of handlers that there are, what they have in common. */
+/** The signature that unary and server-streaming grpc-js handlers have in common. */
 type Handler = (call: EventEmitter, answer: Answer) => void;
 
-/** What such a package sees of a call. */
+/** The subset of the grpc-js call object that those services use. */
 class LibraryCall extends EventEmitter {
   constructor(
     readonly request: object | undefined,

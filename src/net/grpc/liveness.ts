@@ -1,33 +1,39 @@
-/** Whether the other side of a connection is still there. What counts is that anything moves, in either direction. */
+/** Keepalive for a connection. Any progress in either direction counts as a sign that the peer is alive. */
 
 export interface LivenessOptions {
-  /** When nothing has moved for so long the other side is asked, and given up when still nothing moves for so long after that; milliseconds. */
+  /**
+   * After this many milliseconds without progress the peer is pinged. After a further `keepaliveTimeoutMs` it is
+   * considered dead.
+   */
   readonly keepaliveTimeMs: number;
   readonly keepaliveTimeoutMs: number;
-  /** Its answer comes after all that was sent to it before, and it may be slow: so much longer it gets at most, by what it has to take; milliseconds. */
+  /**
+   * Maximum extra time for a slow peer, in milliseconds. A ping queues behind earlier data, so the timeout grows with
+   * the number of unacknowledged bytes.
+   */
   readonly slowPeerMs: number;
 }
 
-/** The slowest line that is waited for, bytes a second. */
+/** The slowest link that the keepalive tolerates, in bytes per second. */
 const slowestLine = 32 * 1024;
-/** After so much the other side is asked where it is, so that not much is in doubt when it falls silent. */
+/** A ping is also sent after this many unacknowledged bytes, which keeps the timeout short if the peer goes silent. */
 const doubtfulBytes = 1024 * 1024;
 
 export class Liveness {
   private heard = true;
   private movedAt = 0;
-  /** Since when nothing moves. */
+  /** When the peer became suspect because of a lack of progress. */
   private doubtedAt: number | undefined;
-  /** What the system had taken of ours when we looked last, and whether it had no room for more. */
+  /** Bytes that the kernel had accepted at the last check, and whether its send buffer was full. */
   private taken = 0;
   private full = false;
-  /** How much had been written before the question that is open, and before the last one that was answered. */
+  /** Bytes written before the outstanding ping, and before the last acknowledged ping. */
   private asked: number | undefined;
   private arrived = 0;
 
   constructor(private readonly options: LivenessOptions) {}
 
-  /** Something came. */
+  /** Call when any data arrives. */
   onHeard(): void {
     this.heard = true;
   }
@@ -38,9 +44,9 @@ export class Liveness {
   }
 
   /**
-   * Call it every second or so.
-   * @param written in all, bytes
-   * @param waiting of these for the system to take them
+   * Call about once a second.
+   * @param written total bytes written to the socket
+   * @param waiting the part of `written` that the kernel has not accepted yet
    */
   check(now: number, written: number, waiting: number): 'ask' | 'gone' | undefined {
     this.look(now, written - waiting, waiting > 0);
@@ -53,7 +59,7 @@ export class Liveness {
     return 'ask';
   }
 
-  /** The same when all is said and the other side is only to take it and to close: what it sends meanwhile is no reason to wait. */
+  /** The check for a half-closed connection, whose peer only has to read and close. Incoming data no longer counts. */
   isGoneAfterEnd(now: number, written: number, waiting: number): boolean {
     this.heard = false;
     this.look(now, written - waiting, waiting > 0);
@@ -61,7 +67,10 @@ export class Liveness {
     return now - this.doubtedAt >= this.patienceMs(written);
   }
 
-  /** The system takes bytes for a peer that is dead, too, until its buffer is full. Only when there is room again the peer has taken some. */
+  /**
+   * The kernel accepts bytes even for a dead peer until its buffer is full. Only a full buffer draining proves that the
+   * peer is reading.
+   */
   private look(now: number, taken: number, full: boolean): void {
     if (this.heard || (this.full && taken > this.taken)) {
       this.movedAt = now;

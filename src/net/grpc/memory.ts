@@ -1,25 +1,25 @@
-/** How a connection accounts for the memory that its calls hold. The limits themselves are the application's. */
+/** Memory accounting for the calls on a connection. The application supplies the limits. */
 import { type CallStatus, RESOURCE_EXHAUSTED } from './status.js';
 
-/** The share of one buffer in a budget. */
+/** One buffer's share of a memory budget. */
 export interface BufferShare {
-  /** @returns false if it grew and the budget is exceeded */
+  /** @returns false if the share grew and the budget is now exceeded */
   resize(bytes: number): boolean;
   noteProgress(): void;
-  /** Adds a buffer that others may hold too; it is counted once. */
+  /** Adds a buffer that other shares may also hold. It is counted only once. */
   retain(buffer: Buffer): void;
   drop(buffer: Buffer): void;
 }
 
 export interface ConnectionMemory {
-  /** For messages that are incomplete, or that their handler has not taken yet. */
+  /** Reserves memory for incoming messages that are incomplete or not yet delivered to the handler. */
   reserveInput(onEvicted: () => void): BufferShare;
-  /** For messages that the caller has not read yet. */
+  /** Reserves memory for outgoing messages that the client has not read yet. */
   reserveOutput(isStream: boolean, onEvicted: () => void): BufferShare;
-  /** For an open call. @returns false if there is no room; then nothing was taken */
+  /** Reserves memory for an open call. @returns false, without reserving anything, if the budget is exhausted */
   take(bytes: number, isStream: boolean): boolean;
   release(bytes: number): void;
-  /** The status of a call when there is no room for its input, or for the call itself. */
+  /** The status for a call that is rejected because the input budget or the call budget is exhausted. */
   statusOf(full: 'input' | 'calls'): CallStatus;
 }
 

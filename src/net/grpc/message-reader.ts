@@ -1,14 +1,17 @@
-/** Cuts the bytes of a stream into messages (gRPC over HTTP/2, "Length-Prefixed-Message"). */
+/** Splits a stream's bytes into gRPC messages (gRPC over HTTP/2, "Length-Prefixed-Message"). */
 import { gunzipSync, inflateSync } from 'node:zlib';
 import { INTERNAL, RESOURCE_EXHAUSTED, UNIMPLEMENTED } from './status.js';
 
 const prefixBytes = 5;
-/** Parts of fewer bytes that have to wait are copied together: a view of each costs more than it holds, and keeps alive all that came with it. */
+/**
+ * Buffered chunks smaller than this are coalesced. A view costs more than such a chunk, and keeps the whole socket
+ * buffer alive.
+ */
 const smallBytes = 1024;
 const leastGathered = 64;
 const mostGathered = 16 * 1024;
 
-/** The caller sent what is no message, or one that is too long. */
+/** An incoming message is malformed or too large. */
 export class MessageError extends Error {
   override readonly name = 'MessageError';
 
@@ -23,9 +26,9 @@ export class MessageError extends Error {
 export class MessageReader {
   private parts: Buffer[] = [];
   private length = 0;
-  /** So many bytes there must be before it is worth while to look at them. */
+  /** Number of bytes that must be buffered before parsing can continue. */
   private needed = prefixBytes;
-  /** Where small parts are copied to, and how much of it is the last of the parts. */
+  /** The buffer into which small chunks are coalesced, and its used length. It backs the last of `parts`. */
   private gathered: Buffer | undefined;
   private gatheredLength = 0;
 
@@ -34,7 +37,7 @@ export class MessageReader {
     private readonly encoding: string,
   ) {}
 
-  /** That belong to messages that were not taken. */
+  /** Number of buffered bytes that next() has not returned yet. */
   get bytes(): number {
     return this.length;
   }
@@ -45,13 +48,13 @@ export class MessageReader {
     if (bytes.length < smallBytes && this.length < this.needed) this.gather(bytes);
     else {
       this.gathered = undefined;
-      // Nearly always there is one part only, and an array that grows takes room for sixteen more.
+      // There is almost always a single part, and pushing to an empty array allocates sixteen spare slots.
       if (this.parts.length === 0) this.parts = [bytes];
       else this.parts.push(bytes);
     }
   }
 
-  /** The next message if it is whole. @throws MessageError */
+  /** Returns the next message, or undefined if it is incomplete. @throws MessageError */
   next(): Buffer | undefined {
     if (this.length < this.needed) return this.wait();
     const length = this.first(prefixBytes).readUInt32BE(1);
@@ -69,7 +72,7 @@ export class MessageReader {
     return first[0] === 0 ? message : this.decompress(message, first[0]);
   }
 
-  /** The first of the parts, which has so many bytes at least. */
+  /** Returns the first part, after merging parts until it has at least `bytes` bytes. */
   private first(bytes: number): Buffer {
     const { parts } = this;
     const [first] = parts;
@@ -82,7 +85,7 @@ export class MessageReader {
     return joined;
   }
 
-  /** What is there stays for a while: a little of a large chunk is copied, so that the chunk can go. */
+  /** Before waiting for more data, copies a small remainder out of its large chunk so that the chunk can be freed. */
   private wait(): undefined {
     const [first] = this.parts;
     if (!first || first.length >= smallBytes || first.buffer.byteLength <= 4 * first.length + leastGathered) return;
@@ -98,34 +101,35 @@ export class MessageReader {
       parts[parts.length - 1] = gathered.subarray(0, this.gatheredLength);
       return;
     }
-    // In proportion to what there is, as most of it may never be used.
+    // Size the buffer in proportion to the data so far, because most of it may never be used.
     this.gathered = copyOf(bytes, Math.max(leastGathered, Math.min(mostGathered, this.length)));
     this.gatheredLength = bytes.length;
     parts.push(this.gathered.subarray(0, bytes.length));
   }
 
   private decompress(message: Buffer, flag: number | undefined): Buffer {
-    if (flag !== 1) throw new MessageError(INTERNAL, `a message begins with ${flag}, which says nothing`);
+    if (flag !== 1) throw new MessageError(INTERNAL, `invalid compression flag ${flag} in a message`);
     const bound = { maxOutputLength: this.mostBytes };
     try {
       if (this.encoding === 'gzip') return gunzipSync(message, bound);
       if (this.encoding === 'deflate') return inflateSync(message, bound);
     } catch (error) {
       if (error instanceof RangeError) throw tooLong(`over ${this.mostBytes}`, this.mostBytes);
-      throw new MessageError(INTERNAL, `a message that is not compressed as it says: ${this.encoding}`);
+      throw new MessageError(INTERNAL, `failed to decompress a message with ${this.encoding}`);
     }
     throw new MessageError(
       UNIMPLEMENTED,
-      `messages cannot be compressed with "${this.encoding}": use gzip, deflate or identity`,
+      `unsupported message encoding "${this.encoding}": use gzip, deflate or identity`,
     );
   }
 }
 
+/** The text copies grpc-js, and the client matches on " larger ". */
 function tooLong(length: number | string, most: number): MessageError {
   return new MessageError(RESOURCE_EXHAUSTED, `Received message larger than max (${length} vs. ${most})`);
 }
 
-/** A copy with memory of its own. */
+/** Copies bytes into a new, unpooled buffer. */
 function copyOf(bytes: Buffer, room: number): Buffer {
   const copy = Buffer.allocUnsafeSlow(room);
   bytes.copy(copy);

@@ -1,4 +1,6 @@
-/** One call as its caller has it, with any number of messages in either direction. It may be written to before it has a connection. */
+/**
+ * The client side of a call, with any number of messages in each direction. Writes are queued until it is connected.
+ */
 import { type CallEnd, type Origin, ownEnd, requestHead, type SentMetadata, timeoutText } from './call-headers.js';
 import { ErrorCode, Flag, FrameType, maxWindow } from './frames.js';
 import { MessageError, MessageReader } from './message-reader.js';
@@ -13,16 +15,16 @@ export interface CallRequest {
 }
 
 export interface CallEvents {
-  /** A view of what came with it: who keeps it copies it. */
+  /** The message is a view of the socket buffer. Copy it before retaining it. */
   onMessage(message: Buffer): void;
   /** All written messages have been handed to the connection. May be called from within write(). */
   onDrained?(): void;
-  /** Once, and never from within a method of the call or its channel. After all messages if the code is OK, else at once. */
+  /** Called once, and always asynchronously. An OK status follows all messages; an error is reported immediately. */
   onEnded(end: CallEnd): void;
 }
 
 export interface CallLimits {
-  /** Longest message that is taken. */
+  /** Maximum size of a response message. */
   readonly messageBytes: number;
   readonly windowBytes: number;
 }
@@ -38,17 +40,17 @@ const nothing = Buffer.alloc(0);
 export class OutgoingCall {
   id = 0;
   sendWindow = 0;
-  /** While its stream is open. */
+  /** Set while the stream is open. */
   private host: CallHost | undefined;
   private readonly queue = new SendQueue();
   private readonly reader: MessageReader;
   private readonly timer: NodeJS.Timeout | undefined;
   private readonly deadline: number | undefined;
   private sending: 'open' | 'ending' | 'ended' = 'open';
-  /** Of our window, and not given back yet. */
+  /** Bytes of the receive window that were consumed and not yet returned with WINDOW_UPDATE. */
   private taken = 0;
   private paused = false;
-  /** A good end that waits for messages to be read. */
+  /** An OK status that is held until all messages have been delivered. */
   private ending: CallEnd | undefined;
   private over = false;
 
@@ -62,13 +64,10 @@ export class OutgoingCall {
     const { timeoutMs } = request;
     if (timeoutMs === undefined || timeoutMs > longestTimerMs) return;
     this.deadline = performance.now() + timeoutMs;
-    this.timer = setTimeout(
-      () => this.finish(ownEnd(DEADLINE_EXCEEDED, 'the deadline has passed')),
-      Math.ceil(timeoutMs),
-    );
+    this.timer = setTimeout(() => this.finish(ownEnd(DEADLINE_EXCEEDED, 'deadline exceeded')), Math.ceil(timeoutMs));
   }
 
-  /** The message must not change any more. */
+  /** The caller must not modify the buffer afterwards. */
   write(message: Buffer): void {
     if (this.over || this.sending !== 'open') return;
     this.queue.push(message);
@@ -80,7 +79,7 @@ export class OutgoingCall {
     this.send();
   }
 
-  /** The server can send a window more, and must wait then. */
+  /** Stops delivering messages. Flow control limits the server to one more window of data. */
   pause(): void {
     this.paused = true;
   }
@@ -91,7 +90,7 @@ export class OutgoingCall {
   }
 
   cancel(): void {
-    this.finish(ownEnd(CANCELLED, 'the call was cancelled'));
+    this.finish(ownEnd(CANCELLED, 'the call was canceled'));
   }
 
   finish(end: CallEnd): void {
@@ -103,7 +102,7 @@ export class OutgoingCall {
     process.nextTick(() => this.events.onEnded(end));
   }
 
-  // ---- for its connection ----
+  // ---- called by the connection ----
 
   begin(host: CallHost, origin: Origin, id: number, window: number): void {
     const { path, metadata } = this.request;
@@ -117,7 +116,7 @@ export class OutgoingCall {
 
   addWindow(bytes: number): void {
     this.sendWindow += bytes;
-    if (this.sendWindow > maxWindow) throw protocolError('a window that is too large');
+    if (this.sendWindow > maxWindow) throw protocolError('flow control window overflow');
     this.send();
   }
 
@@ -127,12 +126,13 @@ export class OutgoingCall {
 
   onData(content: Buffer, taken: number): void {
     this.taken += taken;
-    if (this.taken > this.limits.windowBytes) throw protocolError('more data than the window has room for');
+    if (this.taken > this.limits.windowBytes)
+      throw protocolError('received more data than the flow control window allows');
     this.reader.push(content);
     this.deliver();
   }
 
-  /** The server has said its last word. */
+  /** Called when the server's trailers arrive. */
   onEnd(end: CallEnd): void {
     this.leave(this.sending !== 'ended');
     if (end.code !== OK) this.finish(end);
@@ -140,7 +140,7 @@ export class OutgoingCall {
     this.deliver();
   }
 
-  /** The stream is gone, and nothing may be said on it. */
+  /** Called when the stream was reset or the connection was lost. No more frames may be sent on the stream. */
   onGone(end: CallEnd): void {
     this.leave(false);
     this.finish(end);
@@ -160,7 +160,9 @@ export class OutgoingCall {
     for (let message = this.next(); message; message = this.next()) this.events.onMessage(message);
     if (this.paused || this.over) return;
     if (this.ending)
-      this.finish(this.reader.bytes === 0 ? this.ending : ownEnd(INTERNAL, 'the answer ends within a message'));
+      this.finish(
+        this.reader.bytes === 0 ? this.ending : ownEnd(INTERNAL, 'the response ended in the middle of a message'),
+      );
     else if (this.taken * 2 >= this.limits.windowBytes) {
       this.host?.output.windowUpdate(this.id, this.taken);
       this.taken = 0;

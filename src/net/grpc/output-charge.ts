@@ -2,9 +2,12 @@ import { defaultFrameBytes } from './frames.js';
 import type { BufferShare } from './memory.js';
 import { joinedBytes } from './send-queue.js';
 
-/** Keeps the charge for a stream's SendQueue up to date. Large messages are queued without a copy, and watches share them, so they are charged by identity. */
+/**
+ * Accounts for the memory of a stream's SendQueue. Large messages are queued without copying and are shared between
+ * watches, so each such buffer is counted only once.
+ */
 export class OutputCharge {
-  /** `end` is the value of `sent` at which the message has left. */
+  /** `end` is the value of `sent` at which the message has been sent completely. */
   private readonly large: { readonly message: Buffer; readonly end: number }[] = [];
   private largeBytes = 0;
   private queued = 0;
@@ -13,7 +16,7 @@ export class OutputCharge {
 
   constructor(private readonly share: BufferShare) {}
 
-  /** @param bytes by which the queue has grown */
+  /** @param bytes how much the queue has grown */
   onQueued(message: Buffer, bytes: number): void {
     this.queued += bytes;
     const isLarge = message.length > joinedBytes;
@@ -27,7 +30,7 @@ export class OutputCharge {
 
   onSent(bytes: number): void {
     this.sent += bytes;
-    // A caller that takes a byte now and then still counts as stalled.
+    // A client that reads only a few bytes at a time still counts as stalled.
     if (this.sent - this.progressAt >= defaultFrameBytes) {
       this.progressAt = this.sent;
       this.share.noteProgress();

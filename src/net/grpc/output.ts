@@ -1,25 +1,25 @@
 /**
- * What a connection sends. Frames of one turn of the event loop are gathered and leave with one write: most are a few bytes, and a system call costs more
- * than all of them.
+ * The output buffer of a connection. All frames of one event loop turn are sent in a single write, because most are
+ * tiny and the system call dominates their cost.
  */
 import type { Socket } from 'node:net';
 import { defaultFrameBytes, type ErrorCode, Flag, FrameType, frameHeadBytes, preface, putWord } from './frames.js';
 import { TableSize } from './table-size.js';
 
-/** All connections take their room from the same slab, and quiet ones hold none of it. */
+/** All connections allocate from one shared slab, so an idle connection holds no buffer. */
 const slabBytes = 256 * 1024;
 let slab = Buffer.allocUnsafeSlow(slabBytes);
 let slabUsed = 0;
 const leastRoom = 512;
 const mostRoom = 16 * 1024;
-/** A payload of more is not copied. */
+/** Payloads larger than this are not copied. */
 const copiedBytes = 4 * 1024;
 const none = Buffer.alloc(0);
-/** With so much in the socket no more data is put into it. */
+/** Backpressure threshold: no more DATA is written while the socket buffers this much. */
 const fullBytes = 256 * 1024;
 
 export class Output {
-  /** Of headers, as the other side allows it. */
+  /** The HPACK dynamic table size that the peer allows. */
   readonly table = new TableSize();
   private buffer: Buffer = none;
   private start = 0;
@@ -27,29 +27,28 @@ export class Output {
   private limit = 0;
   private before: Buffer[] = [];
   private beforeBytes = 0;
-  /** What the last turns needed. */
+  /** The allocation size, estimated from recent flushes. */
   private usual = leastRoom;
   private scheduled = false;
 
   constructor(private readonly socket: Socket) {}
 
-  /** The socket takes data only slowly: what may wait should. */
+  /** True if the socket is backed up, in which case senders should wait. */
   get full(): boolean {
     return this.socket.writableLength + this.beforeBytes > fullBytes;
   }
 
-  /** Bytes that the other side has not taken. */
+  /** Bytes that are still buffered in this process. */
   get waiting(): number {
     return this.socket.writableLength + this.beforeBytes + this.end - this.start;
   }
 
-  /** What a client says before its first frame. */
+  /** Writes the client connection preface. */
   preface(): void {
     const at = this.room(preface.length);
     preface.copy(this.buffer, at);
   }
 
-  /** A frame with its payload. */
   frame(type: number, flags: number, stream: number, payload: Buffer): void {
     const { length } = payload;
     const copied = length <= copiedBytes;
@@ -59,7 +58,7 @@ export class Output {
     else this.append(payload);
   }
 
-  /** A whole message of gRPC in one frame of data. */
+  /** Writes a complete gRPC message as one DATA frame. */
   message(flags: number, stream: number, message: Buffer): void {
     const { length } = message;
     const copied = length <= copiedBytes;
@@ -71,7 +70,7 @@ export class Output {
     else this.append(message);
   }
 
-  /** A whole header block: what is longer than a frame goes on in others (RFC 9113 §6.10). */
+  /** Writes a header block, with CONTINUATION frames if it exceeds one frame (RFC 9113 §6.10). */
   headers(flags: number, stream: number, fields: Buffer): void {
     const block = this.table.hasShrunk ? Buffer.concat([this.table.update(), fields]) : fields;
     if (block.length <= defaultFrameBytes) {
@@ -112,7 +111,7 @@ export class Output {
     this.frame(FrameType.GOAWAY, 0, 0, payload);
   }
 
-  /** Hands everything to the socket now. */
+  /** Writes all buffered frames to the socket. */
   readonly flush = (): void => {
     this.scheduled = false;
     const { socket, start, end, before } = this;
@@ -149,7 +148,7 @@ export class Output {
     putWord(buffer, at + 5, stream);
   }
 
-  /** Where so many bytes can be written in `buffer`. */
+  /** Reserves `bytes` in `buffer` and returns their offset. */
   private room(bytes: number): number {
     if (!this.scheduled) {
       this.scheduled = true;
@@ -163,7 +162,7 @@ export class Output {
 
   private grow(bytes: number): void {
     const wanted = Math.max(bytes, this.usual);
-    // One piece is written with less ado than several.
+    // Extend in place if possible, because one contiguous buffer is cheaper to write than several.
     if (
       this.buffer === slab &&
       this.limit === slabUsed &&
@@ -187,7 +186,7 @@ export class Output {
     this.limit = slabUsed;
   }
 
-  /** What was not needed, as far as nobody has taken room behind it. */
+  /** Returns the unused space to the slab, unless another connection has allocated after it. */
   private giveBack(): void {
     if (this.buffer === slab && this.limit === slabUsed) slabUsed = this.end;
     this.buffer = none;

@@ -1,24 +1,24 @@
-/** How messages leave: at once in one frame when the windows allow it, else frame by frame out of a queue. */
+/** Sends a message as one frame if flow control allows it, and otherwise frame by frame from a queue. */
 import { FrameType } from './frames.js';
 import type { Output } from './output.js';
 
-/** The stream that they belong to. */
+/** The send state of a stream. */
 export interface SendingStream {
   readonly id: number;
-  /** Bytes of data that the other side takes of it. */
+  /** The stream's flow control window, in bytes. */
   sendWindow: number;
 }
 
-/** Its connection. */
+/** The send state of a connection. */
 export interface SendingHost {
   readonly output: Output;
-  /** Bytes of data that the other side takes from all streams together. */
+  /** The connection's flow control window, in bytes. */
   sendWindow: number;
-  /** Longest frame that it takes. */
+  /** Maximum frame size to send to the peer. */
   readonly peerFrameBytes: number;
 }
 
-/** Sends a message if it can go at once. @returns whether it has gone */
+/** Sends a message if it fits in one frame and in both windows. @returns whether it was sent */
 export function sendWhole(host: SendingHost, stream: SendingStream, message: Buffer): boolean {
   const bytes = message.length + 5;
   const fits = bytes <= stream.sendWindow && bytes <= host.sendWindow && bytes <= host.peerFrameBytes;
@@ -29,7 +29,7 @@ export function sendWhole(host: SendingHost, stream: SendingStream, message: Buf
   return true;
 }
 
-/** Sends one frame of what waits. @returns whether a window was open */
+/** Sends one frame from the queue. @returns false if flow control prevented it */
 export function sendFrame(host: SendingHost, stream: SendingStream, queue: SendQueue): boolean {
   const room = Math.min(stream.sendWindow, host.sendWindow, host.peerFrameBytes);
   if (room <= 0) return false;
@@ -40,20 +40,23 @@ export function sendFrame(host: SendingHost, stream: SendingStream, queue: SendQ
   return true;
 }
 
-/** A message of no more is copied behind its prefix, so that it needs one frame. */
+/** Messages up to this size are copied after their length prefix, so that they fit in one frame. */
 export const joinedBytes = 4 * 1024;
 
-/** Behind this many parts, small messages share blocks: a buffer for each would take several times their size on the heap. */
+/**
+ * Once the queue has this many parts, small messages share blocks. A buffer for each would use several times their
+ * size.
+ */
 const longQueueParts = 16;
 const blockBytes = 16 * 1024;
 
-/** Messages that wait for a window, as the bytes that will be sent. */
+/** Length-prefixed messages that are waiting for flow control. */
 export class SendQueue {
   private parts: Buffer[] = [];
-  /** Those before are gone. */
+  /** Index of the first unsent part. */
   private at = 0;
   bytes = 0;
-  /** Where small messages are copied to once the queue is long, and how much of it is used. */
+  /** The block that small messages are copied into once the queue is long, and its used length. */
   private block = nothing;
   private blockUsed = 0;
 
@@ -67,7 +70,7 @@ export class SendQueue {
     this.bytes += 5 + message.length;
   }
 
-  /** Adds so many bytes to the queue, for the caller to fill. */
+  /** Appends `bytes` uninitialized bytes to the queue and returns them for the caller to fill. */
   private append(bytes: number): Buffer {
     const { parts } = this;
     if (parts.length - this.at < longQueueParts) {
@@ -88,7 +91,7 @@ export class SendQueue {
     return block.subarray(start, this.blockUsed);
   }
 
-  /** The next bytes, so many at most; none only when nothing waits. */
+  /** Dequeues up to `max` bytes. The result is empty only if the queue is empty. */
   take(most: number): Buffer {
     const first = this.parts[this.at] ?? nothing;
     const taken = first.length <= most ? first : first.subarray(0, most);

@@ -1,11 +1,11 @@
-/** Who sends next on a connection. */
+/** Decides which stream sends next on a connection. */
 
 export interface Sender {
-  /** Sends one frame of what waits. */
+  /** Sends one frame of queued data. */
   takeTurn(): void;
 }
 
-/** Those who could send, were it not for the window of the connection or a full socket. Each sends one frame, and goes to the end of the line. */
+/** Round-robin scheduler for streams that are blocked only by the connection window or a full socket. */
 export class SendScheduler {
   private readonly line = new Set<Sender>();
   private running = false;
@@ -18,7 +18,7 @@ export class SendScheduler {
     this.line.delete(sender);
   }
 
-  /** Goes on while there is room. Who has use for another turn adds itself again, which may also happen in the middle of this. */
+  /** Runs while `canSend` is true. A sender with more data adds itself again, possibly during this loop. */
   run(hasRoom: () => boolean): void {
     if (this.running) return;
     this.running = true;

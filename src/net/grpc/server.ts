@@ -1,6 +1,7 @@
 /**
- * A gRPC server on our own HTTP/2. On two cores, grpc-js with an empty handler served fewer calls (24,000/s) than this one serves replicated puts (33,000/s).
- * It has what gRPC needs and no more: no push, no priorities, no TLS of its own.
+ * A gRPC server on our own HTTP/2 implementation. On two cores, grpc-js with an empty handler served fewer calls
+ * (24,000/s) than this server serves replicated puts (33,000/s). It implements only what gRPC needs: no server push, no
+ * priorities and no TLS of its own.
  */
 import type { Socket } from 'node:net';
 import type { Method } from './call.js';
@@ -24,15 +25,16 @@ export class GrpcServer {
     this.methods.set(path, method);
   }
 
-  /** For calls of methods that are not registered. */
+  /** Registers the fallback handler for unknown methods. */
   registerOthers(method: Method): void {
     this.methods.set(otherMethods, method);
   }
 
   /**
-   * Serves a connection from its first byte on; what was read of it is put back.
-   * @param admit is asked with its first call. False: that is refused so that it may be made elsewhere, and the connection ends
-   * @param rejection why `admit` has returned false, for the client
+   * Serves a connection. Any bytes already read from the socket must have been unshifted.
+   * @param admit called on the first request. If it returns false, the connection is closed with GOAWAY, so that the
+   * client can retry elsewhere.
+   * @param rejection returns the reason to send to the client when `admit` returns false
    */
   accept(socket: Socket, admit?: (connection: Connection) => boolean, rejection?: () => string): void {
     const connection = new Connection(socket, this.methods, this.options, admit, rejection);
@@ -41,13 +43,13 @@ export class GrpcServer {
     if (this.draining) connection.drain();
   }
 
-  /** Tells every client to go elsewhere; calls under way may finish. */
+  /** Sends GOAWAY to every client. In-flight calls may finish. */
   drain(): void {
     this.draining = true;
     for (const connection of this.connections) connection.drain();
   }
 
-  /** Cuts all connections. */
+  /** Closes all connections immediately. */
   destroy(): void {
     clearInterval(this.timer);
     for (const connection of this.connections) connection.destroy();

@@ -1,4 +1,4 @@
-/** One side of a connection of HTTP/2 (RFC 9113): everything but its streams, which a server and a client treat differently. */
+/** The connection-level part of HTTP/2 (RFC 9113). Server and client subclasses handle the streams. */
 import type { Socket } from 'node:net';
 import { FloodLimit } from './flood-limit.js';
 import {
@@ -17,48 +17,50 @@ import { Liveness, type LivenessOptions } from './liveness.js';
 import { Output } from './output.js';
 
 export interface SessionOptions extends LivenessOptions {
-  /** What the other side may send on one stream before we have taken it, bytes. */
+  /** The receive window of each stream, in bytes. */
   readonly windowBytes: number;
-  /** Whoever is told of what comes threw, or we have made a mistake: its call ends, or the connection. */
+  /** Called when a handler or this implementation throws unexpectedly. The affected call or connection is closed. */
   readonly onBug: (thrown: unknown) => void;
 }
 
 export const defaultWindow = 65_535;
-/** What the other side may send on all streams before we have taken it. */
+/** The connection-level receive window. */
 const connectionWindowBytes = 16 * 1024 * 1024;
 const headerListBytes = 64 * 1024;
-/** With so much that the other side does not read, we read nothing of it either. */
+/** Backpressure: stop reading from a peer once it has left this many bytes unread. */
 const unreadBytes = 1024 * 1024;
 const pingBytes = Buffer.from('quorate?');
-/** Its answer must not be taken for that of the other ping, which tells how much has arrived. */
+/** The round-trip ping needs its own payload, so that its ACK is not mistaken for a keepalive ACK. */
 const timedPingBytes = Buffer.from('how far?');
 
 export abstract class Session {
   readonly output: Output;
-  /** Bytes of data that the other side takes from all streams together. */
+  /** The connection's send window, in bytes. */
   sendWindow = defaultWindow;
-  /** Longest frame that we send: everybody takes them, and longer ones would only keep others waiting. */
+  /**
+   * Maximum frame size that we send. Every peer accepts the default, and larger frames would only delay other streams.
+   */
   readonly peerFrameBytes = defaultFrameBytes;
-  /** Bytes of data that the other side takes of a new stream. */
+  /** The initial send window of a new stream. */
   protected peerWindow = defaultWindow;
   protected readonly decoder = new HeaderDecoder(headerListBytes);
   protected readonly floodLimit = new FloodLimit();
-  /** The highest stream of the other side that was let in. */
+  /** The highest peer-initiated stream ID that was accepted. */
   protected lastTaken = 0;
   protected closed = false;
   private readonly frames: FrameReader;
   private receiveWindow = defaultWindow;
-  /** The first settings have come. */
+  /** True once the peer's first SETTINGS frame has arrived. */
   protected settled = false;
-  /** Streams that the other side takes at once. */
+  /** The peer's limit on concurrent streams. */
   protected peerStreams = Number.POSITIVE_INFINITY;
-  /** A header block of which more is to come. */
+  /** A header block that is waiting for CONTINUATION frames. */
   private headers:
     | { readonly stream: number; readonly flags: number; readonly parts: Buffer[]; bytes: number }
     | undefined;
   private readonly liveness: Liveness;
 
-  /** @param settings what we say first, beside what every session does */
+  /** @param settings additional entries for our initial SETTINGS frame */
   constructor(
     readonly socket: Socket,
     side: 'server' | 'client',
@@ -73,7 +75,7 @@ export abstract class Session {
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.onBytes(chunk));
     socket.on('drain', () => this.onDrain());
-    socket.on('end', () => this.end('the other side has ended the connection'));
+    socket.on('end', () => this.end('the peer closed the connection'));
     socket.on('close', () => this.onGone('the connection was closed'));
     if (side === 'client') this.output.preface();
     this.output.settings([
@@ -85,31 +87,31 @@ export abstract class Session {
     socket.resume();
   }
 
-  // ---- what a server and a client make of it ----
+  // ---- implemented by the server and the client ----
 
-  /** @param taken of the windows, by the frame with its padding */
+  /** @param taken the flow-controlled size of the frame, including padding */
   protected abstract onData(stream: number, content: Buffer, taken: number, ended: boolean): void;
-  /** A whole header block. Each must be decoded, and in this order. */
+  /** Called with each complete header block. HPACK requires that all blocks are decoded, in order. */
   protected abstract onBlock(stream: number, ended: boolean, block: Buffer): void;
   protected abstract onReset(stream: number, code: number): void;
-  /** The other side takes more data of a stream. */
+  /** Called on a WINDOW_UPDATE for a stream. */
   protected abstract onWindow(stream: number, bytes: number): void;
-  /** The other side takes more data of each open stream, or, when negative, less. */
+  /** Called when SETTINGS changes the send window of every open stream by `more`, which may be negative. */
   protected abstract onPeerWindow(more: number): void;
-  /** There may be room to send. */
+  /** Called when sending may be possible again. */
   protected abstract onRoom(): void;
-  /** The other side goes; it still answers the streams up to this one. */
+  /** Called on GOAWAY. The peer still serves streams up to `lastStream`. */
   protected abstract onGoAway(lastStream: number, reason: string): void;
-  /** Nothing more comes, and nothing more can be sent. */
+  /** Called when the connection has closed in both directions. */
   protected abstract onClosed(why: string): void;
-  /** Settings have come. */
+  /** Called after each SETTINGS frame from the peer. */
   protected onSettled(): void {}
-  /** The answer to sendTimedPing() has come. */
+  /** Called when the peer acknowledges sendTimedPing(). */
   protected onTimedPing(): void {}
 
-  // ---- its life ----
+  // ---- lifecycle ----
 
-  /** Asks a quiet peer whether it is there, and gives up one that is not. Call it every second or so. */
+  /** Pings a quiet peer and disconnects a dead one. Call about once a second. */
   checkAlive(now: number): void {
     const { bytesWritten, writableLength } = this.socket;
     if (this.closed) {
@@ -119,7 +121,7 @@ export abstract class Session {
     const found = this.liveness.check(now, bytesWritten, writableLength);
     if (found === 'gone') this.socket.destroy();
     else if (found === 'ask') this.output.frame(FrameType.PING, 0, 0, pingBytes);
-    // On a slow line the other side's own ping waits behind its data: it learns this way that they arrive.
+    // On a slow link the peer's own ping queues behind its data. A WINDOW_UPDATE shows it that we are alive.
     else if (connectionWindowBytes - this.receiveWindow >= defaultFrameBytes) this.credit();
   }
 
@@ -157,7 +159,7 @@ export abstract class Session {
     this.onClosed(why);
   }
 
-  /** What is said is said; nothing more is read, and whoever still waits is told that the other side is gone. */
+  /** Flushes and half-closes the connection. Further input is discarded, and open calls are notified. */
   protected end(why: string): void {
     this.output.flush();
     this.socket.end();
@@ -173,13 +175,13 @@ export abstract class Session {
     this.end(why);
   }
 
-  // ---- what comes ----
+  // ---- incoming frames ----
 
   private onFrame(type: number, flags: number, stream: number, payload: Buffer): void {
     if (this.closed) return;
-    if (!this.settled && type !== FrameType.SETTINGS) throw protocolError('the first frame is not of settings');
+    if (!this.settled && type !== FrameType.SETTINGS) throw protocolError('the first frame must be SETTINGS');
     if (this.headers && (type !== FrameType.CONTINUATION || stream !== this.headers.stream))
-      throw protocolError('a header block is interrupted');
+      throw protocolError('expected a CONTINUATION frame');
     switch (type) {
       case FrameType.DATA:
         this.onDataFrame(flags, stream, payload);
@@ -191,7 +193,7 @@ export abstract class Session {
         this.onContinuation(flags, payload);
         return;
       case FrameType.RST_STREAM:
-        if (payload.length !== 4) throw sizeError('a reset');
+        if (payload.length !== 4) throw sizeError('RST_STREAM');
         this.onReset(stream, payload.readUInt32BE(0));
         return;
       case FrameType.SETTINGS:
@@ -204,17 +206,17 @@ export abstract class Session {
         this.onWindowUpdate(stream, payload);
         return;
       case FrameType.PUSH_PROMISE:
-        throw protocolError('nobody may push');
+        throw protocolError('server push is not allowed');
       case FrameType.PRIORITY:
-        if (stream === 0) throw protocolError('a priority of no stream');
-        if (payload.length !== 5) throw sizeError('a priority');
+        if (stream === 0) throw protocolError('PRIORITY frame on stream 0');
+        if (payload.length !== 5) throw sizeError('PRIORITY');
         return;
       case FrameType.GOAWAY:
-        if (stream !== 0) throw protocolError('a stream does not go away');
-        if (payload.length < 8) throw sizeError('a goodbye');
+        if (stream !== 0) throw protocolError('GOAWAY frame on a nonzero stream');
+        if (payload.length < 8) throw sizeError('GOAWAY');
         this.onGoAway(payload.readUInt32BE(0) & maxWindow, goAwayReason(payload));
         return;
-      // Others are passed over (RFC 9113 §5.5).
+      // Unknown frame types are ignored (RFC 9113 §5.5).
       default:
         return;
     }
@@ -223,8 +225,8 @@ export abstract class Session {
   private onDataFrame(flags: number, stream: number, payload: Buffer): void {
     this.receiveWindow -= payload.length;
     if (this.receiveWindow < 0)
-      throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, 'more data than the window has room for');
-    // A stream that holds its caller up must not hold up the others: the connection's window is given back at once.
+      throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, 'received more data than the flow control window allows');
+    // Replenish the connection window immediately, so that one paused stream cannot block the others.
     if (this.receiveWindow * 2 <= connectionWindowBytes) this.credit();
     this.onData(stream, contentOf(flags, payload, false), payload.length, (flags & Flag.END_STREAM) !== 0);
   }
@@ -235,31 +237,31 @@ export abstract class Session {
   }
 
   private onHeaders(flags: number, stream: number, part: Buffer): void {
-    if (stream % 2 === 0) throw protocolError(`stream ${stream} is not a client's`);
+    if (stream % 2 === 0) throw protocolError(`stream ${stream} is not a client-initiated stream`);
     if ((flags & Flag.END_HEADERS) !== 0) this.onBlock(stream, (flags & Flag.END_STREAM) !== 0, part);
     else this.headers = { stream, flags, parts: [part], bytes: part.length };
   }
 
   private onContinuation(flags: number, part: Buffer): void {
     const { headers: block } = this;
-    if (!block) throw protocolError('a header block goes on that did not begin');
+    if (!block) throw protocolError('CONTINUATION frame without HEADERS');
     block.parts.push(part);
     block.bytes += part.length;
     if (block.bytes > headerListBytes || block.parts.length > headerListBytes / 1024)
-      throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, 'a header block without end');
+      throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, 'header block too large');
     if ((flags & Flag.END_HEADERS) === 0) return;
     this.headers = undefined;
     this.onBlock(block.stream, (block.flags & Flag.END_STREAM) !== 0, Buffer.concat(block.parts));
   }
 
   private onSettings(flags: number, stream: number, payload: Buffer): void {
-    if (stream !== 0) throw protocolError('settings of a stream');
+    if (stream !== 0) throw protocolError('SETTINGS frame on a nonzero stream');
     if ((flags & Flag.ACK) !== 0) {
-      if (!this.settled) throw protocolError('the first settings answer nothing');
-      if (payload.length > 0) throw sizeError('an answer to settings');
+      if (!this.settled) throw protocolError('the first SETTINGS frame must not be an ACK');
+      if (payload.length > 0) throw sizeError('SETTINGS ACK');
       return;
     }
-    if (payload.length % 6 !== 0) throw sizeError('settings');
+    if (payload.length % 6 !== 0) throw sizeError('SETTINGS');
     if (this.settled) this.floodLimit.onSettings(performance.now());
     this.settled = true;
     const { peerWindow } = this;
@@ -273,20 +275,21 @@ export abstract class Session {
 
   private onSetting(setting: number, value: number): void {
     if (setting === Setting.INITIAL_WINDOW_SIZE) {
-      if (value > maxWindow) throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, `a window of ${value} bytes`);
+      if (value > maxWindow)
+        throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, `invalid initial window size ${value}`);
       this.peerWindow = value;
     } else if (setting === Setting.MAX_FRAME_SIZE) {
-      if (value < defaultFrameBytes || value > 0xff_ffff) throw protocolError(`frames of ${value} bytes`);
+      if (value < defaultFrameBytes || value > 0xff_ffff) throw protocolError(`invalid maximum frame size ${value}`);
     } else if (setting === Setting.MAX_CONCURRENT_STREAMS) {
       this.peerStreams = value;
     } else if (setting === Setting.HEADER_TABLE_SIZE) {
       this.output.table.set(value);
-    } else if (setting === Setting.ENABLE_PUSH && value > 1) throw protocolError(`push set to ${value}`);
+    } else if (setting === Setting.ENABLE_PUSH && value > 1) throw protocolError(`invalid ENABLE_PUSH value ${value}`);
   }
 
   private onPing(flags: number, stream: number, payload: Buffer): void {
-    if (stream !== 0) throw protocolError('a ping of a stream');
-    if (payload.length !== 8) throw sizeError('a ping');
+    if (stream !== 0) throw protocolError('PING frame on a nonzero stream');
+    if (payload.length !== 8) throw sizeError('PING');
     if ((flags & Flag.ACK) !== 0) {
       if (payload.equals(timedPingBytes)) this.onTimedPing();
       else this.liveness.onAnswer();
@@ -296,16 +299,16 @@ export abstract class Session {
   }
 
   private onWindowUpdate(stream: number, payload: Buffer): void {
-    if (payload.length !== 4) throw sizeError('a window update');
+    if (payload.length !== 4) throw sizeError('WINDOW_UPDATE');
     const bytes = payload.readUInt32BE(0) & maxWindow;
     if (stream !== 0) {
       this.onWindow(stream, bytes);
       return;
     }
-    if (bytes === 0) throw protocolError('a window update of nothing');
+    if (bytes === 0) throw protocolError('WINDOW_UPDATE with an increment of 0');
     this.sendWindow += bytes;
     if (this.sendWindow > maxWindow)
-      throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, 'a window that is too large');
+      throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, 'flow control window overflow');
     this.onRoom();
   }
 }
@@ -313,15 +316,15 @@ export abstract class Session {
 const nothing = Buffer.alloc(0);
 
 function sizeError(what: string): ConnectionError {
-  return new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, `${what} of the wrong size`);
+  return new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, `${what} frame has an invalid size`);
 }
 
 export function protocolError(why: string): ConnectionError {
   return new ConnectionError(ErrorCode.PROTOCOL_ERROR, why);
 }
 
-/** With the frame's debug data, in which a member says why it rejects a connection. */
+/** Includes the GOAWAY debug data, in which a member explains why it rejected the connection. */
 function goAwayReason(payload: Buffer): string {
   const debugData = payload.toString('utf8', 8, 8 + 256);
-  return `the other side takes no more calls${debugData && `: ${debugData}`}`;
+  return `the server is not accepting new calls${debugData && `: ${debugData}`}`;
 }

@@ -1,4 +1,4 @@
-/** Status codes of gRPC that the transport and its own services answer with; the product's are in base/errors.ts. */
+/** The gRPC status codes that the transport and its built-in services use. Application errors are in base/errors.ts. */
 export const OK = 0;
 export const CANCELLED = 1;
 export const UNKNOWN = 2;
@@ -24,10 +24,10 @@ export function statusName(code: number): string {
   return names[code] ?? String(code);
 }
 
-/** How a call ended. */
+/** The final status of a call. */
 export interface CallStatus {
   readonly code: number;
   readonly details: string;
-  /** Sent along: any bytes under names that end in `-bin`, printable ASCII under others. */
+  /** Trailing metadata. Values must be printable ASCII unless the key ends in `-bin`. */
   readonly metadata?: Readonly<Record<string, Buffer>>;
 }

@@ -1,16 +1,17 @@
 /**
- * The streams of a connection by id. Ids only rise and calls are short, so the last ones are found in a ring; a few that last are kept beside it.
+ * The streams of a connection, by ID. IDs only increase and most calls are short, so recent streams live in a ring
+ * buffer and the few long-lived ones in a Map.
  *
- * A Map would do, were it not for V8: each table that a Map has outgrown keeps alive the next one, with all that was in it. Once one of them is old, no call
- * dies young any more.
+ * A plain Map would hurt V8's garbage collector: each hash table that a Map outgrows keeps its successor alive, with
+ * all entries. Once one such table reaches the old generation, no call is collected young anymore.
  */
 const leastSlots = 16;
 
 export class StreamTable<T extends { readonly id: number }> {
   size = 0;
-  /** More are made when one is needed twice and there are fewer than four for each stream. */
+  /** The ring grows on a collision if it has fewer than four slots per stream. */
   private slots = emptySlots<T>(leastSlots);
-  /** Streams whose slot was needed for a later one. */
+  /** Streams that a newer stream has displaced from the ring. */
   private readonly lasting = new Map<number, T>();
 
   get(id: number): T | undefined {
@@ -19,14 +20,14 @@ export class StreamTable<T extends { readonly id: number }> {
     return this.lasting.size === 0 ? undefined : this.lasting.get(id);
   }
 
-  /** @param stream its id is above all before */
+  /** @param stream must have a higher ID than every stream added before */
   add(stream: T): void {
     this.size++;
     if (this.slots[this.slotOf(stream.id)] && this.size * 4 > this.slots.length) this.grow();
     this.place(stream);
   }
 
-  /** @returns the stream, if it was there */
+  /** @returns the removed stream, or undefined if it was not present */
   delete(id: number): T | undefined {
     const slot = this.slotOf(id);
     const stream = this.slots[slot];
@@ -40,12 +41,12 @@ export class StreamTable<T extends { readonly id: number }> {
     return lasting;
   }
 
-  /** All of them, as they are now. */
+  /** Returns a copy of the current list of streams. */
   all(): T[] {
     return [...this.lasting.values(), ...this.slots.filter((stream) => stream !== undefined)];
   }
 
-  /** One side's ids are all odd, or all even. */
+  /** The IDs from one endpoint are all odd or all even, so the lowest bit is dropped. */
   private slotOf(id: number): number {
     return (id >>> 1) & (this.slots.length - 1);
   }

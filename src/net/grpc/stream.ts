@@ -1,4 +1,4 @@
-/** One call: a stream of HTTP/2 (RFC 9113 §5) with the messages of gRPC in it. */
+/** The server side of one gRPC call on an HTTP/2 stream (RFC 9113 §5). */
 
 import type { Socket } from 'node:net';
 import { messagesFollow, messagesFollowWith, okTrailers, trailersOf } from './answer.js';
@@ -12,32 +12,32 @@ import { type SendingHost, type SendingStream, SendQueue, sendFrame, sendWhole }
 import type { Sender } from './send-scheduler.js';
 import { type CallStatus, DEADLINE_EXCEEDED, INTERNAL, OK, UNIMPLEMENTED } from './status.js';
 
-/** The connection, as its streams see it. */
+/** The part of the connection that its streams use. */
 export interface StreamHost extends SendingHost {
   readonly socket: Socket;
   readonly caller: string;
   readonly isEncrypted: boolean;
   readonly memory: ConnectionMemory;
   readonly messageBytes: number;
-  /** Of a stream of ours: what the other side may send before we take more. */
+  /** The receive window of each stream. */
   readonly windowBytes: number;
-  /** The stream could send, and wants a turn. */
+  /** Schedules a stream that has data to send. */
   wantTurn(stream: Stream): void;
-  /** Nothing more will be sent or taken. */
+  /** Removes a closed stream. */
   remove(stream: Stream): void;
-  /** The caller broke the protocol, and its call is given up. @throws ConnectionError when that is too much */
+  /** Called when a stream is reset for a protocol violation. @throws ConnectionError if that happens too often */
   onAborted(): void;
   /** A handler threw. */
   onBug(thrown: unknown): void;
 }
 
-/** The longest time that a timer can run. */
+/** The maximum delay of setTimeout(). */
 const longestTimerMs = 0x7fff_ffff;
 
-/** The estimated heap of a stream and the call on it, without headers and messages. */
+/** The estimated heap usage of a stream and its call, excluding headers and messages. */
 const callBytes = 1_024;
 
-/** Of a stream that ended: most calls wait for their answer then, and many do at once. */
+/** A shared placeholder that replaces the reader once the request has ended, so that waiting calls use less memory. */
 const spent = new MessageReader(0, '');
 
 export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
@@ -47,7 +47,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   private requests: Requests | undefined;
   private request: Buffer | undefined;
   private receiveWindow: number;
-  /** Taken, and not told to the other side. */
+  /** Bytes consumed but not yet returned to the peer with WINDOW_UPDATE. */
   private uncredited = 0;
   private paused = false;
   private reading = false;
@@ -105,10 +105,10 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     else this.otherListeners = [listener];
   }
 
-  /** The headers are read; a stream of requests begins. */
+  /** Starts the call after its headers are parsed. */
   open(): void {
     if (!this.take(callBytes + this.head.bytes) || this.method.kind === 'unary') return;
-    // A more distant deadline is left to the caller to enforce.
+    // A deadline beyond the timer range is left to the client to enforce.
     if (this.head.timeoutMs <= longestTimerMs) this.timer = setTimeout(() => this.onDeadline(), this.head.timeoutMs);
     try {
       if (this.method.kind === 'bidi') this.requests = this.method.onCall(this);
@@ -117,7 +117,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     }
   }
 
-  /** Ends the call if there is no room. */
+  /** Reserves memory for the call, and ends the call if none is available. */
   private take(bytes: number): boolean {
     const { memory } = this.host;
     const fits = memory.take(bytes, this.method.kind !== 'unary');
@@ -127,14 +127,14 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   }
 
   private onDeadline(): void {
-    // The caller, who does not read, has given up, too.
+    // A status would queue behind data that the client is not reading, so reset the stream instead.
     if (this.waitingBytes > 0) this.reset(ErrorCode.CANCEL);
     else this.end({ code: DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
   }
 
-  // ---- from the caller ----
+  // ---- from the client ----
 
-  /** @param taken of the windows, by the frame with its padding */
+  /** @param taken the flow-controlled size of the frame, including padding */
   onData(content: Buffer, taken: number, ended: boolean): void {
     this.receiveWindow -= taken;
     if (this.receiveWindow < 0 || this.remoteEnded) {
@@ -142,20 +142,20 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
       return;
     }
     this.remoteEnded = ended;
-    // Whoever is about to get the status is not listened to.
+    // Ignore further input once the status is queued.
     if (this.trailers) return;
     this.uncredited += taken;
     this.reader.push(content);
     this.read();
   }
 
-  /** The caller sends nothing more. */
+  /** Called when the client half-closes the stream. */
   onEnd(): void {
     this.remoteEnded = true;
     this.read();
   }
 
-  /** @param proper they are trailers as they may be */
+  /** @param isValid whether the header block is valid as trailers */
   onTrailers(proper: boolean): void {
     if (this.remoteEnded) this.abort(ErrorCode.STREAM_CLOSED);
     else if (proper) this.onEnd();
@@ -163,7 +163,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   }
 
   private read(): void {
-    // A handler that resumes while it is called gets what follows when it has returned.
+    // Prevents reentrancy when a handler calls resume() from within onMessage().
     if (this.reading) return;
     this.reading = true;
     try {
@@ -216,7 +216,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   private onMessage(message: Buffer): void {
     if (this.requests) this.requests.onMessage(message);
     else if (this.request)
-      this.end({ code: UNIMPLEMENTED, details: 'the method takes one message, and more were sent' });
+      this.end({ code: UNIMPLEMENTED, details: 'the method expects one request message, but received more' });
     else this.request = message;
   }
 
@@ -224,13 +224,14 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     if (this.endTold) return;
     this.endTold = true;
     const { method, request } = this;
-    // It is a view of all that came with it, and a watch lasts for days.
+    // Drop the request: it is a view that keeps the whole socket chunk alive, and a watch can last for days.
     this.request = undefined;
     const { reader } = this;
     this.reader = spent;
-    if (reader.bytes > 0) this.end({ code: UNIMPLEMENTED, details: 'the last message is not whole' });
+    if (reader.bytes > 0) this.end({ code: UNIMPLEMENTED, details: 'the last message is truncated' });
     else if (this.requests) this.requests.onEnd();
-    else if (!request) this.end({ code: UNIMPLEMENTED, details: 'the method takes one message, and none was sent' });
+    else if (!request)
+      this.end({ code: UNIMPLEMENTED, details: 'the method expects one request message, but received none' });
     else if (!this.take(request.length)) return;
     else if (method.kind === 'unary') method.onCall(request, this);
     else if (method.kind === 'serverStream') method.onCall(request, this);
@@ -252,13 +253,13 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     this.read();
   }
 
-  /** The caller has reset the stream, or is gone. */
+  /** Called when the client resets the stream or disconnects. */
   onGone(): void {
     if (this.over) return;
     this.close();
   }
 
-  /** The other side takes more, or, by settings, less. */
+  /** Adjusts the send window. A SETTINGS change can make `bytes` negative. */
   addWindow(bytes: number): void {
     const { sendWindow } = this;
     this.sendWindow += bytes;
@@ -266,7 +267,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     else if (sendWindow <= 0) this.wantTurn();
   }
 
-  /** The caller broke the protocol on this stream alone (RFC 9113 §5.4.2). */
+  /** Resets the stream for a stream-level protocol error (RFC 9113 §5.4.2). */
   abort(code: ErrorCode): void {
     if (this.over) return;
     this.reset(code);
@@ -278,7 +279,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     this.close();
   }
 
-  // ---- to the caller ----
+  // ---- to the client ----
 
   respond(failure: CallStatus | null, answer?: Buffer): void {
     if (failure || !answer) {
@@ -307,7 +308,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
     this.queue ??= new SendQueue();
     const before = this.queue.bytes;
     this.queue.push(message);
-    // A caller that is evicted does not read, so it would never get a status.
+    // An evicted client is not reading and would never see a status, so the stream is reset.
     this.output ??= new OutputCharge(
       this.host.memory.reserveOutput(this.method.kind !== 'unary', () => this.reset(ErrorCode.ENHANCE_YOUR_CALM)),
     );
@@ -337,7 +338,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   private sendTrailers(trailers: Buffer): void {
     const { output } = this.host;
     output.headers(Flag.END_STREAM, this.id, trailers);
-    // What it still sends nobody would read.
+    // Tell the client to stop sending, because the rest of the request would be discarded.
     if (!this.remoteEnded) output.reset(this.id, ErrorCode.NO_ERROR);
     if (this.method.kind === 'unary') this.forgetListeners();
     this.close();
@@ -392,7 +393,7 @@ export class Stream implements SingleCall, StreamCall, Sender, SendingStream {
   }
 }
 
-/** Is answered at once: there is no telling how much would be sent to it. */
+/** Uses a streaming handler, so that the error is sent without waiting for a request body of unknown size. */
 function unknownMethod(path: string): Method {
   return {
     kind: 'bidi',

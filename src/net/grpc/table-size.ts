@@ -1,25 +1,25 @@
-/** What a connection has to say of its table of headers when the other side changes the room for it (RFC 7541 §4.2). */
+/** Tracks the HPACK dynamic table size updates that we owe the peer after it changes its limit (RFC 7541 §4.2). */
 import { tableSizeUpdate } from './header-writer.js';
 
 const defaultBytes = 4_096;
 
 /**
- * We keep nothing in the table, so its size means nothing to us; but a decoder that takes room away waits for our word. Of several changes between two blocks
- * it hears the smallest and the last.
+ * Our encoder never uses the dynamic table, but a decoder that lowers the limit still expects a size update. If the
+ * limit changes several times between two header blocks, the smallest and the last value are sent.
  */
 export class TableSize {
-  /** What the other side knows from us. */
+  /** The size that was last sent to the peer. */
   private told = defaultBytes;
   private smallest = defaultBytes;
   private last = defaultBytes;
 
-  /** The other side allows so much. */
+  /** Records the peer's new limit. */
   set(bytes: number): void {
     this.smallest = Math.min(this.smallest, bytes);
     this.last = bytes;
   }
 
-  /** Whether the next header block must begin with update(). More room need not be used, and so not be told of. */
+  /** Whether the next header block must start with update(). A higher limit needs no update. */
   get hasShrunk(): boolean {
     return this.smallest < this.told;
   }

@@ -1,31 +1,34 @@
-/** The certificate of a member, its key and the CAs that it trusts: read again when their files change, for connections from then on. */
+/**
+ * A member's certificate, private key and trusted CAs. They are reloaded when their files change, and apply to new
+ * connections.
+ */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 
-/** As PEM. */
+/** PEM-encoded credentials. */
 export interface CredentialTexts {
-  /** With the certificates between it and the CA, if there are any. */
+  /** The certificate, followed by any intermediate certificates. */
   readonly cert: string;
   readonly key: string;
-  /** One or more. */
+  /** One or more CA certificates. */
   readonly ca: string;
 }
 
 export interface CredentialSource {
-  /** @throws Error with a sentence that names the file and what to do */
+  /** @throws Error with a message that names the file and the fix */
   read(): CredentialTexts;
-  /** What makes a new certificate, as a sentence goes on after "make a new one". */
+  /** The command that renews the certificate, for use in messages. */
   readonly renewal: string;
 }
 
 const lookEveryMs = 5_000;
 const day = 86_400_000;
-/** From so long before its end a certificate is complained of. */
+/** How long before a certificate expires the member starts to warn. */
 export const warnBeforeMs = 30 * day;
 
-/** Each with its end, milliseconds since 1970. */
+/** Expiry times, as Unix time in milliseconds. */
 export type CertificateEnds = Readonly<Record<'member' | 'ca', number>>;
 
 export class Credentials {
@@ -71,7 +74,10 @@ export class Credentials {
     clearInterval(this.timer);
   }
 
-  /** Looks whether there are new files. Those that do not fit together may be half of a change: the old ones go on. */
+  /**
+   * Reloads the files if they have changed. A mismatched set may be a rotation in progress, so the old credentials stay
+   * in use.
+   */
   look(): void {
     this.warnOfEnd();
     try {
@@ -81,7 +87,7 @@ export class Credentials {
       this.problem = undefined;
     } catch (error) {
       const problem = sentenceOf(error);
-      if (problem !== this.problem) this.log.warn({}, `${problem}; the certificate that was read before is still used`);
+      if (problem !== this.problem) this.log.warn({}, `${problem}; still using the previously loaded certificate`);
       this.problem = problem;
     }
   }
@@ -91,7 +97,10 @@ export class Credentials {
     this.texts = texts;
     this.warnedAt = Number.NEGATIVE_INFINITY;
     for (const listener of this.listeners) listener();
-    this.log.info({}, `new certificate, valid until ${dayOf(this.lasting.member)}: new connections use it`);
+    this.log.info(
+      {},
+      `loaded a new certificate, valid until ${dayOf(this.lasting.member)}; it applies to new connections`,
+    );
     this.warnOfEnd();
   }
 
@@ -101,34 +110,34 @@ export class Credentials {
     for (const [whose, end] of Object.entries(this.lasting)) {
       if (end - now > warnBeforeMs) continue;
       this.warnedAt = now;
-      const what = whose === 'ca' ? 'the certificate of the CA' : 'the certificate of this member';
-      const ends = end <= now ? `has expired on ${dayOf(end)}, so nobody trusts it` : `expires on ${dayOf(end)}`;
-      const how = whose === 'ca' ? 'replace the CA: quorate certs rotate-ca' : `make a new one: ${this.source.renewal}`;
+      const what = whose === 'ca' ? 'the CA certificate' : "this member's certificate";
+      const ends = end <= now ? `expired on ${dayOf(end)} and is no longer trusted` : `expires on ${dayOf(end)}`;
+      const how = whose === 'ca' ? 'rotate the CA: quorate certs rotate-ca' : `renew it: ${this.source.renewal}`;
       this.log.warn({ expires: new Date(end).toISOString() }, `${what} ${ends}; ${how}`);
     }
   }
 }
 
-/** @throws Error when they do not fit together, or OpenSSL takes them for no connection */
+/** @throws Error if the key does not match the certificate, or if OpenSSL rejects the credentials */
 function endsOf(texts: CredentialTexts): CertificateEnds {
   const { cert, key, ca } = texts;
   const own = certificatesIn(cert, 'certificate')[0];
-  if (!own?.checkPrivateKey(createPrivateKey(key))) throw new Error('the key does not belong to the certificate');
+  if (!own?.checkPrivateKey(createPrivateKey(key))) throw new Error('the private key does not match the certificate');
   createSecureContext(texts);
   const authorities = certificatesIn(ca, 'CA').map(endOf);
-  // Beside one that ends there may be its successor.
+  // During a rotation the bundle holds the old and the new CA, so use the latest expiry.
   return { member: endOf(own), ca: Math.max(...authorities) };
 }
 
-/** The certificates of a PEM text, each as such a text. */
+/** Splits a PEM bundle into one PEM string per certificate. */
 export function certificateBlocks(pem: string): string[] {
   return (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((block) => `${block}\n`);
 }
 
-/** @throws Error when there is none */
+/** @throws Error if the text contains no certificate */
 export function certificatesIn(pem: string, what: string): X509Certificate[] {
   const blocks = certificateBlocks(pem);
-  if (blocks.length === 0) throw new Error(`the ${what} is no certificate in PEM form`);
+  if (blocks.length === 0) throw new Error(`the ${what} is not a PEM-encoded certificate`);
   return blocks.map((block) => new X509Certificate(block));
 }
 

@@ -1,6 +1,6 @@
-/** Which members a certificate speaks for. */
+/** Extracts member names from a certificate's subject alternative names. */
 
-/** Stands for the name of a member in a pattern of the settings. */
+/** The placeholder for the member name in settings. */
 export const memberPlaceholder = '{member}';
 
 export class MemberNames {
@@ -8,7 +8,7 @@ export class MemberNames {
   private readonly before: string;
   private readonly after: string;
 
-  /** @param pattern of a DNS name with {member} in it; undefined: the URI that `quorate certs` gives to members */
+  /** @param pattern a DNS name containing {member}. If undefined, the URI that `quorate certs` issues is used. */
   constructor(cluster: string, pattern?: string) {
     this.kind = pattern === undefined ? 'URI' : 'DNS';
     const [before = '', after = ''] = (pattern ?? memberUri(cluster, memberPlaceholder)).split(memberPlaceholder);
@@ -16,23 +16,23 @@ export class MemberNames {
     this.after = after;
   }
 
-  /** @param altNames of a certificate, as Node.js writes them; undefined: it has none */
+  /** @param altNames the certificate's subjectAltName string from Node.js, if it has one */
   in(altNames: string | undefined): readonly string[] {
     return alternativeNames(altNames ?? '').flatMap(({ kind, value }) => {
       const isOurs = kind === this.kind && value.startsWith(this.before) && value.endsWith(this.after);
       const name = isOurs ? value.slice(this.before.length, value.length - this.after.length) : '';
-      // A wildcard is nobody's name.
+      // A wildcard does not identify a member.
       return /^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name) ? [name] : [];
     });
   }
 
-  /** What the certificate of a member must have, for people. */
+  /** Describes the subject alternative name that a member's certificate needs, for error messages. */
   wanted(member: string): string {
     return `${this.kind} ${this.before}${member}${this.after}`;
   }
 }
 
-/** As SPIFFE names workloads: https://github.com/spiffe/spiffe/blob/main/standards/SPIFFE-ID.md */
+/** The member's SPIFFE ID: https://github.com/spiffe/spiffe/blob/main/standards/SPIFFE-ID.md */
 export function memberUri(cluster: string, member: string): string {
   return `${clusterUri(cluster)}/member/${member}`;
 }
@@ -41,7 +41,7 @@ export function clusterUri(cluster: string): string {
   return `spiffe://${cluster}`;
 }
 
-/** Node.js puts values in quotes that could be taken for more than one name. */
+/** Node.js quotes values that could otherwise be read as several names. */
 const entry = /(?:^|, )([^:,]+):((?:"(?:[^"\\]|\\.)*"|[^,"])*)/g;
 
 function alternativeNames(text: string): { readonly kind: string; readonly value: string }[] {

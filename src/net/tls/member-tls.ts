@@ -1,4 +1,4 @@
-/** The TLS of a member, from its settings: one certificate for both ports. */
+/** Builds a member's TLS configuration from its settings. The client and peer ports share one certificate. */
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { isLoopback } from '../../base/address.js';
 import type { Log } from '../../base/log.js';
@@ -8,22 +8,26 @@ import type { PortTls } from './port-security.js';
 
 export interface TlsSettings {
   credentialsOf(member: string): CredentialSource;
-  /** Whether programs show certificates. */
+  /** Whether clients must present certificates. */
   readonly clients: 'none' | 'optional' | 'required';
-  /** Addresses and networks from which programs may do without TLS; undefined: as the other settings say. */
+  /** Addresses and networks that may connect without TLS. If undefined, derived from `clients` and `insecure`. */
   readonly plain?: readonly string[] | undefined;
   readonly members: 'accept' | 'prefer' | 'require';
-  /** Pattern of a DNS name; undefined: certificates name members as `quorate certs` does. */
+  /** The DNS name pattern that identifies members. If undefined, the URI that `quorate certs` issues is used. */
   readonly names?: string | undefined;
   /** The network is trusted. */
   readonly insecure: boolean;
 }
 
-/** For the transport. */
+/** The TLS configuration of the peer transport. */
 export interface PeerTls {
   readonly credentials: Credentials;
   readonly names: MemberNames;
-  /** accept: others may do without TLS, and so do we. prefer: they may, and we do not. require: nobody may. */
+  /**
+   * - accept: accept TLS and plaintext, dial without TLS.
+   * - prefer: accept TLS and plaintext, dial with TLS.
+   * - require: TLS only.
+   */
   readonly mode: TlsSettings['members'];
 }
 
@@ -32,7 +36,7 @@ export interface MemberTls {
   readonly peers: PeerTls;
 }
 
-/** @throws FatalError SETTINGS when the certificate cannot be used */
+/** @throws FatalError SETTINGS if the certificate is unusable */
 export function openMemberTls(settings: TlsSettings, cluster: string, member: string, log: Log): MemberTls {
   const credentials = Credentials.open(settings.credentialsOf(member), log);
   const { clients: certificates, members: mode } = settings;

@@ -1,4 +1,7 @@
-/** Takes the connections of a port, with TLS and without, as the port allows it. Who is refused hears why, as far as its protocol can say it. */
+/**
+ * Accepts TLS and plaintext connections according to a port's policy. Rejected clients are told why, if their protocol
+ * allows it.
+ */
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { Complaints } from '../../base/complaints.js';
@@ -11,40 +14,42 @@ import { handshakeProblem, untrusted } from './words.js';
 export interface PortTls {
   readonly credentials: Credentials;
   readonly minVersion: 'TLSv1.2' | 'TLSv1.3';
-  /** Of callers with TLS. One that is shown must be good in any case. */
+  /** Whether TLS clients must present a certificate. A presented certificate must always be valid. */
   readonly certificates: 'none' | 'optional' | 'required';
-  /** Why this certificate may not come in though our CA has signed it; undefined: it may. */
+  /** Returns the reason to reject a certificate that a trusted CA has signed, or undefined to accept it. */
   readonly refuses?: (altNames: string | undefined) => string | undefined;
-  /** Whether a caller may do without TLS. */
+  /** Whether a host may connect without TLS. */
   takesPlain(host: string): boolean;
 }
 
 export interface PortSecurityOptions {
   /** "client" or "peer" */
   readonly port: string;
-  /** Undefined: nobody speaks TLS here. */
+  /** Undefined if TLS is disabled on this port. */
   readonly tls: PortTls | undefined;
   readonly log: Log;
 }
 
-/** A connection from the first byte of its protocol on. */
+/** Receives an accepted connection, positioned at the first byte of its application protocol. */
 type Take = (socket: Socket, protocol: Exclude<Protocol, 'tls'>) => void;
 
 const handshakeMs = 5_000;
-/** SSL_OP_NO_TICKET: a session that goes on would outlive a change of the CA. */
+/** SSL_OP_NO_TICKET, because a resumed session would outlive a CA rotation. */
 const noTickets = 0x4000;
 
 export class PortSecurity {
   private readonly server: Server | undefined;
   private readonly complaints: Complaints;
   private readonly refusals: Refusals;
-  /** What is to come after the handshake, by the address of the caller. */
+  /** The handlers of connections that are in the TLS handshake, by remote address. */
   private readonly shaking = new Map<string, Take>();
 
   constructor(private readonly options: PortSecurityOptions) {
     this.complaints = new Complaints(options.log);
     const { tls, log } = options;
-    this.refusals = new Refusals((thrown) => log.error({ err: thrown }, 'refusing a connection failed; this is a bug'));
+    this.refusals = new Refusals((thrown) =>
+      log.error({ err: thrown }, 'failed to reject a connection; this is a bug'),
+    );
     if (tls) this.server = this.open(tls);
   }
 
@@ -61,10 +66,10 @@ export class PortSecurity {
     const options = () => ({ ...credentials.current, minVersion, secureOptions: noTickets });
     const server = createServer({
       ...options(),
-      // Whoever speaks gRPC offers h2 alone. Others would get nothing over HTTP/2 but that.
+      // Prefer HTTP/1.1, because only gRPC is served over HTTP/2, and gRPC clients offer only h2.
       ALPNProtocols: ['http/1.1', 'h2'],
       requestCert: certificates !== 'none',
-      // Ours to say, so that the log tells who it was.
+      // Certificates are checked in onSecure(), so that the log can identify the rejected client.
       rejectUnauthorized: false,
       handshakeTimeout: handshakeMs,
     });
@@ -82,7 +87,7 @@ export class PortSecurity {
     const { server } = this;
     const caller = callerOf(socket);
     if (!server) {
-      this.complain('tls', caller, 'speaks TLS, and this member has no certificate: see tls in cluster.yml');
+      this.complain('tls', caller, 'uses TLS, but this member has no certificate: see tls in cluster.yml');
       socket.destroy();
       return;
     }
@@ -95,7 +100,7 @@ export class PortSecurity {
     const caller = callerOf(socket);
     const take = this.shaking.get(caller);
     this.shaking.delete(caller);
-    // It has gone meanwhile.
+    // The client disconnected during the handshake.
     if (!take) {
       socket.destroy();
       return;
@@ -113,14 +118,14 @@ export class PortSecurity {
   }
 
   private refusePlain(socket: Socket, protocol: Exclude<Protocol, 'tls'>): void {
-    const sentence = 'speaks without TLS, which this port takes only from addresses in tls.plain: use https://';
+    const sentence = 'does not use TLS, and this port accepts plaintext only from addresses in tls.plain: use https://';
     this.complain('plain', callerOf(socket), sentence);
     this.refusals.refuse(socket, protocol, sentence);
   }
 
   private complain(cause: string, caller: string, sentence: string): void {
     const { port } = this.options;
-    this.complaints.tell(cause, { port, caller }, `refused a connection to the ${port} port: ${caller} ${sentence}`);
+    this.complaints.tell(cause, { port, caller }, `rejected a connection to the ${port} port: ${caller} ${sentence}`);
   }
 }
 
@@ -134,10 +139,11 @@ function problemOf(socket: TLSSocket, { certificates, refuses }: PortTls): Probl
   const certificate = socket.getPeerX509Certificate();
   if (!certificate) {
     if (certificates === 'optional') return undefined;
-    return { cause: 'no certificate', sentence: 'shows no certificate, and this port asks for one' };
+    return { cause: 'no certificate', sentence: 'presented no certificate, but this port requires one' };
   }
   const reason = socket.authorizationError;
-  if (!socket.authorized) return { cause: String(reason), sentence: `shows ${untrusted(certificate, String(reason))}` };
+  if (!socket.authorized)
+    return { cause: String(reason), sentence: `presented ${untrusted(certificate, String(reason))}` };
   const sentence = refuses?.(certificate.subjectAltName);
   return sentence === undefined ? undefined : { cause: 'name', sentence };
 }

@@ -1,19 +1,19 @@
-/** Says to connections of HTTP why they are not served, and ends them. */
+/** Rejects HTTP and gRPC connections with an explanation, then closes them. */
 import type { Socket } from 'node:net';
 import type { Protocol } from '../connections/protocol.js';
 import type { Requests, StreamCall } from '../grpc/call.js';
 import { GrpcServer } from '../grpc/server.js';
 import { UNAUTHENTICATED } from '../grpc/status.js';
 
-/** Whoever does not ask, or does not read the answer, must not keep the connection. */
+/** A client that sends no request, or does not read the response, is disconnected after this long. */
 const patienceMs = 5_000;
-/** Nobody is listened to. */
+/** Requests are discarded, so the limits are small. */
 const mostBytes = 16 * 1024;
 const deaf: Requests = { onMessage() {}, onEnd() {} };
 
 export class Refusals {
   private readonly server: GrpcServer;
-  /** By connection. */
+  /** The rejection message for each connection. */
   private readonly sentences = new WeakMap<object, string>();
 
   constructor(onBug: (thrown: unknown) => void) {
@@ -29,13 +29,13 @@ export class Refusals {
     this.server.registerOthers({ kind: 'bidi', onCall: (call) => this.onCall(call) });
   }
 
-  /** @param sentence goes on after whom it is about: "speaks without TLS" */
+  /** @param message a phrase that describes the connection, such as "does not use TLS" */
   refuse(socket: Socket, protocol: Exclude<Protocol, 'tls'>, sentence: string): void {
     if (protocol === 'zookeeper') {
       socket.destroy();
       return;
     }
-    const text = `this connection is refused: it ${sentence}`;
+    const text = `this connection ${sentence}`;
     const timer = setTimeout(() => socket.destroy(), patienceMs);
     socket.once('close', () => clearTimeout(timer));
     if (protocol === 'http1') {
@@ -45,7 +45,7 @@ export class Refusals {
     }
     this.server.accept(socket, (connection) => {
       this.sentences.set(socket, text);
-      // It ends with its first call.
+      // Close the connection after its first call.
       setImmediate(() => connection.drain());
       return true;
     });

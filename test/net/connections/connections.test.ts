@@ -67,7 +67,7 @@ it('closes the first of those that say nothing, and none that works', async () =
   expect(silent.map(({ socket }) => socket.destroyed)).toEqual([...Array(17).fill(true), false, false, false]);
   expect(connections.closed).toEqual({ silent: 17, resting: 0, refused: 0 });
   expect(log.lines).toHaveLength(1);
-  expect(log.lines[0]).toMatch(/room for 8 connections.*ulimit -n/);
+  expect(log.lines[0]).toMatch(/limit of 8 connections.*ulimit -n/);
 });
 
 it('gives the place of the one that has rested longest to one that asks for something', async () => {

@@ -242,19 +242,29 @@ describe('a server that', () => {
 
   const half = accepted.subarray(0, 20);
   test.each<[string, readonly Buffer[], number, RegExp]>([
-    ['goes away at once', [frame(FrameType.GOAWAY, 0, 0, Buffer.alloc(8))], UNAVAILABLE, /takes no more calls/],
+    ['goes away at once', [frame(FrameType.GOAWAY, 0, 0, Buffer.alloc(8))], UNAVAILABLE, /not accepting new calls/],
     ['refuses the stream', [frame(FrameType.RST_STREAM, 0, 1, word(ErrorCode.REFUSED_STREAM))], UNAVAILABLE, /code 7/],
     ['resets the stream', [accepted, frame(FrameType.RST_STREAM, 0, 1, word(ErrorCode.CANCEL))], INTERNAL, /code 8/],
     ['speaks of pages', [headers({ ':status': '404' }, Flag.END_STREAM)], UNKNOWN, /HTTP status 404/],
     ['forgets its status', [accepted, data(1, Buffer.alloc(5), Flag.END_STREAM)], INTERNAL, /without a status/],
     ['has a status that is none', [headers({ 'grpc-status': 'x' }, Flag.END_STREAM)], UNKNOWN, /^$/],
-    ['answers without end', [accepted, ...Array(70).fill(data(1, Buffer.alloc(16_000)))], INTERNAL, /too long/],
-    ['accepts twice', [accepted, accepted], UNAVAILABLE, /in the middle of an answer/],
+    [
+      'answers without end',
+      [accepted, ...Array(70).fill(data(1, Buffer.alloc(16_000)))],
+      INTERNAL,
+      /response is too large/,
+    ],
+    ['accepts twice', [accepted, accepted], UNAVAILABLE, /in the middle of a response/],
     ['opens another stream', [frame(FrameType.HEADERS, 4, 3, block({ ':status': '200' }))], UNAVAILABLE, /not open/],
     ['pushes', [frame(FrameType.PUSH_PROMISE, 4, 1, Buffer.alloc(4))], UNAVAILABLE, /push/],
-    ['opens a window too far', [frame(FrameType.WINDOW_UPDATE, 0, 1, word(0x7fff_ffff))], UNAVAILABLE, /too large/],
+    [
+      'opens a window too far',
+      [frame(FrameType.WINDOW_UPDATE, 0, 1, word(0x7fff_ffff))],
+      UNAVAILABLE,
+      /window overflow/,
+    ],
     ['sends headers that are none', [frame(FrameType.HEADERS, 4, 1, Buffer.of(0xff, 0xff))], UNAVAILABLE, /header/],
-    ['sends noise', [Buffer.alloc(5_000, 0xff)], UNAVAILABLE, /a frame of/],
+    ['sends noise', [Buffer.alloc(5_000, 0xff)], UNAVAILABLE, /frame too large/],
   ])('%s ends the call, once', async (_what, bytes, code, details) => {
     const { server, told, ended } = await rawCall();
     server.send(...bytes, ok);

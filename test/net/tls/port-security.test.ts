@@ -61,16 +61,16 @@ describe('a port with TLS', () => {
   test('says to callers without it what to do, where it takes none', async () => {
     const port = await open({ takesPlain: () => false });
     const text = await answer(connect(port, '127.0.0.1'));
-    expect(text).toMatch(/^HTTP\/1.1 403 .*speaks without TLS.*use https:\/\/\n$/s);
+    expect(text).toMatch(/^HTTP\/1.1 403 .*does not use TLS.*use https:\/\/\n$/s);
 
     expect(log.lines).toEqual([
-      expect.stringMatching(/^refused a connection to the client port: 127.0.0.1:\d+ speaks/),
+      expect.stringMatching(/^rejected a connection to the client port: 127.0.0.1:\d+ does not use TLS/),
     ]);
   });
 
   test.each<['optional' | 'required', string, RegExp]>([
     ['optional', 'served', /./],
-    ['required', '', /shows no certificate, and this port asks for one/],
+    ['required', '', /presented no certificate, but this port requires one/],
   ])('with %s certificates answers one without %j', async (certificates, served, words) => {
     const port = await open({ certificates });
     const text = await secure(port);
@@ -81,8 +81,10 @@ describe('a port with TLS', () => {
 
   test.each(['optional', 'required'] as const)('refuses a bad certificate where they are %s', async (certificates) => {
     const port = await open({ certificates });
-    expect(await secure(port, { ...(await clientTexts(ca, 'old', -1)), ca: ca.cert })).toMatch(/has expired on/);
-    expect(await secure(port, { ...(await clientTexts(await authority())), ca: ca.cert })).toMatch(/no CA has signed/);
+    expect(await secure(port, { ...(await clientTexts(ca, 'old', -1)), ca: ca.cert })).toMatch(/has expired \(on/);
+    expect(await secure(port, { ...(await clientTexts(await authority())), ca: ca.cert })).toMatch(
+      /not signed by a CA/,
+    );
   });
 
   test('refuses old versions of TLS, and tells', async () => {
@@ -91,7 +93,7 @@ describe('a port with TLS', () => {
     expect(await secure(port, {}, old)).toBe('');
     const newer: SecureVersion = 'TLSv1.2';
     expect(await secure(port, {}, { maxVersion: newer })).toBe('served');
-    expect(log.lines).toEqual([expect.stringMatching(/127.0.0.1:\d+ speaks a version of TLS that is too old here/)]);
+    expect(log.lines).toEqual([expect.stringMatching(/127.0.0.1:\d+ uses a TLS version that is too old/)]);
   });
 
   test('ends handshakes that go no further', async () => {
@@ -99,7 +101,7 @@ describe('a port with TLS', () => {
     const socket = connect(port, '127.0.0.1');
     socket.on('error', () => undefined).write(Buffer.of(0x16, 3, 1));
     await until('it is closed', () => socket.destroyed, 10_000);
-    expect(log.lines).toEqual([expect.stringMatching(/127.0.0.1:\d+ began TLS and said no more/)]);
+    expect(log.lines).toEqual([expect.stringMatching(/127.0.0.1:\d+ did not complete the TLS handshake in time/)]);
   });
 
   test('takes a new certificate for new connections', async () => {
@@ -119,7 +121,7 @@ describe('a port with TLS', () => {
     Object.assign(texts, { cert: renewed.cert });
     credentials.look();
     expect(await nameOf()).toBe(before);
-    expect(log.lines).toEqual([expect.stringMatching(/the certificate that was read before is still used$/)]);
+    expect(log.lines).toEqual([expect.stringMatching(/still using the previously loaded certificate$/)]);
     Object.assign(texts, { key: renewed.key, cert: `${renewed.cert}-----BEGIN CERTIFICATE-----\nMII` });
     credentials.look();
     expect(await nameOf()).toBe(before);
@@ -133,7 +135,7 @@ test('a port without TLS says so to who speaks it', async () => {
   const port = await open(undefined);
   expect(await secure(port)).toBe('');
   expect(await answer(connect(port, '127.0.0.1'))).toBe('served');
-  expect(log.lines).toEqual([expect.stringMatching(/speaks TLS, and this member has no certificate: see tls in/)]);
+  expect(log.lines).toEqual([expect.stringMatching(/uses TLS, but this member has no certificate: see tls in/)]);
 });
 
 test('a certificate that ends soon is told at once', async () => {
@@ -141,7 +143,7 @@ test('a certificate that ends soon is told at once', async () => {
   credentialsOf(await memberTexts(ca, 'n1', -1), log);
   server = createServer();
   expect(log.lines).toEqual([
-    expect.stringMatching(/^the certificate of this member expires on .*; make a new one: quorate certs member n1/),
-    expect.stringMatching(/^the certificate of this member has expired on .*, so nobody trusts it; make a new one/),
+    expect.stringMatching(/^this member's certificate expires on .*; renew it: quorate certs member n1/),
+    expect.stringMatching(/^this member's certificate expired on .* and is no longer trusted; renew it/),
   ]);
 });
