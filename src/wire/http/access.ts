@@ -1,25 +1,27 @@
 import * as z from 'zod';
 import { count, revision, time } from './common.js';
 
-const Names = z.array(z.string()).describe('Each is `namespace/name`, or a prefix and `*`.');
+const Names = z.array(z.string()).describe('Each entry is `namespace/name`, or a prefix followed by `*`.');
 
 export const Session = z
   .object({
     cluster: z.string(),
     member: z.string(),
-    usersOn: z.boolean().describe('False: everybody may do everything.'),
+    usersOn: z.boolean().describe('Whether authentication is enabled. If false, everyone has full access.'),
     user: z.string().optional(),
     roles: z.array(z.string()),
     may: z.object({
-      status: z.boolean().describe('False: nothing is shown without a login.'),
+      status: z
+        .boolean()
+        .describe('Whether the caller may read the cluster status. If false, nothing is shown without a login.'),
       members: z.boolean(),
       audit: z.boolean(),
       admin: z.boolean(),
-      readKeys: z.boolean().describe('At least some.'),
+      readKeys: z.boolean().describe('Whether the caller may read at least some keys.'),
       readDocuments: Names,
       writeDocuments: Names,
       approveDocuments: Names,
-      overrideDocuments: Names.describe('Which the caller may publish without their review.'),
+      overrideDocuments: Names.describe('The documents that the caller may publish without review.'),
       readServices: Names,
       manageServices: Names,
     }),
@@ -48,12 +50,12 @@ export const AuditEntry = z
     action: z.string(),
     name: z.string(),
     detail: z.string(),
-    outcome: z.string().describe('`ok`, `unknown`, or the reason of a failure.'),
+    outcome: z.string().describe('`ok`, `unknown`, or the error reason.'),
     revision,
     count,
   })
   .meta({
     id: 'AuditEntry',
-    description: 'docs/operations/audit.md explains the fields. Those that it lacks are empty.',
+    description: 'An audit log entry; see docs/operations/audit.md. Fields that do not apply are empty.',
   });
 export type AuditEntry = z.infer<typeof AuditEntry>;

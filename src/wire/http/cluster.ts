@@ -3,34 +3,34 @@ import { count, revision, time } from './common.js';
 
 const Traffic = z
   .object({
-    total: count.describe('Since the member started: a rate is the difference of two reports.'),
-    refused: count.describe('With OVERLOADED, since the member started.'),
+    total: count.describe('Requests since the member started. Subtract two reports to get a rate.'),
+    refused: count.describe('Requests rejected with OVERLOADED since the member started.'),
   })
   .meta({ id: 'Traffic' });
 
 export const MemberReport = z
   .object({
-    atMs: time.describe('When it was heard, by the clock of the member that asked.'),
+    atMs: time.describe('When the report was received, by the clock of the member that serves this request.'),
     role: z.enum(['leader', 'follower', 'candidate']),
     term: count,
     commitIndex: count,
     appliedIndex: count,
     revision,
-    recovering: z.boolean().describe('It lost its data, and does not vote until it has caught up.'),
+    recovering: z.boolean().describe('The member has lost data and does not vote until it has caught up.'),
     version: z.string(),
     knownLevel: count,
     startedAtMs: time,
     leadsSinceMs: time.optional(),
     diskBytes: count,
-    memoryBytes: count.describe('Of the process.'),
-    dataBytes: count.describe('What counts against the quota.'),
-    syncMs: z.number().optional().describe('99 % of its recent syncs took at most this.'),
+    memoryBytes: count.describe('Memory used by the process.'),
+    dataBytes: count.describe('Data size that counts against the memory quota.'),
+    syncMs: z.number().optional().describe('The 99th percentile of recent disk sync times.'),
     keys: count,
     leases: count,
     watchers: count,
     writes: Traffic,
     reads: Traffic,
-    changesSent: count.describe('To watches, since the member started.'),
+    changesSent: count.describe('Changes sent to watches since the member started.'),
   })
   .meta({ id: 'MemberReport' });
 export type MemberReport = z.infer<typeof MemberReport>;
@@ -44,13 +44,15 @@ export const Member = z
     learner: z.boolean(),
     state: z
       .enum(['upToDate', 'behind', 'silent', 'unknown'])
-      .describe('`unknown`: connected, but members cannot be asked before `quorate cluster upgrade`.'),
-    behind: count.describe('Committed entries that it has yet to apply; 0 unless its state is `behind`.'),
+      .describe('`unknown`: the member is connected, but cannot be queried until `quorate cluster upgrade`.'),
+    behind: count.describe('Committed entries that the member has not applied yet. 0 unless its state is `behind`.'),
     connection: z
       .enum(['open', 'refused', 'none'])
-      .describe('From the member that asked. `refused`: its machine answers, the member does not run.'),
+      .describe(
+        'The connection from the member that serves this request. `refused`: the host is up, but the member is not running.',
+      ),
     silentSinceMs: time.optional(),
-    report: MemberReport.optional().describe('Of a silent member, the last that was heard, if any.'),
+    report: MemberReport.optional().describe('For an unresponsive member, the last report received, if any.'),
   })
   .meta({ id: 'Member' });
 export type Member = z.infer<typeof Member>;
@@ -64,10 +66,10 @@ export const Cluster = z
     compactedRevision: revision,
     level: count,
     leader: z.string().optional(),
-    hasQuorum: z.boolean().describe('This member is in touch with a leader that a majority follows.'),
+    hasQuorum: z.boolean().describe('This member is in contact with a leader that has a quorum.'),
     voters: count,
     majority: count,
-    canLose: count.describe('Further voters that may fail before nothing can be written.'),
+    canLose: count.describe('How many more voters can fail before writes stop.'),
     quotaBytes: count.optional(),
     alarms: z.array(z.object({ kind: z.string(), member: z.string(), sinceMs: time, message: z.string() })),
     members: z.array(Member),

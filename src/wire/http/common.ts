@@ -1,10 +1,14 @@
-/** What many routes of the HTTP API share. Only shapes are checked here: names and limits are the model's, for all protocols alike. */
+/**
+ * Schemas shared by many HTTP routes. They check only shapes; the model validates names and limits for all protocols.
+ */
 import * as z from 'zod';
 
 export const count = z.int().min(0);
-export const time = count.describe('Milliseconds since 1970.');
+export const time = count.describe('Unix time in milliseconds.');
 export const revision = count.describe('Revision of the store.');
-export const silent = z.array(z.string()).describe('Members that did not answer: what only they know is missing.');
+export const silent = z
+  .array(z.string())
+  .describe('Members that did not respond. Their data is missing from the result.');
 export const nextPageToken = z.string().optional().describe('`pageToken` for the next page; absent on the last.');
 
 export const Bytes = z
@@ -12,12 +16,12 @@ export const Bytes = z
     [z.strictObject({ text: z.string() }), z.strictObject({ hex: z.string() })],
     'must be {"text": …} or {"hex": …}',
   )
-  .meta({ id: 'Bytes', description: 'Exact bytes: as text if they are UTF-8, else as hex.' });
+  .meta({ id: 'Bytes', description: 'Binary-safe data: `text` if it is valid UTF-8, otherwise `hex`.' });
 export type Bytes = z.infer<typeof Bytes>;
 
 export const Failure = z
   .object({
-    reason: z.string().describe('What programs branch on; docs/reference/errors.md has them all.'),
+    reason: z.string().describe('A stable, machine-readable error reason; see docs/reference/errors.md.'),
     message: z.string(),
     metadata: z.record(z.string(), z.string()),
   })
@@ -25,25 +29,33 @@ export const Failure = z
 export type Failure = z.infer<typeof Failure>;
 
 export const reading = {
-  stale: z.boolean().optional().describe('Read what this member has, also without a majority.'),
+  stale: z.boolean().optional().describe('Allow a stale read from this member, which works without a quorum.'),
 };
 
 export const paging = {
-  limit: z.int().min(1).max(1000).optional().describe('Of one page; 100 by default.'),
+  limit: z.int().min(1).max(1000).optional().describe('Page size. Default: 100.'),
   pageToken: z.string().optional(),
 };
 
 export const writing = {
-  requestId: z.string().optional().describe('A write that is repeated with the same id counts once.'),
+  requestId: z
+    .string()
+    .optional()
+    .describe('An idempotency key: a write that is retried with the same ID is applied once.'),
 };
 
-export const ifVersion = count.optional().describe('Only if this is the current version; 0: only if there is none.');
-export const author = z.string().optional().describe('Who does it. A caller with a name needs none.');
+export const ifVersion = count
+  .optional()
+  .describe('Write only if this is the current version. 0 means only if none exists.');
+export const author = z
+  .string()
+  .optional()
+  .describe('The author of the change. Not needed if the caller is authenticated.');
 
 export const Written = z.object({ revision });
 export const Merged = z.object({
   name: z.string(),
-  removed: z.array(z.string()).describe('What a null has removed.'),
+  removed: z.array(z.string()).describe('Paths that a null value removed.'),
   springDiffers: z
     .array(z.string())
     .optional()
@@ -54,5 +66,5 @@ export type Merged = z.infer<typeof Merged>;
 export const Published = z.object({
   revision,
   version: count,
-  merged: z.array(Merged).optional().describe('The layered documents that were published with it.'),
+  merged: z.array(Merged).optional().describe('The layered documents that were published along with this change.'),
 });

@@ -8,13 +8,20 @@ export const DocumentSummary = z
     key: z.string(),
     version: count,
     revision,
-    release: count.optional().describe('It is not for all: this release has it, or was taken back.'),
+    release: count
+      .optional()
+      .describe(
+        'The canary release that this version belongs to, if it is in progress or was rolled back. Absent for a stable version.',
+      ),
     deleted: z.boolean().describe('This version records a deletion.'),
     contentType: z.string(),
     size: count,
-    layers: z.array(Layer).optional().describe('What it was merged from; absent if it is not layered.'),
-    secret: z.boolean().optional().describe('It is kept sealed; its size is given as 0.'),
-    forgotten: z.boolean().optional().describe('This version was emptied.'),
+    layers: z
+      .array(Layer)
+      .optional()
+      .describe('The layers that this version was merged from. Absent if it is not layered.'),
+    secret: z.boolean().optional().describe('The value is stored encrypted, and its size is reported as 0.'),
+    forgotten: z.boolean().optional().describe('This version was redacted.'),
     author: z.string(),
     comment: z.string(),
     publishedAtMs: time,
@@ -24,7 +31,7 @@ export type DocumentSummary = z.infer<typeof DocumentSummary>;
 
 export const Document = DocumentSummary.extend({
   value: Bytes,
-  withheld: z.boolean().optional().describe('A secret without its value.'),
+  withheld: z.boolean().optional().describe('The document is a secret, and its value is omitted.'),
 }).meta({ id: 'Document' });
 export type Document = z.infer<typeof Document>;
 
@@ -35,7 +42,7 @@ export const DocumentChange = z
     contentType: z.string().optional(),
     secret: z.boolean().optional(),
     ...layering,
-    delete: z.literal(true).optional().describe('Instead of a value.'),
+    delete: z.literal(true).optional().describe('Delete the document instead of setting a value.'),
     ifVersion,
   })
   .meta({ id: 'DocumentChange' });

@@ -8,24 +8,30 @@ import { ServiceName, ServiceSummary } from './services.js';
 export const events = {
   reset: z
     .object({ revision })
-    .describe('Read again what you show: the stream begins or cannot resume, too much changed, or your rights did.'),
+    .describe(
+      'Reload all data. Sent when the stream starts or cannot resume, when too much has changed, or when your permissions change.',
+    ),
   changes: z
     .object({
       revision,
-      services: z.array(ServiceSummary).describe('Whose instances or settings changed, as they are now.'),
+      services: z
+        .array(ServiceSummary)
+        .describe('The current state of the services whose instances or settings changed.'),
       removedServices: z.array(ServiceName),
-      documents: z.array(DocumentSummary).describe('The newest version of each that changed, deletions too.'),
-      namespaces: z.array(z.string()).describe('Whose releases, proposals, schemas or settings changed.'),
+      documents: z.array(DocumentSummary).describe('The latest version of each changed document, including deletions.'),
+      namespaces: z.array(z.string()).describe('Namespaces whose releases, proposals, schemas or settings changed.'),
     })
-    .describe('At most four a second.'),
+    .describe('Sent at most four times a second.'),
   heartbeat: z
     .object({ revision, atMs: time })
-    .describe('At the start and every 2 s. Keys may have changed if the revision has.'),
-  cluster: Cluster.describe('At the start and every 2 s.'),
+    .describe('Sent at the start and every 2 s. If the revision has changed, keys may have changed.'),
+  cluster: Cluster.describe('Sent at the start and every 2 s.'),
   subscribers: z
     .object({ services: z.boolean(), documents: z.boolean() })
-    .describe('Of which kind some subscriber came, went or confirmed something. At most every 2 s.'),
-  end: Failure.describe('Why the member ends the stream.'),
+    .describe(
+      'Whether a subscriber of services or of documents connected, disconnected or acknowledged a change. Sent at most every 2 s.',
+    ),
+  end: Failure.describe('The reason why the member is closing the stream.'),
 };
 
 export type Events = { [Name in keyof typeof events]: z.infer<(typeof events)[Name]> };

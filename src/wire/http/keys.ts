@@ -7,8 +7,8 @@ export const KeyValue = z
   .object({
     key: Bytes,
     value: Bytes,
-    size: count.describe('Of the whole value.'),
-    cut: z.boolean().describe('`value` is only its beginning.'),
+    size: count.describe('Size of the complete value.'),
+    cut: z.boolean().describe('`value` is truncated.'),
     version: count,
     createRevision: revision,
     revision,
@@ -21,9 +21,11 @@ export const KeyDetails = z.object({
   revision,
   compactedRevision: revision,
   current: KeyValue,
-  earlier: z.array(KeyValue).describe('Newest first, back to its creation or the last compaction; at most 20, cut.'),
-  writes: z
-    .array(AuditEntry)
-    .describe('Who wrote these revisions and when, as far as the recent audit has it and the caller may read that.'),
+  earlier: z
+    .array(KeyValue)
+    .describe(
+      'Up to 20 earlier versions since the creation of the key or the last compaction, newest first, with truncated values.',
+    ),
+  writes: z.array(AuditEntry).describe('Recent audit log entries for these revisions, if the caller may read them.'),
 });
 export type KeyDetails = z.infer<typeof KeyDetails>;

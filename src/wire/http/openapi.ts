@@ -1,4 +1,4 @@
-/** The table of routes as an OpenAPI 3.1 document, whose schemas are JSON Schema 2020-12. */
+/** Generates an OpenAPI 3.1 document, with JSON Schema 2020-12, from the route table. */
 import * as z from 'zod';
 import { Failure } from './common.js';
 import { events } from './events.js';
@@ -6,12 +6,12 @@ import { partsOf, type Route, type RouteName, routeNames, routes } from './route
 
 type Schema = z.core.JSONSchema.JSONSchema;
 
-/** Collects the schemas that have names. */
+/** Collects the named schemas. */
 class Schemas {
   readonly named: Record<string, unknown> = {};
 
   of(type: z.ZodType): Schema {
-    // As input, so that answers are open for later fields. In an array, so that a named one is a reference.
+    // Convert as input, so that responses allow future fields. Wrap in an array, so that a named schema becomes a $ref.
     const made = z.toJSONSchema(z.array(type), { io: 'input', override: withoutSafeBounds });
     const text = JSON.stringify(made).replaceAll('#/$defs/', '#/components/schemas/');
     const { $defs, items } = JSON.parse(text) as { $defs?: object; items: Schema };
@@ -24,7 +24,7 @@ class Schemas {
   }
 }
 
-/** Generators take an integer without a format for one of 32 bits. */
+/** Code generators treat an integer without a format as 32-bit. */
 function withoutSafeBounds({ jsonSchema }: { jsonSchema: Schema }): void {
   if (jsonSchema.type === 'integer') jsonSchema.format = 'int64';
   if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;
@@ -38,7 +38,7 @@ export function openApi(version: string) {
     const template = path.replace('...', '');
     paths[template] = { ...paths[template], [method.toLowerCase()]: operationOf(name, schemas) };
   }
-  schemas.named.Events = schemas.of(z.object(events).describe('The data of each server-sent event, by its name.'));
+  schemas.named.Events = schemas.of(z.object(events).describe('The payload of each server-sent event, by event name.'));
   return {
     openapi: '3.1.0',
     info: { title: 'Quorate', version },
@@ -76,11 +76,12 @@ function operationOf(name: RouteName, schemas: Schemas): object {
     requestBody: hasBody ? { required: required.length > 0, content: schemas.json(input) } : undefined,
     responses: {
       200: {
-        description: 'The answer.',
+        description: 'Success.',
         content: typeof output === 'string' ? { [output]: {} } : schemas.json(output),
       },
-      304: 'wait' in properties ? { description: 'There is only what `If-None-Match` names.' } : undefined,
-      default: { description: 'A failure.', content: schemas.json(Failure) },
+      304:
+        'wait' in properties ? { description: 'Not modified: the resource still matches `If-None-Match`.' } : undefined,
+      default: { description: 'An error.', content: schemas.json(Failure) },
     },
   };
 }

@@ -12,8 +12,8 @@ export const Change = z
     InstanceEvent.extend({
       kind: z.literal('instances'),
       ...ServiceName.shape,
-      count: count.describe('Instances of the service to which the same happened within a minute.'),
-      ids: z.array(z.string()).describe('Up to three of them.'),
+      count: count.describe('Number of instances of the service that had the same event within a minute.'),
+      ids: z.array(z.string()).describe('The IDs of up to three of those instances.'),
     }),
   ])
   .meta({ id: 'Change' });

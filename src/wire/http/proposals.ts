@@ -8,13 +8,22 @@ const instant = z.string().min(1).optional();
 
 export const proposing = {
   namespace: z.string(),
-  changes: z.array(DocumentChange).describe('None: those of `replaces`, for the documents as they are now.'),
-  at: instant.describe('Not before: RFC 3339 with an offset, `2027-03-01 09:00 Europe/Paris`, or `+90m`.'),
-  until: instant.describe('Then the values from before come back.'),
-  approvals: z.uint32().optional().describe('By default what the namespace asks for, and 1 if it has no time.'),
-  override: z.string().optional().describe('A reason to go without approvals.'),
-  rollout: Rollout.partial().strict().optional().describe('It begins a release.'),
-  replaces: count.optional().describe('A proposal that is withdrawn for this one.'),
+  changes: z
+    .array(DocumentChange)
+    .describe('If empty, the changes of `replaces` are proposed again for the current versions.'),
+  at: instant.describe(
+    'The earliest time to publish: RFC 3339 with an offset, `2027-03-01 09:00 Europe/Paris`, or `+90m`.',
+  ),
+  until: instant.describe('When to restore the previous values.'),
+  approvals: z
+    .uint32()
+    .optional()
+    .describe(
+      'Number of approvals required. Defaults to the namespace setting, and to 1 if the proposal is not scheduled.',
+    ),
+  override: z.string().optional().describe('The reason for bypassing approvals.'),
+  rollout: Rollout.partial().strict().optional().describe('Publish the changes as a canary release.'),
+  replaces: count.optional().describe('The ID of a proposal that this one replaces. That proposal is withdrawn.'),
   again: insisting.again,
 };
 
@@ -22,10 +31,12 @@ const ProposedChange = z.object({
   namespace: z.string(),
   key: z.string(),
   deleted: z.boolean(),
-  derived: z.boolean().describe('It builds on another of the documents.'),
-  baseVersion: count.describe('The version that it was made for; 0: there was none.'),
-  version: count.describe('That it was published as; 0: none.'),
-  document: Document.optional().describe('Only where one proposal is read, and as long as it is kept.'),
+  derived: z.boolean().describe('The document is layered on another document in the proposal.'),
+  baseVersion: count.describe('The version that the change is based on. 0 if the document did not exist.'),
+  version: count.describe('The version that the change was published as. 0 if it was not published.'),
+  document: Document.optional().describe(
+    'Included only when a single proposal is read, and only while its content is retained.',
+  ),
 });
 
 export const Proposal = z
@@ -40,12 +51,14 @@ export const Proposal = z
     proposedAtMs: time,
     atMs: time.optional(),
     untilMs: time.optional(),
-    authors: users.describe('Who has made it or those that it replaces: they cannot approve it.'),
+    authors: users.describe('The authors of this proposal and of those it replaces. They cannot approve it.'),
     approvers: users,
     approvalsNeeded: count,
     override: z.string().optional(),
     rollout: Rollout.optional(),
-    revision: count.optional().describe('That published it; with a rollout, the id of the release.'),
+    revision: count
+      .optional()
+      .describe('The revision that published the proposal. With a rollout, this is the ID of the release.'),
   })
   .meta({ id: 'Proposal' });
 export type Proposal = z.infer<typeof Proposal>;

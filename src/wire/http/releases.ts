@@ -5,17 +5,22 @@ const texts = z.array(z.string()).readonly().optional();
 
 export const ReleaseStep = z
   .strictObject({
-    count: z.int32().optional().describe('So many consumers. With neither this nor `percent`: all that it selects.'),
+    count: z
+      .int32()
+      .optional()
+      .describe('Number of consumers. If neither this nor `percent` is set, the step includes all matching consumers.'),
     percent: z.int32().optional(),
     services: texts.describe('`namespace/service`.'),
     zones: texts,
     versions: texts,
-    expressions: texts.describe('Over labels, such as `tier=beta`.'),
+    expressions: texts.describe('Label selectors, such as `tier=beta`.'),
     by: z
       .string()
       .optional()
       .describe('A label, `zone`, `version` or `instance`: consumers with the same value are chosen together.'),
-    forMs: count.optional().describe('Good time before the guard goes on; 5 minutes by default.'),
+    forMs: count
+      .optional()
+      .describe('How long canary analysis must be healthy before the release advances. Default: 5 minutes.'),
   })
   .meta({ id: 'ReleaseStep' });
 export type ReleaseStep = z.infer<typeof ReleaseStep>;
@@ -24,14 +29,14 @@ export const Rollout = z.object({
   steps: z
     .array(ReleaseStep)
     .readonly()
-    .describe('After the last one it is for all. By default one consumer, then 25 %.'),
-  byHand: z.boolean().describe('No guard takes it on or back.'),
+    .describe('The release is promoted after the last step. Default: one consumer, then 25%.'),
+  byHand: z.boolean().describe('Manual mode: canary analysis neither advances nor rolls back the release.'),
   acceptRefusals: z.int32(),
 });
 
 export const insisting = {
-  replace: z.boolean().optional().describe('Take back the release that has the document.'),
-  again: z.boolean().optional().describe('Also a content that the guard has taken back.'),
+  replace: z.boolean().optional().describe('Abort any release in progress that includes the document.'),
+  again: z.boolean().optional().describe('Allow content that canary analysis has rolled back before.'),
 };
 
 const ConsumerCounts = z
@@ -41,32 +46,40 @@ const ConsumerCounts = z
 export const Release = z
   .object({
     namespace: z.string(),
-    id: count.describe('The revision in which it began.'),
+    id: count.describe('The revision at which the release started.'),
     state: z.enum(['RUNNING', 'WAITING', 'FOR_ALL', 'TAKEN_BACK']),
     versions: z
-      .array(z.object({ key: z.string(), version: count, base: count.describe('For all when it began.') }))
+      .array(
+        z.object({
+          key: z.string(),
+          version: count,
+          base: count.describe('The stable version when the release started.'),
+        }),
+      )
       .readonly(),
     ...Rollout.shape,
-    step: count.describe('The last one that was taken, from 1.'),
+    step: count.describe('The current step, starting at 1.'),
     author: z.string(),
     comment: z.string(),
     beganAtMs: time,
     movedAtMs: time,
     movedBy: z.string(),
     byGuard: z.boolean(),
-    why: z.string().describe('Of its last change.'),
+    why: z.string().describe('The reason for the last state change.'),
     judgement: z
       .object({
         verdict: z.enum(['GOOD', 'BAD', 'UNSURE']),
         why: z.string(),
         chosen: ConsumerCounts,
         rest: ConsumerCounts,
-        before: ConsumerCounts.optional().describe('Without a control group: `chosen` as they were before the step.'),
-        goodMs: count.describe('Good time of the current step so far.'),
+        before: ConsumerCounts.optional().describe(
+          'If there is no control group, the counts of the `chosen` consumers before this step.',
+        ),
+        goodMs: count.describe('How long the current step has been healthy.'),
         atMs: time,
       })
       .optional()
-      .describe("The guard's last one."),
+      .describe('The latest canary analysis result.'),
   })
   .meta({ id: 'Release' });
 export type Release = z.infer<typeof Release>;
@@ -81,7 +94,7 @@ export const OpenRelease = Release.pick({
   byGuard: true,
   why: true,
 })
-  .extend({ key: z.string().describe('Of its first document.'), documents: count })
+  .extend({ key: z.string().describe('The key of the first document in the release.'), documents: count })
   .meta({ id: 'OpenRelease' });
 export type OpenRelease = z.infer<typeof OpenRelease>;
 
@@ -89,7 +102,7 @@ const PreviewedConsumer = z
   .object({
     name: z.string(),
     processes: count,
-    instances: count.describe('The highest number of instances that it has registered in one service.'),
+    instances: count.describe('The highest number of instances that the consumer has registered in one service.'),
   })
   .meta({ id: 'PreviewedConsumer' });
 
@@ -99,10 +112,13 @@ export const ReleasePreview = z
       .array(
         z.object({
           step: ReleaseStep,
-          chosen: count.describe('Processes of its audience that have the release after this step.'),
+          chosen: count.describe('Number of processes in the audience that have the release after this step.'),
           of: count,
-          consumers: z.array(PreviewedConsumer).readonly().describe('Those that this step adds; at most 1,000.'),
-          unlisted: count.describe('How many more it adds.'),
+          consumers: z
+            .array(PreviewedConsumer)
+            .readonly()
+            .describe('The consumers that this step adds; at most 1,000.'),
+          unlisted: count.describe('Number of further consumers that are not listed.'),
         }),
       )
       .readonly(),

@@ -1,4 +1,7 @@
-/** The routes of `/api/v1`. The server's routing and validation, the OpenAPI file and the console's types are all made from this table. */
+/**
+ * The routes of `/api/v1`. The server's routing and validation, the OpenAPI document and the console's types all derive
+ * from this table.
+ */
 
 import * as z from 'zod';
 import { AuditEntry, Role, Session, User } from './access.js';
@@ -42,9 +45,9 @@ import { Subscribers, Uptake } from './subscribers.js';
 
 export interface Route {
   readonly summary: string;
-  /** The query of a GET; of other methods the JSON body. */
+  /** The query parameters of a GET, or the JSON body of any other method. */
   readonly input: z.ZodObject;
-  /** JSON, or the media type of something else. */
+  /** The schema of a JSON response, or the media type of any other response. */
   readonly output: z.ZodType | string;
 }
 
@@ -58,10 +61,10 @@ function route<Input extends z.ZodRawShape, Output extends Route['output']>(
 
 const text = z.string().optional();
 const flag = z.boolean().optional();
-const wait = text.describe('Wait so long for something else than `If-None-Match` names, such as `30s`.');
+const wait = text.describe('Long polling: wait up to this long, such as `30s`, for a change from `If-None-Match`.');
 const publishing = { ifVersion, comment: text, author, ...insisting, ...writing };
 const marking = { reason: text, author, ...writing };
-const hex = flag.describe('The key or prefix is given as hex.');
+const hex = flag.describe('The key or prefix is hex-encoded.');
 
 const releasing = {
   changes: z.array(DocumentChange),
@@ -73,43 +76,43 @@ const releasing = {
 };
 
 export const routes = {
-  'GET /cluster': route('The state of all members; needs no majority', {}, Cluster),
+  'GET /cluster': route('Get the status of all members; works without a quorum', {}, Cluster),
   'POST /cluster/leader': route(
-    'Hand leadership over',
-    { to: text.describe('By default the member that is most up to date.') },
+    'Transfer leadership',
+    { to: text.describe('The new leader. Defaults to the most up-to-date member.') },
     z.object({ leader: z.string() }),
   ),
 
-  'GET /namespaces': route('The namespaces', reading, z.object({ revision, namespaces: z.array(Namespace) })),
+  'GET /namespaces': route('List namespaces', reading, z.object({ revision, namespaces: z.array(Namespace) })),
   'GET /changes': route(
-    'The 20 services and documents that changed last',
+    'List the 20 most recently changed services and documents',
     reading,
     z.object({ revision, changes: z.array(Change) }),
   ),
   'GET /search': route(
-    'Up to 20 names that contain a text',
+    'Search for up to 20 names that contain a string',
     { q: z.string().min(1).max(512), ...reading },
-    z.object({ hits: z.array(Hit), more: z.boolean().describe('There may be others.') }),
+    z.object({ hits: z.array(Hit), more: z.boolean().describe('There may be more matches.') }),
   ),
   'GET /events': route(
-    'Changes as server-sent events',
+    'Stream changes as server-sent events',
     { after: revision.optional().describe('Resume after this revision. `Last-Event-ID` overrides it.') },
     'text/event-stream',
   ),
 
   'GET /services': route(
-    'Services that have instances or settings, summed up',
+    'List summaries of the services that have instances or settings',
     { namespace: text, ...reading },
     z.object({ revision, services: z.array(ServiceSummary) }),
   ),
   'GET /services/{namespace}/{service}': route(
-    'Where to call a service',
+    'Discover the endpoints of a service',
     { usable: flag, wait, ...reading },
     ServiceName.extend({ instances: z.array(Endpoint.extend({ usable: z.boolean() })) }),
   ),
-  'GET /services/{namespace}/{service}/settings': route('The settings of a service', reading, Settings),
+  'GET /services/{namespace}/{service}/settings': route('Get the settings of a service', reading, Settings),
   'PUT /services/{namespace}/{service}/settings': route(
-    'Replace the settings; what is left out gets its default',
+    'Replace the settings of a service; omitted fields get their defaults',
     {
       policy: text,
       guard: Guard.partial().optional(),
@@ -120,49 +123,53 @@ export const routes = {
     Published,
   ),
   'GET /services/{namespace}/{service}/instances': route(
-    'The instances of a service, and whether they get calls',
+    'List the instances of a service and whether they receive traffic',
     reading,
     z.object({ revision, summary: ServiceSummary, instances: z.array(Instance) }),
   ),
   'GET /services/{namespace}/{service}/instances/{id}': route(
-    'An instance with its lease, last checks and history',
+    'Get an instance with its lease, latest health checks and history',
     reading,
     InstanceDetails,
   ),
   'DELETE /services/{namespace}/{service}/instances/{id}': route('Deregister an instance', writing, Written),
   'PUT /services/{namespace}/{service}/instances/{id}/status': route(
-    'Take an instance out of service (DOWN), or put it back and end a drain (UP)',
+    'Put an instance into maintenance (DOWN), or end its maintenance or drain (UP)',
     { status: Status, ...marking },
-    Written.extend({ status: Status.optional().describe('What counts now: the instance itself may say worse.') }),
+    Written.extend({
+      status: Status.optional().describe(
+        'The effective status, which is worse if the instance itself reports a worse one.',
+      ),
+    }),
   ),
   'POST /services/{namespace}/{service}/instances/{id}/drain': route(
-    'Drain an instance, and wait for its subscribers',
-    { waitMs: count.optional().describe('At most so long; 30,000 by default.'), ...marking },
+    'Drain an instance and wait for its subscribers to acknowledge',
+    { waitMs: count.optional().describe('Maximum time to wait. Default: 30,000.'), ...marking },
     Drain,
   ),
   'GET /services/{namespace}/{service}/instances/{id}/drain': route(
-    'How far a drain is; waits up to half a second for it',
+    'Get the progress of a drain; waits up to half a second for it to finish',
     reading,
     Drain,
   ),
 
-  'GET /namespaces/{namespace}/settings': route('The settings of a namespace', reading, NamespaceSettings),
+  'GET /namespaces/{namespace}/settings': route('Get the settings of a namespace', reading, NamespaceSettings),
   'PUT /namespaces/{namespace}/settings': route(
-    'Change them; what is left out stays',
+    'Update the settings of a namespace; omitted fields are unchanged',
     { ...NamespaceSettings.partial().shape, ...writing },
     NamespaceSettings,
   ),
   'GET /schemas/{namespace}': route(
-    'The schemas of a namespace',
-    { key: text.describe('Only those that cover this document.'), ...reading },
+    'List the schemas of a namespace',
+    { key: text.describe('List only the schemas that apply to this document.'), ...reading },
     z.object({ schemas: z.array(SchemaSummary) }),
   ),
-  'GET /schemas/{namespace}/{pattern...}': route('A schema', reading, SchemaSummary.extend({ text: z.string() })),
+  'GET /schemas/{namespace}/{pattern...}': route('Get a schema', reading, SchemaSummary.extend({ text: z.string() })),
   'PUT /schemas/{namespace}/{pattern...}': route(
     'Set a schema',
     {
       text: z.string(),
-      fromNowOn: flag.describe('Do not check the documents that are there.'),
+      fromNowOn: flag.describe('Skip validation of existing documents.'),
       dryRun: flag,
       ...writing,
     },
@@ -170,27 +177,27 @@ export const routes = {
   ),
   'DELETE /schemas/{namespace}/{pattern...}': route('Delete a schema', writing, Written),
   'POST /check/{namespace}/{key...}': route(
-    'Merge and check a document, and publish nothing',
+    'Merge and validate a document without publishing it',
     { value: Bytes, contentType: text, ...layering },
     z.object({ merged: z.array(Merged) }),
   ),
   'GET /source/{namespace}/{key...}': route(
-    'The layers and own part of a document, and what builds on it',
-    { version: count.optional(), origins: flag.describe('Also where each value came from.'), ...reading },
+    'Get the layers, overrides and dependents of a document',
+    { version: count.optional(), origins: flag.describe('Include the origin of each value.'), ...reading },
     Source,
   ),
 
-  'GET /config/{namespace}/{key...}': route('The bytes of a document', { wait, ...reading }, '*/*'),
+  'GET /config/{namespace}/{key...}': route('Get the raw content of a document', { wait, ...reading }, '*/*'),
   'GET /documents': route(
-    'Documents without their values, by name',
+    'List documents by name, without their values',
     { namespace: text, ...paging, ...reading },
     z.object({ revision, documents: z.array(DocumentSummary), nextPageToken }),
   ),
   'GET /documents/{namespace}/{key...}': route(
-    'A document',
+    'Get a document',
     {
-      version: count.optional().describe('By default the newest.'),
-      reveal: flag.describe('Also the value of a secret, with the grant `config secrets`.'),
+      version: count.optional().describe('Defaults to the latest version.'),
+      reveal: flag.describe('Include the value of a secret. Requires the `config secrets` permission.'),
       ...reading,
     },
     Document,
@@ -201,44 +208,48 @@ export const routes = {
       value: Bytes,
       contentType: text,
       ...layering,
-      secret: flag.describe('Keep it sealed. A secret stays one.'),
+      secret: flag.describe('Store the value encrypted. A secret stays a secret.'),
       ...publishing,
     },
     Published,
   ),
-  'DELETE /documents/{namespace}/{key...}': route('Delete a document; its history stays', publishing, Published),
+  'DELETE /documents/{namespace}/{key...}': route('Delete a document; its history is kept', publishing, Published),
   'GET /history/{namespace}/{key...}': route(
-    'The kept versions of a document, newest first',
+    'List the retained versions of a document, newest first',
     reading,
     z.object({ revision, versions: z.array(DocumentSummary) }),
   ),
-  'POST /forget/{namespace}/{key...}': route('Empty an older version for good', { version: count }, Published),
+  'POST /forget/{namespace}/{key...}': route('Permanently redact an older version', { version: count }, Published),
   'POST /purge/{namespace}': route(
-    'Remove the history of deleted documents',
+    'Purge the history of deleted documents',
     {
       key: z.string().min(1).optional().describe('Only this document.'),
       prefix: text.describe('Only the documents whose keys start with this.'),
       olderThanMs: count.optional().describe('Only documents that were deleted at least this long ago.'),
       dryRun: flag,
     },
-    Written.extend({ documents: count, versions: count, more: z.boolean().describe('Repeat the request.') }),
+    Written.extend({
+      documents: count,
+      versions: count,
+      more: z.boolean().describe('More remains to be purged; repeat the request.'),
+    }),
   ),
   'POST /rollback/{namespace}/{key...}': route(
-    'Publish an older version again',
+    'Roll back a document by republishing an older version',
     { toVersion: count, ...publishing },
     Published,
   ),
 
   'GET /releases': route(
-    'The releases of all namespaces that have not ended, newest first',
+    'List the canary releases in progress in all namespaces, newest first',
     reading,
     z.object({ revision, releases: z.array(OpenRelease) }),
   ),
   'GET /releases/{namespace}': route(
-    'Releases, newest first',
+    'List the canary releases of a namespace, newest first',
     {
-      key: text.describe('Only those of this document.'),
-      open: flag.describe('Only those that have not ended.'),
+      key: text.describe('Only releases of this document.'),
+      open: flag.describe('Only releases in progress.'),
       limit: z.int().min(1).max(100).optional(),
       beforeId: count.optional(),
       ...reading,
@@ -250,21 +261,21 @@ export const routes = {
     }),
   ),
   'POST /releases/{namespace}': route(
-    'Give changes to some consumers first',
+    'Start a canary release',
     releasing,
     z.object({ release: Release, chosen: count, of: count, silent }),
   ),
   'POST /releases/{namespace}/preview': route(
-    'List who would get each step of a release',
+    'Preview which consumers each step of a release would include',
     {
       ...releasing,
       skipChecks: z.boolean().optional().describe('Do not check whether the changes would be accepted.'),
     },
     ReleasePreview,
   ),
-  'GET /releases/{namespace}/{id}': route('A release with the last judgement of its guard', reading, Release),
+  'GET /releases/{namespace}/{id}': route('Get a release with its latest analysis result', reading, Release),
   'POST /releases/{namespace}/{id}/move': route(
-    'Take a release on or back',
+    'Advance (NEXT), promote (FINISH), abort (BACK) or pause (HOLD) a release',
     {
       move: z.enum(['NEXT', 'FINISH', 'BACK', 'HOLD']),
       ifStep: z.int32().optional(),
@@ -276,56 +287,76 @@ export const routes = {
   ),
 
   'GET /proposals': route(
-    'Changes that wait for approvals or a time, newest first',
-    { namespace: text, all: flag.describe('Also those that have ended.'), ...paging, ...reading },
+    'List the proposals that are waiting for approval or a scheduled time, newest first',
+    { namespace: text, all: flag.describe('Include proposals that have ended.'), ...paging, ...reading },
     z.object({ revision, proposals: z.array(Proposal), nextPageToken: text.describe('Absent on the last page.') }),
   ),
   'POST /proposals': route('Propose changes', { ...proposing, comment: text, author, ...writing }, Proposal),
   'GET /proposals/{id}': route(
-    'A proposal with its contents',
-    { reveal: flag.describe('Also the values of secrets.'), ...reading },
+    'Get a proposal with its contents',
+    { reveal: flag.describe('Include the values of secrets.'), ...reading },
     Proposal,
   ),
   'POST /proposals/{id}/approve': route('Approve a proposal', writing, Proposal),
-  'POST /proposals/{id}/withdraw': route('Drop a proposal, or undo a temporary one now', marking, Proposal),
+  'POST /proposals/{id}/withdraw': route('Withdraw a proposal, or revert a temporary change now', marking, Proposal),
 
   'GET /subscribers/services': route(
-    'How many subscribers each service has, also one without instances',
+    'Count the subscribers of each service, including services without instances',
     {},
     z.object({ services: z.array(ServiceName.extend({ subscribers: count })), silent }),
   ),
-  'GET /subscribers/services/{namespace}/{service}': route('Who follows a service, on all members', {}, Subscribers),
-  'GET /subscribers/documents/{namespace}/{key...}': route('Who follows a document, on all members', {}, Subscribers),
+  'GET /subscribers/services/{namespace}/{service}': route(
+    'List the subscribers of a service across all members',
+    {},
+    Subscribers,
+  ),
+  'GET /subscribers/documents/{namespace}/{key...}': route(
+    'List the subscribers of a document across all members',
+    {},
+    Subscribers,
+  ),
   'GET /consumers/{namespace}/{key...}': route(
-    'How many have which version of a document',
-    { waitMs: count.optional().describe('Wait so long at most until each has what it should, or has refused it.') },
+    'Get the adoption of a document: how many consumers have each version',
+    {
+      waitMs: count
+        .optional()
+        .describe('Wait up to this long until every consumer has applied or rejected its version.'),
+    },
     Uptake,
   ),
 
   'GET /keys': route(
-    'Keys with the beginning of their values',
-    { prefix: text, hex, leased: flag.describe('Only those with, or without, a lease.'), ...paging, ...reading },
+    'List keys with truncated values',
+    {
+      prefix: text,
+      hex,
+      leased: flag.describe('Only keys with a lease (true) or without one (false).'),
+      ...paging,
+      ...reading,
+    },
     z.object({
       revision,
       keys: z.array(KeyValue),
-      count: count.optional().describe('Of all pages; on the first, unless there are too many to count.'),
+      count: count
+        .optional()
+        .describe('The total across all pages. Present on the first page, unless there are too many to count.'),
       nextPageToken,
     }),
   ),
   'GET /key': route(
-    'A key with its lease, earlier values and writers',
+    'Get a key with its lease, earlier values and writers',
     { key: z.string().min(1), hex, ...reading },
     KeyDetails,
   ),
 
-  'GET /session': route('Who the caller is, and what they may do; for everybody', {}, Session),
+  'GET /session': route('Get the identity and permissions of the caller; needs no login', {}, Session),
   'POST /session': route(
-    'Log in: sets the cookie',
+    'Log in and set the session cookie',
     { user: z.string(), password: z.string() },
     z.object({ expiresAtMs: time }),
   ),
-  'DELETE /session': route('Log out: removes the cookie', {}, z.object({})),
-  'GET /users': route('The users', { pageToken: text }, z.object({ users: z.array(User), nextPageToken })),
+  'DELETE /session': route('Log out and clear the session cookie', {}, z.object({})),
+  'GET /users': route('List users', { pageToken: text }, z.object({ users: z.array(User), nextPageToken })),
   'POST /users': route(
     'Add a user',
     { user: z.string(), password: text, roles: z.array(z.string()).optional(), ...writing },
@@ -333,38 +364,38 @@ export const routes = {
   ),
   'DELETE /users/{user}': route('Delete a user', writing, Written),
   'PUT /users/{user}/password': route(
-    'Set a password, which ends the sessions of its user',
+    'Set a password and end the sessions of that user',
     { password: z.string(), ...writing },
     Written,
   ),
-  'PUT /users/{user}/roles/{role}': route('Give a user a role', writing, Written),
-  'DELETE /users/{user}/roles/{role}': route('Take a role from a user', writing, Written),
-  'GET /roles': route('The roles', { pageToken: text }, z.object({ roles: z.array(Role), nextPageToken })),
-  'GET /secrets': route('Which master keys the members have, and which are needed', {}, SecretsStatus),
+  'PUT /users/{user}/roles/{role}': route('Assign a role to a user', writing, Written),
+  'DELETE /users/{user}/roles/{role}': route('Remove a role from a user', writing, Written),
+  'GET /roles': route('List roles', { pageToken: text }, z.object({ roles: z.array(Role), nextPageToken })),
+  'GET /secrets': route('List the master keys that the members have and need', {}, SecretsStatus),
   'GET /audit': route(
-    'The audit of all members, newest first',
+    'Read the audit log of all members, newest first',
     {
       who: text,
-      what: text.describe('A name, or a prefix and `*`.'),
+      what: text.describe('A name, or a prefix followed by `*`.'),
       sinceMs: time.optional(),
       refused: flag,
-      logins: flag.describe('Also logins that succeeded.'),
+      logins: flag.describe('Include successful logins.'),
       ...paging,
     },
     z.object({ entries: z.array(AuditEntry), recording: z.boolean(), silent, nextPageToken }),
   ),
 
-  'GET /openapi.json': route('This API as OpenAPI 3.1; for everybody', {}, z.looseObject({})),
+  'GET /openapi.json': route('Get this API as an OpenAPI 3.1 document; needs no login', {}, z.looseObject({})),
 } satisfies Record<string, Route>;
 
-/** Method, and path below `/api/v1`. */
+/** The HTTP method and the path below `/api/v1`. */
 export type RouteName = keyof typeof routes;
 
 type NamesIn<Path> = Path extends `${string}{${infer Name}}${infer Rest}`
   ? (Name extends `${infer Bare}...` ? Bare : Name) | NamesIn<Rest>
   : never;
 
-/** What the path says, together with the query or body. */
+/** The path parameters, combined with the query or body. */
 export type Input<Name extends RouteName> = Record<NamesIn<Name>, string> &
   Fields<(typeof routes)[Name]['input']['shape']>;
 type Fields<Shape extends z.ZodRawShape> = keyof Shape extends never ? unknown : z.infer<z.ZodObject<Shape>>;

@@ -3,10 +3,12 @@ import { count } from './common.js';
 
 const MasterKey = z.object({
   name: z.string(),
-  fingerprint: z.string().describe('Tells two keys of one name apart.'),
+  fingerprint: z.string().describe('Distinguishes keys that have the same name.'),
   inUse: z.boolean(),
-  dataKeys: count.describe('How many it wraps. With none, and not in use, only older snapshots need it.'),
-  missingOn: z.array(z.string()).describe('Members that do not have it, or are silent.'),
+  dataKeys: count.describe(
+    'Number of data keys that this key wraps. If 0 and the key is not in use, only older backups need it.',
+  ),
+  missingOn: z.array(z.string()).describe('Members that lack the key or did not respond.'),
 });
 
 export const SecretsStatus = z

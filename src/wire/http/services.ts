@@ -9,7 +9,7 @@ export const InstanceState = z
   .meta({
     id: 'InstanceState',
     description:
-      '`outOfService`: an operator says DOWN. `down`: it says so itself. `replaced`: a newer one has its address.',
+      '`outOfService`: an operator set the status to DOWN (maintenance). `down`: the instance reports DOWN itself. `replaced`: a newer instance has the same address.',
   });
 export type InstanceState = z.infer<typeof InstanceState>;
 
@@ -17,37 +17,37 @@ export const ServiceName = z.object({ namespace: z.string(), service: z.string()
 export type ServiceName = z.infer<typeof ServiceName>;
 
 export const ServiceSummary = ServiceName.extend({
-  revision: revision.describe('Of its last change.'),
+  revision: revision.describe('The revision of the last change to the service.'),
   instances: count,
-  called: count.describe('Instances that get calls.'),
+  called: count.describe('Number of instances that receive traffic.'),
   states: z.partialRecord(InstanceState, count),
-  failOpen: z.boolean().describe('Fewer than half of the UP instances pass, so callers use all that are UP.'),
-  versions: z.array(z.string()).describe('At most 10, as the zones.'),
+  failOpen: z.boolean().describe('Fewer than half of the UP instances are healthy, so clients use all UP instances.'),
+  versions: z.array(z.string()).describe('At most 10 versions. The same limit applies to `zones`.'),
   zones: z.array(z.string()),
   changedAtMs: time.optional(),
   problem: z
     .object({ id: z.string(), reason: z.string(), sinceMs: time })
     .optional()
-    .describe('The instance that has been failing or suspect for longest.'),
+    .describe('The instance that has been failing or suspect the longest.'),
 }).meta({ id: 'ServiceSummary' });
 export type ServiceSummary = z.infer<typeof ServiceSummary>;
 
-/** What has 32 bits in the native API. */
+/** A field that is a uint32 in the native API. */
 const small = count.max(2 ** 32 - 1);
 
 export const Check = z
   .strictObject({
     kind: z.enum(['http', 'grpc', 'tcp']),
-    path: z.string().optional().describe('Of `http`.'),
-    service: z.string().optional().describe('Of `grpc`.'),
+    path: z.string().optional().describe('For `http`: the request path.'),
+    service: z.string().optional().describe('For `grpc`: the service name to check.'),
     tls: z.boolean().optional(),
-    verifyTls: z.boolean().optional().describe('Verify the certificate. Needs `tls`.'),
-    serverName: z.string().optional().describe('For SNI and verification. Needs `tls`.'),
+    verifyTls: z.boolean().optional().describe('Verify the certificate. Requires `tls`.'),
+    serverName: z.string().optional().describe('The name for SNI and certificate verification. Requires `tls`.'),
     method: z.string().optional().describe('For `http`. Default: GET.'),
     headers: z.record(z.string(), z.string()).optional().describe('For `http`. Values may be shown as `[hidden]`.'),
     body: z.string().optional().describe('For `http`. May be shown as `[hidden]`.'),
-    followRedirects: z.boolean().optional().describe('For `http`.'),
-    port: small.describe("0: the instance's."),
+    followRedirects: z.boolean().optional().describe('For `http`: whether to follow redirects.'),
+    port: small.describe('The port to check. 0 means the port of the instance.'),
     intervalMs: count,
     timeoutMs: count,
     rise: small,
@@ -65,7 +65,12 @@ export const Guard = z.strictObject({
 });
 
 export const Settings = z
-  .object({ version: count.describe('0: never set.'), policy: z.string(), guard: Guard, checks: z.array(Check) })
+  .object({
+    version: count.describe('0 if the settings were never set.'),
+    policy: z.string(),
+    guard: Guard,
+    checks: z.array(Check),
+  })
   .meta({ id: 'Settings' });
 export type Settings = z.infer<typeof Settings>;
 
@@ -85,9 +90,9 @@ export const Endpoint = z.object({
 export const Instance = Endpoint.extend({
   revision,
   state: InstanceState,
-  called: z.boolean().describe('It gets calls; see `failOpen` of its service.'),
-  reason: z.string().describe('Of its state; may be empty.'),
-  sinceMs: time.describe('Of its state.'),
+  called: z.boolean().describe('Whether the instance receives traffic; see `failOpen` of its service.'),
+  reason: z.string().describe('The reason for the current state; may be empty.'),
+  sinceMs: time.describe('When the instance entered its current state.'),
   replacedBy: z.string().optional(),
   registeredAtMs: time,
   healthReason: z.string(),
@@ -97,13 +102,13 @@ export const Instance = Endpoint.extend({
   mark: z
     .object({ status: Status, reason: z.string(), by: z.string(), atMs: time })
     .optional()
-    .describe('What an operator has set. It outlasts new registrations.'),
-  ownStatus: Status.describe('What it says itself.'),
+    .describe('The status override that an operator set. It survives re-registration.'),
+  ownStatus: Status.describe('The status that the instance reports itself.'),
 }).meta({ id: 'Instance' });
 export type Instance = z.infer<typeof Instance>;
 
 export const Lease = z
-  .object({ id: z.string().describe('Hex, as etcdctl shows it.'), ttlMs: count, remainingMs: count })
+  .object({ id: z.string().describe('The lease ID in hex, as etcdctl shows it.'), ttlMs: count, remainingMs: count })
   .meta({ id: 'Lease' });
 export type Lease = z.infer<typeof Lease>;
 
@@ -111,9 +116,9 @@ export const Probe = z.object({
   member: z.string(),
   atMs: time,
   passed: z.boolean(),
-  why: z.string().describe('Empty when it passed.'),
-  inARow: count.describe('Probes with this outcome, since that member took the check over.'),
-  recent: z.array(z.boolean()).describe('Whether each of the last 24 passed, oldest first.'),
+  why: z.string().describe('The reason for the failure. Empty if the probe passed.'),
+  inARow: count.describe('Consecutive probes with this outcome since that member took over the check.'),
+  recent: z.array(z.boolean()).describe('Whether each of the last 24 probes passed, oldest first.'),
 });
 
 export const InstanceEvent = z.object({
@@ -132,19 +137,23 @@ export const InstanceDetails = z.object({
   revision,
   summary: ServiceSummary,
   instance: Instance,
-  lease: Lease.optional().describe('Absent: it has none, or that has ended.'),
-  checks: z.array(Check.extend({ last: Probe.optional() })).describe('Its own, or those of its service.'),
-  history: z.array(InstanceEvent).describe('Newest first, since the last compaction; at most 20.'),
+  lease: Lease.optional().describe('Absent if the instance has no lease or the lease has expired.'),
+  checks: z
+    .array(Check.extend({ last: Probe.optional() }))
+    .describe('The health checks of the instance, or else those of its service.'),
+  history: z.array(InstanceEvent).describe('Up to 20 events since the last compaction, newest first.'),
 });
 export type InstanceDetails = z.infer<typeof InstanceDetails>;
 
 export const Drain = z
   .object({
     revision,
-    done: z.boolean().describe('It is not UP and all subscribers have confirmed that: it can be stopped.'),
+    done: z
+      .boolean()
+      .describe('The instance is not UP and all subscribers have acknowledged that, so it is safe to stop.'),
     subscribers: count,
     acknowledged: count,
-    missing: z.array(z.string()).describe('Who has not confirmed; at most 100.'),
+    missing: z.array(z.string()).describe('Up to 100 subscribers that have not acknowledged.'),
     silent,
   })
   .meta({ id: 'Drain' });

@@ -1,17 +1,17 @@
 /**
- * Reads operations of bulk writes (`quorate.v1.BulkOperation` and its twin of the inside, which share their field numbers) field by field: there are so
- * many of them that an object for each, only to see whether it is well formed, would cost as much as all the rest.
+ * Reads bulk write operations field by field. `quorate.v1.BulkOperation` and its internal counterpart share their field
+ * numbers. Allocating an object per operation just to validate it would cost as much as the rest of the write.
  */
 import { DecodeError } from './decode-error.js';
 import { Reader } from './reader.js';
 
-/** Kinds of operations, as on the wire. */
+/** The wire values of the operation kinds. */
 export const bulkActions = { put: 0, delete: 1, publish: 2, unpublish: 3 } as const;
 
-/** Tag of the operations, in the requests of clients and in the commands of the log. */
+/** The tag of the `operations` field, both in client requests and in log commands. */
 export const operationsTag = (7 << 3) | 2;
 
-/** The fields of the operation that was read last. Offsets are into the bytes that are read. */
+/** The fields of the most recently read operation. Offsets refer to the input buffer. */
 export class BulkFields {
   action = 0;
   keyStart = 0;
@@ -24,17 +24,17 @@ export class BulkFields {
   ifVersion: number | undefined = undefined;
   sha256 = '';
   preparedAt: number | undefined = undefined;
-  /** The message BulkRefusal; undefined: it was not refused. */
+  /** Offset of the BulkRefusal message. Undefined if the operation was not rejected. */
   refusedStart: number | undefined = undefined;
   refusedEnd = 0;
-  /** Callers read the fields around the operations with it too. */
+  /** Callers also use this reader for the fields around the operations. */
   readonly reader: Reader;
 
   constructor(readonly bytes: Buffer) {
     this.reader = new Reader(bytes);
   }
 
-  /** Reads the operation whose length comes next. @throws DecodeError */
+  /** Reads one operation; the reader must be at its length prefix. @throws DecodeError */
   next(): void {
     const { reader } = this;
     const end = reader.enter();
@@ -43,7 +43,7 @@ export class BulkFields {
     this.lease = this.namespace = this.contentType = this.sha256 = '';
     this.ifVersion = this.preparedAt = this.refusedStart = undefined;
     while (reader.pos < end) this.field(reader.uint32());
-    if (reader.pos !== end) throw new DecodeError('an operation does not end where it should');
+    if (reader.pos !== end) throw new DecodeError('an operation overruns its declared length');
   }
 
   private field(tag: number): void {

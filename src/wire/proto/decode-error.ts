@@ -1,4 +1,4 @@
-/** The bytes are not a message of the expected type: bad input from outside, or damage. */
+/** The bytes are not a valid message of the expected type, because of bad input or corruption. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }

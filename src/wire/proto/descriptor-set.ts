@@ -1,4 +1,4 @@
-/** Some .proto files with all that they import, as reflection shows them. */
+/** A set of .proto files and their imports, for gRPC server reflection. */
 import { readFileSync } from 'node:fs';
 import protobuf from 'protobufjs';
 import { AssertionFailure, present } from '../../base/assert.js';
@@ -6,15 +6,15 @@ import { load } from '../../base/load.js';
 import { fileDescriptor, type ParsedFile, type Resolve } from './descriptors.js';
 
 export class DescriptorSet {
-  /** Full names. */
+  /** Fully qualified service names. */
   readonly services: readonly string[];
   private readonly files = new Map<string, ParsedFile>();
-  /** The file of everything that has a name: services and their methods, messages and their fields, enums and their values. */
+  /** The defining file of each symbol: services, methods, messages, fields, enums and enum values. */
   private readonly symbols = new Map<string, ParsedFile>();
   private readonly types = new Map<string, { readonly name: string; readonly isEnum: boolean }>();
   private readonly encoded = new Map<string, Buffer>();
 
-  /** @param pathOf where a file is that is imported under a name */
+  /** @param pathOf resolves an import name to a file path */
   constructor(
     names: readonly string[],
     private readonly pathOf: (name: string) => string,
@@ -25,16 +25,16 @@ export class DescriptorSet {
     this.services = services.sort();
   }
 
-  /** The descriptor of a file, and of all that it imports; undefined: there is none of that name. */
+  /** Returns the descriptors of a file and its transitive imports, or undefined if the file is unknown. */
   withImports(name: string): Buffer[] | undefined {
     if (!this.files.has(name)) return undefined;
     const names = new Set([name]);
-    // Grows while it is gone through.
+    // The set grows during iteration, which yields the transitive closure.
     for (const each of names) for (const imported of this.files.get(each)?.imports ?? []) names.add(imported);
     return Array.from(names, (each) => this.descriptor(each));
   }
 
-  /** The name of the file that defines something. */
+  /** Returns the name of the file that defines a symbol. */
   fileOf(symbol: string): string | undefined {
     return this.symbols.get(symbol)?.name;
   }
@@ -60,7 +60,7 @@ export class DescriptorSet {
     }
     if (object instanceof protobuf.Type)
       for (const field of object.fieldsArray) this.symbols.set(`${name}.${field.name}`, file);
-    // Values stand beside their enum, not in it.
+    // In protobuf, enum values are siblings of their enum, not children.
     if (isEnum) for (const value of Object.keys(object.values)) this.symbols.set(`${parentOf(name)}${value}`, file);
     const isPackage = object.constructor === protobuf.Namespace || object instanceof protobuf.Root;
     if (!isPackage) this.symbols.set(name, file);
@@ -81,24 +81,24 @@ export class DescriptorSet {
     return bytes;
   }
 
-  /** The innermost scope that has the name counts. */
+  /** Resolves a type name, starting from the innermost scope. */
   private readonly resolve: Resolve = (name, scope) => {
     if (name.startsWith('.')) return present(this.types.get(name.slice(1)), `${name} is a type`);
     for (let within = `${scope}.`; ; within = parentOf(within.slice(0, -1))) {
       const found = this.types.get(within + name);
       if (found) return found;
-      if (within === '') throw new AssertionFailure(`${name}, used in ${scope}, is no type`);
+      if (within === '') throw new AssertionFailure(`${name}, used in ${scope}, is not a type`);
     }
   };
 }
 
-/** With a dot behind it; empty for what is in none. */
+/** Returns the enclosing scope with a trailing dot, or an empty string at the top level. */
 function parentOf(name: string): string {
   return name.slice(0, name.lastIndexOf('.') + 1);
 }
 
 function parsed(name: string, pathOf: (name: string) => string): ParsedFile {
-  // Such as google/protobuf/any.proto, which every tool has.
+  // Well-known types, such as google/protobuf/any.proto, are built into protobufjs.
   const common = protobuf.common.get(name);
   if (common) return { name, package: 'google.protobuf', imports: [], root: protobuf.Root.fromJSON(common) };
   const file = protobuf.parse(readFileSync(pathOf(name), 'utf8'), new protobuf.Root(), { keepCase: true });

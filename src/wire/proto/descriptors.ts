@@ -1,8 +1,11 @@
-/** Descriptors of .proto files, as protoc makes them (google/protobuf/descriptor.proto). Of the syntax "proto3", without extensions. */
+/**
+ * Builds the descriptors that protoc would produce (google/protobuf/descriptor.proto). Supports proto3 without
+ * extensions.
+ */
 import protobuf from 'protobufjs';
 import { present } from '../../base/assert.js';
 
-/** One file, as the parser leaves it: names of types are not resolved. */
+/** A parsed .proto file whose type names are not resolved yet. */
 export interface ParsedFile {
   readonly name: string;
   readonly package: string;
@@ -10,7 +13,7 @@ export interface ParsedFile {
   readonly root: protobuf.Root;
 }
 
-/** Looks up a type by a name that is used within a scope. @returns its full name, without a dot before it */
+/** Resolves a type name used within a scope. @returns the fully qualified name, without a leading dot */
 export type Resolve = (name: string, scope: string) => { readonly name: string; readonly isEnum: boolean };
 
 /** FieldDescriptorProto.Type */
@@ -65,7 +68,7 @@ function enumsOf(nested: readonly protobuf.ReflectionObject[]): protobuf.Enum[] 
 
 function messageDescriptor(type: protobuf.Type, resolve: Resolve): object {
   const { fieldsArray: fields, oneofsArray, nestedArray, reserved = [] } = type;
-  // `optional` makes a oneof of a field alone, which comes after those that are written down.
+  // Each `optional` field has a synthetic oneof, which must come after the declared ones.
   const oneofs = [...oneofsArray.filter((each) => !isMade(each)), ...oneofsArray.filter(isMade)];
   const maps = fields.filter((field) => field instanceof protobuf.MapField);
   return {
@@ -77,7 +80,7 @@ function messageDescriptor(type: protobuf.Type, resolve: Resolve): object {
     ],
     enumType: enumsOf(nestedArray).map(enumDescriptor),
     oneofDecl: oneofs.map(({ name }) => ({ name })),
-    // The end of a range is the number behind it.
+    // In a message descriptor, the end of a reserved range is exclusive.
     reservedRange: rangesOf(reserved).map(([start, end]) => ({ start, end: end + 1 })),
     reservedName: reserved.filter((each) => typeof each === 'string'),
     options: optionsOf(type),
@@ -115,7 +118,7 @@ function fieldDescriptor(field: protobuf.Field, oneofs: readonly protobuf.OneOf[
   };
 }
 
-/** The message that stands for an entry of a map: on the wire a map is a list of them. */
+/** Builds the synthetic entry message of a map field. On the wire, a map is a list of these. */
 function entryDescriptor(field: protobuf.MapField, resolve: Resolve): object {
   const part = (name: string, number: number, type: string): object => ({
     name,
@@ -173,7 +176,7 @@ function scopeOf(field: protobuf.ReflectionObject): string {
   return present(field.parent, 'a field is in a message').fullName.slice(1);
 }
 
-/** What the parser keeps among the options of a field, and a descriptor beside them. */
+/** Keys that the parser stores as field options, but that are separate fields in a descriptor. */
 const noOptions = new Set(['proto3_optional', 'json_name']);
 
 function optionsOf(object: protobuf.ReflectionObject | null): object | undefined {

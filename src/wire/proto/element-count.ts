@@ -1,11 +1,12 @@
 import protobuf from 'protobufjs/light.js';
 
 const LENGTH_DELIMITED = 2;
-/** As deep as protobufjs decodes. */
+/** The same nesting limit as protobufjs. */
 const maxDepth = 100;
 
 /**
- * Whether an encoded message has more fields and list items than the limit, at any depth. Decoding would build an object from every two bytes.
+ * Whether an encoded message has more fields and list items than the limit, at any depth. It is checked before
+ * decoding, which can allocate an object for every two bytes of input.
  * @throws Error if the message is malformed
  */
 export function exceedsElements(type: protobuf.Type, bytes: Buffer, maxElements: number): boolean {

@@ -1,4 +1,4 @@
-/** Memberships as records: on disk, in images on their way, and in the log. */
+/** Converts memberships to and from protobuf records, which are used on disk, in Raft snapshots and in the log. */
 import type { MemberId } from '../../base/ids.js';
 import { Membership, type MembershipIn } from './gen/internal.js';
 
@@ -11,7 +11,7 @@ interface MemberRecord {
   readonly replaces: MemberId | undefined;
 }
 
-/** What src/core/raft/types.ts calls a Membership. */
+/** The same shape as Membership in src/core/raft/types.ts. */
 interface Members {
   readonly voters: readonly MemberId[];
   readonly outgoing: readonly MemberId[];
@@ -20,7 +20,7 @@ interface Members {
   readonly removed?: readonly MemberId[];
 }
 
-/** Before the bootstrap: nobody. */
+/** The empty membership before the bootstrap. */
 export const noMembers: Members = { voters: [], outgoing: [], learners: [] };
 
 export function membershipRecord({ voters, outgoing, learners, records, removed }: Members): MembershipIn {
@@ -51,7 +51,7 @@ export function membershipOf(record: Membership): Members {
   return { ...members, records, removed: record.removed as MemberId[] };
 }
 
-/** The data of an entry of kind 'membership'. */
+/** The codec for the payload of a 'membership' log entry. */
 export const membershipCodec = {
   encode: (members: Members): Uint8Array => Membership.encode(membershipRecord(members)),
   /** @throws DecodeError */

@@ -1,9 +1,12 @@
-/** Writes one message after the other in the same memory, with inner messages whose lengths are not known beforehand. */
+/**
+ * A protobuf writer that reuses one buffer across messages, and supports nested messages whose length is not known in
+ * advance.
+ */
 import { varintLength, writeVarint } from './varint.js';
 import { VARINT, WireWriter } from './wire-writer.js';
 
 const FIRST_BYTES = 1024;
-/** Memory that grew beyond this goes with its message. */
+/** A buffer that grew beyond this size is handed over with its message instead of being reused. */
 const KEEP_BYTES = 256 * 1024;
 
 export class NestingWriter extends WireWriter {
@@ -15,7 +18,7 @@ export class NestingWriter extends WireWriter {
     this.length = 0;
   }
 
-  /** The message, which the caller may keep. */
+  /** Returns the message, which the caller may retain. */
   finish(): Buffer {
     const { written } = this;
     if (this.length > KEEP_BYTES) {
@@ -27,7 +30,7 @@ export class NestingWriter extends WireWriter {
     return copy;
   }
 
-  /** Begins an inner message. @returns what close() needs */
+  /** Starts a nested message. @returns the offset to pass to close() */
   open(field: number): number {
     this.section(field, 0);
     return this.length;
@@ -44,14 +47,14 @@ export class NestingWriter extends WireWriter {
     writeVarint(this.memory, start - 1, length);
   }
 
-  /** Written when it is empty, too. */
+  /** Writes a string field, even if it is empty. */
   textField(field: number, value: string): void {
     const bytes = Buffer.byteLength(value);
     this.section(field, bytes);
     this.utf8(value, bytes);
   }
 
-  /** May be negative, and is written when it is 0, too. */
+  /** Writes a signed int64 field, even if it is 0. */
   int64Field(field: number, value: number): void {
     this.varint((field << 3) | VARINT);
     if (value >= 0) {

@@ -1,4 +1,4 @@
 import { Part } from './gen/quorate/v1/Part.js';
 
-/** The enum Part, by the names that the client and the HTTP API use. */
+/** Maps the names used by the client and the HTTP API to the Part enum. */
 export const parts = { own: Part.OWN, whole: Part.WHOLE } as const;

@@ -1,29 +1,32 @@
-/** A proposal as plain data, for the client and the HTTP API alike. */
+/** Converts a proposal to the plain object that the client and the HTTP API use. */
 import { present } from '../../base/assert.js';
 import type { Document, Proposal as ProposalMessage } from './gen/quorate.js';
 import { plainRollout, type RolloutOptions } from './plain-release.js';
 
-/** The names of the enum's values, whose numbers count from 1. */
+/** The enum value names, in order, starting at 1. */
 const proposalStates = ['WAITING', 'OUTDATED', 'TEMPORARY', 'PUBLISHED', 'EXPIRED', 'WITHDRAWN'] as const;
 
 export interface PlainChange<Content> {
   readonly namespace: string;
   readonly key: string;
   readonly deleted: boolean;
-  /** It builds on another of the documents. */
+  /** True if the document is layered on another document in the proposal. */
   readonly derived: boolean;
-  /** The version that it was made for; 0: there was none. */
+  /** The version that the change is based on. 0 if the document did not exist. */
   readonly baseVersion: number;
-  /** That it was published as; 0: none. */
+  /** The version that the change was published as. 0 if it was not published. */
   readonly version: number;
-  /** As readers would get it. Only from `get`, and as long as it is kept. */
+  /** The document as readers would get it. Returned only by `get`, and only while the content is retained. */
   readonly document?: Content | undefined;
 }
 
 export interface PlainProposal<Content> {
   readonly id: number;
   readonly namespace: string;
-  /** TEMPORARY: published, and to be undone at `untilMs`; then it is EXPIRED. An OUTDATED one can be renewed. */
+  /**
+   * A TEMPORARY proposal is published, and becomes EXPIRED when it is reverted at `untilMs`. An OUTDATED proposal can
+   * be renewed.
+   */
   readonly state: (typeof proposalStates)[number];
   readonly why: string;
   readonly changes: readonly PlainChange<Content>[];
@@ -32,14 +35,14 @@ export interface PlainProposal<Content> {
   readonly proposedAtMs: number;
   readonly atMs?: number | undefined;
   readonly untilMs?: number | undefined;
-  /** The users who have made it or those that it replaces. */
+  /** The authors of this proposal and of those it replaces. */
   readonly authors: readonly string[];
   readonly approvers: readonly string[];
   readonly approvalsNeeded: number;
-  /** Why it needs none. */
+  /** The reason for bypassing approvals. */
   readonly override?: string | undefined;
   readonly rollout?: Required<RolloutOptions> | undefined;
-  /** That published it; with a rollout, the id of the release. */
+  /** The revision that published the proposal. With a rollout, this is the ID of the release. */
   readonly revision?: number | undefined;
 }
 
@@ -47,7 +50,7 @@ export function plainProposal<Content>(
   message: ProposalMessage | null,
   contentOf: (document: Document) => Content,
 ): PlainProposal<Content> {
-  const proposal = present(message ?? undefined, 'an answer has its proposal');
+  const proposal = present(message ?? undefined, 'the response has a proposal');
   const { id, namespace, why, author, comment, proposedAtMs, authors, approvers, approvalsNeeded } = proposal;
   return {
     id,

@@ -1,4 +1,6 @@
-/** Releases as plain objects, which is how the client and the HTTP API have them. release.proto explains the fields. */
+/**
+ * Converts canary releases to the plain objects that the client and the HTTP API use. See release.proto for the fields.
+ */
 import { present } from '../../base/assert.js';
 import { _quorate_v1_MoveReleaseRequest_Move as Move } from './gen/quorate/v1/MoveReleaseRequest.js';
 import type {
@@ -10,33 +12,36 @@ import type {
 
 export const moveNumbers = Move;
 
-/** The names of enum values, whose numbers count from 1. */
+/** The enum value names, in order, starting at 1. */
 const releaseStates = ['RUNNING', 'WAITING', 'FOR_ALL', 'TAKEN_BACK'] as const;
 export const releaseMoves = ['NEXT', 'FINISH', 'BACK', 'HOLD'] as const;
 const verdicts = ['GOOD', 'BAD', 'UNSURE'] as const;
 
-/** Whom a step adds. All conditions given must hold; with neither `count` nor `percent` it is for all who fulfil them. */
+/**
+ * Selects the consumers that a step adds. All given conditions must match. If neither `count` nor `percent` is set, the
+ * step includes all matching consumers.
+ */
 export interface ReleaseStep {
   readonly count?: number;
   readonly percent?: number;
-  /** `namespace/service`. */
+  /** Services, as `namespace/service`. */
   readonly services?: readonly string[];
   readonly zones?: readonly string[];
   readonly versions?: readonly string[];
-  /** Over labels: `tier=beta`, `tier in (a, b)`, `!tier`. */
+  /** Label selectors: `tier=beta`, `tier in (a, b)`, `!tier`. */
   readonly expressions?: readonly string[];
   /** A label, `zone`, `version` or `instance`: consumers with the same value are chosen together. */
   readonly by?: string;
-  /** Good time before the guard goes on; 5 minutes unless told. */
+  /** How long canary analysis must be healthy before the release advances. Default: 5 minutes. */
   readonly forMs?: number;
 }
 
 export interface RolloutOptions {
-  /** After the last one it is for all. Unless told: one consumer, then 25 %. */
+  /** The release is promoted after the last step. Default: one consumer, then 25%. */
   readonly steps?: readonly ReleaseStep[];
-  /** No guard: only a call moves it. */
+  /** Manual mode: canary analysis neither advances nor rolls back the release. */
   readonly byHand?: boolean;
-  /** So many consumers may find it invalid without its being taken back. */
+  /** How many consumers may reject the new version before the release is rolled back. */
   readonly acceptRefusals?: number;
 }
 
@@ -47,58 +52,61 @@ export type ConsumerCounts = Readonly<
 export interface Judgement {
   readonly verdict: (typeof verdicts)[number];
   readonly why: string;
-  /** Those who have the release. */
+  /** The consumers that have the release. */
   readonly chosen: ConsumerCounts;
   readonly rest: ConsumerCounts;
-  /** Set if there is no control group: `chosen` as they were before the step. */
+  /** If there is no control group, the counts of the `chosen` consumers before this step. */
   readonly before?: ConsumerCounts;
-  /** Good time of the current step so far. */
+  /** How long the current step has been healthy. */
   readonly goodMs: number;
   readonly atMs: number;
 }
 
 export interface Release extends Required<RolloutOptions> {
   readonly namespace: string;
-  /** The revision in which it began. */
+  /** The revision at which the release started. */
   readonly id: number;
   readonly state: (typeof releaseStates)[number];
-  /** `base`: the version for all when it began. */
+  /** `base` is the stable version when the release started. */
   readonly versions: readonly { readonly key: string; readonly version: number; readonly base: number }[];
-  /** The last step that was taken, from 1. */
+  /** The current step, starting at 1. */
   readonly step: number;
   readonly author: string;
   readonly comment: string;
   readonly beganAtMs: number;
-  /** Of its last change: when, by whom, and why. */
+  /** The time, author and reason of the last state change. */
   readonly movedAtMs: number;
   readonly movedBy: string;
   readonly byGuard: boolean;
   readonly why: string;
-  /** The guard's last one. */
+  /** The latest canary analysis result. */
   readonly judgement?: Judgement;
 }
 
 export interface PreviewedConsumer {
   readonly name: string;
   readonly processes: number;
-  /** The highest number of instances that it has registered in one service. */
+  /** The highest number of instances that the consumer has registered in one service. */
   readonly instances: number;
 }
 
 export interface StepPreview {
   readonly step: ReleaseStep;
-  /** After this step, so many of so many processes in its audience have the release. */
+  /** After this step, `chosen` out of `of` processes in the audience have the release. */
   readonly chosen: number;
   readonly of: number;
-  /** The consumers that this step adds; at most 1,000, and none unless the caller may read the documents. */
+  /** The consumers that this step adds; at most 1,000. Empty unless the caller may read the documents. */
   readonly consumers: readonly PreviewedConsumer[];
-  /** How many more it adds. */
+  /** Number of further consumers that are not listed. */
   readonly unlisted: number;
 }
 
 export interface ReleasePreview {
   readonly steps: readonly StepPreview[];
-  /** Consumers that no step can split: names that several processes share, and clients with several instances of one service. */
+  /**
+   * Consumers that no step can split: names that several processes share, and clients with several instances of one
+   * service.
+   */
   readonly shared: readonly PreviewedConsumer[];
   /** Members whose consumers are not counted. */
   readonly silent: readonly string[];
@@ -121,7 +129,7 @@ export function plainPreview({ rollout, steps, shared, silent }: PreviewReleaseR
 }
 
 export function plainRelease(message: ReleaseMessage | null): Release {
-  const release = present(message ?? undefined, 'an answer has its release');
+  const release = present(message ?? undefined, 'the response has a release');
   const { namespace, id, step, author, comment, beganAtMs, movedAtMs, movedBy, byGuard, why, judgement } = release;
   return {
     namespace,

@@ -1,4 +1,7 @@
-/** The protobuf reader behind the generated and the hand-written codecs. Unlike protobufjs's own, it rejects truncated input. */
+/**
+ * The protobuf reader behind the generated and the hand-written codecs. Unlike protobufjs's own reader, it rejects
+ * truncated input.
+ */
 import protobuf from 'protobufjs/light.js';
 import { QuorateError } from '../../base/errors.js';
 import { DecodeError } from './decode-error.js';
@@ -13,7 +16,7 @@ export class Reader extends protobuf.BufferReader {
     return byte;
   }
 
-  // protobufjs declares Long as the result of these three; the generated types say number.
+  // protobufjs declares that these three return Long, but the generated types use number.
   override int64(): never {
     return this.safeVarint(true) as never;
   }
@@ -32,7 +35,7 @@ export class Reader extends protobuf.BufferReader {
   override string(): string {
     const start = this.pos;
     const length = this.uint32();
-    if (this.pos + length > this.len) throw new DecodeError('a text is cut off');
+    if (this.pos + length > this.len) throw new DecodeError('truncated string');
     this.pos = start;
     return super.string();
   }
@@ -40,13 +43,13 @@ export class Reader extends protobuf.BufferReader {
   /** Reads the length of a length-delimited field, and returns the offset of its end. */
   enter(): number {
     const end = this.uint32() + this.pos;
-    if (end > this.len) throw new DecodeError('a field is cut off');
+    if (end > this.len) throw new DecodeError('truncated field');
     return end;
   }
 
   /** Returns whether the message that ends at `end` has more fields. */
   isBefore(end: number): boolean {
-    if (this.pos > end) throw new DecodeError('a message does not end where it should');
+    if (this.pos > end) throw new DecodeError('a message overruns its declared length');
     return this.pos < end;
   }
 
@@ -62,7 +65,7 @@ export class Reader extends protobuf.BufferReader {
       scale *= 0x80;
     }
     const eighth = this.nextByte();
-    // Still a safe integer, as random ids are.
+    // The value is still a safe integer, which is the case for our random IDs.
     if (eighth < 0x10) return result + eighth * scale;
     this.pos = start;
     return this.longVarint(signed);
@@ -80,11 +83,11 @@ export class Reader extends protobuf.BufferReader {
       result |= BigInt(byte & 0x7f) << shift;
       if (byte < 0x80) return signed ? BigInt.asIntN(64, result) : BigInt.asUintN(64, result);
     }
-    throw new DecodeError('a number has more than ten bytes');
+    throw new DecodeError('a varint is longer than ten bytes');
   }
 
   private nextByte(): number {
-    if (this.pos >= this.len) throw new DecodeError('a number is cut off');
+    if (this.pos >= this.len) throw new DecodeError('truncated varint');
     return this.buf[this.pos++] as number;
   }
 }

@@ -1,6 +1,7 @@
 /**
- * The one place that turns messages into bytes and back. Types and definitions are generated from `proto/` (npm run build -- types); protobufjs
- * compiles a coder when it is first used. Hot calls use them directly: no proto-loader conversion of objects.
+ * Encodes and decodes protobuf messages. Types and definitions are generated from `proto/` (npm run build -- types),
+ * and protobufjs compiles each codec on first use. Hot paths call the codecs directly, without proto-loader's object
+ * conversion.
  */
 
 import protobuf from 'protobufjs/light.js';
@@ -10,23 +11,23 @@ import { packageFile } from '../../base/package.js';
 import { DecodeError } from './decode-error.js';
 import { exceedsElements } from './element-count.js';
 
-/** The folder with the .proto files. */
+/** The directory of the .proto files. */
 export const protoDirectory = packageFile('proto');
 
 const noBytes = Buffer.alloc(0);
 
-/** Coder of one message type: `In` is what may be given to encode, `Out` what decode returns. */
+/** The codec of one message type. `In` is the input of encode(), and `Out` is the result of decode(). */
 export interface Message<In extends object, Out extends object> {
   readonly name: string;
   encode(value: In): Buffer;
   /**
-   * @param maxElements fields and list items at any depth; give it for the requests of callers
-   * @throws DecodeError when the bytes are not such a message; QuorateError REQUEST_TOO_LARGE
+   * @param maxElements limit on fields and list items at any depth; always pass it for client requests
+   * @throws DecodeError if the bytes are not a valid message; QuorateError REQUEST_TOO_LARGE if the limit is exceeded
    */
   decode(bytes: Uint8Array, maxElements?: number): Out;
 }
 
-/** A method of a gRPC service with its coders; the shape grpc-js wants for clients and servers. */
+/** A gRPC method and its codecs, in the shape that grpc-js expects. */
 export interface Method<Req extends object, ReqOut extends object, Res extends object, ResOut extends object> {
   readonly service: string;
   readonly path: string;
@@ -38,11 +39,11 @@ export interface Method<Req extends object, ReqOut extends object, Res extends o
 
 /** A field of a message type. */
 export interface Field {
-  /** As messages have it in this process. */
+  /** The property name in decoded messages. */
   readonly name: string;
-  /** `string`, `bytes`, `bool`, `int64`, …; of a map that of its values. */
+  /** `string`, `bytes`, `bool`, `int64`, and so on. For a map, this is the value type. */
   readonly type: string;
-  /** Name of the message type that it holds, if it does. */
+  /** The name of the field's message type, if it has one. */
   readonly message: string | undefined;
   readonly shape: 'one' | 'list' | 'map';
 }
@@ -58,11 +59,11 @@ interface Definition {
 export interface SchemaOptions {
   readonly definitions: Definitions;
   readonly reader: new (bytes: Buffer) => protobuf.Reader;
-  /** What a decoded message shows for an absent 64-bit number. */
+  /** The value of an absent 64-bit field in a decoded message. */
   readonly zero: number | string;
 }
 
-/** The messages of some .proto files. */
+/** The message types of a set of .proto files. */
 export class Schema {
   private readonly root = new protobuf.Root();
   private readonly defined = new Set<string>();
@@ -76,7 +77,7 @@ export class Schema {
     return this.root.lookupType(`.${name}`);
   }
 
-  /** Adds a type and all that it uses, as far as they are not there. */
+  /** Defines a type and its dependencies, unless they are already defined. */
   private define(name: string): protobuf.ReflectionObject[] {
     const text = this.options.definitions[name];
     if (text === undefined || this.defined.has(name)) return [];
@@ -120,8 +121,9 @@ export class Schema {
   }
 
   /**
-   * Sets what a decoded message shows for an absent field, as the generated types say: zero for an int64 (protobufjs would show a Long), an empty Buffer for
-   * bytes (protobufjs would show an array), and undefined for a field with presence (protobufjs would show the type's default).
+   * Sets the values of absent fields to match the generated types: zero for an int64 (protobufjs would use a Long), an
+   * empty Buffer for bytes (protobufjs would use an array), and undefined for a field with presence (protobufjs would
+   * use the type's default).
    */
   private prepare(types: readonly protobuf.ReflectionObject[]): void {
     for (const nested of types) {
@@ -139,7 +141,10 @@ export class Schema {
   }
 }
 
-/** Left alone, protobufjs compiles five functions of a type as soon as one is called, and three of them are never needed. */
+/**
+ * Compiles encode() and decode() lazily. By default protobufjs compiles five functions per type at once, and three of
+ * them are never used.
+ */
 function compileOnUse(type: protobuf.Type): void {
   const { Reader, Writer, util } = protobuf;
   const scope = { Reader, Writer, util, types: type.fieldsArray.map(({ resolvedType }) => resolvedType) };

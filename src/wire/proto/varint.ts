@@ -1,9 +1,9 @@
-/** Varints of protobuf for what is written by hand, because it is written very often. Numbers are safe integers of at least 0. */
+/** Protobuf varint helpers for the hand-written codecs on hot paths. Values must be non-negative safe integers. */
 
 const two28 = 2 ** 28;
 const two35 = 2 ** 35;
 
-/** Bytes that a number takes. */
+/** Returns the encoded size of a varint. */
 export function varintLength(value: number): number {
   if (value < 0x80) return 1;
   if (value < 0x4000) return 2;
@@ -14,21 +14,21 @@ export function varintLength(value: number): number {
   return length;
 }
 
-/** Bytes of a number field with a tag of one byte; proto3 leaves out 0. */
+/** Returns the encoded size of a varint field with a one-byte tag. proto3 omits a value of 0. */
 export function fieldSize(value: number): number {
   return value === 0 ? 0 : 1 + varintLength(value);
 }
 
-/** Bytes of a length-delimited field with a tag of one byte. */
+/** Returns the encoded size of a length-delimited field with a one-byte tag. */
 export function sectionSize(length: number): number {
   return 1 + varintLength(length) + length;
 }
 
-/** @returns where the next byte goes */
+/** @returns the offset after the varint */
 export function writeVarint(out: Uint8Array, at: number, value: number): number {
   let rest = value;
   let next = at;
-  // Shifts are for 32 bits.
+  // Bitwise shifts work only on 32 bits.
   while (rest > 0x7fff_ffff) {
     out[next++] = (rest % 0x80) | 0x80;
     rest = Math.floor(rest / 0x80);

@@ -1,6 +1,6 @@
 /**
- * Writes protobuf by hand, field after field, into memory that grows. For what is written so often that the general coder, which makes an object for every
- * level, would cost as much as all the rest. Numbers are safe integers of at least 0.
+ * A low-level protobuf writer with a growable buffer. It is for hot paths, where the generic codec's object per nesting
+ * level would double the cost. Numbers must be non-negative safe integers.
  */
 import { assert } from '../../base/assert.js';
 import { varintLength, writeVarint } from './varint.js';
@@ -9,25 +9,25 @@ import { varintLength, writeVarint } from './varint.js';
 export const VARINT = 0;
 export const FIXED64 = 1;
 export const BYTES = 2;
-/** Up to so many characters a loop here is quicker than a call into native code. */
+/** Up to this many characters, a JavaScript loop is faster than a call into native code. */
 const shortText = 32;
 const two32 = 2 ** 32;
-/** Of a safe integer. */
+/** The maximum varint size of a safe integer. */
 const longestVarint = 8;
 
 export class WireWriter {
   protected memory: Buffer;
   protected length = 0;
-  /** The length of `memory`: to ask a typed array for it is a call in Node 20, also in optimized code. */
+  /** Caches `memory.length`, because in Node 20 reading a typed array's length is a call even in optimized code. */
   protected capacity: number;
 
-  /** @param bytes that there is room for at first; if it is exact, `written` has no spare memory behind it */
+  /** @param bytes the initial capacity; if it is exact, `written` has no unused memory behind it */
   constructor(bytes: number) {
     this.memory = Buffer.allocUnsafe(bytes);
     this.capacity = bytes;
   }
 
-  /** All that was written, as a view. */
+  /** A view of the bytes written so far. */
   get written(): Buffer {
     const { memory, length } = this;
     return length === this.capacity ? memory : memory.subarray(0, length);
@@ -43,7 +43,7 @@ export class WireWriter {
   }
 
   varint(value: number): void {
-    // Only near the end it matters how long it is.
+    // The exact length matters only near the end of the buffer.
     if (this.length + longestVarint > this.capacity) this.reserve(varintLength(value));
     this.length = writeVarint(this.memory, this.length, value);
   }
@@ -55,7 +55,7 @@ export class WireWriter {
     this.length += length;
   }
 
-  /** Characters that stand for one byte each. */
+  /** Writes one byte per character. */
   latin1(value: string): void {
     const { length } = value;
     this.reserve(length);
@@ -65,18 +65,18 @@ export class WireWriter {
     this.length = at + length;
   }
 
-  /** @param bytes that the text takes, or more */
+  /** @param bytes an upper bound for the encoded size */
   utf8(value: string, bytes = value.length * 3): void {
     this.reserve(bytes);
     this.length += this.memory.write(value, this.length, 'utf8');
   }
 
-  /** Begins a field of so many bytes, which must follow. */
+  /** Starts a length-delimited field. The caller must then write exactly `length` bytes. */
   section(field: number, length: number): void {
     this.tagged((field << 3) | BYTES, length);
   }
 
-  /** Written when it is 0, too. */
+  /** Writes the field even if it is 0. */
   fixed64Field(field: number, value: number): void {
     this.varint((field << 3) | FIXED64);
     this.reserve(8);
@@ -85,7 +85,7 @@ export class WireWriter {
     this.length = this.memory.writeUInt32LE(high, this.length);
   }
 
-  /** Like all fields below: left out when it has its default value. */
+  /** This and the following methods omit a field that has its default value. */
   numberField(field: number, value: number): void {
     if (value !== 0) this.tagged((field << 3) | VARINT, value);
   }
@@ -101,14 +101,14 @@ export class WireWriter {
     if (value) this.tagged((field << 3) | VARINT, 1);
   }
 
-  /** A bytes field from a binary string, or a string field of ASCII. */
+  /** Writes a bytes field from a binary string, or a string field from ASCII. */
   latin1Field(field: number, value: string): void {
     if (value.length === 0) return;
     this.section(field, value.length);
     this.latin1(value);
   }
 
-  /** In one go where there is room: most of what is written is such a pair. */
+  /** Writes a tag and a varint with one bounds check if possible, because this pair is the most common write. */
   private tagged(tag: number, value: number): void {
     const { memory, length } = this;
     if (tag < 0x80 && length + 1 + longestVarint <= this.capacity) {
@@ -131,7 +131,7 @@ export class WireWriter {
     memory.copy(this.memory, 0, 0, this.length);
   }
 
-  /** Takes other memory, and leaves what was written in the old. */
+  /** Switches to a new buffer without copying the written bytes. */
   protected renew(bytes: number): void {
     this.memory = Buffer.allocUnsafe(bytes);
     this.capacity = bytes;
